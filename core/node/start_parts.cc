@@ -251,8 +251,8 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_steps({.start = [&node] { return report_start(node); }});
   services.add_unowned(*node.known_damage);
   services.add(std::make_unique<FileWatch>(node.env, *node.log, *node.shards, *node.backups));
-  services.add(
-      std::make_unique<DiskFailover>(node.env, *node.log, *node.coordinators.front(), node.membership->ring_keeper()));
+  services.add(std::make_unique<DiskFailover>(node.env, *node.log, *node.catalog, *node.coordinators.front(),
+                                              node.membership->ring_keeper()));
   services.add_unowned(*node.version_gate);
   services.add_steps({.start = [&node] { return create_administrator(node); }});
 }

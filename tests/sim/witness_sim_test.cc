@@ -22,6 +22,11 @@ Task<void> lose_partner(StatementScene& scene, size_t machine) {
   co_await scene.pass(seconds(5));
 }
 
+// The executor of metadata.db stands still, and with it the commit log, which checks its files there.
+void hang_disk(SimCluster& cluster, size_t machine, Duration time) {
+  cluster.world(machine).local.pause_until(cluster.scheduler.now() + time);
+}
+
 // Machine 0 has missed the write of v = 2, and machine 1 is down.
 Task<void> leave_only_stale_node(StatementScene& scene) {
   co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = 0");
@@ -88,6 +93,43 @@ TEST_CASE("sim: the partner takes over from a node whose disk fails, which catch
           co_await scene.expect(broken, "SELECT v FROM k.t WHERE k = 0", {2});
         },
         seed);
+}
+
+TEST_CASE("sim: QUORUM and conditional writes continue within five seconds after either data node's disk hangs") {
+  for (const uint64_t seed : seeds(12))
+    in_pair(
+        [seed](StatementScene& scene) -> Task<void> {
+          SimCluster& cluster = scene.cluster;
+          const size_t hung = seed % 2, healthy = 1 - hung;
+          if (seed % 3 == 0) cluster.network.weather.usual_max = millis(50);
+          scene.be_patient(seconds(10));
+          co_await scene.pass(millis(10'000 + (static_cast<int64_t>(seed % 12) * 83)));
+          const Instant limit = cluster.scheduler.now() + seconds(5);
+          hang_disk(cluster, hung, seconds(15));
+          co_await scene.pass(seconds(1));
+          while (!co_await cluster.query(healthy, "UPDATE k.t SET v = 1 WHERE k = 0") &&
+                 cluster.scheduler.now() < limit)
+            co_await scene.pass(millis(20));
+          co_await scene.expect(healthy, "UPDATE k.t SET v = 2 WHERE k = 0 IF v = 1", {1});
+          CHECK_LT(cluster.scheduler.now().nanos, limit.nanos);
+          CHECK(has_logged(cluster, healthy, "is marked stale: QUORUM now depends on the other data node"));
+          co_await scene.pass(seconds(20));
+          co_await lose_partner(scene, healthy);
+          co_await scene.expect(hung, "SELECT v FROM k.t WHERE k = 0", {2});
+        },
+        seed);
+}
+
+TEST_CASE("sim: a disk that stalls for three seconds causes no takeover") {
+  in_pair([](StatementScene& scene) -> Task<void> {
+    for (const size_t machine : {0, 1, 0}) {
+      co_await scene.pass(seconds(10));
+      hang_disk(scene.cluster, machine, millis(3400));
+    }
+    co_await scene.pass(seconds(10));
+    CHECK_FALSE(has_logged(scene.cluster, kWitnessMachine, "is marked stale"));
+    co_await scene.run(0, "ALTER TABLE k.t ADD w int");
+  });
 }
 
 TEST_CASE("sim: the witness reports that the disk of the only current node fails") {

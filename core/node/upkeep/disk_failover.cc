@@ -1,6 +1,7 @@
 // The probe queues behind the log's writes, so it returns late when they do.
 #include "core/node/upkeep/disk_failover.h"
 
+#include "core/replication/peer_fence.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/current_copies.h"
 
@@ -9,25 +10,34 @@ namespace {
 
 constexpr Duration kWithoutWitnessEvery = seconds(5), kProbeEvery = millis(500);
 constexpr int kRunsUntilHung = 7;  // longer than a busy log waits for flushes, and than most memory cards stall
+constexpr int kRunsUntilHandOver = 4;
 
-bool partner_can_take_over(const Replicas& replicas) {
+// For steps that only speed a takeover up.
+Task<void> attempt(Task<Status> step) { std::ignore = co_await std::move(step); }
+
+std::optional<NodeId> partner_to_take_over(const Replicas& replicas) {
   const RingNode* partner = partner_of(*replicas.ring(), replicas.member().info.host_id);
-  return partner != nullptr && partner->copy == RingNode::Copy::current && !replicas.health().is_down(partner->id) &&
-         replicas.health().serves_clients(partner->id) != false;
+  const bool is_able = partner != nullptr && partner->copy == RingNode::Copy::current &&
+                       !replicas.health().is_down(partner->id) &&
+                       replicas.health().serves_clients(partner->id) != false;
+  return is_able ? std::optional(partner->id) : std::nullopt;
 }
 
 }  // namespace
 
-DiskFailover::DiskFailover(Env& env, CommitLog& log, Coordinator& coordinator, RingKeeper& keeper)
+DiskFailover::DiskFailover(Env& env, CommitLog& log, Catalog& catalog, Coordinator& coordinator, RingKeeper& keeper)
     : PeriodicService(env.clock, kWithoutWitnessEvery, PeriodicTask::FirstRun::now),
       env_(env),
       log_(log),
+      catalog_(catalog),
       coordinator_(coordinator),
       keeper_(keeper) {}
 
 Task<Status> DiskFailover::join() {
   const Status joined = co_await PeriodicService::join();
   co_await probing_.join();
+  co_await handing_over_.join();
+  co_await announcing_.join();
   co_return joined;
 }
 
@@ -54,14 +64,19 @@ Task<void> DiskFailover::run() {
   else
     probe_age_ = std::min(probe_age_ + 1, kRunsUntilHung);
 
+  const std::optional<NodeId> successor = partner_to_take_over(*replicas);
+  if (successor && probe_age_ == kRunsUntilHandOver && catalog_.leads() && handing_over_.running() == 0)
+    handing_over_.spawn(attempt(catalog_.hand_over(*successor)));
+
   const std::string reason = fault();
   replicas->member().has_failing_log = !reason.empty();
-  const bool steps_aside = !reason.empty() && partner_can_take_over(*replicas);
+  const bool steps_aside = !reason.empty() && successor.has_value();
   if (!reason.empty() && !was_failing && !steps_aside)
     env_.log.error("ring", "this node cannot write its commit log (" + reason +
                                "), and the other data node cannot take over. Check the disk");
   if (steps_aside == keeper_.has_stepped_aside()) co_return;
   keeper_.step_aside(steps_aside);
+  if (steps_aside) announcing_.spawn(attempt(replicas->member().fence->check_in(*successor)));
   if (steps_aside)
     env_.log.error("ring",
                    "this node cannot write its commit log (" + reason +

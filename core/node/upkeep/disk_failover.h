@@ -3,10 +3,12 @@
 //
 // Always holds
 //   - the node steps aside only for a current partner that serves clients. Otherwise it keeps serving what it can
+//   - a Raft leader hands over before its disk counts as hung, so that the takeover need not wait for an election
 //   - watching a healthy log writes nothing to the disk
 // On shard 0's executor.
 #pragma once
 
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/ring_keeper.h"
 #include "core/replication/coordinator.h"
@@ -16,7 +18,7 @@ namespace ringlet {
 
 class DiskFailover final : public PeriodicService {
  public:
-  DiskFailover(Env& env, CommitLog& log, Coordinator& coordinator, RingKeeper& keeper);
+  DiskFailover(Env& env, CommitLog& log, Catalog& catalog, Coordinator& coordinator, RingKeeper& keeper);
   Task<Status> join() override;
 
  private:
@@ -26,10 +28,11 @@ class DiskFailover final : public PeriodicService {
 
   Env& env_;
   CommitLog& log_;
+  Catalog& catalog_;
   Coordinator& coordinator_;
   RingKeeper& keeper_;
   int probe_age_ = 0;  // in runs, so that a pause of the whole process does not count
-  TaskGroup probing_;
+  TaskGroup probing_, handing_over_, announcing_;
 };
 
 }  // namespace ringlet
