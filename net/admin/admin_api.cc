@@ -66,7 +66,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Snapshots and backups");
   snapshots_.add_to(routes_);
   add_remote_backup_requests(routes_, node);
-  add_job_requests(routes_, node);
+  add_job_requests(routes_, node, relay_);
   routes_.begin_section("Ring");
   add_ring_requests(routes_, node);
   add_restart_lock(routes_, node);
@@ -84,12 +84,16 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Gateway firmware");
   add_firmware_requests(routes_, node.env());
   add_web_page(routes_);
-  if (node.info().is_witness || node.info().is_export_only)
-    routes_.limit_changes({"/api/v1/query", "/api/v1/session", "/api/v1/clock", "/api/v1/restart", "/api/v1/nodes/",
-                           "/api/v1/firmware", "/api/v1/certificates", std::string(kRestartLockPath)},
-                          node.info().is_witness
-                              ? "this node is a witness and stores no rows: send the request to a data node"
-                              : "this node runs with --export-only and accepts no changes");
+  std::vector<std::string> without_rows{
+      "/api/v1/query",  "/api/v1/session",  "/api/v1/clock",        "/api/v1/restart",
+      "/api/v1/nodes/", "/api/v1/firmware", "/api/v1/certificates", std::string(kRestartLockPath)};
+  if (node.info().is_witness) {
+    without_rows.emplace_back(kCancelJobPath);
+    routes_.limit_changes(std::move(without_rows),
+                          "this node is a witness and stores no rows: send the request to a data node");
+  } else if (node.info().is_export_only) {
+    routes_.limit_changes(std::move(without_rows), "this node runs with --export-only and accepts no changes");
+  }
 
   relay_.routes().on_change(audit);
   add_restart_requests(relay_.routes(), node, health, process_);

@@ -67,9 +67,16 @@ Task<Result<std::string>> change_lock(const Request& request, Node& node) {
 
 Task<Response> respond(Task<Result<std::string>> work) { co_return answer(co_await std::move(work)); }
 
+// A witness runs no jobs, and data nodes of earlier releases lack the route.
+Task<Response> cancel_from_witness(const Request& request, Node& node, Relay& relay) {
+  if (node.catalog().format() < kRingJobFormat)
+    co_return refuse(409, "this node is a witness, and the ring is not finalized: send the request to a data node");
+  co_return co_await relay.forward_to_data_node(request);
+}
+
 }  // namespace
 
-void add_job_requests(Routes& routes, Node& node) {
+void add_job_requests(Routes& routes, Node& node, Relay& relay) {
   routes.add(
       RouteSpec("GET", "/api/v1/jobs", Need::login, "Lists the ring's running [jobs](backup.md#watch-or-cancel-a-job).")
           .returns(
@@ -78,11 +85,14 @@ void add_job_requests(Routes& routes, Node& node) {
               "`address`, `step`, `percent` of that step, and `problem`. `ended` has the last job at a destination "
               "and the last restore of a snapshot, each with `id`, `description` and `problem`."),
       [&node](const Request&) { return list_jobs(node); });
-  routes.add(RouteSpec("POST", "/api/v1/jobs/cancel", Need::administrator, "Cancels a job.")
-                 .field("id", "string", "The job. Required.")
-                 .example(R"({"id": "3fa4c1d09b27"})")
-                 .returns("`cancelled`: the job, as in the list."),
-             [&node](const Request& request) { return respond(cancel_job(request, node)); });
+  const RouteSpec cancel = RouteSpec("POST", kCancelJobPath, Need::administrator, "Cancels a job.")
+                               .field("id", "string", "The job. Required.")
+                               .example(R"({"id": "3fa4c1d09b27"})")
+                               .returns("`cancelled`: the job, as in the list.");
+  routes.add(cancel, [&node, &relay](const Request& request) {
+    return node.info().is_witness ? cancel_from_witness(request, node, relay) : respond(cancel_job(request, node));
+  });
+  relay.routes().add(cancel, [&node](const Request& request) { return respond(cancel_job(request, node)); });
 }
 
 void add_restart_lock(Routes& routes, Node& node) {

@@ -2,14 +2,15 @@
 #pragma once
 
 #include "core/node/node.h"
+#include "net/admin/relay.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
 
-inline constexpr std::string_view kRestartLockPath = "/api/v1/ring/lock";
+inline constexpr std::string_view kRestartLockPath = "/api/v1/ring/lock", kCancelJobPath = "/api/v1/jobs/cancel";
 
-// The node outlives the routes.
-void add_job_requests(Routes& routes, Node& node);
+// The node and the relay outlive the routes.
+void add_job_requests(Routes& routes, Node& node, Relay& relay);
 void add_restart_lock(Routes& routes, Node& node);
 
 }  // namespace ringlet::http

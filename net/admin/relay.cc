@@ -93,6 +93,23 @@ Task<Response> Relay::forward(const Request& request) {
   co_return response ? *std::move(response) : refuse(503, name + " is starting or stopping");
 }
 
+Task<Response> Relay::forward_to_data_node(const Request& request) {
+  constexpr std::string_view kApiPrefix = "/api/v1";
+  MUST(node_.info().is_witness && request.path.starts_with(kApiPrefix));
+  Response response = refuse(503, "this node is a witness, and reaches no data node");
+  const Replicas* const replicas = node_.coordinator(ShardId{0}).replicas();
+  if (replicas == nullptr) co_return response;
+  const RingRef ring = replicas->ring();
+  Request addressed = request;
+  for (const RingNode& peer : ring->nodes()) {
+    if (peer.tokens.empty() || replicas->health().is_down(peer.id)) continue;
+    addressed.path = std::string(kRelayPrefix) + to_string(peer.id) + request.path.substr(kApiPrefix.size());
+    response = co_await forward(addressed);
+    if (response.status != 503) break;
+  }
+  co_return response;
+}
+
 Task<Response> Relay::serve(const PeerRequest& message) {
   const RingRef ring = co_await node_.catalog().ring();
   const auto sender = ring ? ring->find(message.from) : std::nullopt;

@@ -20,6 +20,8 @@ class Relay final : public PeerService {
   Routes& routes() { return for_peers_; }
   void add_to(Routes& routes);
   Task<Bytes> answer(PeerRequest request) override;
+  // For a witness. Returns the first response of a data node that is not 503, or else the last.
+  Task<Response> forward_to_data_node(const Request& request);
 
  private:
   Task<Response> forward(const Request& request);

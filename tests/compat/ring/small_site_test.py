@@ -1,6 +1,7 @@
 """Small sites on real processes: two nodes and a witness, a lost majority, and nodes that may be wrong."""
 
 import itertools
+import json
 import random
 import re
 import shutil
@@ -8,6 +9,7 @@ import signal
 import socket
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import histories
@@ -108,6 +110,31 @@ def witness():
         with socket.socket() as client:
             assert client.connect_ex((third.address, 9042)) != 0
         refused(third.ask("invite"), "witness")
+
+
+@test
+def cancel_on_witness():
+    """a witness cancels a job that it lists"""
+    with ThreadPoolExecutor() as pool, Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
+        one, third = ring.members[0], ring.member()
+        ring.join(third, one)
+        until("all three vote", lambda: sum(node["votes"] for node in nodes(one).values()) == 3)
+        table, rng = "CREATE TABLE shop.items (id text PRIMARY KEY)", random.Random(1)
+        done(cql(one, f"{replicated('shop', 2)}; {table}"))
+        schema, rows, built = (ring.path / name for name in ("items.cql", "items.csv", "items"))
+        schema.write_text(table)
+        rows.write_text("id\n" + "".join(rng.randbytes(200).hex() + "\n" for _ in range(10000)))
+        done(ringlet("dataset", "build", "shop.items", "--schema", schema, "--from", rows, "--out", built))
+        load = pool.submit(one.ask, "dataset", "load", "shop.items", built, "--rate", "10K")
+
+        def loads(member):
+            return [job["id"] for job in json.loads(done(member.ask("job", "--json")).out)["jobs"] if job["kind"] == "load"]
+
+        until("the witness lists the load", lambda: loads(third))
+        refused(third.ask("job", "cancel", "nothing"), "no job nothing is running")
+        assert "cancelled the load" in done(third.ask("job", "cancel", *loads(third))).out
+        assert load.result().code == 1
+        until("the load has ended", lambda: not loads(one))
 
 
 @test
