@@ -163,7 +163,10 @@ Task<Status> RingSnapshots::copy_everywhere(Led& led) {
     co_return Status{};
   }
   CO_TRY_STATUS(co_await check_restore(led.request));
-  led.request.of_ring = time_uuid(ticks_of(parts_.env.clock.wall()), parts_.env.rng.stream("ring-restore")->next());
+  auto ticks =
+      ticks_of(parts_.env.clock.wall());  // nodes order restores by their IDs, and the clock may have gone back
+  if (own_) ticks = std::max(ticks, time_uuid_ticks(*own_->asked.request.of_ring) + 1);
+  led.request.of_ring = time_uuid(ticks, parts_.env.rng.stream("ring-restore")->next());
   co_await add_followers(led);
   TaskGroup copying;
   for (Follower& follower : led.followers) copying.spawn(bring_to(Stage::copy, led, follower));
@@ -272,7 +275,9 @@ RingAnswer RingSnapshots::take_part(RestorePart asked) {
   const Instant now = parts_.env.clock.now();
   const bool is_known = own_ && own_->asked.request.of_ring == asked.request.of_ring;
   if (!is_known) {
-    if (own_ && time_uuid_ticks(*asked.request.of_ring) < time_uuid_ticks(*own_->asked.request.of_ring))
+    // Only a commit is ever resumed. A request to copy is a new restore, whatever its coordinator's clock reads.
+    const bool is_new = !own_ || (own_->ended && asked.stage == Stage::copy);
+    if (!is_new && time_uuid_ticks(*asked.request.of_ring) < time_uuid_ticks(*own_->asked.request.of_ring))
       return Error{Errc::invalid, "a later restore has superseded this one", {}};
     if (own_ && !own_->ended) {
       if (now >= own_->heard + kLeaderGone) give_up_part();

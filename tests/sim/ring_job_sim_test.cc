@@ -227,6 +227,29 @@ TEST_SUITE("ring_job_sim") {
     });
   }
 
+  TEST_CASE("sim: a restore works after one that ran while the clocks were ahead, also through a restarted node") {
+    for (const bool restarts : {false, true})
+      run_cluster(1, {}, [restarts](SimCluster& cluster) -> Task<void> {
+        const auto jump_clocks = [&cluster](Duration by) {
+          for (size_t machine = 0; machine < cluster.size(); ++machine) cluster.world(machine).clock.jump_wall(by);
+        };
+        JobRing ring(cluster);
+        co_await ring.begin(take_monday);
+        jump_clocks(seconds(1800));
+        co_await wait_in(cluster, seconds(5));
+        CHECK_EQ(error_of(co_await cluster.ask(0, merge_what_is_there)), "");
+        jump_clocks(seconds(-1800));
+        if (restarts) {
+          co_await cluster.crash(0);
+          co_await cluster.wake(0, 1);
+        }
+        co_await wait_in(cluster, seconds(10));
+        CHECK_EQ(error_of(co_await cluster.ask(0, replace_from_snapshot)), "");
+        co_await ring.check_rows(kBackupRows);
+        co_await cluster.stop();
+      });
+  }
+
   TEST_CASE("sim: the lock of a rolling restart excludes restores, backups and finalizing until it expires") {
     run_cluster(1, {.machines = 1, .factor = 1}, [](SimCluster& cluster) -> Task<void> {
       JobRing ring(cluster);
