@@ -8,9 +8,9 @@
 namespace ringlet {
 namespace {
 
-constexpr Duration kWithoutWitnessEvery = seconds(5), kProbeEvery = millis(500);
-constexpr int kRunsUntilHung = 7;  // longer than a busy log waits for flushes, and than most memory cards stall
-constexpr int kRunsUntilHandOver = 4;
+constexpr Duration kWithoutWitnessEvery = seconds(5), kProbeEvery = millis(350);
+constexpr int kRunsUntilHung = 10;  // longer than a busy log waits for flushes, and than most memory cards stall
+constexpr int kRunsUntilHandOver = 6;
 
 // For steps that only speed a takeover up.
 Task<void> attempt(Task<Status> step) { std::ignore = co_await std::move(step); }
