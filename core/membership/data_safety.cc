@@ -97,6 +97,7 @@ StrandedRows stranded(const RingState& state, const std::vector<TableGroup>& gro
         if ((replicas & ~gone).any() || (replicas & blamed).none()) return;
         of_group |= replicas;
         sum += share;
+        rows.is_certain |= &replication == &group.replications.front();
       });
       rows.share = std::max(rows.share, sum);
     }

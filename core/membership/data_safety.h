@@ -31,6 +31,7 @@ struct StrandedRows {
   std::vector<std::string> tables;  // keyspace.table
   std::vector<std::string> nodes;   // the addresses of those replicas
   double share = 0;                 // of all tokens, in the table with the most
+  bool is_certain = false;          // false: only by an earlier replication, whose rows may have been copied since
 };
 
 struct SingleReplica {

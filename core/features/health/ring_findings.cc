@@ -98,6 +98,17 @@ std::optional<Finding> older_copy(const HealthFacts& facts) {
 std::optional<Finding> data_unavailable(const HealthFacts& facts) {
   const StrandedRows& rows = facts.ring.unavailable;
   if (rows.tables.empty() || facts.has_diverged) return {};
+  const std::string todo = joined(start_advice(rows.nodes.size()), removal_advice(facts.ring));
+  if (!rows.is_certain)
+    return Finding{
+        .level = HealthLevel::bad,
+        .title = "Some rows may have no live replica.",
+        .means = "The replication of " + name_list(rows.tables) +
+                 " was changed, and this node has not confirmed that the new replicas have the earlier rows of " +
+                 name_list(rows.nodes) + (rows.nodes.size() == 1 ? ", which is down." : ", which are down.") +
+                 " Requests may miss those rows.",
+        .todo = todo,
+        .is_local = false};
   const long percent = std::max(1L, std::lround(rows.share * 100));
   return Finding{.level = HealthLevel::bad,
                  .title = "Some rows have no live replica.",
@@ -105,7 +116,7 @@ std::optional<Finding> data_unavailable(const HealthFacts& facts) {
                           " % of the partitions of " + name_list(rows.tables) + " are stored only on " +
                           name_list(rows.nodes) + (rows.nodes.size() == 1 ? ", which is down." : ", which are down.") +
                           " Requests for them fail or miss rows.",
-                 .todo = joined(start_advice(rows.nodes.size()), removal_advice(facts.ring)),
+                 .todo = todo,
                  .is_local = false};
 }
 

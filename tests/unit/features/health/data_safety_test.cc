@@ -156,6 +156,10 @@ TEST_SUITE("data safety") {
     site.unrepaired["k"] = {simple(1)};
     CHECK_EQ(site.codes(), Names{"data_unavailable", "nodes_silent"});
     CHECK(site.refusal(2).contains("k.t"));
+    CHECK_EQ(site.verdict().findings[0].title, "Some rows may have no live replica.");
+    CHECK(site.verdict().findings[0].means.contains("replication of k.t was changed"));
+    site.add("single", simple(1));
+    CHECK_EQ(site.verdict().findings[0].title, "Some rows have no live replica.");
   }
 
   TEST_CASE("a node that is being replaced is not a replica, and a joining node has nothing to lose") {
