@@ -154,7 +154,10 @@ Task<void> RingKeeper::tell_stranger(const RingNode& missed) {
   constexpr Duration kTellEvery = seconds(20);
   Instant& again = tell_again_[missed.id];
   if (!ask_stranger_ || env_.clock.now() < again) co_return;
-  const TellMissed told{missed.address, peer_address(info_.address, info_.peer_port)};
+  TellMissed told{missed.address, peer_address(info_.address, info_.peer_port)};
+  if (info_.is_witness)  // it issues no invitations
+    for (const RingNode& node : ring_->nodes())
+      if (node.id != missed.id && !node.tokens.empty()) told.there = peer_address(node.address, node.peer_port);
   const Instant deadline = env_.clock.now() + kLookEvery;
   const auto heard =
       co_await ask_stranger_(peer_address(missed.address, missed.peer_port), encode_question(told), deadline);

@@ -138,6 +138,21 @@ def cancel_on_witness():
 
 
 @test
+def witness_names_data_node():
+    """a witness sends the operator of an emptied node to the other data node, which can invite a replacement"""
+    with Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
+        one, two = ring.members
+        ring.join(ring.member(), one)
+        until("all three vote", lambda: sum(node["votes"] for node in nodes(one).values()) == 3)
+        one.kill()
+        two.kill()
+        shutil.rmtree(two.data)
+        two.start()
+        until("the witness has found it", lambda: "invite --replace" in two.words())
+        assert f"--join {one.address}:7000" in two.words(), two.words()
+
+
+@test
 def hung_disk():
     """with a witness, a driver's conditional writes continue while one data node's disk hangs, and that node catches up afterwards"""
     if not members.CAN_FILL:
