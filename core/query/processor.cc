@@ -19,6 +19,8 @@
 #include "core/query/paging_state.h"
 #include "core/query/processor_impl.h"
 #include "core/replication/replicas.h"
+#include "core/replication/stamp_gossip.h"
+#include "core/time/data_clock.h"
 
 namespace ringlet {
 
@@ -348,6 +350,11 @@ Task<Result<QueryResult>> Processor::change_schema(const cql::Statement& stateme
     CO_TRY(kept, co_await services_.before_loss(true, all->name, {}));
   } else if (const auto column = column_dropped_by(statement, *home().schema, planning)) {
     CO_TRY(kept, co_await services_.before_loss(true, column->keyspace, column->table + "." + column->name));
+    // Clocks that are behind the data count separately on each node, and the drop must be later than the others' writes.
+    if (Replicas* const replicas = services_.coordinator.replicas(); replicas != nullptr && home().stamps.behind()) {
+      const Timestamp of_peers{replicas->member().newest_stamp.load()};
+      continue_from(std::max(of_peers, newest_local_stamp(replicas->context())), home().stamps);
+    }
   }
   CO_TRY(QueryResult changed, co_await run_schema_statement(statement, home(), services_.catalog, planning));
   if (const auto* change = std::get_if<SchemaChange>(&changed.body)) services_.announce(*change);

@@ -1,5 +1,6 @@
 // DataClock: the time for readings that bring none. While the wall clock is behind the data, a shard's Stamps only count on from the
 // newest write. This clock adds the time that has elapsed, so that such readings keep their intervals.
+// Only a lone node uses it. The nodes of a ring would each count from their own start, and their timestamps would drift apart.
 //
 // Always holds
 //   - it is never below the Stamps, and goes back only when they do or when the wall clock is trusted

@@ -164,6 +164,28 @@ TEST_CASE("sim: a whole site starts and serves in 1970") {
   });
 }
 
+TEST_CASE("sim: a column that is dropped through another node stays dropped while all clocks are behind the data") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    for (size_t machine = 0; machine < 3; ++machine) {
+      co_await scene.run(machine, "UPDATE k.t SET v = 1 WHERE k = 0", Consistency::all);
+      scene.cluster.world(machine).clock.set_synchronized(false);
+      co_await scene.pass(seconds(5));
+    }
+    for (size_t machine = 0; machine < 3; ++machine) co_await scene.cluster.crash(machine);
+    for (size_t machine = 0; machine < 3; ++machine) {
+      scene.cluster.world(machine).clock.set_wall(Timestamp{100'000'000});
+      co_await scene.cluster.wake(machine, machine);
+    }
+    co_await scene.pass(seconds(10));
+    for (int i = 0; i < 300; ++i) co_await scene.run(0, "UPDATE k.t SET v = 2 WHERE k = 0", Consistency::all);
+    co_await scene.run(2, "ALTER TABLE k.t DROP v");
+    co_await scene.run(2, "ALTER TABLE k.t ADD v int");
+    co_await scene.expect(1, "SELECT count(v) FROM k.t WHERE k = 0", {0});
+    co_await scene.run(1, "UPDATE k.t SET v = 3 WHERE k = 1");
+    co_await scene.expect(0, "SELECT v FROM k.t WHERE k = 1", {3});
+  });
+}
+
 TEST_CASE("sim: a node that is cut off leaves its drivers with its peers marked up") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     Node& node = scene.cluster.node(0).node();

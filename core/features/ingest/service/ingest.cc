@@ -108,7 +108,8 @@ Task<Status> Ingest::join() {
 
 int64_t Ingest::arrival_ns() {
   const Clock& clock = node_.env().clock;
-  const Timestamp stamp = node_.shards()[kHome].stamps.next(), now = data_clock_.next(stamp, clock.now());
+  const Timestamp stamp = node_.shards()[kHome].stamps.next();
+  const Timestamp now = node_.is_alone() ? data_clock_.next(stamp, clock.now()) : stamp;
   const bool is_new_millisecond = now.raw / 1000 > stamp.raw / 1000;
   return arrivals_.next(now, !is_new_millisecond && ArrivalTimes::is_frozen(now, clock.wall()));
 }
@@ -380,7 +381,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   };
   if (std::ranges::any_of(batch.tables(), awaits_horizon)) [[unlikely]]
     co_await admission.await_horizon(context.deadline);
-  if (shard.stamps.behind()) [[unlikely]]
+  if (shard.stamps.behind() && node_.is_alone()) [[unlikely]]
     co_await advance_stamps();
 
   const bool reads_all = co_await may_hold_future_data();
