@@ -374,6 +374,8 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     Result<Bytes> bytes = convert(value, *column);
     if (!bytes && value.kind == Value::Kind::real && to.unknown == UnknownNames::add)
       return need_sibling(use.layout, *column, std::move(bytes).error());
+    if (!bytes && value.kind == Value::Kind::real && use.layout.may_have_sibling(*column))
+      bytes.error().detail += ", or let the rule add a column for fractions with `--unknown-members add`";
     if (!bytes) return fail(std::move(bytes).error());
     kept = keep(*bytes);
   }
