@@ -230,6 +230,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline, bool wi
   peer.failures = bytes ? 0 : std::min(peer.failures + 1, kFailuresUntilClosed);
   if (peer.failures == kFailuresUntilClosed) {
     peer.is_open = false;
+    peer.one_way_replies = 0;
     if (env_.clock.now() - peer.compared_at > kComparisonLasts) history_.note_unreachable(id);
     co_await publish();
   }

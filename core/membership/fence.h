@@ -49,6 +49,7 @@ class Fence final : public PeerFence {
   void report_version(const NodeVersion& own) { own_version_ = &own; }  // it outlives the fence
   std::optional<NodeVersion> version_of(const NodeId& peer) const;      // none without a current status
   bool has_failing_log(const NodeId& peer) const;                       // or this node
+  bool cannot_connect_here(const NodeId& peer) const;  // it replies, but its own check-ins do not arrive
 
   // On any shard's executor: whether a request must go to answer() instead of its usual receiver.
   bool intercepts(ShardId shard, const PeerRequest& request) const;
@@ -92,6 +93,8 @@ class Fence final : public PeerFence {
     int unreached = 0;  // check-ins in a row that did not reach its machine; counted up to 2
     std::optional<int64_t> wall_offset_us;  // its machine's clock minus Clock::now(); none while it does not reply
     bool is_clock_trusted = false;
+    int one_way_replies = 0;  // in a row since its last own check-in, and the time of the first
+    Instant one_way_since{};
     // The process that replied to the request sent at `reached_at`.
     uint64_t run = 0;
     std::string address;
@@ -128,6 +131,7 @@ class Fence final : public PeerFence {
   void take_heartbeat(const NodeId& peer, const CheckIn& reply);
   Task<void> record_response(NodeId peer, Result<Bytes> response);
   Task<void> add_heartbeat(NodeId peer, Bytes greeting, Instant deadline, CheckIn& reply);
+  void count_one_way_reply(const NodeId& peer);
   bool is_settled() const;
   RaftCalm raft_calm();
 

@@ -48,6 +48,7 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
     } else {
       twin = std::exchange(peers_[node].clone_address, {});
       compare_histories(node, *asked);
+      peers_[node].one_way_replies = 0;
       // Its last reply is outdated, and a takeover must not wait for the next periodic one.
       if (asked->status && asked->status->has_failing_log && !has_failing_log(node)) peers_[node].current.reset();
       if (peers_[node].run != asked->run) {  // it has restarted, and Raft waits for its reply

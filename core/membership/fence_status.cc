@@ -12,6 +12,8 @@ constexpr Duration kCheckInPause = millis(950), kCalmCheckInPause = millis(2450)
 constexpr Duration kStatusOverdueAfter = millis(400);  // a witness may be far away, and has until its timeout
 constexpr Duration kStatusLasts = seconds(7);          // in case the fence itself is held up
 constexpr Duration kCalmAfter = seconds(3);
+constexpr Duration kOneWayAfter = seconds(15);  // three of the slowest check-ins
+constexpr int kOneWayRepliesMin = 4;            // so that a pause of this process does not count
 
 }  // namespace
 
@@ -49,6 +51,20 @@ bool Fence::has_failing_log(const NodeId& peer) const {
   return status != nullptr && status->member.has_failing_log;
 }
 
+void Fence::count_one_way_reply(const NodeId& id) {
+  Peer& peer = peers_[id];
+  if (peer.one_way_replies == 0) peer.one_way_since = env_.clock.now();
+  peer.one_way_replies = std::min(peer.one_way_replies + 1, kOneWayRepliesMin);
+}
+
+bool Fence::cannot_connect_here(const NodeId& id) const {
+  const auto found = peers_.find(id);
+  if (found == peers_.end()) return false;
+  const Peer& peer = found->second;
+  return peer.is_open && peer.one_way_replies == kOneWayRepliesMin &&
+         peer.reached_at >= peer.one_way_since + kOneWayAfter;
+}
+
 Task<void> Fence::add_heartbeat(NodeId peer, Bytes greeting, Instant deadline, CheckIn& reply) {
   if (gates_.front().excluded.contains(peer)) co_return;
   PeerRequest request{};
@@ -62,6 +78,7 @@ Task<void> Fence::add_heartbeat(NodeId peer, Bytes greeting, Instant deadline, C
 
 void Fence::take_heartbeat(const NodeId& peer, const CheckIn& reply) {
   if (!reply.status || reply.heartbeat.empty() || reply.standing != Standing::member) return;
+  count_one_way_reply(peer);
   const auto message = decode_version_message(reply.version);
   const NodeVersion* const version = message ? std::get_if<NodeVersion>(&*message) : nullptr;
   peers_[peer].current = CurrentStatus{*reply.status, version != nullptr ? std::optional(*version) : std::nullopt};

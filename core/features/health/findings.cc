@@ -451,6 +451,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"failed_syncs", failed_syncs, true},
      {"write_mismatch", write_mismatch},
      {"majority_lost", majority_lost, true, "the ring has a majority again"},
+     {"peer_port_blocked", peer_port_blocked},
      {"peer_disk_fails", peer_disk_fails, true},
      {"takeover_blocked", takeover_blocked, true},
      {"one_current_copy", one_current_copy},

@@ -322,6 +322,9 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
         facts.nodes_with_failing_log.push_back(other.address);
         facts.is_only_copy_failing |= is_only_current_copy(*ring, other.id);
       }
+      if (Peers* const peers = node_.membership().peers();
+          peers != nullptr && peers->fence().cannot_connect_here(other.id))
+        facts.one_way_peers.push_back(other.address);
       if (sight.answers && std::abs(sight.clock_ahead_s) > std::abs(facts.other_time_ahead_s)) {
         facts.node_of_other_time = other.address;
         facts.other_time_ahead_s = sight.clock_ahead_s;

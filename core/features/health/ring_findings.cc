@@ -138,6 +138,18 @@ std::optional<Finding> majority_lost(const HealthFacts& facts) {
                  .is_local = false};
 }
 
+std::optional<Finding> peer_port_blocked(const HealthFacts& facts) {
+  if (facts.one_way_peers.empty() || facts.has_left_ring) return {};
+  return Finding{
+      .level = HealthLevel::bad,
+      .title = "This node cannot be reached from " + name_list(facts.one_way_peers) + ".",
+      .means =
+          "Its own connections work, but it counts as down there and misses writes and schema changes. Its requests at "
+          "QUORUM may time out.",
+      .todo = "Check that `ringlet ring` shows its right address, and that no firewall blocks its peer port.",
+      .is_local = false};
+}
+
 std::optional<Finding> peer_disk_fails(const HealthFacts& facts) {
   if (facts.nodes_with_failing_log.empty()) return {};
   return Finding{

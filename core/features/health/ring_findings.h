@@ -11,6 +11,7 @@ std::optional<Finding> rival_ring(const HealthFacts& facts);
 std::optional<Finding> older_copy(const HealthFacts& facts);
 std::optional<Finding> data_unavailable(const HealthFacts& facts);
 std::optional<Finding> majority_lost(const HealthFacts& facts);
+std::optional<Finding> peer_port_blocked(const HealthFacts& facts);
 std::optional<Finding> peer_disk_fails(const HealthFacts& facts);
 std::optional<Finding> nodes_silent(const HealthFacts& facts);
 std::optional<Finding> single_replica(const HealthFacts& facts);

@@ -86,8 +86,9 @@ struct HealthFacts {
   int64_t other_time_ahead_s = 0;                   // and how far
   std::vector<std::string> nodes_with_failing_log;  // other nodes, by their own report
   bool is_only_copy_failing = false;
-  std::vector<std::string> silent_nodes;  // addresses of the ring's other nodes that do not answer
-  DataSafety ring;                        // empty on a standalone node
+  std::vector<std::string> one_way_peers;  // which this node reaches, and which do not reach it
+  std::vector<std::string> silent_nodes;   // addresses of the ring's other nodes that do not answer
+  DataSafety ring;                         // empty on a standalone node
   WitnessLimits witness;
 
   std::vector<std::string> backup_problems;  // of schedules, each a sentence

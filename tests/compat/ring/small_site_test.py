@@ -153,6 +153,21 @@ def witness_names_data_node():
 
 
 @test
+def blocked_peer_port():
+    """a node that reaches its peers but cannot be reached says so, until its port is open again"""
+    if not members.CAN_CUT:
+        raise Skip("this machine does not allow a network namespace with iptables")
+    with Ring() as ring:
+        one, two, three = ring.members
+        assert rule("-A", one, three) and rule("-A", two, three)
+        until("it reports the blocked port", lambda: "peer_port_blocked" in findings(three))
+        assert three.ask("status").code == 1
+        assert "peer_port_blocked" not in findings(one)
+        ring.heal()
+        until("the finding ends", lambda: "peer_port_blocked" not in findings(three))
+
+
+@test
 def hung_disk():
     """with a witness, a driver's conditional writes continue while one data node's disk hangs, and that node catches up afterwards"""
     if not members.CAN_FILL:
