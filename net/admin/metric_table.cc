@@ -11,7 +11,7 @@ namespace ringlet::http {
 namespace {
 
 constexpr Metric kHealth[] = {
-    {"ringlet_healthy", "gauge", "", "1 while the node is healthy, as reported by `ringlet status` and /healthz.",
+    {"ringlet_healthy", "gauge", "", "1 while the node is healthy, as reported by `ringlet status`.",
      [](Samples& m) { m.add(m.report.health.healthy()); }},
     {"ringlet_finding", "gauge", "code",
      "1 while this health finding is active. /api/v1/health explains it and gives the remedy.",
