@@ -5,6 +5,7 @@
 #include "core/catalog/catalog.h"
 #include "core/features/backup/backup_job.h"
 #include "core/features/jobs/ring_jobs.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 
