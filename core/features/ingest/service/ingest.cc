@@ -14,6 +14,7 @@
 #include "core/query/write_admission.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
+#include "core/replication/stamp_gossip.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -58,6 +59,15 @@ ReadCommand rows_of(const Mutation& mutation) {
   command.range.slices.clear();
   for (const RowWrite& row : mutation.rows) command.range.slices.push_back({row.position, row.position + kPositionEnd});
   return command;
+}
+
+ArrivalLane arrival_lane(Node& node) {
+  const Replicas* const replicas = node.coordinator(kHome).replicas();
+  if (replicas == nullptr || !node.shards()[kHome].stamps.behind()) return {};
+  const RingRef ring = replicas->ring();
+  const Timestamp of_peers{replicas->member().newest_stamp.load()};
+  return {ring->find(node.info().host_id).value_or(NodeIndex{0}).raw, std::ssize(ring->nodes()),
+          std::max(of_peers, newest_local_stamp(replicas->context()))};
 }
 
 std::string rejected_table(const Rejection& rejection) {
@@ -111,7 +121,7 @@ int64_t Ingest::arrival_ns() {
   const Timestamp stamp = node_.shards()[kHome].stamps.next();
   const Timestamp now = node_.is_alone() ? data_clock_.next(stamp, clock.now()) : stamp;
   const bool is_new_millisecond = now.raw / 1000 > stamp.raw / 1000;
-  return arrivals_.next(now, !is_new_millisecond && ArrivalTimes::is_frozen(now, clock.wall()));
+  return arrivals_.next(now, !is_new_millisecond && ArrivalTimes::is_frozen(now, clock.wall()), arrival_lane(node_));
 }
 
 // Whatever any shard stamps after these points, such as the drop of a column, must be later than they are.
