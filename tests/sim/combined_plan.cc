@@ -218,6 +218,7 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"tls-key", kListener},
       {"tls-client-ca", kListener},
       {"insecure-listen", kListener},
+      {"device-subnet", kListener},
       {"admin-password-file", "it reads a real file, and logins decide only who may write"},
       {"join", kJoin},
       {"token", kJoin},
