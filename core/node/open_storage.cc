@@ -301,7 +301,7 @@ Task<Result<OpenedStorage>> open_storage(NodeParts& node, std::function<void()> 
   CO_TRY(node.strays, clear_strays(node.env.disk, manifest));
   if (node.strays.left.empty() && !manifest.dead.empty())
     CO_TRY_STATUS(co_await node.local->forget_dead(manifest.dead));
-  CO_TRY_STATUS(co_await node.clock_mark->load(!manifest.live.empty()));
+  CO_TRY_STATUS(co_await node.clock_mark->load(manifest.live));
   CO_TRY_STATUS(open_tables(node, manifest));
 
   make_features();

@@ -48,6 +48,7 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                        .manifest = manifest,
                        .on_full_snapshot = [&node] { return node.known_damage->accept_losses(); },
                        .on_restored = [&node](TableId table) { return node.known_damage->restored(table); },
+                       .cover_files = std::bind_front(&ClockMark::cover_files, node.clock_mark.get()),
                        .announce = [&node](const SchemaChange& change) { node.client_events.announce(change); },
                        .split =
                            [&node](std::vector<ManifestFile> files) {

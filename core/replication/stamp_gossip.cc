@@ -7,6 +7,15 @@
 #include "core/data/timestamps.h"
 
 namespace ringlet {
+namespace {
+
+// A node whose clock is not trusted may be the one that is wrong.
+int64_t believable_part(int64_t of_peer, Timestamp own, const Shard& shard) {
+  if (of_peer <= own.raw + kClocksApartMicros) return of_peer;
+  return std::min(of_peer, own.raw + (shard.timestamps.is_clock_trusted() ? kClocksApartMicros : kLongestOffMicros));
+}
+
+}  // namespace
 
 Timestamp newest_local_stamp(const ShardContext& context) {
   Timestamp newest{0};
@@ -16,14 +25,15 @@ Timestamp newest_local_stamp(const ShardContext& context) {
 }
 
 void record_peer_stamp(ShardContext& context, Timestamp newest) {
-  const int64_t believed = std::min(newest.raw, context.shard().stamps.next().raw + kClocksApartMicros);
+  const int64_t believed = believable_part(newest.raw, context.shard().stamps.next(), context.shard());
   for (int64_t known = context.member.newest_stamp; believed > known;)
     if (context.member.newest_stamp.compare_exchange_weak(known, believed)) break;
 }
 
 void mark_clock_stamps(const ShardContext& context, Mutation& copy) {
   const Timestamp at = newest_timestamp(copy);
-  copy.marks.ahead = at.raw <= std::max(context.member.newest_stamp.load(), newest_local_stamp(context).raw);
+  const Timestamp local = newest_local_stamp(context), own = std::max(local, context.env.clock.wall());
+  copy.marks.ahead = at <= local || at.raw <= believable_part(context.member.newest_stamp, own, context.shard());
   copy.marks.given = copy.marks.ahead && at > context.env.clock.wall();
 }
 

@@ -89,6 +89,7 @@ class Restore {
   Task<void> clear_replaced();
   Task<void> let_go();
   Status open_copies(std::vector<ManifestFile>& added);
+  Task<Status> cover_timestamps();
   Task<void> show_files();
   void remove_copies();
   Task<void> give_up_copies();

@@ -171,11 +171,11 @@ Task<Status> Restore::commit() {
   if (status) status = co_await hold_tables();
   if (status) status = co_await keep_late_writes();
   std::vector<ManifestFile> added;
-  const auto open = [&] {
-    if (status) status = open_copies(added);
-    if (!status) remove_copies();
-  };
-  co_await run_on(parts_.env.background, open);
+  const auto open = [&] { return open_copies(added); };
+  if (status) status = co_await run_on(parts_.env.background, open);
+  if (status) status = co_await cover_timestamps();
+  const auto remove = [this] { remove_copies(); };
+  if (!status) co_await run_on(parts_.env.background, remove);
   if (status && (!added.empty() || request_.replace)) {
     ManifestEdit edit = edit_of(added);
     notice.write_to(edit);
@@ -284,6 +284,15 @@ ManifestEdit Restore::edit_of(const std::vector<ManifestFile>& added) const {
       edit.outlives = true;
     }
   return edit;
+}
+
+// This node's clock may be behind the restored rows, now or after a restart, and later writes must still win.
+Task<Status> Restore::cover_timestamps() {
+  std::vector<Timestamp> newest_by_file;
+  for (const auto& shares : shares_)
+    for (const Share& share : shares)
+      for (const auto& file : share.files) newest_by_file.push_back(file->statistics().max_timestamp);
+  return parts_.cover_files(std::move(newest_by_file), std::max(snapshot_.taken_at, told_.through));
 }
 
 // Makes the files visible to reads, in each shard for all tables at once.

@@ -7,6 +7,8 @@ namespace ringlet {
 
 // Steps of a clock and differences between clocks up to this size are normal.
 inline constexpr int64_t kClockStepMicros = 10'000'000;
+// While the node's clock is behind the data, clients know the time better, and the node may have been off for this long.
+inline constexpr int64_t kLongestOffMicros = int64_t{3653} * 86400 * 1'000'000;
 
 constexpr bool is_in_future(Timestamp at, Timestamp now) { return at.raw > now.raw + kClockStepMicros; }
 

@@ -1,10 +1,23 @@
 // Each call reads the wall clock once for WriteOrder.
 #include "core/time/timestamp_policy.h"
 
+#include <cstdlib>
+
 #include "core/data/horizons.h"
 #include "core/data/timestamps.h"
+#include "core/time/data_clock.h"
 
 namespace ringlet {
+namespace {
+
+// A fast client is at most kClocksApartMicros ahead of the node that took its write. Data that is further ahead than that shows that
+// this node's clock may be behind, as when it has joined a ring or was sent restored rows.
+void note_stored_ahead(Timestamp at, const Clock& clock, Stamps& stamps) {
+  stamps.note_ahead(at);
+  if (at.raw > std::max(clock.wall(), stamps.newest()).raw + kClocksApartMicros && !clock.trusted()) stamps.note(at);
+}
+
+}  // namespace
 
 NodeTime TimestampPolicy::time() {
   const Timestamp wall = clock_.wall();
@@ -13,8 +26,15 @@ NodeTime TimestampPolicy::time() {
 
 void TimestampPolicy::begin(Timestamp newest, Timestamp newest_ahead) {
   stamps_.begin(newest);
-  stamps_.note_ahead(newest_ahead);
+  note_stored_ahead(newest_ahead, clock_, stamps_);
   order_.begin(stamps_.newest_ahead());
+}
+
+void TimestampPolicy::raise(Timestamp newest, Timestamp newest_ahead) {
+  continue_from(newest, stamps_);
+  stamps_.note(newest);
+  stamps_.note_ahead(newest_ahead);
+  if (newest_ahead > clock_.wall()) order_.begin(stamps_.newest_ahead());
 }
 
 void TimestampPolicy::forget_future(Timestamp now) {
@@ -30,6 +50,10 @@ void TimestampPolicy::continue_above(Timestamp at) {
 WriteStamp TimestampPolicy::propose(Timestamp client_default, ClientClock& client, Timestamp wall) {
   WriteStamp stamp{.at = client_default, .by = client.has_node_time ? StampedBy::importer : StampedBy::client};
   if (client_default.raw < 0) return stamp;  // the protocol allows any number, but no clock shows a time before 1970
+  // If the driver is as far behind the data as the node, no translation helps. A replica can have the node's own timestamp raised.
+  if (client_default.raw < stamps_.newest().raw - kClocksApartMicros &&
+      std::abs(client_default.raw - wall.raw) <= kClocksApartMicros && stamps_.behind(wall)) [[unlikely]]
+    return {.at = stamps_.next(), .by = StampedBy::node};
   const int64_t monotonic = clock_.now().nanos / 1000;
   client.follow_steps(wall.raw - monotonic);
   stamp.client_behind_us = client.behind_by(client_default.raw, wall.raw);
@@ -76,6 +100,7 @@ Timestamp TimestampPolicy::place_copy(const Mutation& mutation) {
   const std::optional<Timestamp> needed = order_.needed_by(mutation.token, copy, time());
   order_.record(mutation.token, copy);
   advance_stamps(copy);
+  if (copy.marks.ahead) note_stored_ahead(copy.at, clock_, stamps_);
   return needed.value_or(kNoTimestamp);
 }
 

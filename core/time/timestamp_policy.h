@@ -19,7 +19,8 @@ class TimestampPolicy {
 
   // Before the first write: Stamps::newest() and Stamps::newest_ahead() of the stored data.
   void begin(Timestamp newest, Timestamp newest_ahead);
-  void forget_future(Timestamp now);  // the clock is right, so timestamps ahead of it were wrong
+  void raise(Timestamp newest, Timestamp newest_ahead);  // the same for data that is added later
+  void forget_future(Timestamp now);                     // the clock is right, so timestamps ahead of it were wrong
   // Places later writes above `at`, unless that is deliberately far ahead.
   void continue_above(Timestamp at);
 

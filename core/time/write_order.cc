@@ -12,8 +12,6 @@
 namespace ringlet {
 namespace {
 
-// While the node's clock is behind the data, clients know the time better, and the node may have been off for this long.
-constexpr int64_t kLongestOffMicros = int64_t{3653} * 86400 * 1'000'000;
 constexpr int64_t kSameDistanceMicros = 200'000, kDissentCountsMicros = 2'000'000, kDissentEndsMicros = 10'000'000;
 // A burst of writes may be translated to slightly beyond the wall clock (client_clock.h).
 constexpr int64_t kBurstMicros = 10'000;

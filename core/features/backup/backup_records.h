@@ -28,7 +28,7 @@ using ObjectId = Uuid;  // 16 bytes of a hash
 struct BackupHead {
   Uuid id;
   std::string name;
-  Timestamp taken_at{0};  // only shown
+  Timestamp taken_at{0};
   std::string schedule;   // empty: a person asked for it
   uint64_t sequence = 0;  // in that schedule
   Bytes key_id;           // empty: it is not encrypted

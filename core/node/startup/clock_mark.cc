@@ -8,6 +8,8 @@
 #include "core/base/planted.h"
 #include "core/data/time_text.h"
 #include "core/data/timestamps.h"
+#include "core/env/run_on.h"
+#include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
 namespace {
@@ -29,6 +31,15 @@ Result<ClockNumbers> decode_numbers(BytesView bytes, std::string_view name) {
   return decode_record<ClockNumbers>(bytes, clock_numbers_fields, "metadata.db: the setting " + std::string(name));
 }
 
+// The engine reports a file that does not open.
+std::vector<Timestamp> read_newest_timestamps(Disk& disk, const std::vector<ManifestFile>& files) {
+  std::vector<Timestamp> newest;
+  for (const ManifestFile& file : files)
+    if (const auto reader = SstableReader::open(disk, file.table, file.id, SstableAccess::background, nullptr))
+      newest.push_back((*reader)->statistics().max_timestamp);
+  return newest;
+}
+
 }  // namespace
 
 ClockMark::ClockMark(Env& env, LocalStore& local, Timestamp built)
@@ -38,13 +49,19 @@ ClockMark::ClockMark(Env& env, LocalStore& local, Timestamp built)
       built_(built),
       time_(env.clock, [this] { return newest(); }) {}
 
-Task<Status> ClockMark::load(bool has_files) {
+Task<Status> ClockMark::load(const std::vector<ManifestFile>& live) {
+  const bool has_files = !live.empty();
   CO_TRY(const auto newest, co_await local_.setting(std::string(kNewest)));
   if (newest) {
     CO_TRY(const auto numbers, decode_numbers(*newest, kNewest));
     found_ = numbers[0];
     log_counts_from_ = static_cast<uint64_t>(numbers[1]);
     found_ahead_ = numbers[2];
+  } else if (has_files) {  // metadata.db was rebuilt
+    const auto read = [&] { return read_newest_timestamps(env_.disk, live); };
+    const TimeInFiles in_files = judge_files(co_await run_on(env_.background, read), Timestamp{0});
+    found_ = in_files.newest.raw;
+    found_ahead_ = in_files.newest_ahead.raw;
   }
   // Without a stored time there may be files of any age: purging starts from 0, and follows the clock once it has held.
   PurgeTime purge{has_files ? 0 : env_.clock.wall().raw, 0, 0};
@@ -85,6 +102,26 @@ Task<Status> ClockMark::begin(Shards& shards, CommitLog& log) {
   (void)co_await settle();  // the disk may be full: tried again at the next look
   warn_if_behind();
   co_return Status{};
+}
+
+TimeInFiles ClockMark::judge_files(std::span<const Timestamp> newest_by_file, Timestamp saved_at) const {
+  const ClockTrust trust = time_.trust();
+  const Timestamp now = trust == ClockTrust::trusted ? time_.now() : std::max({time_.now(), built_, newest()});
+  return time_in_files(newest_by_file, saved_at, now, trust);
+}
+
+Task<Status> ClockMark::cover_files(std::vector<Timestamp> newest_by_file, Timestamp saved_at) {
+  const TimeInFiles in_files = judge_files(newest_by_file, saved_at);
+  MUST(shards_ != nullptr && in_files.newest <= in_files.newest_ahead);
+  if (in_files.newest_ahead == Timestamp{0}) co_return Status{};
+  auto raise = [&in_files](Shard& shard) -> Task<void> {
+    shard.timestamps.raise(in_files.newest, in_files.newest_ahead);
+    co_return;
+  };
+  co_await shards_->visit_all(raise);
+  warn_if_behind();
+  auto [name, value] = with_flush();
+  co_return co_await local_.set_setting(std::move(name), std::move(value));
 }
 
 Timestamp ClockMark::newest() const {

@@ -13,6 +13,7 @@
 #include "core/env/task.h"
 #include "core/storage/metadata/local_store.h"
 #include "core/storage/shard/shard.h"
+#include "core/time/time_in_files.h"
 #include "core/time/time_service.h"
 
 namespace ringlet {
@@ -23,9 +24,12 @@ class ClockMark final : public PeriodicService {
   ClockMark(Env& env, LocalStore& local, Timestamp built);
 
   // load(), replayed() for each mutation in the log, begin(): in this order, before the first write.
-  Task<Status> load(bool has_files);
+  Task<Status> load(const std::vector<ManifestFile>& live);
   void replayed(const Mutation& mutation, LogPosition end);  // on whatever thread replays
   Task<Status> begin(Shards& shards, CommitLog& log);
+
+  // Before restored files become visible: places later writes above them, durably (core/time/time_in_files.h).
+  Task<Status> cover_files(std::vector<Timestamp> newest_by_file, Timestamp saved_at);
 
   Task<Status> store();   // at a clean stop, when no stamp will follow
   Task<Status> settle();  // the clock may be trusted by now: what lies ahead of it then counts no more
@@ -35,6 +39,7 @@ class ClockMark final : public PeriodicService {
 
  private:
   Timestamp newest() const;  // any thread
+  TimeInFiles judge_files(std::span<const Timestamp> newest_by_file, Timestamp saved_at) const;
   Task<void> run() override;
   Task<Status> store_purge_time();
   void warn_if_behind();
