@@ -56,7 +56,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_rejection_requests(routes_, node.service<ingest::Ingest>().kept_rejections(), node.service<ingest::MqttIngest>());
   routes_.begin_section("Monitoring");
   add_status_requests(routes_, reporter_, commands_);
-  add_health_requests(routes_, node, health);
+  add_health_requests(routes_, reporter_, health);
   add_table_requests(routes_, reporter_);
   add_log_requests(routes_, node);
   add_reference_requests(routes_);
@@ -99,6 +99,11 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_restart_requests(relay_.routes(), node, health, process_);
   add_restart_lock(relay_.routes(), node);
   add_firmware_requests(relay_.routes(), node.env());
+}
+
+Task<void> AdminApi::join() {
+  co_await snapshots_.join();
+  co_await reporter_.join();
 }
 
 }  // namespace ringlet::http

@@ -29,9 +29,9 @@ class AdminApi {
   Task<Response> handle(const Request& request, Exposure exposure) const { return routes_.handle(request, exposure); }
   bool is_streamed(const Request& head) const { return routes_.is_streamed(head); }
   bool is_for_devices(const Request& request) const { return routes_.is_for_devices(request); }
-  PeerService& relay() { return relay_; }          // serves the requests that other nodes relay
-  void stop() { commands_.stop(); }                // long work ends at its next step
-  Task<void> join() { return snapshots_.join(); }  // after the node has stopped
+  PeerService& relay() { return relay_; }  // serves the requests that other nodes relay
+  void stop() { commands_.stop(); }        // long work ends at its next step
+  Task<void> join();                       // after the node has stopped
 
  private:
   Reporter reporter_;

@@ -25,11 +25,10 @@ Json finding_json(const Finding& finding) {
   return json;
 }
 
-Task<Response> show_health(Node& node, HealthMonitor& monitor) {
-  if (const Status disk = co_await wait_for_disk(node.env().clock, monitor); !disk) co_return refuse(disk.error());
-  const auto verdict = co_await monitor.look();
+Task<Response> show_health(Reporter& reporter) {
+  const auto verdict = co_await reporter.verdict();
   if (!verdict) co_return refuse(verdict.error());
-  co_return Response{.body = dump(health_json(*verdict, node))};
+  co_return Response{.body = dump(health_json(*verdict, reporter.node()))};
 }
 
 Json points_json(const std::vector<float>& points, Series series) {
@@ -107,7 +106,8 @@ Json health_json(const Verdict& verdict, const Node& node) {
   return json;
 }
 
-void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor) {
+void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& monitor) {
+  Node& node = reporter.node();
   routes.add(
       RouteSpec("GET", "/api/v1/health", Need::login,
                 "Checks the node's health and reports each finding with its remedy.")
@@ -115,7 +115,7 @@ void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor) {
           .returns(
               "`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
               "`title`, `since_ms`, `means`, `todo`, `manual` (a link to the section that explains it) and `action`."),
-      [&](const Request&) { return show_health(node, monitor); });
+      [&](const Request&) { return show_health(reporter); });
   routes.add(
       RouteSpec("GET", "/api/v1/history", Need::login, "Returns the data of the web console's charts.")
           .parameter("step", "integer", "Seconds per point: 1 (the default), 12, 288 or 2016.")

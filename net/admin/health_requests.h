@@ -10,11 +10,12 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "core/features/health/health_monitor.h"
+#include "net/admin/node_report.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
 
 nlohmann::ordered_json health_json(const Verdict& verdict, const Node& node);
-void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor);
+void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& monitor);
 
 }  // namespace ringlet::http

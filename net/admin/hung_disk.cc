@@ -16,15 +16,12 @@ bool is_disk_late(const Clock& clock, const HealthMonitor& monitor) { return mon
 
 bool is_disk_hung(const Clock& clock, const HealthMonitor& monitor) { return monitor_lag(clock, monitor) > kHungAfter; }
 
-Task<Status> wait_for_disk(const Clock& clock, const HealthMonitor& monitor) {
-  const Instant wait_at_least = clock.now() + kLateAfter;
-  while (is_disk_late(clock, monitor)) {
-    if (is_disk_hung(clock, monitor) && clock.now() >= wait_at_least)
-      co_return fail(
-          Errc::unavailable,
-          "the node cannot report its state, because its disk is not responding: check the disk or memory card");
-    co_await Executor::current()->sleep_until(clock.now() + kCheckEvery);
-  }
+Task<Status> HungDiskGuard::wait_briefly(Instant begun) {
+  if (is_disk_hung(clock_, monitor_) && clock_.now() >= begun + kLateAfter)
+    co_return fail(
+        Errc::unavailable,
+        "the node cannot report its state, because its disk is not responding: check the disk or memory card");
+  co_await finished_.wait_until(clock_.now() + kCheckEvery);
   co_return Status{};
 }
 

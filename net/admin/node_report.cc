@@ -8,7 +8,6 @@
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/upkeep/flash_meter.h"
-#include "net/admin/hung_disk.h"
 
 namespace ringlet::http {
 namespace {
@@ -66,8 +65,11 @@ size_t NodeReport::memtable_bytes() const {
   return sum;
 }
 
-Task<Result<NodeReport>> Reporter::report() {
-  CO_TRY_STATUS(co_await wait_for_disk(node_.env().clock, health_));
+Task<Result<NodeReport>> Reporter::report() { return guard_.run(gather()); }
+
+Task<Result<Verdict>> Reporter::verdict() { return guard_.run(health_.look()); }
+
+Task<Result<NodeReport>> Reporter::gather() {
   NodeReport report;
   report.cql = co_await cql_();
   auto ask = [&report](Shard& shard) -> Task<Status> {

@@ -12,6 +12,7 @@
 #include "core/features/uplink/uplinks.h"
 #include "core/node/node.h"
 #include "core/snapshot/backups.h"
+#include "net/admin/hung_disk.h"
 
 namespace ringlet::http {
 
@@ -78,18 +79,24 @@ class Reporter {
         health_(health),
         rollups_(rollups),
         cql_(std::move(cql)),
-        started_(node.env().clock.now()) {}
+        started_(node.env().clock.now()),
+        guard_(node.env().clock, health) {}
 
   Node& node() const { return node_; }
   Task<Result<NodeReport>> report();
+  Task<Result<Verdict>> verdict();
+  Task<void> join() { return guard_.join(); }
 
  private:
+  Task<Result<NodeReport>> gather();
+
   Node& node_;
   HostProbe& probe_;
   HealthMonitor& health_;
   const Rollups& rollups_;
   const CqlCounter cql_;
   const Instant started_;
+  HungDiskGuard guard_;
 };
 
 }  // namespace ringlet::http

@@ -23,8 +23,11 @@ struct QuietProbe final : HostProbe {
 
 struct Watched {
   explicit Watched(NodeScene& scene)
-      : monitor(scene.node, probe, {}), routes([](const http::Request&, http::Need) { return everybody(); }) {
-    http::add_health_requests(routes, scene.node, monitor);
+      : monitor(scene.node, probe, {}),
+        rollups(scene.node),
+        reporter(scene.node, probe, monitor, rollups, {}),
+        routes([](const http::Request&, http::Need) { return everybody(); }) {
+    http::add_health_requests(routes, reporter, monitor);
   }
   Task<void> start() { CHECK((co_await monitor.start()).has_value()); }
   Task<void> stop() {
@@ -39,6 +42,8 @@ struct Watched {
 
   QuietProbe probe;
   HealthMonitor monitor;
+  Rollups rollups;
+  http::Reporter reporter;
   http::Routes routes;
 };
 
@@ -49,13 +54,31 @@ bool found(const Verdict& verdict, std::string_view code) {
 }  // namespace
 
 TEST_SUITE("health of a node") {
+  TEST_CASE("a request for the node's state gets an error if the disk begins to hang while it runs") {
+    with_node({}, [](NodeScene& scene) -> Task<void> {
+      Watched watched(scene);
+      co_await watched.start();
+      co_await scene.pass(seconds(3));
+      co_await watched.stop();  // it falls behind, as it does on a disk that hangs
+      http::HungDiskGuard guard(scene.node.env().clock, watched.monitor);
+      bool has_started = false;
+      const auto hang = [&]() -> Task<Status> {
+        has_started = true;
+        co_await scene.pass(seconds(30));
+        co_return Status{};
+      };
+      const Status asked = co_await guard.run(hang());
+      CHECK(has_started);
+      CHECK((!asked && asked.error().detail.contains("disk is not responding")));
+      co_await guard.join();
+    });
+  }
+
   TEST_CASE("after a clock repair the future time does not return when the clock loses its synchronization") {
     with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY)"}}, [](NodeScene& scene) -> Task<void> {
       Watched watched(scene);
-      const Rollups rollups(scene.node);
       DataSets data_sets(scene.node, {});
-      http::Reporter reporter(scene.node, watched.probe, watched.monitor, rollups, {});
-      http::FileCommands commands(reporter, data_sets);
+      http::FileCommands commands(watched.reporter, data_sets);
       commands.add_to(watched.routes);
 
       constexpr int64_t kYearSeconds = 365 * 86'400;
