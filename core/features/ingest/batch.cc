@@ -422,8 +422,9 @@ Status Batch::take_with_sibling(const Value& value, const Column& column, const 
   }
   const Layout& layout = use.layout;
   if (to.unknown == UnknownNames::reject)
-    return fail(with_advice(Errc::invalid, full_name(*layout.table) + " has no column " + excerpt(field.name),
-                            kUnknownMemberAdvice));
+    return fail(with_advice(
+        Errc::invalid, full_name(*layout.table) + " has no column " + excerpt(layout.column_name(field.name, is_tag)),
+        kUnknownMemberAdvice));
   const bool is_per_series = layout.keys.front().source == KeySource::series && layout.table->has_clustering();
   const TypeKind type = to.charts_states ? natural_type_with_states(field.value) : natural_type(field.value);
   NeededColumn needed{layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : type, is_tag && is_per_series};
