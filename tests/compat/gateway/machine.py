@@ -137,7 +137,7 @@ class Gateway:
 
     def settle(self):
         """Waits for the node that knows its address: if that comes late, the node starts a second time."""
-        self.ready(after=self.hear("this gateway is ").end())
+        self.ready(after=self.hear("starting the node at ").end())
 
     def monitor(self, command):
         """Runs a command of QEMU's monitor."""
