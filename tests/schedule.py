@@ -2,12 +2,13 @@
 
 Three lanes run side by side, each doing one thing at a time in the order of the table:
 
-  builds       what the groups need                      idle priority
+  builds       what the groups need                      low priority
   foreground   `ci` groups, whose tests use real time    normal priority
   background   `idle` groups, whose tests do not         idle priority
 
-A job with idle priority gets only the processor time that the foreground leaves, so a foreground group has the same timing
-as when it runs alone. `long` groups run last, one at a time, with nothing beside them. The name `release` stands for the long groups
+Each priority gets about a tenth of the processor beside the next higher one, and all that it leaves. So a foreground group has nearly
+its own timing, and builds seldom alternate with background groups on a core, which costs a fifth more time in cache misses.
+`long` groups run last, one at a time, with nothing beside them. The name `release` stands for the long groups
 with the lanes and settings of tests/release.txt, which has a second foreground lane, `devices`.
 """
 
@@ -29,6 +30,7 @@ AUTOGROUP = Path("/proc/self/autogroup")
 GRACE_SECONDS = 20  # between SIGTERM and SIGKILL
 REPORT_EVERY_SECONDS = 60
 FOREGROUND = {"ci", "devices"}
+NORMAL, LOW, IDLE = 0, 10, 19  # nice values
 
 
 @dataclass
@@ -61,18 +63,18 @@ def read_groups() -> dict[str, Group]:
     return groups
 
 
-def lower_priority() -> None:
-    """Where Linux shares the processor between sessions (autogroups), the job also gets a session with the lowest share."""
-    os.nice(19)
+def lower_priority(nice: int) -> None:
+    """Where Linux shares the processor between sessions (autogroups), the job also gets a session with that share."""
+    os.nice(nice)
     with contextlib.suppress(OSError):  # some sandboxes refuse it; the nice value remains
-        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+        os.sched_setscheduler(0, os.SCHED_IDLE if nice == IDLE else os.SCHED_BATCH, os.sched_param(0))
     if not os.access(AUTOGROUP, os.W_OK):
         os.setpgrp()
         return
     os.setsid()
     for _ in range(20):  # without root, the kernel accepts ten such writes a second
         with contextlib.suppress(OSError):
-            AUTOGROUP.write_text("19")
+            AUTOGROUP.write_text(str(nice))
             return
         time.sleep(0.1)
 
@@ -80,12 +82,12 @@ def lower_priority() -> None:
 class Job:
     """A command in a process group of its own, which appends to its group's log."""
 
-    def __init__(self, group: Group, command: list[str], is_idle: bool, built: str = "") -> None:
+    def __init__(self, group: Group, command: list[str], nice: int, built: str = "") -> None:
         self.group, self.began, self.charged_seconds = group, time.monotonic(), 0.0
         with group.log.open("ab") as log:
             self.process = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **group.settings, "RINGLET_BUILT": built},
-                preexec_fn=lower_priority if is_idle else os.setpgrp)
+                preexec_fn=os.setpgrp if nice == NORMAL else lambda: lower_priority(nice))
 
     def seconds(self) -> float:
         return time.monotonic() - self.began
@@ -138,13 +140,13 @@ class Schedule:
             elif group.unbuilt and "build" not in self.jobs:
                 self.say(f"building {group.unbuilt[0]}")
                 words = group.unbuilt[0].replace(":", ",").split(",")
-                is_idle = has_foreground and bool(self.built)  # every lane waits for the first build
-                self.jobs["build"] = Job(group, ["toolchains/build.sh", *words], is_idle)
+                nice = LOW if has_foreground and self.built else NORMAL  # every lane waits for the first build
+                self.jobs["build"] = Job(group, ["toolchains/build.sh", *words], nice)
             elif not group.unbuilt and group.when not in self.jobs:
                 self.waiting.remove(group)
                 self.say(f"running {group.name}")
-                is_idle = has_foreground and group.when == "idle"
-                self.jobs[group.when] = Job(group, [f"tests/groups/{group.name}.sh"], is_idle, " ".join(group.needs))
+                nice = IDLE if has_foreground and group.when == "idle" else NORMAL
+                self.jobs[group.when] = Job(group, [f"tests/groups/{group.name}.sh"], nice, " ".join(group.needs))
 
     def finish(self, group: Group, succeeded: bool) -> None:
         group.outcome = outcome_of(group.log.read_text(errors="replace"), succeeded)
@@ -159,7 +161,7 @@ class Schedule:
 
     def collect(self, lane: str, job: Job, seconds: float) -> None:
         group, cpu_before = job.group, cpu_seconds_of_ended_jobs()
-        if lane in FOREGROUND or FOREGROUND.isdisjoint(self.jobs):  # the limit of a background group counts only while it can run
+        if lane in FOREGROUND or len(self.jobs) == 1:  # the limit of a background group counts only while it can run
             job.charged_seconds += seconds
         if lane != "build" and job.charged_seconds > 60 * group.minutes and job.process.poll() is None:
             job.stop()

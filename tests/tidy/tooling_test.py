@@ -169,11 +169,11 @@ def broken_build():
 
 @test
 def overlap():
-    """a build and a background group run beside a foreground group, at the lowest priority"""
+    """a build and a background group run beside a foreground group, at a low and the lowest priority"""
     waits = f"until [ -s built ] && [ -s ran ]; do sleep 0.05; done; echo nice $(nice) $(cat built ran); {PASSES}"
     groups = {"front ci 1 first:x": waits, "back idle 1 second:y": f"nice >ran; {PASSES}"}
     code, _, out = scheduled(groups, build='[ "$1" = first ] || nice >built')
-    assert code == 0 and f"nice {os.nice(0)} 19 19" in out, out
+    assert code == 0 and f"nice {os.nice(0)} {min(19, os.nice(0) + 10)} 19" in out, out
 
 
 def share_a_unit(first, second, headers=None):
