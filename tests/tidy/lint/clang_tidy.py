@@ -17,6 +17,7 @@ from units import Sources
 PASSED = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "ringlet/clang-tidy"
 CONFIGURATION = Path("tests/tidy/lint/clang-tidy.yaml")
 FILES_MAX = 48  # in one run
+STANDARD_HEADERS = "algorithm atomic cmath coroutine deque expected functional list map memory optional ranges set span string variant vector"
 COMMAND = ["clang-tidy-22", "--quiet", f"--config-file={CONFIGURATION}"]
 FLAGS = ["--target=x86_64-linux-gnu", "--sysroot=build/sysroot/amd64", "-std=c++23", "-I.", "-Ibuild/release/generated"]
 FLAGS += ["-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS", "-fno-caret-diagnostics"]
@@ -36,13 +37,21 @@ def build_generated_includes(sources: Sources, paths: list[str]) -> None:
         subprocess.run(["toolchains/build.sh", "release", *missing], check=True)
 
 
-def findings_of(text: str, paths: list[str]) -> str:
+def precompile_standard_headers(folder: str) -> list[str]:
+    """Returns the flags that use them."""
+    source = Path(folder, "standard.h")
+    source.write_text("".join(f"#include <{name}>\n" for name in STANDARD_HEADERS.split()))
+    subprocess.run(["clang++-22", *FLAGS, "-fpch-instantiate-templates", "-xc++-header", source, "-o", f"{source}.pch"], check=True)
+    return ["-include-pch", f"{source}.pch"]
+
+
+def findings_of(text: str, paths: list[str], more_flags: list[str]) -> str:
     """What clang-tidy says about `paths` when it compiles `text`; empty if they pass."""
     with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
         unit.write(text)
         unit.flush()
         only = json.dumps([{"name": f"/{path}"} for path in paths])
-        command = [*COMMAND, f"--line-filter={only}", unit.name, "--", *FLAGS]
+        command = [*COMMAND, f"--line-filter={only}", unit.name, "--", *FLAGS, *more_flags]
         outcome = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     return "" if outcome.returncode == 0 else outcome.stdout or f"clang-tidy exited with {outcome.returncode}"
 
@@ -64,12 +73,13 @@ def clang_tidy(paths: list[str]) -> bool:
     runs += [(sources.text_of([header]), [header]) for header in sorted(headers)]
 
     def passes(run: tuple[str, list[str]]) -> bool:
-        if findings := findings_of(*run):
+        if findings := findings_of(*run, precompiled):
             print(findings)
             return False
         for path in run[1]:
             stamps[path].touch()
         return True
 
-    with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 1))) as pool:
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 1))) as pool:
+        precompiled = precompile_standard_headers(folder) if len(runs) > 1 else []
         return all(list(pool.map(passes, runs)))
