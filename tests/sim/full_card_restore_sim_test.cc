@@ -84,6 +84,7 @@ TEST_CASE("sim: a backup of full cards restores onto as many empty ones of that 
   };
   for (Case one : {Case{1, INT_MAX, {0}}, Case{1, 640, {8, 30, 60, 90, 120}}, Case{3, 640, {0, 40}},
                    Case{3, INT_MAX, {40}, 2}, Case{3, INT_MAX, {0}, 1}}) {
+    if (cut_stride() > 1 && one.machines > 1 && one.factor != 2) continue;  // one ring is enough for the sanitizer
     const ClusterOptions options{.machines = one.machines, .factor = one.factor};
     std::optional<DiskState> image;
     run_cluster(1, options, [&](SimCluster& cluster) { return move_full_cards(cluster, one.rows, image, 0); });
