@@ -12,7 +12,7 @@ export no_proxy=localhost,127.0.0.1,127.0.0.0/8,::1${no_proxy:+,$no_proxy}
 
 # Names and lines in sanitizers' reports.
 symbolizer=$(command -v llvm-symbolizer-19 || true)
-export ASAN_OPTIONS="external_symbolizer_path=$symbolizer" UBSAN_OPTIONS="print_stacktrace=1" \
+export ASAN_OPTIONS="external_symbolizer_path=$symbolizer:handle_sigill=1" UBSAN_OPTIONS="print_stacktrace=1" \
   TSAN_OPTIONS="external_symbolizer_path=$symbolizer"
 
 # keep_freed_memory: for the simulator, which otherwise spends up to a third of its time on getting the same pages from the kernel again.

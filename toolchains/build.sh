@@ -23,7 +23,7 @@ log=build/configure-$preset.log
 # Ninja runs CMake again when a source file or a CMake file changes. It does not watch the presets and the sysroot.
 stamp=build/$preset/configured
 inputs() { cat CMakePresets.json toolchains/sysroot.{sh,lock} toolchains/packages/sysroot.txt | sha256sum && pwd -P && cat "build/sysroot/$arch/.stamp"; }
-case $preset in aarch64) arch=arm64 ;; armhf) arch=armhf ;; *) arch=amd64 ;; esac
+case $preset in aarch64) arch=arm64 ;; armhf*) arch=armhf ;; *) arch=amd64 ;; esac
 if [ ! -f "$stamp" ] || [ "$(inputs 2>&1)" != "$(cat "$stamp")" ]; then
   cmake --preset "$preset" >"$log" 2>&1 || { tail -30 "$log" >&2; die "cmake --preset $preset failed: $root/$log"; }
   inputs >"$stamp"

@@ -1,7 +1,7 @@
 # Precompiled headers: three fifths of a file's compile time were spent on reading the same headers again.
 #
-# A set holds the standard headers and those of ours that most files of its users include anyway, so a change of a header compiles few files
-# more than it has to. The preset `debug` has none: a file that forgot an include is told there.
+# A set holds the standard headers and those of ours that several units of its users include. A change of one of them compiles all of
+# those users. The preset `debug` has no sets, so it reports a missing include.
 set(RINGLET_STANDARD_HEADERS algorithm array atomic bit charconv chrono cmath coroutine cstdint cstdio cstring deque expected functional list map
                              memory optional ranges set span string string_view unordered_map utility variant vector)
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT RINGLET_SANITIZE)
@@ -40,27 +40,30 @@ endfunction()
 
 set(data core/data/schema.h core/data/mutation.h core/env/env.h)
 set(storage core/storage/engine.h core/storage/sstable/sstable.h core/storage/log/commit_log.h)
+set(query core/query/prepared.h core/query/processor.h)
+set(json core/base/json.h toolchains/cmake/json_instances.h)
 ringlet_header_set(base)
-ringlet_header_set(data    HEADERS ${data}
+ringlet_header_set(data    HEADERS ${data} core/catalog/catalog.h
                            FOR core/time core/storage/metadata core/catalog/raft core/catalog core/catalog/logins core/peer
-                               core/replication/rules core/formats/cassandra core/formats/parquet core/features/lake net/client net/peer)
+                               core/replication/rules core/formats/cassandra core/formats/parquet core/features/lake core/features/stores
+                               net/transport net/http net/client net/peer)
 ringlet_header_set(cql     HEADERS core/cql/syntax/ast_data.h core/cql/syntax/render.h core/cql/expr/row_input.h core/cql/expr/terms.h
                                    core/cql/expr/functions.h core/cql/plan/restrictions.h
                            FOR core/cql)
-ringlet_header_set(storage HEADERS ${storage} FOR core/storage core/storage/shard core/features/retention core/legacy)
-ringlet_header_set(cluster HEADERS core/replication/replica.h core/replication/replicated_write.h core/catalog/catalog.h
-                           FOR core/replication core/node/startup core/snapshot core/membership ringlet_planted)
-ringlet_header_set(query   HEADERS core/query/prepared.h core/query/processor.h core/query/system/system_tables.h
-                           FOR core/query core/features/uplink core/features/ingest net/cql net/mqtt)
-ringlet_header_set(node    HEADERS core/base/json.h core/node/node.h core/query/processor.h
-                           FOR core/node core/features/dataset core/features/rollup core/features/health core/features/backup
-                               core/features net/admin)
-ringlet_header_set(cli     HEADERS ${data} core/base/json.h cli/client/admin_client.h cli/client/cql_client.h cli/words/command_line.h
-                           FOR ringlet ringlet_cli_parts)
+ringlet_header_set(storage HEADERS ${storage} core/storage/compaction/space_reclaimer.h FOR core/storage core/storage/shard core/legacy)
+ringlet_header_set(query   HEADERS ${query} core/replication/replicas.h core/replication/replicated_write.h core/query/system/system_tables.h
+                           FOR core/replication core/query core/node/startup core/snapshot core/membership ringlet_planted)
+ringlet_header_set(node    HEADERS ${query} ${json} core/node/node_parts.h core/features/backup/remote_backups.h
+                                   core/features/ingest/service/mqtt_ingest.h net/admin/admin_api.h net/cql/server.h
+                           FOR core/node core/features/retention core/features/uplink core/features/ingest core/features/jobs
+                               core/features/dataset core/features/rollup core/features/health core/features/backup core/features
+                               net/cql net/mqtt net/admin ringlet)
+ringlet_header_set(cli     HEADERS ${data} ${json} cli/client/admin_client.h cli/client/cql_client.h cli/words/command_line.h
+                           FOR ringlet_cli_parts)
 ringlet_header_set(tests   EXCEPTIONS HEADERS ${data} ${storage} filesystem random doctest/doctest.h)
 ringlet_header_set(sim     EXCEPTIONS HEADERS core/node/node.h core/query/processor.h tests/sim/sim_world.h tests/sim/sim_cluster.h
                                               doctest/doctest.h
-                           FOR tests/sim sim_tests cql_tests)
+                           FOR tests/sim tests/cql sim_tests cql_tests)
 ringlet_header_set(tools   EXCEPTIONS HEADERS ${data})
 # This file asks doctest for its main function, which the precompiled header left out.
 set_source_files_properties(tests/doctest_main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)

@@ -7,7 +7,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kMessageVersion = 1, kAnswerKind = 0xFF;
+constexpr uint8_t kUplinkMessageVersion = 1, kAnswerKind = 0xFF;
 constexpr uint8_t kKnown = 1, kFailing = 2, kCopying = 4;
 constexpr uint8_t kChecked = 1, kNeedsOperator = 2;
 constexpr uint64_t kNearAgeMicrosMax = uint64_t{1} << 50;
@@ -21,7 +21,7 @@ constexpr uint64_t UplinkReport::* kCounts[] = {
 
 Bytes begin_message(uint8_t kind) {
   Bytes bytes = begin_envelope(PeerTag::uplinks);
-  for (const uint8_t byte : {kMessageVersion, kind}) ByteWriter(bytes).u8(byte);
+  for (const uint8_t byte : {kUplinkMessageVersion, kind}) ByteWriter(bytes).u8(byte);
   return bytes;
 }
 
@@ -31,9 +31,9 @@ Result<uint8_t> read_kind(ByteReader& in) {
   const auto body = open_envelope(in.rest(), PeerTag::uplinks);
   if (!body) return malformed();
   in = *body;
-  if (const uint8_t version = in.u8(); version != kMessageVersion)
+  if (const uint8_t version = in.u8(); version != kUplinkMessageVersion)
     return fail(Errc::invalid, "a peer's message about an uplink has version " + std::to_string(version) +
-                                   ", and this node reads version " + std::to_string(kMessageVersion));
+                                   ", and this node reads version " + std::to_string(kUplinkMessageVersion));
   return in.u8();
 }
 

@@ -20,7 +20,7 @@ from cassandra.concurrent import execute_concurrent_with_args  # noqa: E402
 from suite import BINARY, ROOT, Folder, done, free_port, ringlet, run_all, test  # noqa: E402
 
 COMMANDS = {"amd64": [BINARY], "arm64": ["qemu-aarch64", "-cpu", "cortex-a53", ROOT / "build/aarch64/ringlet"],
-            "armhf": ["qemu-arm", "-cpu", "cortex-a7", ROOT / "build/armhf/ringlet"]}
+            "armhf": ["qemu-arm", "-cpu", "cortex-a7", ROOT / "build" / os.environ.get("RINGLET_ARMHF", "armhf") / "ringlet"]}
 KEYSPACE = "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
 ROWS, VALUE_BYTES, DAY_S = 3000, 4000, 86400  # more than a memtable takes
 
