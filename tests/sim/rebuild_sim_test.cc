@@ -2,7 +2,6 @@
 #include <doctest/doctest.h>
 
 #include "core/storage/sstable/sstable.h"
-#include "tests/sim/cql_client.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {
@@ -91,28 +90,6 @@ Task<void> turn_the_log_over(NodeDriver& driver, const Table& table, int32_t fro
 }
 
 TEST_SUITE("rebuild_sim") {
-  TEST_CASE("sim: after a rebuild, writes win over flushed rows although the clock is behind them") {
-    for (const int64_t behind : {1200, 900 * 86400})
-      run_sim(1, [behind](SimWorld& world) -> Task<void> {
-        NodeDriver driver(world);
-        CqlClient client(world, driver);
-        const std::vector<Table> tables = {table_of(1, "t", native_type(TypeKind::text))};
-        require_ok(co_await driver.start(1));
-        require_ok(co_await driver.make(tables));
-        co_await client.must("UPDATE k.t SET v = 'old' WHERE k = 1");
-        require_ok(co_await driver.flush(tables[0]));
-        require_ok(co_await driver.stop());
-        lose_commit_log(world);
-        lose_metadata(world);
-        world.clock.set_synchronized(false);
-        world.clock.jump_wall(seconds(-behind));
-        require_ok(co_await driver.start(1));
-        co_await client.must("UPDATE k.t SET v = 'new' WHERE k = 1");
-        CHECK_EQ(co_await client.cell("SELECT v FROM k.t WHERE k = 1"), "new");
-        require_ok(co_await driver.stop());
-      });
-  }
-
   TEST_CASE("sim: a rebuild gives out no id again that schema.log tells of, of a file or a place in the log") {
     for (const bool of_files : {true, false}) {
       run_sim(1, [&](SimWorld& world) -> Task<void> {

@@ -112,4 +112,27 @@ TEST_CASE("sim: writes win over rows that were restored onto new nodes whose clo
   }
 }
 
+TEST_CASE("sim: after a rebuild, writes win over flushed rows although the clock is behind them") {
+  for (const int64_t behind : {1200, 900 * 86400})
+    run_sim(1, [behind](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      CqlClient client(world, driver);
+      const std::vector<Table> tables = {table_of(1, "t", native_type(TypeKind::text))};
+      require_ok(co_await driver.start(1));
+      require_ok(co_await driver.make(tables));
+      co_await client.must("UPDATE k.t SET v = 'old' WHERE k = 1");
+      require_ok(co_await driver.flush(tables[0]));
+      require_ok(co_await driver.stop());
+      for (const auto segments = world.disk.list("commitlog"); const std::string& name : segments.value())
+        require_ok(world.disk.remove("commitlog/" + name));
+      for (const char* name : {"metadata.db", "metadata.db-wal"}) std::ignore = world.disk.remove(name);
+      world.clock.set_synchronized(false);
+      world.clock.jump_wall(seconds(-behind));
+      require_ok(co_await driver.start(1));
+      co_await client.must("UPDATE k.t SET v = 'new' WHERE k = 1");
+      CHECK_EQ(co_await client.cell("SELECT v FROM k.t WHERE k = 1"), "new");
+      require_ok(co_await driver.stop());
+    });
+}
+
 }  // namespace ringlet::sim::backup_store
