@@ -117,7 +117,7 @@ def check_libraries(tree):
 def check_heavy_headers(tree):
     heavy = (*LINKED, *HEADER_ONLY)
     return [f"{path}:{line}: <{name}> is heavy: include it in a .cc file only"
-            for path in tree.paths(".h") if not path.startswith("tests/") and path not in (JSON, TOML)
+            for path in tree.paths(".h") if not path.startswith(("tests/", "toolchains/")) and path not in (JSON, TOML)
             for line, _, name in includes(tree, path)
             if name.startswith((*heavy, TOML)) and name != "nlohmann/json_fwd.hpp"]  # which only declares
 

@@ -78,7 +78,7 @@ def check_data_format(tree):
     return [f"core/catalog/format_version.cc:1: the versions of stored formats have changed: follow core/FORMATS.md, then note {checksum} here"]
 
 
-GROUP = re.compile(r"[\w-]+ +(ci|idle|long) +\d+ +(-|\w+:[\w,]+(\+\w+:[\w,]+)*) +\S")
+GROUP = re.compile(r"[\w-]+ +(ci|idle|long) +\d+ +(-|[\w-]+:[\w,]+(\+[\w-]+:[\w,]+)*) +\S")
 
 
 def check_groups(tree):
