@@ -7,6 +7,7 @@ what the tests have tried are held to that table (tests/sim/figures.txt), as one
 With RINGLET_EVERY=N only every Nth case runs, and the figures are not checked. Which cases those are changes with each commit.
 The address sanitizer records only two frames of each allocation, which saves a fifth of its time. A case that it stopped runs again with
 whole stacks; for those of a leak, run the binary directly.
+With RINGLET_SINGLY=1 each range is one case, so that long cases that are neighbours do not wait for the same core.
 With RINGLET_HANG_SECONDS=N a range that takes longer is stopped and fails, and doctest names the case that was running.
 """
 
@@ -22,6 +23,7 @@ WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SLOWEST_SHOWN = 10
 HANG_SECONDS = os.environ.get("RINGLET_HANG_SECONDS")
 EVERY = int(os.environ.get("RINGLET_EVERY", "1"))
+SINGLY = bool(os.environ.get("RINGLET_SINGLY"))
 # With fewer than two frames, the sanitizer reports no leaks.
 # A smaller quarantine and smaller fake stacks save page faults and cache misses.
 QUICK_ASAN = "malloc_context_size=2:allocator_release_to_os_interval_ms=-1:quarantine_size_mb=32:max_uar_stack_size_log=16"
@@ -47,7 +49,7 @@ class Cases:
             if EVERY > 1:
                 self.next += EVERY
                 return first, min(first, self.count)
-            size = max(1, (self.count + 1 - first) // (6 * WORKERS))
+            size = 1 if SINGLY else max(1, (self.count + 1 - first) // (6 * WORKERS))
             self.next = min(self.count + 1, first + size)
             return first, self.next - 1
 

@@ -4,5 +4,5 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 keep_freed_memory
-RINGLET_FIGURES=tests/sim/figures.txt run_counted tests/spread.py build/release/sim_tests
+RINGLET_SINGLY=1 RINGLET_FIGURES=tests/sim/figures.txt run_counted tests/spread.py build/release/sim_tests
 report
