@@ -3,6 +3,7 @@
 
 #include "core/base/limits.h"
 #include "core/data/keys.h"
+#include "core/data/row_position.h"
 #include "core/query/prepared.h"
 
 namespace ringlet {
@@ -59,32 +60,71 @@ void PointRead::begin(FragmentStream& stream, Seconds now, uint32_t tombstones_m
   rows_.begin(stream, now, false, tombstones_max);
   input_.no_static_row();
   static_row_.clear();
+  stage_ = Stage::searching;
+  if (!status_) status_ = {};
 }
 
-PointRead::Taken PointRead::take(RowsResult& out) {
-  input_.partition(key_.partition.views);
-  out.metadata = plan_.selection().metadata();
-  out.row_count = 0;
-  out.cells.clear();
-  for (LiveItem item;;) {
-    const auto step = rows_.next(item);
-    if (!step) return Taken::unusual;
-    if (*step == Step::blocked) return Taken::blocked;
-    if (*step == Step::end) return Taken::rows;
-    if (item.kind == LiveItem::Kind::static_row) {
-      static_row_ = item.row;
-      if (!input_.static_row(static_row_, now_) || !rows_.count_tombstones(input_.dead_cells())) return Taken::unusual;
-    } else if (item.kind == LiveItem::Kind::row) {
-      if (!RowReader(item.row).clustering_as_written().empty() || !input_.row(key_.clustering.views, item.row, now_) ||
-          !rows_.count_tombstones(input_.dead_cells()))
-        return Taken::unusual;
-      const size_t input_bytes = item.row.size() + static_row_.size() + item.prefix.size() + item.position.size();
-      if (plan_.selection().row_bytes(input_bytes) > kLargeRequestBytes) return Taken::unusual;
-      plan_.selection().append_plain(input_, out.cells);
-      out.row_count = 1;
-      return Taken::rows;
+bool PointRead::find() {
+  while (stage_ == Stage::searching && status_) {
+    auto step = rows_.next(item_);
+    if (!step) {
+      status_ = fail(std::move(step).error());
+    } else if (*step == Step::blocked) {
+      return false;
+    } else if (*step == Step::end) {
+      stage_ = Stage::no_row;
+    } else if (item_.kind == LiveItem::Kind::row) {
+      stage_ = Stage::row;
+    } else if (item_.kind == LiveItem::Kind::static_row) {
+      static_row_ = item_.row;
+      status_ = input_.static_row(static_row_, now_);
+      if (status_) status_ = rows_.count_tombstones(input_.dead_cells());
     }
   }
+  return true;
+}
+
+size_t PointRead::row_bytes() const {
+  if (stage_ < Stage::row) return 0;
+  return plan_.selection().row_bytes(item_.row.size() + static_row_.size() + item_.prefix.size() +
+                                     item_.position.size());
+}
+
+Status PointRead::decode_row() {
+  if (const BytesView as_written = RowReader(item_.row).clustering_as_written(); !as_written.empty()) [[unlikely]] {
+    TRY_STATUS(split_position(*plan_.table(), item_.position, as_written, clustering_));
+    key_.clustering.views.assign(clustering_.begin(), clustering_.end());
+  }
+  input_.partition(key_.partition.views);
+  TRY_STATUS(input_.row(key_.clustering.views, item_.row, now_));
+  return std::exchange(stage_, Stage::counted_row) == Stage::row ? rows_.count_tombstones(input_.dead_cells())
+                                                                 : Status{};
+}
+
+bool PointRead::take(RowsResult& out, cql::SelectionRun* limited) {
+  if (!status_) return false;
+  MUST(stage_ != Stage::searching);
+  out.metadata = plan_.selection().metadata();
+  out.row_count = stage_ == Stage::no_row ? 0 : 1;
+  out.cells.clear();
+  if (stage_ == Stage::no_row) return true;
+  if (Status decoded = decode_row(); !decoded)
+    status_ = std::move(decoded);
+  else if (limited != nullptr)
+    status_ = limited->add(input_, out.cells);
+  else
+    plan_.selection().append_plain(input_, out.cells);
+  return status_.has_value();
+}
+
+bool PointRead::take_at_once(RowsResult& out, uint32_t tombstones_warn) {
+  return find() && row_bytes() <= kAnswerBytesFree && take(out) && tombstones() <= tombstones_warn;
+}
+
+void PointRead::release_buffers() {
+  if (row_bytes() + static_row_.size() <= kAnswerBytesFree) return;
+  Bytes().swap(static_row_);
+  (void)std::exchange(rows_, {});
 }
 
 std::shared_ptr<PointRead> PointReads::detach() {
@@ -97,6 +137,7 @@ std::shared_ptr<PointRead> PointReads::detach() {
 
 void PointReads::give_back(std::shared_ptr<PointRead> read) {
   MUST(read != current_ && !read->blocked_read());
+  read->release_buffers();
   if (spare_.size() < kSpareMax) spare_.push_back(std::move(read));
 }
 

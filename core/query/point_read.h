@@ -16,7 +16,7 @@ class PointRead {
   explicit PointRead(std::shared_ptr<const PreparedStatement> statement);  // its plan names_one_row()
   const PreparedStatement& statement() const { return *statement_; }
   const cql::SelectPlan& plan() const { return plan_; }
-  // First bind(), then begin() with a read of range(), then take(). False: the key is unusual.
+  // First bind(), then begin() with a read of range(), then find(), then take(). False: the key is unusual.
   bool bind(const cql::Evaluation& evaluation);
   Token token() const { return key_.token; }
   const ReadRange& range() const { return range_; }
@@ -27,18 +27,24 @@ class PointRead {
   void restore_range(BytesView saved);
 
   void begin(FragmentStream& stream, Seconds now, uint32_t tombstones_max);
-  enum class Taken : uint8_t {
-    rows,     // `out` is filled, and its storage was used again
-    blocked,  // load the stream, then call again
-    unusual,  // such as a large row, many tombstones or corrupt bytes: run_select() handles it, or reports it
-  };
-  Taken take(RowsResult& out);
+  // Moves to the row, to the end of the stream or to an error, and then stays there. False: load the stream, and call again.
+  bool find();
+  const Status& status() const { return status_; }
+  size_t row_bytes() const;  // at most, in the response
+  // Fills `out`, whose storage is used again, unless status() is or becomes an error. It may be repeated.
+  // `limited` bounds the size of the row, and is required above kAnswerBytesFree.
+  bool take(RowsResult& out, cql::SelectionRun* limited = nullptr);
+  // find() and take() for the usual row, which needs no wait and no warning.
+  bool take_at_once(RowsResult& out, uint32_t tombstones_warn);
+  void release_buffers();                                     // those that a large row has grown
   uint32_t tombstones() const { return rows_.tombstones(); }  // that the last one met
 
-  // The read whose stream is blocked, while this execution waits for the disk; otherwise null.
+  // The local read that this execution has begun, while it waits; otherwise null.
   std::unique_ptr<EngineRead>& blocked_read() { return blocked_read_; }
 
  private:
+  Status decode_row();
+
   const std::shared_ptr<const PreparedStatement> statement_;
   const cql::SelectPlan& plan_;
   cql::PlainKey key_;
@@ -46,6 +52,10 @@ class PointRead {
   LiveRows rows_;
   cql::RowInput input_;
   Bytes static_row_;
+  std::vector<Bytes> clustering_;  // of a row that was written with other bytes than the key's
+  LiveItem item_;
+  enum class Stage : uint8_t { searching, no_row, row, counted_row } stage_ = Stage::searching;
+  Status status_;
   Seconds now_{};
   std::unique_ptr<EngineRead> blocked_read_;  // refers to range_
 };

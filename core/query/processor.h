@@ -68,7 +68,8 @@ class DirectWaiter : public WriteWaiter, public RowWaiter {
   Seconds now{};
   Consistency level = Consistency::one;
   std::shared_ptr<PointReads> read;
-  std::shared_ptr<PointRead> blocked;  // the execution that waits for the disk
+  std::shared_ptr<PointRead> blocked;  // the execution that has begun a local read
+  std::optional<Bytes> fragments;      // fetched, if finish_read() could not respond
   Bytes key;                           // PointRead::save_key()
 
  protected:
@@ -95,17 +96,17 @@ class QueryProcessor {
   //   declined  the statement is not of that kind or anything about it is unusual: nothing was done, call execute()
   //   entered   a write; `waiter` is told, perhaps before this returns
   //   fetching  a read; `waiter` is told later, and then calls finish_read(), or continue_read() if it got no fragments
-  //   blocked   a read that has to wait for the disk: await continue_read()
+  //   blocked   a read that has to wait for the disk or for memory, or has something to report: await continue_read()
   //   rows      `rows` is filled; its storage may be used again
   // The options may go when this returns; the client stays until the waiter is told.
   enum class Direct : uint8_t { declined, entered, fetching, blocked, rows };
   virtual Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                                   RowsResult& rows) = 0;
-  // Fills `rows` from the fragments that the waiter was given. False: nothing was done, call execute().
+  // Fills `rows` from the fragments that the waiter was given. False: await continue_read().
   virtual bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) = 0;
-  // Goes on with a read that is bound, and fills `rows`. False: the row is unusual, call execute(). An error is counted already.
-  virtual Task<Result<bool>> continue_read(DirectWaiter& waiter, const ClientState& client, RowsResult& rows,
-                                           const RequestContext& context) = 0;
+  // Completes a read from where it stopped. An error is counted already. After answer_too_large(), it may be called with more memory.
+  virtual Task<Result<QueryResult>> continue_read(DirectWaiter& waiter, const ClientState& client,
+                                                  const RequestContext& context) = 0;
   virtual void count_failed(const DirectWaiter& waiter, const Error& error) = 0;  // for who was told of an error
   virtual Task<Result<QueryResult>> batch(const BatchRequest& request, ClientState& client,
                                           const RequestContext& context) = 0;

@@ -1,8 +1,10 @@
 // The processor's short way: what most executions are, without a coroutine and without allocating.
+#include "core/base/answer_too_large.h"
 #include "core/data/keys.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/processor_impl.h"
+#include "core/query/read_limits.h"
 
 namespace ringlet {
 namespace {
@@ -42,23 +44,8 @@ class TimedWrite final : public WriteWaiter {
   const Instant begun_;
 };
 
-// False: the row is unusual.
-Task<Result<bool>> load_and_take(PointRead& point, FragmentStream& stream, RowsResult& rows,
-                                 const RequestContext& context) {
-  PointRead::Taken taken = PointRead::Taken::blocked;
-  while (taken == PointRead::Taken::blocked) {
-    CO_TRY_STATUS(co_await stream.load(context));
-    taken = point.take(rows);
-  }
-  co_return taken == PointRead::Taken::rows;
-}
-
-// If this node's copy is corrupt or unreadable, the slow path asks another replica or reports the damage.
-Task<Result<bool>> read_from_disk(PointRead& point, RowsResult& rows, const RequestContext& context) {
-  const std::unique_ptr<EngineRead> read = std::move(point.blocked_read());
-  Result<bool> done = co_await load_and_take(point, read->stream(), rows, context);
-  if (!done && context.check()) co_return false;
-  co_return done;
+bool is_read_limit(const Error& error) {
+  return error.code == Errc::tombstones || error.code == Errc::overloaded || is_answer_too_large(error);
 }
 
 }  // namespace
@@ -95,16 +82,13 @@ QueryProcessor::Direct Processor::read_directly(const PlanCache::Entry& entry, c
                                              options.consistency, waiter);
   if (!read.is_fetched) {
     if (!read.here) return Direct::declined;
-    point.begin(read.here->stream(), now_of(options), services_.node.tombstones.warn);
-    const PointRead::Taken taken = point.take(rows);
-    if (taken == PointRead::Taken::rows) {
+    point.begin(read.here->stream(), now_of(options), services_.node.tombstones.fail);
+    if (point.take_at_once(rows, services_.node.tombstones.warn)) {
       count_direct_read(point, begun, client, rows);
       return Direct::rows;
     }
-    Engine& engine = home().engine;
-    if (taken == PointRead::Taken::unusual || engine.may_have_large_rows(table) ||
-        !engine.try_admit(*read.here, table, point.range()))
-      return Direct::declined;
+    // A read that waits for its turn must hold no memory meanwhile.
+    if (!home().engine.try_admit(*read.here, table, point.range())) read.here.reset();
   }
   waiter.kind = StatementKind::select;
   waiter.waits_for_shard = read.is_fetched && !read.asks_replicas;
@@ -120,60 +104,81 @@ QueryProcessor::Direct Processor::read_directly(const PlanCache::Entry& entry, c
 }
 
 bool Processor::finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) {
-  const std::shared_ptr<PointReads> reads = std::move(waiter.read);
-  MUST(reads != nullptr);
-  PointRead& point = reads->current();
-  if (point.statement().planned_at != schema()->version) return false;
+  MUST(waiter.read != nullptr);
+  PointRead& point = waiter.read->current();
   point.restore_key(waiter.key);
   PageStream fetched(fragments);
-  point.begin(fetched, waiter.now, services_.node.tombstones.warn);
-  if (point.take(rows) != PointRead::Taken::rows) return false;
+  point.begin(fetched, waiter.now, services_.node.tombstones.fail);
+  if (!point.take_at_once(rows, services_.node.tombstones.warn)) {
+    waiter.fragments = fragments;
+    return false;
+  }
   count_direct_read(point, waiter.begun, client, rows);
   return true;
 }
 
-Task<Result<bool>> Processor::continue_read(DirectWaiter& waiter, const ClientState& client, RowsResult& rows,
-                                            const RequestContext& context) {
-  const std::shared_ptr<PointReads> reads = std::move(waiter.read);
-  MUST(reads != nullptr);
-  std::shared_ptr<PointRead> point = waiter.blocked ? std::move(waiter.blocked) : reads->detach();
+Task<Result<QueryResult>> Processor::continue_read(DirectWaiter& waiter, const ClientState& client,
+                                                   const RequestContext& context) {
+  MUST(waiter.read != nullptr);
+  std::shared_ptr<PointRead> point = waiter.blocked ? std::move(waiter.blocked) : waiter.read->detach();
   const Instant begun = waiter.begun != Instant{} ? waiter.begun : services_.env.clock.now();
   MemoryShare reading(context.memory);
-  reading.set(kPartitionReadBytesCharged);
+  reading.set(kPartitionReadBytesCharged + (waiter.fragments ? waiter.fragments->size() : 0));
   point->restore_key(waiter.key);  // the request's bytes may be gone
-  Result<bool> done = co_await (point->blocked_read() ? read_from_disk(*point, rows, context)
-                                                      : read_from_owners(*point, waiter, rows, context));
-  if (!done) {
-    Result<QueryResult> failed = fail(std::move(done).error());
-    home().requests.statements.add_failure(StatementKind::select, counted_code(failed.error()));
-    note_end(begun, point->statement(), client, failed);
-    done = fail(std::move(failed).error());
-  } else if (*done) {
+  if (!point->blocked_read()) point->restore_range(waiter.key);
+  const PreparedStatement& statement = point->statement();
+  Result<QueryResult> done = QueryResult{RowsResult{}, {}};
+  auto& rows = std::get<RowsResult>(done->body);
+  if (Status read = co_await complete_read(*point, waiter, rows, context); !read) {
+    done = read_failure(std::move(read).error(), statement.text, point->range().first_prefix);
+    home().requests.statements.add_failure(StatementKind::select, counted_code(done.error()));
+    note_end(begun, statement, client, done);
+  } else {
     count_direct_read(*point, begun, client, rows);
+    if (point->tombstones() > services_.node.tombstones.warn)
+      done->warnings.push_back(
+          tombstone_warning(rows.row_count, point->tombstones(), statement.text, point->range().first_prefix));
+    if (std::string gap = services_.coordinator.gap_warning(*point->plan().table()); !gap.empty())
+      done->warnings.push_back(std::move(gap));
   }
-  reads->give_back(std::move(point));
+  waiter.read->give_back(std::move(point));
   co_return done;
 }
 
-// After a fetch that could not be served from memory.
-Task<Result<bool>> Processor::read_from_owners(PointRead& point, const DirectWaiter& waiter, RowsResult& rows,
-                                               const RequestContext& context) {
-  const PreparedStatement& statement = point.statement();
-  const Table& table = *point.plan().table();
-  Coordinator& coordinator = services_.coordinator;
-  point.restore_range(waiter.key);
-  const Shard& owner = services_.shards[services_.shards.owner_of(token_of_prefix(point.range().first_prefix))];
-  if (statement.planned_at != schema()->version || owner.engine.may_have_large_rows(table.id) ||
-      !coordinator.gap_warning(table).empty())
-    co_return false;
+// Uses what has been fetched or begun. The row's owners are asked if there is neither, or if this node's copy is corrupt or unreadable.
+Task<Status> Processor::complete_read(PointRead& point, DirectWaiter& waiter, RowsResult& rows,
+                                      const RequestContext& context) {
+  if (const std::optional<Bytes> fragments = std::exchange(waiter.fragments, std::nullopt)) {
+    PageStream fetched(*fragments);
+    point.begin(fetched, waiter.now, services_.node.tombstones.fail);
+    co_return co_await load_and_take(point, fetched, rows, context);
+  }
+  if (const std::unique_ptr<EngineRead> local = std::move(point.blocked_read())) {
+    Status taken = co_await load_and_take(point, local->stream(), rows, context);
+    if (taken || is_read_limit(taken.error()) || !context.check()) co_return taken;
+  }
   CO_TRY(const auto read,
-         co_await coordinator.read(table, point.range(), statement.replication_factor, waiter.level, 1, context));
-  point.begin(read->stream(), waiter.now, services_.node.tombstones.warn);
-  const PointRead::Taken taken = point.take(rows);
-  Result<bool> done = taken == PointRead::Taken::rows;
-  if (taken == PointRead::Taken::blocked) done = co_await load_and_take(point, read->stream(), rows, context);
+         co_await services_.coordinator.read(*point.plan().table(), point.range(), point.statement().replication_factor,
+                                             waiter.level, 1, context));
+  point.begin(read->stream(), waiter.now, services_.node.tombstones.fail);
+  Status taken = co_await load_and_take(point, read->stream(), rows, context);
+  MemoryShare answer(context.memory, MemoryShare::For::answer);
+  answer.set(rows.cells.size() > kAnswerBytesFree ? answer_memory(rows.cells.size()) : 0);
   co_await read->close();
-  co_return done;
+  co_return taken;
+}
+
+Task<Status> Processor::load_and_take(PointRead& point, FragmentStream& stream, RowsResult& rows,
+                                      const RequestContext& context) {
+  while (!point.find()) CO_TRY_STATUS(co_await stream.load(context));
+  if (point.row_bytes() <= kAnswerBytesFree) co_return point.take(rows) ? Status{} : point.status();
+  MemoryShare answer(context.memory, MemoryShare::For::answer);
+  CO_TRY_STATUS(
+      co_await wait_for_answer_memory(answer, answer_memory(expected_row_bytes(point.row_bytes(), context)), context));
+  StatementEvaluation functions(services_.env.clock, home().stamps, *dice_, node_bits_, context.memory);
+  const cql::Evaluation evaluation{{}, functions};
+  cql::SelectionRun limited(point.plan().selection(), evaluation, answer_bytes_max(context));
+  co_return point.take(rows, &limited) ? Status{} : point.status();
 }
 
 void Processor::count_direct_read(const PointRead& point, Instant begun, const ClientState& client, RowsResult& rows) {

@@ -43,8 +43,8 @@ class Processor final : public QueryProcessor {
   Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                           RowsResult& rows) override;
   bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) override;
-  Task<Result<bool>> continue_read(DirectWaiter& waiter, const ClientState& client, RowsResult& rows,
-                                   const RequestContext& context) override;
+  Task<Result<QueryResult>> continue_read(DirectWaiter& waiter, const ClientState& client,
+                                          const RequestContext& context) override;
   void count_failed(const DirectWaiter& waiter, const Error& error) override {
     home().requests.statements.add_failure(waiter.kind, counted_code(error));
     services_.troubles.ended(services_.env.clock.now(), {}, &error);
@@ -66,8 +66,8 @@ class Processor final : public QueryProcessor {
                std::vector<std::string>& warnings);
   Direct read_directly(const PlanCache::Entry& entry, const cql::Evaluation& evaluation, const QueryOptions& options,
                        const ClientState& client, DirectWaiter& waiter, RowsResult& rows);
-  Task<Result<bool>> read_from_owners(PointRead& point, const DirectWaiter& waiter, RowsResult& rows,
-                                      const RequestContext& context);
+  Task<Status> complete_read(PointRead& point, DirectWaiter& waiter, RowsResult& rows, const RequestContext& context);
+  Task<Status> load_and_take(PointRead& point, FragmentStream& stream, RowsResult& rows, const RequestContext& context);
   void count_direct_read(const PointRead& point, Instant begun, const ClientState& client, RowsResult& rows);
   Direct write_directly(const PreparedRef& statement, const cql::Evaluation& evaluation, const QueryOptions& options,
                         ClientState& client, DirectWaiter& waiter);

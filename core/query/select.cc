@@ -6,11 +6,11 @@
 
 #include "core/base/answer_too_large.h"
 #include "core/base/numbers.h"
-#include "core/base/utf8.h"
 #include "core/data/keys.h"
 #include "core/data/row_position.h"
 #include "core/query/live_rows.h"
 #include "core/query/paging_state.h"
+#include "core/query/read_limits.h"
 #include "core/query/select_runs.h"
 
 namespace ringlet {
@@ -47,7 +47,7 @@ class SelectRun {
       read = co_await run_ranges();
     if (context_.trace != nullptr) [[unlikely]]
       tell_trace();
-    if (!read) co_return failed(std::move(read).error());
+    if (!read) co_return read_failure(std::move(read).error(), request_.text, prefix_);
     if (request_.bound.nearest) put_nearest();
     request_.evaluation.context.begin_work();
     if (!paused_) CO_TRY_STATUS(run_.finish(cells_));
@@ -58,19 +58,10 @@ class SelectRun {
     if (paused_) result.paging_state = encode_paging_state(state_);
     co_return result;
   }
-  std::string tombstone_warning() const {
-    return "Read " + std::to_string(rows_live_) + " live rows and " + std::to_string(tombstones_) +
-           " tombstone cells for query " + quoted_text() + "; token " + last_token() +
-           " (see tombstone_warn_threshold)";
-  }
+  BytesView last_prefix() const { return prefix_; }
   ReadSize size() const { return {rows_live_, tombstones_}; }
 
  private:
-  static size_t answer_bytes_max(const RequestContext& context) {
-    return context.memory == nullptr ? kUnpagedResultBytesMax
-                                     : std::min(kUnpagedResultBytesMax, context.memory->bytes() / 2);
-  }
-
   // first() and last() read each partition from their end, unless something else depends on the direction.
   void plan_shortcuts() {
     const cql::FoldPlan& fold = plan_.selection().fold_plan();
@@ -81,24 +72,6 @@ class SelectRun {
     const bool from_last = *fold.end == cql::RowEnd::last;
     if (!fold.shows_first_row && bound.where.values.empty() && !plan_.table()->is_virtual) reversed_ = from_last;
     stops_early_ = reversed_ == from_last;
-  }
-
-  std::string quoted_text() const {
-    constexpr size_t kQuotedBytesMax = 512;
-    const std::string_view text = request_.text.substr(0, kQuotedBytesMax);
-    return std::string(text.substr(0, valid_utf8_prefix(text)));
-  }
-  std::string last_token() const {
-    const auto last = read_partition_prefix(prefix_);
-    return last ? std::to_string(last->token.raw) : "null";
-  }
-
-  // Cassandra's sentence, but for the row's key: the token tells the partition.
-  std::unexpected<Error> failed(Error error) const {
-    if (error.code == Errc::tombstones)
-      error.detail.insert(std::min(error.detail.find(';'), error.detail.size()),
-                          " during query '" + quoted_text() + "' (last scanned row token was " + last_token() + ")");
-    return fail(std::move(error));
   }
 
   Status resume() {
@@ -391,14 +364,12 @@ class SelectRun {
     return position.empty() || plan_.distinct() || left_in_partition_ == 0;
   }
 
-  // Twice as much as the answer has, because it is copied once into what is sent.
-  size_t wanted_memory(size_t more_bytes) const { return 2 * (cells_.size() + merged_bytes_ + more_bytes); }
+  size_t wanted_memory(size_t more_bytes) const { return answer_memory(cells_.size() + merged_bytes_ + more_bytes); }
   // Takes memory for the answer so far and `more_bytes`. False: there is none free.
   bool has_memory(size_t more_bytes = 0) {
     const size_t bytes = wanted_memory(more_bytes);
-    return bytes <= kAnswerBytesFree || memory_.grow_to(rounded(bytes));
+    return bytes <= kAnswerBytesFree || memory_.grow_to(bytes);
   }
-  static size_t rounded(size_t bytes) { return (bytes + kAnswerBytesFree - 1) / kAnswerBytesFree * kAnswerBytesFree; }
 
   size_t row_bytes(const LiveItem& item) const {
     return plan_.selection().row_bytes(item.row.size() + static_row_.size() + prefix_.size() + item.position.size());
@@ -410,28 +381,21 @@ class SelectRun {
   // Takes memory for a large row before the row becomes part of the answer. Where there is none the page ends before
   // the row, or else this waits.
   Task<Status> make_room(const LiveItem& item) {
-    const size_t bytes = std::min(row_bytes(item), answer_bytes_max_ / 4 * 3);
+    const size_t bytes = expected_row_bytes(row_bytes(item), context_);
     if (run_.folds() || has_memory(bytes)) co_return Status{};
     if (paged_ && run_.rows() != 0) {
       page_full_ = paused_ = true;
       co_return Status{};
     }
     if (never_fits(bytes)) co_return too_large(cells_.size() + merged_bytes_ + bytes);
-    const Instant patience = std::min(context_.deadline, context_.clock.now() + seconds(kAnswerWaitSecondsMax));
-    while (!memory_.grow_past_requests(rounded(wanted_memory(bytes))))
-      if (!co_await context_.memory->freed().wait_until(patience)) co_return no_memory();
-    co_return Status{};
-  }
-  static std::unexpected<Error> no_memory() {
-    return fail(Errc::overloaded,
-                "concurrent responses are using all the request memory: use paging, or try again later");
+    co_return co_await wait_for_answer_memory(memory_, wanted_memory(bytes), context_);
   }
 
   Status check_size() {
     if (paged_) return {};
     if (cells_.size() + merged_bytes_ > answer_bytes_max_) return too_large(answer_bytes_max_);
     if (has_memory()) return {};
-    return never_fits() ? too_large(cells_.size() + merged_bytes_) : no_memory();
+    return never_fits() ? too_large(cells_.size() + merged_bytes_) : no_answer_memory();
   }
   // Would an unpaged answer not fit either if this request had the memory to itself, but for an eighth?
   bool never_fits(size_t more_bytes = 0) const {
@@ -569,7 +533,8 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
   SelectRun run(request, source, context);
   auto result = co_await run.run();
   size = run.size();
-  if (result && size.tombstones > request.tombstones.warn) warnings.push_back(run.tombstone_warning());
+  if (result && size.tombstones > request.tombstones.warn)
+    warnings.push_back(tombstone_warning(size.rows, size.tombstones, request.text, run.last_prefix()));
   co_return result;
 }
 

@@ -20,7 +20,6 @@ namespace ringlet {
 inline constexpr size_t kScanBytesCharged = 256u << 10;
 inline constexpr size_t kPartitionReadBytesCharged = 16u << 10;
 inline constexpr int64_t kScanWaitSecondsMax = 3;
-inline constexpr int64_t kAnswerWaitSecondsMax = 3;  // a large row waits this long for its memory
 
 struct SelectRequest {
   const cql::SelectPlan& plan;

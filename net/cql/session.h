@@ -78,8 +78,8 @@ struct DirectRequest final
   void written(const Status& status) override;
   void fetched(std::optional<BytesView> found) override;
   void timed_out(Error error) override;
-  Bytes message;          // of a read, in case it has to be repeated by execute()
-  MetadataWish metadata;  // views `message`
+  Bytes metadata_id;
+  MetadataWish metadata;  // views `metadata_id`
   Session* session = nullptr;
   EnvelopeHeader header;
   Consistency consistency = Consistency::one;
@@ -145,11 +145,10 @@ class Session {
   void take_fetched(DirectRequest& read, std::optional<BytesView> fragments);
   void answer_failure(const DirectRequest& request, const Error& error);
   Task<void> continue_read(DirectRequest& read);
-  void repeat_long_way(const DirectRequest& read);
+  Task<Status> wait_for_large_turn();
   RequestContext request_context();
   void end_fetch(DirectRequest& read);
-  bool answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata);
-  void take_long_way(std::unique_ptr<RequestInFlight> request);
+  void answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata);
   void answer_write(DirectRequest& write, const Status& status);
   void end_direct(DirectRequest& write);
   void send_soon();

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kRequestTimeout = seconds(10);
 constexpr size_t kBatchValuesFree = 1000, kBatchValueBytes = 4 * sizeof(BoundValue);
-constexpr size_t kSpareRequestsMax = 64, kSpareBytesMax = 16u << 10, kSpareMessageBytesMax = 256;
+constexpr size_t kSpareRequestsMax = 64, kSpareBytesMax = 16u << 10, kSpareKeyBytesMax = 512;
 
 ringlet::BatchRequest::Kind kind_of(BatchRequest::Kind kind) { return static_cast<ringlet::BatchRequest::Kind>(kind); }
 
@@ -53,7 +53,9 @@ void Session::take(const Frame& frame) {
       request->has_large_memory = std::exchange(reads_large_request_, false);
       request->message = reader_.hand_over(*message, request->held);
       if (message_bytes > kLargeRequestBytes) reading_.set(0);  // charged anew below
-      return take_long_way(std::move(request));
+      request->charged = request_memory(request->message.size());
+      host_.memory.take_anyway(request->charged);
+      return in_flight_.spawn(serve(std::move(request)));
     }
     default: {
       const Error error{
@@ -61,12 +63,6 @@ void Session::take(const Frame& frame) {
       return answer_bad_message(frame.header, error);
     }
   }
-}
-
-void Session::take_long_way(std::unique_ptr<RequestInFlight> request) {
-  request->charged = request_memory(request->message.size());
-  host_.memory.take_anyway(request->charged);
-  in_flight_.spawn(serve(std::move(request)));
 }
 
 // Executes a prepared statement without a coroutine. False: anything about the request is unusual or wrong, and nothing
@@ -92,69 +88,74 @@ bool Session::take_directly(const EnvelopeHeader& header, BytesView message) {
   if (how == QueryProcessor::Direct::entered) return true;
   (void)bursts_.leave(waiting->burst);
   if (how == QueryProcessor::Direct::fetching || how == QueryProcessor::Direct::blocked) {
-    waiting->message = message;
-    const BytesView id = request.result_metadata_id;
-    const auto id_at = static_cast<size_t>(id.empty() ? 0 : id.data() - message.data());
-    waiting->metadata = {BytesView(waiting->message).substr(id_at, id.size()), request.skip_metadata};
+    waiting->metadata_id = request.result_metadata_id;
+    waiting->metadata = {waiting->metadata_id, request.skip_metadata};
     if (waiting->waits_for_shard) ++fetching_;
     if (how == QueryProcessor::Direct::blocked) in_flight_.spawn(continue_read(*waiting));
     return true;
   }
-  const bool answered = how == QueryProcessor::Direct::rows &&
-                        answer_directly(header, {request.result_metadata_id, request.skip_metadata});
+  const bool has_rows = how == QueryProcessor::Direct::rows;
+  if (has_rows) answer_directly(header, {request.result_metadata_id, request.skip_metadata});
   end_direct(*waiting);
-  return answered;
+  return has_rows;
 }
 
-// False: a large answer may have to wait for memory.
-bool Session::answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata) {
-  const size_t bytes = host_.rows.cells.size();
-  if (bytes > kAnswerBytesFree && !answers_.grow_to(out_.capacity() + bytes)) return false;
+void Session::answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata) {
   answer_rows(&metadata, host_.rows, writer_.begin(ResponseHead{version_, Opcode::result, header.stream}));
   writer_.end();
-  return true;
 }
 
 void Session::take_fetched(DirectRequest& read, std::optional<BytesView> fragments) {
-  if (!fragments) {
+  if (!fragments || !host_.processor.finish_read(read, *fragments, client_, host_.rows)) {
     if (std::exchange(read.waits_for_shard, false)) --fetching_;
     if (!out_.empty()) send_soon();
     return in_flight_.spawn(continue_read(read));
   }
-  if (!host_.processor.finish_read(read, *fragments, client_, host_.rows) ||
-      !answer_directly(read.header, read.metadata))
-    repeat_long_way(read);
+  answer_directly(read.header, read.metadata);
   end_fetch(read);
+}
+
+Task<Status> Session::wait_for_large_turn() {
+  note_room();  // the holder may be waiting for the memory that the first attempt has freed
+  if (co_await take_large_memory(host_.env.clock.now() + kRequestTimeout)) co_return Status{};
+  co_return fail(Errc::overloaded, "timed out waiting for earlier large requests: try again later");
 }
 
 Task<void> Session::continue_read(DirectRequest& read) {
-  const RequestContext context = request_context();
-  RowsResult rows;
-  const Result<bool> done = co_await host_.processor.continue_read(read, client_, rows, context);
-  std::swap(host_.rows, rows);
-  if (!done) {
+  RequestContext context = request_context();
+  std::optional<MemoryBudget> large_memory;
+  Result<QueryResult> result = co_await host_.processor.continue_read(read, client_, context);
+  if (!result && is_answer_too_large(result.error()) && host_.large_memory != nullptr) {
+    if (const Status turn = co_await wait_for_large_turn(); turn) {
+      context.deadline = request_context().deadline;
+      context.memory = &large_memory.emplace(host_.large_memory->capacity());
+      result = co_await host_.processor.continue_read(read, client_, context);
+    } else {
+      result = fail(turn.error());
+    }
+  }
+  if (result) {
+    const RowsResult rows = std::get<RowsResult>(std::move(result->body));
+    ResponseHead head{version_, Opcode::result, read.header.stream};
+    head.warnings = result->warnings;
+    answer_rows(&read.metadata, rows, writer_.begin(head));
+    writer_.end();
+  } else {
     ErrorContext errors;
     errors.node_address = host_.node_address;
     errors.consistency = read.consistency;
-    answer_error(read.header, done.error(), errors);
-  } else if (!*done || !answer_directly(read.header, read.metadata)) {
-    repeat_long_way(read);
+    answer_error(read.header, result.error(), errors);
   }
   end_fetch(read);
-}
-
-void Session::repeat_long_way(const DirectRequest& read) {
-  auto request = new_request();
-  request->header = read.header;
-  request->message = request->held = read.message;
-  take_long_way(std::move(request));
+  if (large_memory) [[unlikely]]
+    co_await end_large_request();
 }
 
 void Session::end_fetch(DirectRequest& read) {
   if (std::exchange(read.waits_for_shard, false)) --fetching_;
   read.read.reset();
-  if (read.message.size() > kSpareMessageBytesMax) {
-    Bytes().swap(read.message);
+  if (read.metadata_id.size() + read.key.size() > kSpareKeyBytesMax) {
+    Bytes().swap(read.metadata_id);
     Bytes().swap(read.key);
   }
   if (!out_.empty()) send_soon();
@@ -254,12 +255,12 @@ Task<void> Session::serve(std::unique_ptr<RequestInFlight> request) {
     reader_.note_good_message();
     auto result = co_await run_request(*request);
     if (!result && is_answer_too_large(result.error()) && host_.large_memory != nullptr && !request->has_large_memory) {
-      note_room();  // the holder may be waiting for the memory that the first attempt has freed
-      request->has_large_memory = co_await take_large_memory(host_.env.clock.now() + kRequestTimeout);
+      const Status turn = co_await wait_for_large_turn();
+      request->has_large_memory = turn.has_value();
       if (request->has_large_memory)
         result = co_await run_request(*request);
       else
-        result = fail(Errc::overloaded, "timed out waiting for earlier large requests: try again later");
+        result = fail(turn.error());
     }
     if (result)
       answer(*request, *std::move(result));

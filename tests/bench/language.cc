@@ -133,9 +133,8 @@ class Bench {
     auto how = processor_.execute_directly(id_, options_, client_, writes_, answer_);
     if (how == QueryProcessor::Direct::entered) co_return;
     --writes_.under_way;
-    if (how == QueryProcessor::Direct::blocked &&
-        !need(co_await processor_.continue_read(writes_, client_, answer_, context_)))
-      how = QueryProcessor::Direct::declined;
+    if (how == QueryProcessor::Direct::blocked)
+      answer_ = std::get<RowsResult>(need(co_await processor_.continue_read(writes_, client_, context_)).body);
     if (how == QueryProcessor::Direct::declined) {
       QueryResult result = need(co_await processor_.execute(id_, options_, client_, context_));
       if (rows == 0) co_return;

@@ -18,6 +18,7 @@ using Work = std::function<Task<void>(sim::SimWorld&, Node&, StatementNode&)>;
 Task<void> on_node(sim::SimWorld& world, const Work& work) {
   NodeOptions options;
   options.memory_bytes = 128u << 20;
+  options.info.tombstones = {.warn = 2, .fail = 3};
   auto node = co_await start_node(world.env, std::move(options));
   REQUIRE(node.has_value());
   StatementNode statements(**node);
@@ -69,19 +70,20 @@ struct Prepared {
     co_return std::get<PreparedResult>(result->body).id;
   }
   Task<QueryProcessor::Direct> read(BytesView id, const QueryOptions& options) {
+    messages.clear();
     auto how = processor.execute_directly(id, options, client, told, rows);
     if (how == QueryProcessor::Direct::fetching) {
       co_await told.told.wait();
     } else if (how != QueryProcessor::Direct::blocked) {
       co_return how;
     }
-    if (how == QueryProcessor::Direct::blocked || !told.row) {
+    if (how == QueryProcessor::Direct::blocked || !told.row || !processor.finish_read(told, *told.row, client, rows)) {
       ++continued;
-      const bool is_done = (co_await processor.continue_read(told, client, rows, context)).value();
-      co_return is_done ? QueryProcessor::Direct::rows : QueryProcessor::Direct::declined;
+      const auto result = co_await processor.continue_read(told, client, context);
+      if (result) rows = std::get<RowsResult>(result->body);
+      messages = result ? result->warnings : std::vector{result.error().detail};
     }
-    const bool is_finished = processor.finish_read(told, *told.row, client, rows);
-    co_return is_finished ? QueryProcessor::Direct::rows : QueryProcessor::Direct::declined;
+    co_return QueryProcessor::Direct::rows;
   }
   static QueryOptions bound(const std::vector<Bytes>& values) {
     QueryOptions options;
@@ -95,6 +97,7 @@ struct Prepared {
   RequestContext context;
   Told told;
   RowsResult rows;
+  std::vector<std::string> messages;  // the last read's warnings, or its error
   int continued = 0;
 };
 
@@ -182,6 +185,35 @@ Task<void> read_uncached_rows(sim::SimWorld& world, Node& node, StatementNode& s
   CHECK_GT(with.continued, 0);  // the simulated page cache serves the others
 }
 
+Task<void> read_unusual_rows(sim::SimWorld& world, Node& node, StatementNode& statements) {
+  const std::string medium = "INSERT INTO t (k, c, v) VALUES (0, 1.5, '" + std::string(70'000, 'v') + "')";
+  const std::string large = "INSERT INTO t (k, c, v) VALUES (1, 1.5, '" + std::string(900'000, 'v') + "')";
+  co_await run_all(statements,
+                   {"CREATE KEYSPACE test WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+                    "USE test", "CREATE TABLE t (k int, c decimal, v text, x int, y int, z int, PRIMARY KEY (k, c))",
+                    medium.c_str(), large.c_str(), "INSERT INTO t (k, c, v) VALUES (2, 1.500, 'other bytes')",
+                    "INSERT INTO t (k, c, x, y, z) VALUES (3, 1.5, null, null, null)",
+                    "INSERT INTO t (k, c, v, x, y, z) VALUES (4, 1.5, null, null, null, null)"});
+  Prepared with(world, node);
+  const Bytes id = co_await with.prepare("SELECT * FROM t WHERE k = ? AND c = ?");
+  const TableId table_id = node.catalog().schema()->table("test", "t")->id;
+  auto flush = [&](Shard& shard) { return shard.engine.flush(table_id); };
+  for (int32_t step = 0; step < 10; ++step) {
+    CAPTURE(step);
+    if (step == 5) REQUIRE((co_await node.shards().run_on_all(flush)).has_value());
+    const std::vector<Bytes> values{int_bytes(step % 5), Bytes("\0\0\0\1\x0F", 5)};
+    const QueryOptions options = Prepared::bound(values);
+    const uint64_t reads_before = node.shards()[ShardId{0}].engine.counts().reads;
+    CHECK(co_await with.read(id, options) == QueryProcessor::Direct::rows);
+    CHECK_LE(node.shards()[ShardId{0}].engine.counts().reads - reads_before, 1);
+    const auto expected = co_await with.processor.execute(id, options, with.client, with.context);
+    CHECK_EQ(expected.has_value(), step % 5 != 4);
+    CHECK_EQ(with.messages.size(), step % 5 < 3 ? 0 : 1);
+    CHECK(with.messages == (expected ? expected->warnings : std::vector{expected.error().detail}));
+    if (expected) CHECK((with.rows.cells == std::get<RowsResult>(expected->body).cells));
+  }
+}
+
 Task<void> write_directly(sim::SimWorld& world, Node& node, StatementNode& statements) {
   co_await run_all(
       statements,
@@ -263,6 +295,9 @@ TEST_SUITE("direct") {
   TEST_CASE("a write the long way overtakes none that was sent before it the short way") { with_node(write_both_ways); }
   TEST_CASE("a read of one row that has to wait for the disk continues, and does not start again") {
     with_node(read_uncached_rows);
+  }
+  TEST_CASE("a large row, a tombstone warning and a tombstone failure take one read, and give what execute() gives") {
+    with_node(read_unusual_rows);
   }
   TEST_CASE("reading one row the short way gives what the long way gives, from memtables and from sstables") {
     with_node(compare_reads);

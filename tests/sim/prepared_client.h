@@ -38,10 +38,8 @@ class PreparedClient final : DirectWaiter {
     if (outcome_) CO_TRY_STATUS(*outcome_);
     if (how == Direct::fetching && row_ && processor.finish_read(*this, *row_, client, rows)) how = Direct::rows;
     went_short_way = how == Direct::entered || how == Direct::rows;
-    if (how == Direct::blocked || (how == Direct::fetching && !row_)) {
-      CO_TRY(const bool is_done, co_await processor.continue_read(*this, client, rows, context));
-      if (is_done) how = Direct::rows;
-    }
+    if (how == Direct::blocked || how == Direct::fetching)
+      co_return co_await processor.continue_read(*this, client, context);
     if (how == Direct::entered) co_return QueryResult{};
     if (how == Direct::rows) co_return QueryResult{std::move(rows), {}};
     co_return co_await processor.execute(id, options, client, context);

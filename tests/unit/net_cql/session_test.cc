@@ -124,8 +124,8 @@ class NoQueries final : public QueryProcessor {
     co_return QueryResult{};
   }
   bool finish_read(DirectWaiter&, BytesView, const ClientState&, RowsResult&) override { return false; }
-  Task<Result<bool>> continue_read(DirectWaiter&, const ClientState&, RowsResult&, const RequestContext&) override {
-    co_return false;
+  Task<Result<QueryResult>> continue_read(DirectWaiter&, const ClientState&, const RequestContext&) override {
+    co_return fail(Errc::invalid, "this processor has no reads");
   }
   void count_failed(const DirectWaiter&, const Error&) override {}
   Direct execute_directly(BytesView, const QueryOptions&, ClientState&, DirectWaiter& waiter, RowsResult&) override {
