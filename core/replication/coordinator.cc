@@ -25,9 +25,11 @@ namespace {
 
 constexpr size_t kBatchPartsAtOnce = 64;  // written together: they share a sync of the log
 
-Task<Status> place_for_good(Replicas& replicas, Replica& own, std::vector<Mutation>& parts) {
-  std::vector<Resend> resends;
-  for (const Mutation& part : parts) resends.emplace_back(replicas.driver_order(), part, Resend::Kind::logged_batch);
+Task<Status> place_for_good(Replicas& replicas, Replica& own, std::vector<Mutation>& parts,
+                            std::vector<Resend>& resends) {
+  const Timestamp wall = replicas.context().env.clock.wall();
+  for (const Mutation& part : parts)
+    resends.emplace_back(replicas.resend_order(), part, Resend::Kind::logged_batch, wall);
   CO_TRY_STATUS(co_await own.place_all(parts));
   for (size_t i = 0; i < parts.size(); ++i) resends[i].before_first_send(parts[i]);
   co_return Status{};
@@ -135,19 +137,21 @@ void Coordinator::start_write(Mutation& mutation, Consistency level, const Write
   OutgoingWrite write{*replicas_, std::move(placement), level, options.context, {}, waiter};
   if (replicas_->table(mutation.table)->is_counter && has_increments(mutation))
     return replicas_->behind().spawn(send_increments(std::move(write), retain(mutation)));
-  write.manner.resend = Resend(replicas_->driver_order(), mutation, Resend::Kind::plain_write);
+  write.manner.resend = options.resend != nullptr
+                            ? *options.resend
+                            : Resend(replicas_->resend_order(), mutation, Resend::Kind::plain_write,
+                                     replicas_->context().env.clock.wall());
   if (shards_.owner_of(mutation.token) != home_)
     return replicas_->behind().spawn(place_and_send(std::move(write), retain(mutation)));
   home().timestamps.place(mutation);
   write.send(mutation);
 }
 
-Task<void> Coordinator::write_part(Mutation mutation, Consistency level, bool logged, const RequestContext& context,
-                                   Status& first_error) {
+Task<void> Coordinator::write_part(Mutation mutation, Consistency level, WriteOptions options, Status& first_error) {
   AwaitedWrite part;
-  start_write(mutation, level, {.context = &context, .promised = logged}, part);
+  start_write(mutation, level, options, part);
   Status written = co_await part;
-  if (logged) written = begun_before(std::move(written));
+  if (options.promised) written = begun_before(std::move(written));
   if (!written && first_error) first_error = std::move(written);
 }
 
@@ -162,11 +166,13 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
     }
   std::optional<LoggedBatch> record;
   BatchHolders holders;
+  std::vector<Resend> resends;
   Uuid id;
   const bool shared = is_shared(mutations.front().table);
   if (logged) id = time_uuid(ticks_of(home().stamps.next()), shared ? replicas_->new_id() : home_.raw);
   if (logged)
-    CO_TRY_STATUS(co_await (shared ? place_for_good(*replicas_, replica_, mutations) : replica_.place_all(mutations)));
+    CO_TRY_STATUS(
+        co_await (shared ? place_for_good(*replicas_, replica_, mutations, resends) : replica_.place_all(mutations)));
   if (logged && shared) {
     CO_TRY(holders, co_await leave_batch_with_others(*replicas_, encode_batch(id, mutations), context));
   }
@@ -177,8 +183,10 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
   // After this line every part must be tried: a batch that is in a log is carried out, if not now then by who has it.
   Status status;
   TaskGroup parts;
-  for (Mutation& mutation : mutations) {
-    parts.spawn(write_part(std::move(mutation), level, logged, context, status));
+  for (size_t i = 0; i < mutations.size(); ++i) {
+    const WriteOptions options{
+        .context = &context, .promised = logged, .resend = resends.empty() ? nullptr : &resends[i]};
+    parts.spawn(write_part(std::move(mutations[i]), level, options, status));
     if (parts.running() >= kBatchPartsAtOnce) co_await parts.join();
   }
   co_await parts.join();

@@ -96,8 +96,7 @@ class Coordinator {
   std::shared_ptr<const Placement> placement_of(const TableId& table);  // null: this node's copy is the only one
   uint32_t alive() const;  // replicas, as far as that is known before they are asked
   void count_hop(const Placement* placement, Token token);
-  Task<void> write_part(Mutation mutation, Consistency level, bool logged, const RequestContext& context,
-                        Status& first_error);
+  Task<void> write_part(Mutation mutation, Consistency level, WriteOptions options, Status& first_error);
   Shard& home() { return shards_[home_]; }
   Shards& shards_;
   Replica replica_;

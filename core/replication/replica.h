@@ -17,6 +17,8 @@
 
 namespace ringlet {
 
+class Resend;
+
 // Rows of one partition, for a write that depends on them.
 struct ReadCommand {
   TableId table;
@@ -71,6 +73,7 @@ struct WriteOptions {
   const RequestContext* context = nullptr;  // null: the write has kPeerSecondsMax and cannot be cancelled
   PartitionLock* lock = nullptr;            // released after the write, unless that never reached the partition's owner
   bool promised = false;                    // part of a logged batch whose record is durable
+  const Resend* resend = nullptr;           // of such a part in a ring, which was placed when the batch arrived
 };
 
 inline bool is_small(const Mutation& mutation) { return mutation.bytes() <= kSmallWriteBytesMax; }

@@ -16,7 +16,7 @@
 #include "core/replication/rpc/peer_writes.h"
 #include "core/replication/rpc/replica_service.h"
 #include "core/replication/rules/quorum.h"
-#include "core/time/driver_order.h"
+#include "core/time/resend.h"
 
 namespace ringlet {
 
@@ -51,7 +51,7 @@ class Replicas {
   ReplicationLoad& load() { return load_; }
   PeerReads& peer_reads() { return peer_reads_; }
   PeerWrites& peer_writes() { return peer_writes_; }
-  DriverOrder& driver_order() { return driver_order_; }
+  ResendOrder& resend_order() { return resend_order_; }
 
   // --- shorthands for what most callers need of the parts ---
   const RingRef& ring() const { return view_.ring(); }
@@ -82,7 +82,7 @@ class Replicas {
   ReplicationLoad load_{context_};
   PeerReads peer_reads_{*this};
   PeerWrites peer_writes_{*this};
-  DriverOrder driver_order_;
+  ResendOrder resend_order_;
 };
 
 }  // namespace ringlet

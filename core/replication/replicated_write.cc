@@ -8,6 +8,7 @@
 #include "core/base/ring_limits.h"
 #include "core/replication/peer_fence.h"
 #include "core/replication/replica_trace.h"
+#include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
 namespace {
@@ -105,7 +106,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   if (open[replica.raw] && lag_bytes > 0) replicas.load().remove_lag(node.id, lag_bytes);
   open.reset(replica.raw);
   if (outcome) {
-    manner.resend.on_reply(*outcome);
+    if (*outcome != kNoTimestamp) manner.resend.on_late(*outcome, follows_peer_to(replicas.context(), *outcome));
     quorum.answered(replica);
   } else {
     const Errc why = outcome.error().code;

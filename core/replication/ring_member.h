@@ -52,16 +52,17 @@ struct RingMember {
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};
-  std::atomic<int64_t> newest_stamp{0};      // that a clock has made, as peers have told
-  std::atomic<bool> owes_repair{false};      // a peer has said so, and waits until that is on the medium
-  std::atomic<uint16_t> thousandths{0};      // of what this node has to bring
-  std::atomic<bool> has_failing_log{false};  // see core/node/upkeep/disk_failover.h
-  std::atomic<bool> serves_clients{false};   // its port for CQL takes connections
-  std::atomic<bool> is_too_old{false};       // its data directory, a copy: the node counts as let go
-  std::atomic<bool> was_let_go{false};       // while it did not answer: a peer with a newer ring has said so
-  std::atomic<bool> is_cut_off{false};       // from peers that may still be serving
-  std::atomic<bool> has_diverged{false};     // two members' catalogs contradict each other
-  std::atomic<bool> wants_progress{false};   // the next durable write calls PeerFence::announce_progress()
+  std::atomic<int64_t> newest_stamp{0};              // that a clock has made, as peers have told
+  std::atomic<int64_t> peer_ahead_until{INT64_MIN};  // an Instant, see stamp_gossip.h
+  std::atomic<bool> owes_repair{false};              // a peer has said so, and waits until that is on the medium
+  std::atomic<uint16_t> thousandths{0};              // of what this node has to bring
+  std::atomic<bool> has_failing_log{false};          // see core/node/upkeep/disk_failover.h
+  std::atomic<bool> serves_clients{false};           // its port for CQL takes connections
+  std::atomic<bool> is_too_old{false};               // its data directory, a copy: the node counts as let go
+  std::atomic<bool> was_let_go{false};               // while it did not answer: a peer with a newer ring has said so
+  std::atomic<bool> is_cut_off{false};               // from peers that may still be serving
+  std::atomic<bool> has_diverged{false};             // two members' catalogs contradict each other
+  std::atomic<bool> wants_progress{false};           // the next durable write calls PeerFence::announce_progress()
   bool counts_for_quorums() const {
     return !has_diverged.load(std::memory_order_relaxed) && !generations.has_to_fetch();
   }

@@ -5,6 +5,7 @@
 
 #include "core/base/ring_limits.h"
 #include "core/data/timestamps.h"
+#include "core/time/resend.h"
 
 namespace ringlet {
 namespace {
@@ -28,6 +29,18 @@ void record_peer_stamp(ShardContext& context, Timestamp newest) {
   const int64_t believed = believable_part(newest.raw, context.shard().stamps.next(), context.shard());
   for (int64_t known = context.member.newest_stamp; believed > known;)
     if (context.member.newest_stamp.compare_exchange_weak(known, believed)) break;
+}
+
+void record_peer_time(const ShardContext& context, Timestamp time) {
+  constexpr Duration kAheadLasts = seconds(10);
+  if (time.raw > context.env.clock.wall().raw + kClocksAgreeMicros)
+    context.member.peer_ahead_until = (context.now() + kAheadLasts).nanos;
+}
+
+bool follows_peer_to(const ShardContext& context, Timestamp needed) {
+  record_peer_time(context, needed);
+  return context.now().nanos < context.member.peer_ahead_until &&
+         believable_part(needed.raw, context.shard().stamps.next(), context.shard()) == needed.raw;
 }
 
 void mark_clock_stamps(const ShardContext& context, Mutation& copy) {

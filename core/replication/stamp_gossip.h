@@ -11,6 +11,11 @@ Timestamp newest_local_stamp(const ShardContext& context);  // of all shards of 
 // Believes a peer only up to kClocksApartMicros ahead of this node's clock.
 void record_peer_stamp(ShardContext& context, Timestamp newest);
 
+// Records a peer's clock or timestamp. One that is in this node's future shows for a few heartbeats that a peer is ahead.
+void record_peer_time(const ShardContext& context, Timestamp time);
+// Whether a peer is ahead, and the timestamp that a replica asks for is believable.
+bool follows_peer_to(const ShardContext& context, Timestamp needed);
+
 // Rows from a read do not say who assigned their timestamps. Marks those that a clock may have assigned, so that later writes to the
 // replica that receives `copy` get higher ones.
 void mark_clock_stamps(const ShardContext& context, Mutation& copy);

@@ -94,15 +94,13 @@ Timestamp WriteOrder::above_newest(Token token, Timestamp at, const NodeTime& ti
   return newest >= at.raw && (!is_far_below(at.raw, newest) || is_in_doubt(time)) ? Timestamp{newest + 1} : at;
 }
 
-// A node never means an old time, however far its clock is behind. For a driver's write, the coordinator knows how slow that clock is.
+// A node never means an old time, however far its clock is behind. For a driver's write, only the coordinator knows whether it does.
 std::optional<Timestamp> WriteOrder::needed_by(Token token, const Placed& copy, const NodeTime& time) const {
   const Slot& slot = slots_[slot_of(token)];
-  if (copy.marks.given && copy.marks.orders_later_writes()) {
-    const bool is_late = slot.newest >= copy.at.raw && (!is_far_below(time.wall, slot.newest) || is_in_doubt(time));
-    return is_late ? std::optional(Timestamp{slot.newest + 1}) : std::nullopt;
-  }
-  const bool is_late = copy.marks.by_clock && copy.at.raw <= slot.assigned && !is_far_below(copy.at.raw, slot.assigned);
-  return is_late ? std::optional(Timestamp{slot.assigned + 1}) : std::nullopt;
+  const int64_t to_pass = copy.marks.given ? slot.newest : slot.assigned;
+  const bool is_late = copy.marks.orders_later_writes() && copy.at.raw >= 0 && to_pass >= copy.at.raw &&
+                       (!is_far_below(time.wall, to_pass) || is_in_doubt(time));
+  return is_late ? std::optional(Timestamp{to_pass + 1}) : std::nullopt;
 }
 
 void WriteOrder::record(Token token, const Placed& copy) {

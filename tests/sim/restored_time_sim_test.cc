@@ -90,8 +90,8 @@ Task<void> join_behind(SimCluster& cluster, Duration behind) {
 
 }  // namespace
 
-TEST_CASE("sim: writes win over rows that a joining node has received, although it and its driver are hours behind") {
-  for (const Duration behind : {seconds(2 * 3600), seconds(900 * 86400)}) {
+TEST_CASE("sim: writes win over rows that a joining node has received, although it and its driver are behind") {
+  for (const Duration behind : {seconds(1200), seconds(2 * 3600), seconds(900 * 86400)}) {
     CAPTURE(behind.nanos);
     run_cluster(1, {.machines = 2, .factor = 1},
                 [behind](SimCluster& cluster) { return join_behind(cluster, behind); });

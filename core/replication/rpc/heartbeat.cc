@@ -70,6 +70,7 @@ PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
       .holds_old_writes = welcome.holds_old_writes,
       .wall_offset_us = std::clamp<int64_t>(welcome.wall.raw, 0, INT64_MAX / 2) - context.now().nanos / 1000};
   record_peer_stamp(context, welcome.newest);
+  record_peer_time(context, std::max(welcome.wall, welcome.newest));
   if (context.home.raw == 0 && lacks(context.member.generations.own(), welcome.lacking))
     declare_older_copy(context, welcome.lacking, true);
   return report;
