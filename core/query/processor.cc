@@ -93,7 +93,11 @@ Task<Result<QueryResult>> Processor::query(std::string_view text, const QueryOpt
   CO_TRY_STATUS(counted.passed(hold_plan(statement, planned)));
   context.note("Prepared the statement");
   CO_TRY(auto values, arrange_values(options, statement->binds, false));
-  auto done = counted.ended(co_await run(*statement, options, std::move(values), client, context));
+  auto done = counted.ended(co_await run(*statement, options, values, client, context));
+  if (was_truncated_meanwhile(*statement, done)) [[unlikely]] {
+    CO_TRY(statement, plan_for(client.identity, text, keyspace));
+    done = counted.ended(co_await run(*statement, options, std::move(values), client, context));
+  }
   note_end(counted.begun(), *statement, client, done);
   co_return done;
 }
@@ -135,8 +139,18 @@ Task<Result<QueryResult>> Processor::execute(BytesView id, const QueryOptions& o
     trace_request(*context.trace, cql::hide_passwords(statement->text), options);
   CO_TRY(auto values, arrange_values(options, statement->binds, true));
   auto done = counted.ended(co_await run(*statement, options, std::move(values), client, context));
+  if (was_truncated_meanwhile(*statement, done)) co_return unprepared(id);
   note_end(counted.begun(), *statement, client, done);
   co_return done;
+}
+
+// In a ring, TRUNCATE gives a table a new id, so a read needs a new plan. Drivers prepare and repeat a statement by themselves.
+bool Processor::was_truncated_meanwhile(const PreparedStatement& statement, const Result<QueryResult>& done) {
+  const auto* select = std::get_if<cql::SelectPlan>(&statement.plan);
+  if (done || select == nullptr) return false;
+  const Table& planned = *select->table();
+  const TableRef current = schema()->table(planned.keyspace, planned.name);
+  return current && current->id != planned.id;
 }
 
 // --- kinds -----------------------------------------------------------------------------------------------------------

@@ -131,6 +131,7 @@ Task<Result<QueryResult>> Processor::continue_read(DirectWaiter& waiter, const C
   auto& rows = std::get<RowsResult>(done->body);
   if (Status read = co_await complete_read(*point, waiter, rows, context); !read) {
     done = read_failure(std::move(read).error(), statement.text, point->range().first_prefix);
+    if (was_truncated_meanwhile(statement, done)) co_return unprepared(statement.id);
     home().requests.statements.add_failure(StatementKind::select, counted_code(done.error()));
     note_end(begun, statement, client, done);
   } else {

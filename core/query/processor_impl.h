@@ -68,6 +68,7 @@ class Processor final : public QueryProcessor {
                        const ClientState& client, DirectWaiter& waiter, RowsResult& rows);
   Task<Status> complete_read(PointRead& point, DirectWaiter& waiter, RowsResult& rows, const RequestContext& context);
   Task<Status> load_and_take(PointRead& point, FragmentStream& stream, RowsResult& rows, const RequestContext& context);
+  bool was_truncated_meanwhile(const PreparedStatement& statement, const Result<QueryResult>& done);
   void count_direct_read(const PointRead& point, Instant begun, const ClientState& client, RowsResult& rows);
   Direct write_directly(const PreparedRef& statement, const cql::Evaluation& evaluation, const QueryOptions& options,
                         ClientState& client, DirectWaiter& waiter);
@@ -120,7 +121,8 @@ Status hold_plan(const PreparedRef& statement, MemoryShare& plans);
 // Notes text, consistency levels and page size in a request's trace. The text is shown as it is: hide its passwords before.
 void trace_request(TraceSink& trace, std::string shown_query, const QueryOptions& options);
 
-Status refuse_read_only(const Table& table);  // Errc::invalid: a data set or a change log
+std::unexpected<Error> unprepared(BytesView id);  // makes a driver prepare the statement again
+Status refuse_read_only(const Table& table);      // Errc::invalid: a data set or a change log
 
 // Errc::invalid where these statements may not stand together in a batch of this kind.
 Status check_batch(BatchRequest::Kind kind, const std::vector<const cql::ModifyPlan*>& statements,

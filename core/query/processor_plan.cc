@@ -65,15 +65,6 @@ Result<PreparedBatch> plan_batch(const cql::Batch& batch, const cql::PlanContext
   return prepared;
 }
 
-std::unexpected<Error> unprepared(BytesView id) {
-  return fail(
-      Errc::unprepared,
-      "Prepared query with ID " + to_hex(id) +
-          " not found (either the query was not prepared on this host (maybe the host has been restarted?) or you have "
-          "prepared too many queries and it has been evicted from the internal cache)",
-      Unprepared{Bytes(id)});
-}
-
 std::vector<TableRef> tables_of(const PreparedStatement& statement) {
   if (const auto* select = std::get_if<cql::SelectPlan>(&statement.plan)) return {select->table()};
   if (const auto* modify = std::get_if<cql::ModifyPlan>(&statement.plan)) return {modify->table()};
@@ -202,6 +193,15 @@ Status hold_plan(const PreparedRef& statement, MemoryShare& plans) {
                                       " KiB, more request memory than is available: prepare its statements, send fewer "
                                       "values or statements per request, or try again later");
   return {};
+}
+
+std::unexpected<Error> unprepared(BytesView id) {
+  return fail(
+      Errc::unprepared,
+      "Prepared query with ID " + to_hex(id) +
+          " not found (either the query was not prepared on this host (maybe the host has been restarted?) or you have "
+          "prepared too many queries and it has been evicted from the internal cache)",
+      Unprepared{Bytes(id)});
 }
 
 Task<Result<PreparedRef>> Processor::recall(BytesView id) {

@@ -108,6 +108,27 @@ TEST_CASE("sim: a driver's writes that are under way together keep their order, 
   });
 }
 
+TEST_CASE("sim: reads that are under way during a TRUNCATE succeed, or get an error that may be retried") {
+  in_ring({.shards = 2}, [](StatementScene& scene) -> Task<void> {
+    bool is_done = false;
+    const auto read = [&](size_t reader) -> Task<void> {
+      const std::string text = "SELECT v FROM k.t WHERE k = " + to_string(reader);
+      for (PreparedClient client; !is_done;) {
+        const auto rows = co_await (reader % 2 == 0 ? client.run(scene.cluster, reader % 3, text, Consistency::quorum)
+                                                    : scene.cluster.query(reader % 3, text));
+        if (!rows)
+          CHECK_MESSAGE((rows.error().code == Errc::unprepared || rows.error().code == Errc::timeout),
+                        rows.error().detail);
+      }
+    };
+    TaskGroup readers;
+    for (size_t reader = 0; reader < 6; ++reader) readers.spawn(read(reader));
+    for (size_t machine = 0; machine < 3; ++machine) co_await scene.run(machine, "TRUNCATE k.t");
+    is_done = true;
+    co_await readers.join();
+  });
+}
+
 TEST_CASE("sim: a logged batch loses to the write that comes after it, whichever shards its partitions are on") {
   in_ring({.shards = 3}, [](StatementScene& scene) -> Task<void> {
     for (int k = 0; k < 30; ++k) {
