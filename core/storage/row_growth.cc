@@ -40,7 +40,7 @@ Status check_row_growth(const Table& table, const Mutation& mutation, std::optio
   merge_rows(both, merged);
   if (merged.size() <= std::max(allowed_bytes, stored_bytes)) return {};
   return fail(Errc::invalid,
-              "This write would grow a row of " + table.keyspace + "." + table.name + " " +
+              "This write would grow a row of " + table.keyspace + "." + table.name + " to " +
                   std::to_string(merged.size()) + " bytes, but the limit is " + std::to_string(bytes_max) +
                   " with this --memory: spread its collections over several rows, or delete the row or a collection");
 }
