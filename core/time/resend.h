@@ -25,7 +25,7 @@ struct ResendOrder {  // of one shard
 
 class Resend {
  public:
-  // The parts of a logged batch keep their common timestamp unless another node is ahead. Its holders replay the first timestamps.
+  // The parts of a logged batch keep their common timestamp while all clocks agree. Its holders replay the first timestamps.
   enum class Kind : uint8_t { plain_write, logged_batch };
 
   Resend() = default;  // never
@@ -45,6 +45,8 @@ class Resend {
   std::shared_ptr<DriverOrder::Write> of_driver_;
   std::shared_ptr<ArrivalOrder::Write> in_line_;
   Timestamp arrived_{0}, sent_ = kNoTimestamp, needed_ = kNoTimestamp;
+  Timestamp proposed_{0}, translated_{0};
+  Timestamp passes_up_to_ = kNoTimestamp;  // even while no peer is ahead
   bool is_stamped_by_node_ = false;
 };
 

@@ -180,7 +180,7 @@ Task<Response> FileCommands::carry_out(const Request& request, Work work) {
     co_return refuse(409, "the clock is not trusted; if it is correct, run `ringlet clock trust` first");
   // The node must also forget the future time itself, or a start with an untrusted clock would continue from there.
   if (work == Work::timestamps)
-    if (const Status settled = co_await node_.clock_mark().settle(); !settled) co_return refuse(settled.error());
+    if (const Status settled = co_await node_.clock_mark().forget_future(); !settled) co_return refuse(settled.error());
   if (const std::string other = in_the_way_of(work == Work::flush ? std::vector<TableRef>{} : *tables); !other.empty())
     co_return refuse(409, other + " already running; retry later, or cancel with `ringlet compact --cancel`");
   if (work == Work::upgrade && asks_for(request.body, "all")) work = Work::upgrade_all;

@@ -1,6 +1,7 @@
 // A driver's write wins over a timestamp that is ahead of both the driver and its coordinator, and that only other nodes have.
 #include <doctest/doctest.h>
 
+#include "core/node/startup/clock_mark.h"
 #include "tests/sim/payloads.h"
 #include "tests/sim/prepared_client.h"
 #include "tests/sim/statement_scene.h"
@@ -41,12 +42,16 @@ Task<void> overwrite_in_every_way(StatementScene& scene, int k) {
   co_await scene.expect(0, get_value(k), {});
 }
 
-Task<void> overwrite_future(SimCluster& cluster, Duration ahead, bool steps_back) {
-  for (size_t m = 0; m < cluster.size(); ++m) cluster.world(m).clock.set_synchronized(ahead < seconds(60));
+Task<void> start_ring(SimCluster& cluster, bool are_clocks_trusted) {
+  for (size_t m = 0; m < cluster.size(); ++m) cluster.world(m).clock.set_synchronized(are_clocks_trusted);
   std::vector<Table> tables = {table_of(1, "t", native_type(TypeKind::int_))};
   co_await cluster.found(std::move(tables));
   for (size_t m = 1; m < cluster.size(); ++m) co_await cluster.join(m);
   co_await settle(cluster, cluster.size());
+}
+
+Task<void> overwrite_future(SimCluster& cluster, Duration ahead, bool steps_back) {
+  co_await start_ring(cluster, ahead < seconds(60));
   StatementScene scene{cluster};
   const int64_t future = cluster.world(0).clock.wall().raw + ahead.nanos / 1000;
   cluster.world(3).clock.jump_wall(ahead);
@@ -75,6 +80,58 @@ TEST_CASE("sim: a timestamp that a driver has set to last week stays there while
       co_await send_as_driver(scene, 0, set_value(k, 2), -seconds(7 * 86400).nanos / 1000);
       co_await scene.expect(0, get_value(k), {1});
     }
+  });
+}
+
+TEST_CASE("sim: a driver that is days behind a node wins in turn through that node and another, also with batches") {
+  run_cluster(1, {.machines = 2, .factor = 1}, [](SimCluster& cluster) -> Task<void> {
+    co_await start_ring(cluster, false);
+    StatementScene scene{cluster};
+    cluster.world(1).clock.jump_wall(seconds(3 * 86400));
+    std::array<ClientState, 2> connections;
+    const auto send = [&](size_t machine, std::string text) -> Task<void> {
+      QueryOptions options;
+      options.timestamp = cluster.world(0).clock.wall().raw;
+      const RequestContext context = cluster.node(machine).context();
+      const auto query = [&](Node& node) -> Task<Status> {
+        CO_TRY_STATUS(co_await node.processor(ShardId{0}).query(text, options, connections.at(machine), context));
+        co_return Status{};
+      };
+      require_ok(co_await cluster.ask(machine, query));
+      co_await scene.pass(millis(100));
+    };
+    co_await send(1, set_value(-1, 0));
+    for (int k = 0; k < 2 * kKeys; ++k) {
+      co_await scene.run(1, set_value(k, 100));
+      for (int v = 100; const size_t machine : {1, 0, 0, 1, 0, 1}) {
+        const std::string update = set_value(k, --v);
+        co_await send(machine,
+                      k % 2 == 0 ? update : "BEGIN BATCH " + update + "; " + set_value(-1, 0) + "; APPLY BATCH");
+        co_await scene.expect(0, get_value(k), {v});
+      }
+    }
+    co_await scene.pass(seconds(60));
+    const auto warnings = cluster.world(1).log.warnings_of("clock");
+    CHECK_EQ(std::ranges::count_if(warnings, [](const std::string& line) { return line.contains("a driver's clock"); }),
+             1);
+  });
+}
+
+TEST_CASE("sim: a ring that was minutes ahead returns to the present for a clock repair, also after a power cut") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    cluster.world(2).clock.jump_wall(seconds(600));
+    co_await scene.run(2, set_value(0, 1), Consistency::all);
+    cluster.world(2).clock.jump_wall(seconds(-600));
+    for (size_t m = 0; m < cluster.size(); ++m) {
+      require_ok(co_await cluster.ask(m, [](Node& node) { return node.clock_mark().forget_future(); }));
+      co_await cluster.crash(m);
+      co_await cluster.wake(m, 1);
+      co_await scene.pass(seconds(10));
+    }
+    co_await send_as_driver(scene, 0, set_value(1, 1));
+    const Numbers written = co_await scene.run(1, "SELECT writetime(v) FROM k.t WHERE k = 1");
+    CHECK_LE(written.at(0), cluster.world(0).clock.wall().raw);
   });
 }
 

@@ -156,7 +156,11 @@ Task<Status> ClockMark::settle() {
                                    time_text_of(newest()) +
                                    ", which new writes cannot overwrite. Run `ringlet clock repair` to lower such "
                                    "timestamps to the current time");
-  auto forget = [now](Shard& shard) -> Task<Status> {
+  co_return co_await forget_future();
+}
+
+Task<Status> ClockMark::forget_future() {
+  auto forget = [now = env_.clock.wall()](Shard& shard) -> Task<Status> {
     shard.timestamps.forget_future(now);
     co_return Status{};
   };
@@ -177,7 +181,19 @@ void ClockMark::warn_if_behind() {
   warned_ = behind;
 }
 
+void ClockMark::warn_of_slow_drivers() {
+  for (uint16_t s = 0; s < shards_->count() && !warned_of_drivers_; ++s) {
+    if (!(*shards_)[ShardId{s}].timestamps.slow_drivers()) continue;
+    warned_of_drivers_ = true;
+    env_.log.warning(
+        kComponent,
+        "a driver's clock is over an hour behind this node's, so the first writes on each of its connections can lose "
+        "to earlier writes. Set the wrong clock, or turn off the driver's timestamps");
+  }
+}
+
 Task<void> ClockMark::run() {
+  if (shards_ != nullptr) warn_of_slow_drivers();
   (void)time_.advance_purge_time();
   (void)co_await settle();  // a failure is tried again at the next look
   warn_if_behind();

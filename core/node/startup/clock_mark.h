@@ -33,6 +33,8 @@ class ClockMark final : public PeriodicService {
 
   Task<Status> store();   // at a clean stop, when no stamp will follow
   Task<Status> settle();  // the clock may be trusted by now: what lies ahead of it then counts no more
+  // Before `clock repair`: the same for any timestamp from the future, including those of fast peers and drivers.
+  Task<Status> forget_future();
 
   std::pair<std::string, Bytes> with_flush() const;  // a setting; any thread
   TimeService& time() { return time_; }
@@ -43,6 +45,7 @@ class ClockMark final : public PeriodicService {
   Task<void> run() override;
   Task<Status> store_purge_time();
   void warn_if_behind();
+  void warn_of_slow_drivers();
 
   Env& env_;
   LocalStore& local_;
@@ -53,7 +56,7 @@ class ClockMark final : public PeriodicService {
   std::atomic<uint64_t> log_counts_from_{0};        // segment << 32 | offset
   TimeService time_;
   Instant store_at_{};
-  bool warned_ = false;
+  bool warned_ = false, warned_of_drivers_ = false;
 };
 
 }  // namespace ringlet
