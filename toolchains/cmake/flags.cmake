@@ -20,6 +20,9 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")        # g1: lines and functions in backtra
 # A designated initializer may leave out members that have defaults, so missing-field-initializers is off.
 add_compile_options(-Wall -Wextra -Werror -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough -Wextra-semi
                     -Wno-missing-field-initializers)
+# At the default of 225, inlined containers and strings make the code larger and slower to compile. Functions that are declared
+# `inline` keep their own, higher threshold.
+add_compile_options("SHELL:-mllvm -inlinedefault-threshold=100")
 add_compile_options(-ffunction-sections -fdata-sections)
 # Paths in the binary are relative to the repository: the same bytes, and ccache hits, in every checkout.
 add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)

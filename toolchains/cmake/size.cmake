@@ -4,8 +4,9 @@ set(RINGLET_COLD_FOLDERS
     cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
     core/features/dataset core/features/health core/features/jobs core/features/lake core/features/retention core/features/stores core/formats/cassandra
     core/legacy core/membership core/node/offline core/node/startup core/query/ddl core/query/system core/snapshot core/storage/metadata)
-# Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log.
-set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers|/core/storage/metadata/sqlite_log")
+# Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,
+# and a login hashes its password many times.
+set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers|/core/storage/metadata/sqlite_log|/password_hash")
 # The tests under a sanitizer spend their time in its allocator and in the storage engine. The layers above trade run time for compile time.
 if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
   list(APPEND RINGLET_COLD_FOLDERS cli net core/catalog core/cql core/features core/node core/query core/replication)
@@ -24,9 +25,12 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
   set_source_files_properties(${cold_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE}")
 endif()
 
-# Under the address sanitizer, these folders run for less time than optimising them takes.
-if(RINGLET_SANITIZE MATCHES address AND NOT RINGLET_FUZZ)
+# Under a sanitizer, these folders run for less time than optimising them takes.
+if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
   set(unoptimised cli net/admin net/client core/features/dataset core/features/lake core/legacy core/node/offline core/query/ddl)
+  if(RINGLET_SANITIZE STREQUAL "thread")
+    set(unoptimised core/catalog core/data core/peer core/storage core/time net/peer tests/unit)
+  endif()
   list(TRANSFORM unoptimised REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
   file(GLOB_RECURSE unoptimised_sources CONFIGURE_DEPENDS ${patterns})
   set_source_files_properties(${unoptimised_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE};-O0")
