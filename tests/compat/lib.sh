@@ -9,7 +9,7 @@ cd "$RINGLET_CACHE"
 
 # Go and Cargo compile a driver once for all suites and checkouts of a user. Both tools lock their caches.
 user_cache=${XDG_CACHE_HOME:-$HOME/.cache}/ringlet
-export GOMODCACHE=$user_cache/go/modules GOCACHE=$user_cache/go/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
+export GOMODCACHE=$user_cache/go/modules GOCACHE=$user_cache/go/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false -ldflags=-w"
 
 # need COMMAND PACKAGE...: Debian's packages, unless the command is there already.
 need() {
@@ -34,6 +34,21 @@ unpack() {
 stale() { [ "$(cat "$1" 2>/dev/null)" != "$(cat "${@:2}" | sha256sum)" ]; }
 fresh() { cat "${@:2}" | sha256sum >"$1"; }
 
+# new_venv: an empty ./venv. It gets a copy of pip, because installing that takes seconds each time.
+new_venv() {
+  local template=$root/build/cache/venv
+  (
+    flock 8
+    if stale "$template/installed" "$(command -v python3)"; then
+      python3 -c 'import ensurepip' 2>/dev/null || install_packages python3 python3-venv
+      python3 -m venv --clear "$template"
+      fresh "$template/installed" "$(command -v python3)"
+    fi
+  ) 8>"$template.lock"
+  python3 -m venv --clear --without-pip venv
+  cp -a "$template/lib" venv
+}
+
 # python_with REQUIREMENTS [CLIENT]: $python then has these packages; a suite that names another client shares what that one keeps.
 python_with() {
   local requirements=$1 folder=$PWD
@@ -44,10 +59,8 @@ python_with() {
     cd "$folder"
     flock 9
     if stale installed "$requirements"; then
-      python3 -c 'import ensurepip' 2>/dev/null || install_packages python3 python3-venv
-      rm -rf venv
-      python3 -m venv venv
-      venv/bin/pip install --quiet --disable-pip-version-check -r "$requirements"
+      new_venv
+      "$python" -m pip install --quiet --disable-pip-version-check -r "$requirements"
       fresh installed "$requirements"
     fi
   ) 9>"$folder/installing.lock"

@@ -8,6 +8,9 @@ no unit is compiled alone, so a new file or name needs no entry anywhere. The gr
 units.py ROOT SYSROOT LIST FOLDER: each line of LIST is "target|flags|file". Writes the units and units.cmake to FOLDER.
 """
 
+import hashlib
+import os
+import pickle
 import re
 import sys
 from collections import defaultdict
@@ -41,17 +44,35 @@ class Sources:
     def __init__(self, root: Path, c_library: set[str]) -> None:
         self.root, self.c_library = root, c_library
         self.cache: dict[str, Names] = {}
+        self.headers: dict[str, list[str]] = {}
+        self.reader = Path(__file__).with_name("names.py").read_bytes()
 
     def names(self, path: str) -> Names:
         if path not in self.cache:
-            self.cache[path] = read_names(path, (self.root / path).read_text(encoding="utf-8"))
+            self.cache[path] = self.stored_names(path)
         return self.cache[path]
+
+    def stored_names(self, path: str) -> Names:
+        """All presets and the linter share what was read from a file, behind a digest of the file and its reader."""
+        text = (self.root / path).read_bytes()
+        digest, stored = hashlib.sha256(self.reader + text).digest(), self.root / "build/names" / f"{path}.pickle"
+        if stored.exists() and (data := stored.read_bytes()).startswith(digest):
+            names: Names = pickle.loads(data[len(digest) :])
+            return names
+        names = read_names(path, text.decode())
+        stored.parent.mkdir(parents=True, exist_ok=True)
+        partial = stored.with_suffix(f".{os.getpid()}")
+        partial.write_bytes(digest + pickle.dumps(names))
+        partial.replace(stored)
+        return names
 
     def with_headers(self, path: str) -> list[str]:
         found = [path]
         for file in found:
-            quoted = [include[1:-1] for include in self.names(file).includes if include.startswith('"')]
-            found += [header for header in quoted if header not in found and (self.root / header).is_file()]
+            if file not in self.headers:
+                quoted = [include[1:-1] for include in self.names(file).includes if include.startswith('"')]
+                self.headers[file] = [header for header in quoted if (self.root / header).is_file()]
+            found += [header for header in self.headers[file] if header not in found]
         return found
 
     def source(self, path: str) -> Source:
