@@ -9,7 +9,8 @@ cd "$RINGLET_CACHE"
 
 # Go and Cargo compile a driver once for all suites and checkouts of a user. Both tools lock their caches.
 user_cache=${XDG_CACHE_HOME:-$HOME/.cache}/ringlet
-export GOMODCACHE=$user_cache/go/modules GOCACHE=$user_cache/go/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false -ldflags=-w"
+export GOMODCACHE=$user_cache/go/modules GOCACHE=$user_cache/go/builds
+export GOFLAGS="-mod=readonly -modcacherw -buildvcs=false -gcflags=all=-dwarf=false -ldflags=-w"
 
 # need COMMAND PACKAGE...: Debian's packages, unless the command is there already.
 need() {
@@ -85,7 +86,7 @@ java_with() {
   fi
   [ $# -gt 0 ] || return 0
   if stale "$folder/compiled" "$@" "$folder/installed"; then
-    javac -nowarn -cp "$folder/lib/*" -d "$folder/classes" "$@"
+    javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -nowarn -cp "$folder/lib/*" -d "$folder/classes" "$@"
     fresh "$folder/compiled" "$@" "$folder/installed"
   fi
 }
