@@ -216,9 +216,10 @@ void add_table_work(CommandLine& line, TableVerb verb) {
     auto* budget = command->add_option("--flash-write-budget", &work->budget,
                                        "instead of compacting, set the daily write budget beyond which compaction is "
                                        "postponed, such as 2G; 0 means no limit");
-    auto* cancel = command->add_flag("--cancel", work->cancel,
-                                     "instead of compacting, cancel any running compact, cleanup, scrub, verify or "
-                                     "upgradesstables; completed work is not undone");
+    auto* cancel =
+        command->add_flag("--cancel", work->cancel,
+                          "instead of compacting, cancel any running compact, repair, cleanup, scrub, verify or "
+                          "upgradesstables; completed work is not undone");
     for (auto* option : {rate, budget, cancel}) option->excludes(target);
     cancel->excludes(rate)->excludes(budget);
   }
