@@ -1,5 +1,5 @@
-// One request for each table; the first that fails ends the run, and what was done before stays done. Damaged files are told on stderr, and
-// the run goes on.
+// One request for each table, but a flush asks for whole keyspaces, so that their tables share commits. The first request that fails ends
+// the run, and what was done before stays done. Damaged files are told on stderr, and the run goes on.
 #include "cli/commands/table_work.h"
 
 #include <unistd.h>
@@ -74,9 +74,11 @@ Result<std::vector<Name>> names_of(const TableWork& work) {
   TRY(const std::string answer, ask_admin(work.admin.address, "GET", "/api/v1/tables"));
   const Json json = Json::parse(answer, nullptr, false);
   std::vector<Name> names;
+  const bool by_keyspace = std::string_view(work.verb.path) == "flush";
   if (json.is_object() && json.contains("tables"))
     for (const Json& t : json["tables"]) {
-      const Name name{t.value("keyspace", ""), t.value("table", "")};
+      const Name name{t.value("keyspace", ""), by_keyspace ? "" : t.value("table", "")};
+      if (by_keyspace && !names.empty() && names.back().keyspace == name.keyspace) continue;
       if (wanted.keyspace.empty() || wanted.keyspace == name.keyspace) names.push_back(name);
     }
   if (names.empty() && !wanted.keyspace.empty())
@@ -155,7 +157,8 @@ int run(const TableWork& work) {
   size_t damaged = 0;
   for (size_t i = 0; i < names->size(); ++i) {
     Json body = {{"keyspace", (*names)[i].keyspace}, {"table", (*names)[i].table}};
-    const std::string full = printable((*names)[i].keyspace + "." + (*names)[i].table);
+    const std::string full =
+        printable((*names)[i].keyspace + ((*names)[i].table.empty() ? "" : ".") + (*names)[i].table);
     if (std::string_view(work.verb.path) == "repair") body["allow_incomplete"] = true;
     if (work.all) body["all"] = true;
     if (i == 0 && !is_named) body["goes_on_with"] = Json{{"keyspace", split_name(work.target).first}};

@@ -7,20 +7,29 @@
 namespace ringlet {
 namespace {
 
+// Moves `at` up to `name`, and returns whether it is there. Names must be asked for in ascending order.
+template <class Things>
+bool advance_to(const Things& things, typename Things::const_iterator& at, const std::string& name) {
+  for (; at != things.end(); ++at)
+    if (const int order = at->first.compare(name); order >= 0) return order == 0;
+  return false;
+}
+
 // Of tables or types, by name; `is_same` for two of a name.
 template <class Things, class IsSame>
 void compare(const Things& before, const Things& after, const char* target, const std::string& keyspace, IsSame is_same,
              std::vector<SchemaChange>& events) {
+  auto old = before.begin(), kept = after.begin();
   for (const auto& [name, thing] : after) {
     if (is_set_aside(name)) continue;
-    const auto old = before.find(name);
-    if (old == before.end())
+    if (!advance_to(before, old, name))
       events.push_back({"CREATED", target, keyspace, name, {}});
     else if (!is_same(old->second, thing))
       events.push_back({"UPDATED", target, keyspace, name, {}});
   }
   for (const auto& [name, thing] : before)
-    if (!after.contains(name) && !is_set_aside(name)) events.push_back({"DROPPED", target, keyspace, name, {}});
+    if (!advance_to(after, kept, name) && !is_set_aside(name))
+      events.push_back({"DROPPED", target, keyspace, name, {}});
 }
 
 }  // namespace

@@ -230,11 +230,17 @@ Task<Status> Snapshots::take_begun(const std::string& name, const std::vector<Ta
 // A table that is dropped meanwhile is left out.
 Task<Status> Snapshots::collect(std::vector<TableRef> tables, std::vector<SnapshotFile>& files) {
   std::set<FileId> known;  // files of another shard count are in every shard's list
-  for (const TableRef& table : tables) {
+  for (size_t i = 0; i < tables.size(); ++i) {
+    const TableRef& table = tables[i];
     CO_TRY_STATUS(going_on());
+    auto flush = [&](Shard& shard) {
+      return shard.engine.flush_together(
+          std::span(tables).subspan(i, std::min(kTablesFlushedTogether, tables.size() - i)));
+    };
+    if (i % kTablesFlushedTogether == 0) CO_TRY_STATUS(co_await parts_.shards.run_on_all(flush));
     auto ask = [&](Shard& shard) -> Task<Status> {
-      CO_TRY(const auto found, co_await shard.engine.flushed_files(table->id));
-      const std::set<FileId> damaged = shard.engine.damaged_files()[table->id];
+      CO_TRY(const auto found, shard.engine.live_files(table->id));
+      const std::set<FileId> damaged = shard.engine.damaged_files(table->id);
       for (const ManifestFile& file : found)
         if (known.insert(file.id).second)
           files.push_back({.table = file.table,

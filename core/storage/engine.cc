@@ -50,7 +50,7 @@ void Engine::create_table(TableRef table) {
     for (const auto& [other_id, other] : shard_->tables)
       if (is_change_log(other_id) && base_id_of(*other->table) == id) store->change_log = other;
   }
-  shard_->flush_wanted.notify_all();
+  if (store->table->options.memtable_flush_period_in_ms > 0) shard_->flush_wanted.notify_all();
 }
 
 void Engine::alter_table(TableRef table) {
@@ -135,10 +135,13 @@ Task<Status> Engine::truncate(TableId table) {
 
 Task<Status> Engine::flush(TableId table) { return flusher_->flush(table); }
 
+Task<Status> Engine::flush_together(std::span<const TableRef> tables) { return flusher_->flush_together(tables); }
+
 void Engine::resize_cache(size_t bytes) {
   shard_->must_be_home();
   MUST(bytes <= shard_->options.cache_bytes);
-  shard_->cache.resize(bytes);
+  shard_->cache_bytes_max = bytes;
+  shard_->fit_cache();
 }
 
 void Engine::on_log_pressure(TableId table) {
@@ -162,6 +165,7 @@ Task<Result<FileWorkReport>> Engine::work_on_files(TableId table, FileWork what,
 
 Task<void> Engine::look_after_files(const std::atomic<bool>& stopping) {
   if (shard_->is_disk_full()) shard_->flush_wanted.notify_all();  // a shard without writes learns of it here
+  shard_->fit_cache();
   return maintenance_->restore_lost_files(stopping);
 }
 
@@ -238,6 +242,11 @@ std::map<TableId, std::set<FileId>> Engine::damaged_files() const {
   for (const auto& [id, store] : shard_->tables)
     if (std::set<FileId> files = store->damaged_files(); !files.empty()) all[id] = std::move(files);
   return all;
+}
+
+std::set<FileId> Engine::damaged_files(const TableId& table) const {
+  const StoreRef store = shard_->find(table);
+  return store ? store->damaged_files() : std::set<FileId>{};
 }
 
 std::map<TableId, TableCounts> Engine::table_counts() const {

@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "core/base/must.h"
@@ -52,6 +53,8 @@ class Truncation;
 class WriteThrottle;
 struct ShardStore;
 struct TableStore;
+
+inline constexpr size_t kTablesFlushedTogether = 64;  // at most so many share a commit
 
 ManifestFile manifest_file(const TableId& table, const SstableReader& file);  // its entry, as the file itself tells it
 
@@ -104,7 +107,8 @@ class Engine {
   Task<Status> drop_table(TableId table);
   Task<Status> truncate(TableId table);  // on return, all rows that were visible are gone for good
   Task<Status> flush(TableId table);
-  Task<Status> compact(TableId table);  // major: all files into one level
+  Task<Status> flush_together(std::span<const TableRef> tables);  // skips those that are dropped
+  Task<Status> compact(TableId table);                            // major: all files into one level
   // `owned`: the token spans of this node, for cleanup; nullopt: all of the ring.
   Task<Result<FileWorkReport>> work_on_files(TableId table, FileWork what, std::optional<std::vector<TokenSpan>> owned);
   // Puts back what somebody has deleted under the node, until `stopping`, which outlives it.
@@ -117,6 +121,7 @@ class Engine {
   SstableOptions output_options(const TableRef& table) const;  // for a new file of this shard; from any thread
   // Flushed first: everything that was visible when this was called is in them. Errc::not_found: there is no such table.
   Task<Result<std::vector<ManifestFile>>> flushed_files(TableId table);
+  Result<std::vector<ManifestFile>> live_files(const TableId& table) const;  // the same without the flush
   // Until let_names_go(), sstables that are removed from the manifest are not unlinked, so that a snapshot can link
   // them. Calls nest.
   void keep_names();
@@ -180,6 +185,7 @@ class Engine {
   const std::deque<FinishedTask>& finished_tasks() const;  // merges, oldest first
   std::map<TableId, TableCounts> table_counts() const;
   std::map<TableId, std::set<FileId>> damaged_files() const;  // that somebody could not read, of tables with some
+  std::set<FileId> damaged_files(const TableId& table) const;
   size_t memtable_bytes() const;
   size_t sstables(const TableId& table) const;
   // Whether each memtable and file of the table has the entries that `index` would make of its rows.

@@ -13,11 +13,15 @@ SstableOptions Engine::output_options(const TableRef& table) const { return file
 
 Task<Result<std::vector<ManifestFile>>> Engine::flushed_files(TableId table) {
   CO_TRY_STATUS(co_await flush(table));
+  co_return live_files(table);
+}
+
+Result<std::vector<ManifestFile>> Engine::live_files(const TableId& table) const {
   const StoreRef store = shard_->find(table);
-  if (!store) co_return fail(Errc::not_found, "the table was dropped in the meantime");
+  if (!store) return fail(Errc::not_found, "the table was dropped in the meantime");
   std::vector<ManifestFile> files;
   for (const auto& file : *store->files) files.push_back(manifest_file(table, *file));
-  co_return files;
+  return files;
 }
 
 void Engine::keep_names() { files_->pause_unlinking(); }

@@ -33,12 +33,15 @@ Error why_unreadable(const std::string& path, const Error& error) {
 
 // Returns a file of an in_memory table that is not pinned in the block cache yet. Unpins the files of other tables on the way.
 std::shared_ptr<SstableReader> next_to_pin(ShardStore& shard) {
-  for (const auto& [id, store] : shard.tables)
+  for (const auto& [id, store] : shard.tables) {
+    const bool in_memory = store->table->options.in_memory;
+    if (!std::exchange(store->has_pins, in_memory) && !in_memory) continue;
     for (const auto& file : *store->files) {
       const bool pinned = shard.cache.pinned(file->id());
-      if (store->table->options.in_memory && !pinned) return file;
-      if (!store->table->options.in_memory && pinned) shard.cache.unpin(file->id());
+      if (in_memory && !pinned) return file;
+      if (!in_memory && pinned) shard.cache.unpin(file->id());
     }
+  }
   return nullptr;
 }
 
@@ -82,7 +85,10 @@ Status Engine::open_table(TableRef table, const ManifestState& manifest) {
   store->replace_files({}, files);
   index_builder_->open_files(*store, manifest);
   throttle_->files_changed(*store, FileChange::imported);
-  const FlushedPositions positions(manifest);
+  ManifestState of_table;
+  for (const FlushedThrough& flushed : manifest.flushed)
+    if (flushed.table == id) of_table.flushed.push_back(flushed);
+  const FlushedPositions positions(of_table);
   store->truncated_through = positions.truncated_through(id);
   store->flushed_through = positions.of(id, shard_->id, shard_->shard_count);
   store->flushed_before = positions.highest(id);
@@ -133,6 +139,7 @@ void Engine::run(CommitLog& log, Uuid manifest) {
   shard_->home = Executor::current();
   shard_->started = shard_->env.clock.now();
   for (const auto& [id, store] : shard_->tables) store->note_start();
+  shard_->fit_cache();
   flusher_->relieve_memory();
   TaskGroup& background = shard_->background;
   background.spawn(write_loop());

@@ -6,11 +6,15 @@
 
 #include "core/base/planted.h"
 #include "core/storage/change_feed.h"
+#include "core/storage/engine.h"
 
 namespace ringlet {
 namespace {
 
 constexpr Duration kFlushRetryAfter = seconds(1);
+// A round frees no memory before its commit, and TRUNCATE, DROP and a stop wait for it, so it is short and small.
+constexpr Duration kRoundTimeMax = millis(500);
+constexpr size_t kRoundsInBudget = 16;
 
 // Frees a memtable in small steps, so that requests run in between.
 Task<void> free_gradually(std::shared_ptr<Memtable> memtable) {
@@ -22,6 +26,18 @@ bool is_flush_due(const TableStore& store) {
   if (store.flush.owed > 0) return true;
   return store.flush.wanted && !store.lock.is_closed() && !store.frozen.empty() && !store.retention.holds_flushes();
 }
+
+bool has_frozen(const TableStore& store) { return !store.frozen.empty(); }
+
+// change_rows.h requires this order: the commit log, then the change log, then its base table.
+bool awaits_change_log(const TableStore& store) {
+  const StoreRef& log = store.change_log;
+  return log && !log->frozen.empty() && log->flushed_through < store.frozen.front()->log_through() &&
+         !PLANTED(flushed_before_its_changes);
+}
+
+// A table that has to wait for a sync or for another flush begins a round of its own.
+bool may_join_round(const TableStore& store) { return !is_change_log(store.table->id) && !awaits_change_log(store); }
 
 // Commits a flush. A change log's expiry span goes with it, so that no change can be dropped before its span is durable.
 Task<Status> commit_with_expiry(ShardStore& shard, StoreRef store, ManifestEdit edit) {
@@ -58,15 +74,18 @@ void Flusher::request(TableStore& store) {
   shard_.flush_wanted.notify_all();
 }
 
+// Small memtables are frozen by the dozen, because each would otherwise have a round of its own.
 void Flusher::flush_largest() {
-  while (is_under_pressure()) {
-    TableStore* largest = nullptr;
-    for (const auto& [id, store] : shard_.tables)
-      if (!store->active->empty() && (largest == nullptr || store->active->bytes() > largest->active->bytes()))
-        largest = store.get();
-    if (largest == nullptr) return;  // the memory belongs to a table that is being dropped
-    freeze(*largest);
-    request(*largest);
+  std::vector<std::pair<size_t, TableStore*>> by_size;
+  for (const auto& [id, store] : shard_.tables)
+    if (!store->active->empty()) by_size.emplace_back(store->active->bytes(), store.get());
+  const size_t frozen_goal = shard_.frozen_bytes + shard_.options.memtable_bytes / kRoundsInBudget / 2;
+  // The list may run out, because some memory may belong to a table that is being dropped.
+  while (!by_size.empty() && (is_under_pressure() || shard_.frozen_bytes < frozen_goal)) {
+    const auto largest = std::ranges::max_element(by_size, {}, [](const auto& one) { return one.first; });
+    freeze(*largest->second);
+    request(*largest->second);
+    by_size.erase(largest);
   }
 }
 
@@ -109,6 +128,23 @@ Task<Status> Flusher::flush(TableId table) {
   if (!store) co_return fail(Errc::not_found, "no such table to flush");
   freeze(*store);
   co_return co_await wait_until_flushed(store);
+}
+
+Task<Status> Flusher::flush_together(std::span<const TableRef> tables) {
+  shard_.must_be_home();
+  std::vector<std::pair<StoreRef, uint64_t>> waiting;  // with their failures so far
+  for (const TableRef& table : tables) {
+    const StoreRef store = shard_.find(table->id);
+    if (store) freeze(*store);
+    if (!store || store->frozen.empty()) continue;
+    request(*store);
+    waiting.emplace_back(store, store->flush.failures);
+  }
+  for (const auto& [store, failures] : waiting) {
+    if (!store->dropped && store->flush.failures != failures && store->flush.error) co_return fail(*store->flush.error);
+    CO_TRY_STATUS(co_await wait_until_flushed(store));
+  }
+  co_return Status{};
 }
 
 Task<Status> Flusher::wait_until_flushed(StoreRef store) {
@@ -158,11 +194,14 @@ Task<void> Flusher::drain(Instant deadline) {
 
 Task<Status> Flusher::flush_replayed() {
   relieve_memory();
+  if (shard_.is_disk_full())  // so that the log can unlink every replayed segment
+    for (const auto& [id, store] : shard_.tables) freeze(*store);
   Status flushed;
   for (const auto& [id, store] : shard_.tables) {
-    if (shard_.is_disk_full()) freeze(*store);  // so that the log can unlink every replayed segment
+    if (shard_.is_disk_full()) freeze(*store);  // the disk may have filled meanwhile
     while (flushed && !store->frozen.empty()) {
-      flushed = co_await flush_oldest(store);
+      last_table_ = id;
+      flushed = co_await flush_round(store, has_frozen);
       if (!flushed && flushed.error().code == Errc::no_space && shard_.local.reserve().release()) flushed = {};
     }
   }
@@ -193,8 +232,7 @@ Task<void> Flusher::run() {
       co_await shard_.flush_wanted.wait_until(wake_at);
       continue;
     }
-    const Status flushed = co_await flush_oldest(store);
-    record_outcome(*store, flushed);
+    const Status flushed = co_await flush_round(store, is_flush_due);
     if (flushed || shard_.stopping) continue;
     if (flushed.error().code == Errc::no_space && shard_.local.reserve().release()) continue;
     co_await shard_.flush_wanted.wait_until(shard_.env.clock.now() + kFlushRetryAfter);
@@ -202,6 +240,7 @@ Task<void> Flusher::run() {
 }
 
 void Flusher::record_outcome(TableStore& store, const Status& flushed) {
+  if (shard_.home == nullptr) return;  // replay handles its own failures
   if (flushed) {
     store.flush.error.reset();
     if (store.frozen.empty()) store.flush.wanted = false;
@@ -218,15 +257,37 @@ void Flusher::record_outcome(TableStore& store, const Status& flushed) {
   shard_.flush_done.notify_all();
 }
 
-Task<Status> Flusher::flush_oldest(StoreRef store) {
-  const TableLock lock(shard_, store, TableLock::Mode::flush);
+Task<Status> Flusher::flush_round(StoreRef first, bool (*is_due)(const TableStore&)) {
+  const Instant end = shard_.env.clock.now() + kRoundTimeMax;
+  Round round;
+  size_t bytes = first->frozen.front()->bytes();
+  Status written;
+  for (StoreRef store = std::move(first);;) {
+    written = co_await write_oldest(store, round);
+    if (!written) record_outcome(*store, written);
+    if (!written || shard_.stopping || round.size() == kTablesFlushedTogether || shard_.env.clock.now() >= end) break;
+    TableId next = last_table_;
+    store = shard_.next_due(is_due, next);
+    if (!store || !may_join_round(*store) || std::ranges::find(round, store, &TableLock::store) != round.end()) break;
+    bytes += store->frozen.front()->bytes();
+    if (bytes > shard_.options.memtable_bytes / kRoundsInBudget) break;
+    last_table_ = next;
+  }
+  if (round.empty()) co_return written;
+  const Status committed = co_await commit(round);
+  for (const TableLock& lock : round) record_outcome(*lock.store(), committed);
+  co_return committed ? written : committed;
+}
+
+Task<Status> Flusher::write_oldest(StoreRef store, Round& round) {
+  TableLock lock(shard_, store, TableLock::Mode::flush);
   MUST(!store->frozen.empty());
   const Memtable& memtable = *store->frozen.front();
-  // change_rows.h requires this order: the commit log, then the change log, then its base table.
-  while (const StoreRef log = store->change_log) {
-    if (log->frozen.empty() || log->flushed_through >= memtable.log_through() || PLANTED(flushed_before_its_changes))
-      break;
-    CO_TRY_STATUS(co_await flush_oldest(log));
+  while (awaits_change_log(*store)) {
+    MUST(round.empty());
+    Round of_log;
+    CO_TRY_STATUS(co_await write_oldest(store->change_log, of_log));
+    CO_TRY_STATUS(co_await commit(of_log));
   }
   // A failed sync does not stop the flush: when the commit log fails, only flushes save the writes.
   if (is_change_log(store->table->id) && shard_.home != nullptr) (void)co_await shard_.log->sync();
@@ -234,7 +295,8 @@ Task<Status> Flusher::flush_oldest(StoreRef store) {
     CO_TRY(store->flush.written, co_await write(store, memtable));
   }
   MUST(store->frozen.front().get() == &memtable);
-  co_return co_await commit(store);
+  round.push_back(std::move(lock));
+  co_return Status{};
 }
 
 Task<Result<WrittenFlush>> Flusher::write(StoreRef store, const Memtable& memtable) {
@@ -264,48 +326,55 @@ Task<Result<WrittenFlush>> Flusher::write(StoreRef store, const Memtable& memtab
   co_return written;
 }
 
-Task<Status> Flusher::commit(StoreRef store) {
-  const Memtable& memtable = *store->frozen.front();
-  const TableId table = store->table->id;
-  const WrittenFlush written = store->flush.written;
+Task<Status> Flusher::commit(const Round& round) {
   ManifestEdit edit;
-  edit.added.push_back(manifest_file(table, *written.file));
-  if (written.index_file) edit.added.push_back(manifest_file(memtable.values()->table()->id, *written.index_file));
-  edit.settings = written.settings;
+  for (const TableLock& lock : round) {
+    const TableStore& store = *lock.store();
+    const Memtable& memtable = *store.frozen.front();
+    const TableId table = store.table->id;
+    const WrittenFlush& written = store.flush.written;
+    edit.added.push_back(manifest_file(table, *written.file));
+    if (written.index_file) edit.added.push_back(manifest_file(memtable.values()->table()->id, *written.index_file));
+    edit.settings.insert(edit.settings.end(), written.settings.begin(), written.settings.end());
+    if (const LogPosition through = memtable.log_through(); through != LogPosition{})
+      edit.flushed.push_back({table, shard_.id.raw, shard_.shard_count, through.segment.raw, through.offset});
+  }
   if (shard_.options.with_flush) edit.settings.push_back(shard_.options.with_flush());
-  const LogPosition through = memtable.log_through();
-  if (through != LogPosition{})
-    edit.flushed.push_back({table, shard_.id.raw, shard_.shard_count, through.segment.raw, through.offset});
-  CO_TRY_STATUS(co_await commit_with_expiry(shard_, store, std::move(edit)));
+  // Only the first table of a round can be a change log.
+  CO_TRY_STATUS(co_await commit_with_expiry(shard_, round.front().store(), std::move(edit)));
+  for (const TableLock& lock : round) publish(*lock.store());
+  co_return Status{};
+}
 
-  // Nothing suspends from here on, so reads switch from the memtable to the file in one step.
-  MUST(store->frozen.front().get() == &memtable);
-  store->flush.written = {};
-  if (store->flush.owed > 0) --store->flush.owed;
-  if (store->feed != nullptr) store->feed->flushed(store->table, &memtable, *written.file);
-  store->flushed_through = std::max(store->flushed_through, through);
-  store->replace_files({}, {written.file});
+// Nothing suspends here, so reads switch from the memtable to the file in one step.
+void Flusher::publish(TableStore& store) {
+  const Memtable& memtable = *store.frozen.front();
+  const WrittenFlush written = std::exchange(store.flush.written, {});
+  MUST(written.file != nullptr);
+  if (store.flush.owed > 0) --store.flush.owed;
+  if (store.feed != nullptr) store.feed->flushed(store.table, &memtable, *written.file);
+  store.flushed_through = std::max(store.flushed_through, memtable.log_through());
+  store.replace_files({}, {written.file});
   const uint64_t index_bytes = written.index_file ? written.index_file->statistics().file_bytes : 0;
-  store->retention.flushed(memtable, written.file->id(), written.file->statistics().file_bytes + index_bytes,
-                           shard_.env.clock.now());
+  store.retention.flushed(memtable, written.file->id(), written.file->statistics().file_bytes + index_bytes,
+                          shard_.env.clock.now());
   if (written.index_file) {
-    store->index_files.assign(written.file->id(), memtable.values()->table(), {written.index_file});
+    store.index_files.assign(written.file->id(), memtable.values()->table(), {written.index_file});
     shard_.counts.flush_bytes += written.index_file->statistics().file_bytes;
   }
-  shard_.background.spawn(free_gradually(release_oldest(*store)));
-  ++store->counts.flushes;
+  shard_.background.spawn(free_gradually(release_oldest(store)));
+  ++store.counts.flushes;
   ++shard_.counts.flushes;
-  store->counts.bytes_flushed += written.file->statistics().file_bytes;
+  store.counts.bytes_flushed += written.file->statistics().file_bytes;
   shard_.counts.flush_bytes += written.file->statistics().file_bytes;
-  throttle_.files_changed(*store, FileChange::flushed);
-  shard_.request_compaction(*store);
-  co_return Status{};
+  throttle_.files_changed(store, FileChange::flushed);
+  shard_.request_compaction(store);
 }
 
 std::shared_ptr<Memtable> Flusher::release_oldest(TableStore& store) {
   MUST(!store.frozen.empty());
   std::shared_ptr<Memtable> memtable = std::move(store.frozen.front());
-  store.frozen.pop_front();
+  store.frozen.erase(store.frozen.begin());
   MUST(shard_.frozen_bytes >= memtable->bytes());
   shard_.frozen_bytes -= memtable->bytes();
   shard_.log->release(store.table->id, shard_.id, memtable->log_uses());

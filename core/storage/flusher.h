@@ -1,8 +1,9 @@
 // Flusher: turns a shard's memtables into sstables. A memtable is frozen, written on the background executor, committed in the
-// manifest, and only then released to the commit log.
+// manifest, and only then released to the commit log. Small memtables that are due together form a round, which has one commit.
 //
 // Always holds
-//   - one flush runs at a time, and a table's memtables are flushed oldest first
+//   - one round runs at a time, with one memtable of each of its tables, and a table's memtables are flushed oldest first
+//   - all files of a round are durable before its commit, and all of its memtables stay logged until then
 //   - a failed flush loses nothing: the frozen memtable stays readable and logged, and the flush is retried
 //   - a read sees either the memtable or its file, never both and never neither
 #pragma once
@@ -28,6 +29,7 @@ class Flusher {
   void freeze(TableStore& store);   // starts a new active memtable, unless the present one is empty
   void request(TableStore& store);  // schedules the flush of the table's frozen memtables
   Task<Status> flush(TableId table);
+  Task<Status> flush_together(std::span<const TableRef> tables);
   Task<Status> wait_until_flushed(StoreRef store);  // waits for the memtables that are frozen now
   // Drops the oldest frozen memtables without writing them, for TRUNCATE and DROP.
   void discard(TableStore& store, size_t memtables);
@@ -53,9 +55,13 @@ class Flusher {
   Instant freeze_periodic();  // by memtable_flush_period_in_ms; returns when the next table is due
   Instant end_holds();        // of flushes that have waited long enough for retention; returns when the next one ends
   void record_outcome(TableStore& store, const Status& flushed);
-  Task<Status> flush_oldest(StoreRef store);
+  using Round = std::vector<TableLock>;  // of the tables whose oldest memtable is written and not committed
+  // Flushes the oldest memtable of `first`, and those of the following tables that are due.
+  Task<Status> flush_round(StoreRef first, bool (*is_due)(const TableStore&));
+  Task<Status> write_oldest(StoreRef store, Round& round);
   Task<Result<WrittenFlush>> write(StoreRef store, const Memtable& memtable);
-  Task<Status> commit(StoreRef store);
+  Task<Status> commit(const Round& round);
+  void publish(TableStore& store);
   std::shared_ptr<Memtable> release_oldest(TableStore& store);
 
   ShardStore& shard_;

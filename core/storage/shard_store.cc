@@ -21,15 +21,23 @@ ShardStore::ShardStore(Env& environment, ShardId shard, uint16_t shards, LocalSt
       cache(options.cache_bytes) {}
 
 StoreRef ShardStore::next_due(bool (*is_due)(const TableStore&), TableId& last) const {
-  StoreRef first, later;
-  for (const auto& [table, store] : tables) {
-    if (!is_due(*store)) continue;
-    if (!first) first = store;
-    if (!later && table > last) later = store;
+  auto at = tables.upper_bound(last);
+  for (size_t left = tables.size(); left > 0; --left, ++at) {
+    if (at == tables.end()) at = tables.begin();
+    if (!is_due(*at->second)) continue;
+    last = at->first;
+    return at->second;
   }
-  StoreRef next = later ? later : first;
-  if (next) last = next->table->id;
-  return next;
+  return nullptr;
+}
+
+void ShardStore::fit_cache() {
+  constexpr size_t kTableBytes = 4096, kFileBytes = 1536, kStepBytes = 1u << 20, kShareKept = 4;
+  size_t taken = tables.size() * kTableBytes;
+  for (const auto& [table, store] : tables) taken += store->files->size() * kFileBytes;
+  taken = std::min(taken / kStepBytes * kStepBytes, options.cache_bytes - options.cache_bytes / kShareKept);
+  const size_t bytes = std::min(cache_bytes_max, options.cache_bytes - taken);
+  if (bytes != cache.counts().capacity_bytes) cache.resize(bytes);
 }
 
 Task<DiskSpace> ShardStore::measure_disk() {

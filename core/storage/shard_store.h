@@ -40,6 +40,8 @@ struct ShardStore {
   Task<DiskSpace> measure_disk();  // if the disk does not tell, all of a huge disk is free
   Task<void> look_for_space();     // while the disk is full, checks about once a second whether it still is
 
+  // Thousands of tables and files outgrow the fixed share of --memory, so the cache gives up what they take.
+  void fit_cache();
   void request_compaction(TableStore& store);
   // Excludes an unreadable file from compactions, and logs that once.
   void mark_damaged(TableStore& store, FileId file, const Error& error);
@@ -58,6 +60,7 @@ struct ShardStore {
   Executor* home = nullptr;  // set by Engine::run()
   Uuid manifest{};
   BlockCache cache;
+  size_t cache_bytes_max = options.cache_bytes;  // see Engine::resize_cache()
   std::map<TableId, StoreRef> tables;
   size_t active_bytes = 0, frozen_bytes = 0;
   bool stopping = false;

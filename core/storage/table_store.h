@@ -2,12 +2,12 @@
 // Private to core/storage, and used only on the shard's executor.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/storage/change_expiry.h"
 #include "core/storage/change_rows.h"
@@ -90,7 +90,7 @@ struct TableStore {
   TableRef table;
   HiddenColumns hidden;  // its dropped columns
   std::shared_ptr<Memtable> active;
-  std::deque<std::shared_ptr<Memtable>> frozen;                    // oldest first, and flushed in that order
+  std::vector<std::shared_ptr<Memtable>> frozen;                   // oldest first, and flushed in that order
   std::shared_ptr<const Files> files = std::make_shared<Files>();  // replaced as a whole, so that a read can pin it
   FilesByToken by_token;                                           // of `files`
   size_t row_bytes = 0;                                            // the largest mean row size of any file
@@ -101,6 +101,7 @@ struct TableStore {
   StoreRef change_log;                          // null: the table has none
   ChangeStream stream;                          // of a change log: the partition that this shard writes
   uint64_t writes_begun = 0, writes_ended = 0;  // at the commit log, which answers them in order
+  bool has_pins = false;                        // the block cache may have pinned some of its files
   bool dropped = false;
   bool sealed = false;  // it takes no more writes, because it is dropped or about to be
   std::vector<std::function<Task<Status>(std::vector<ManifestFile>)>> truncation_savers;  // see save_next_truncation()

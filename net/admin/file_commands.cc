@@ -205,12 +205,20 @@ Task<Response> FileCommands::work_on(Progress& progress) {
   if (progress.work == Work::timestamps) warning = co_await uplink_warning_for_repair(node_, progress.tables);
   if (!warning) co_return refuse(warning.error());
   Json done = Json::array();
+  auto flush_next = [&progress](Shard& shard) {
+    const auto rest = std::span(progress.tables).subspan(progress.done);
+    return shard.engine.flush_together(rest.first(std::min(rest.size(), kTablesFlushedTogether)));
+  };
+  bool is_flushed = false;  // after a failure the tables are flushed one by one, which finds the table to report
   for (const TableRef& table : progress.tables) {
     const std::string told = "; " + std::to_string(progress.done) + " of " + std::to_string(progress.tables.size()) +
                              " tables were completed";
     if (stopping_) co_return refuse(503, "the node is stopping" + told);
     Json line = {{"keyspace", table->keyspace}, {"table", table->name}};
-    const Status status = progress.cancelled ? Status{} : co_await work_on_table(table, progress.work, line);
+    if (progress.work == Work::flush && progress.tables.size() > 1 && progress.done % kTablesFlushedTogether == 0)
+      is_flushed = (co_await node_.shards().run_on_all(flush_next)).has_value();
+    const Status status =
+        progress.cancelled || is_flushed ? Status{} : co_await work_on_table(table, progress.work, line);
     if (progress.cancelled) co_return refuse(503, progress.what() + " was cancelled" + told);
     if (!status && node_.catalog().schema()->table(table->id))  // one that was dropped meanwhile is no failure
       co_return refuse(

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 #include "core/base/ascii.h"
 #include "core/base/json.h"
@@ -100,7 +101,8 @@ std::string tables_text(const NodeReport& report, const Wish& wish) {
         return of_a != of_b ? of_a > of_b : a < b;  // equal ones by name
       });
   if (wish.backwards) std::ranges::reverse(found);
-  Json tables = Json::array();
+  // The tables are printed one by one, because a tree of thousands would take several times the memory.
+  std::string text = "{\n  \"tables\": [";
   const size_t from = std::min(wish.from, found.size()), count = std::min(wish.count, found.size() - from);
   for (const TableReport* t : std::span(found).subspan(from, count)) {
     Json json = {{"keyspace", t->table->keyspace}, {"table", t->table->name}, {"id", to_string(t->table->id)}};
@@ -109,12 +111,14 @@ std::string tables_text(const NodeReport& report, const Wish& wish) {
     json["original_name"] = names.measurement.empty() ? Json() : Json(names.measurement);
     json.update(counts_json(t->counts));
     json["retention"] = retention_json(*t);
-    tables.push_back(std::move(json));
+    if (t != found[from]) text += ',';
+    const std::string lines = dump(json);
+    for (const auto line : std::views::split(lines, '\n'))
+      if (!line.empty()) text.append("\n    ").append(std::string_view(line));
   }
-  return dump(Json{{"tables", std::move(tables)},
-                   {"found", found.size()},
-                   {"found_bytes", bytes},
-                   {"disk", disk_outlook_json(report)}});
+  const Json totals = {{"found", found.size()}, {"found_bytes", bytes}, {"disk", disk_outlook_json(report)}};
+  text.append(count == 0 ? "]," : "\n  ],").append(dump(totals), 1);
+  return text;
 }
 
 Task<Response> show_tables(const Request& request, Reporter& reporter) {

@@ -342,7 +342,7 @@ Task<Result<std::vector<ManifestFile>>> DataSets::damaged_files(TableId set) {
   std::set<FileId> damaged;
   auto look = [&](Shard& shard) -> Task<Status> {
     if (shard.id.raw == 0) CO_TRY_STATUS(co_await shard.engine.work_on_files(set, FileWork::verify, std::nullopt));
-    damaged.merge(shard.engine.damaged_files()[set]);
+    damaged.merge(shard.engine.damaged_files(set));
     co_return Status{};
   };
   for (uint16_t s = 0; s < node_.shards().count(); ++s) CO_TRY_STATUS(co_await node_.shards().run_on(ShardId{s}, look));

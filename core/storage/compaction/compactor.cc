@@ -15,6 +15,7 @@ using Lane = Compactor::Lane;
 
 constexpr Duration kPlanInterval = seconds(60);  // time alone creates work: windows close and data expires
 constexpr uint64_t kLooksBetweenPlans = 4096;    // keeps planning cheap compared with the reads that ask for it
+constexpr int kPlansInTurn = 64;
 
 MergeCost cost_of(const CompactionJob& job) { return {job.bytes, job.deepest}; }
 
@@ -43,7 +44,9 @@ uint64_t uncut_bytes_max(const ShardStore& shard, const TableStore& store, const
                          uint64_t free_bytes) {
   constexpr uint64_t kShareOfSpace = 8;
   if (store.retention.limits.any() || free_bytes == UINT64_MAX) return UINT64_MAX;  // retention has its own slices
-  uint64_t space = free_bytes, partitions = 0;
+  uint64_t space = free_bytes, partitions = 0, own_bytes = 0;
+  for (const auto& file : *store.files) own_bytes += file->statistics().file_bytes;
+  if (own_bytes <= free_bytes / kShareOfSpace) return UINT64_MAX;  // no need to measure the other tables
   for (const auto& [id, table] : shard.tables)
     for (const auto& file : *table->files) space += file->statistics().file_bytes;
   if (options.strategy != CompactionStrategy::time_window)
@@ -53,8 +56,23 @@ uint64_t uncut_bytes_max(const ShardStore& shard, const TableStore& store, const
   return file_bytes > UINT64_MAX / outputs ? UINT64_MAX : file_bytes * outputs;
 }
 
+// Each file takes memory and a descriptor. Where a shard has many tables for its memory, small ones are merged at four files at the latest.
+void merge_early_if_crowded(const ShardStore& shard, const TableStore& store, CompactionOptions& options) {
+  constexpr uint64_t kMemtableBytesPerTable = 12u << 10, kSmallTableBytes = 1u << 20;
+  constexpr int kScalingOfFourFiles = 2;
+  if (shard.tables.size() <= shard.options.memtable_bytes / kMemtableBytesPerTable) return;
+  uint64_t bytes = 0;
+  for (const auto& file : *store.files) bytes += file->statistics().file_bytes;
+  if (bytes > kSmallTableBytes) return;
+  for (int& scaling : options.scaling) scaling = std::min(scaling, kScalingOfFourFiles);
+}
+
 bool is_due(const TableStore& store) { return store.compaction.wanted && store.admits_jobs(); }
 bool is_small_due(const TableStore& store) { return store.compaction.small_wanted && store.admits_small_compactions(); }
+
+StoreRef next_due(const ShardStore& shard, Lane lane, TableId& last) {
+  return shard.next_due(lane == Lane::small ? is_small_due : is_due, last);
+}
 
 // `files` has one entry for each of the log's files, in the same order.
 std::vector<CompactionJob> plan_for_change_log(const TableStore& log, const std::vector<PlanFile>& files,
@@ -97,24 +115,33 @@ Task<void> Compactor::loop(Lane lane) {
       for (const auto& [id, store] : shard_.tables)
         if (!store->files->empty()) wanted_flag(*store, lane) = true;
     }
-    if (const StoreRef store = shard_.next_due(lane == Lane::small ? is_small_due : is_due, last_table))
-      co_await serve(store, lane);
+    if (TableId next = last_table; next_due(shard_, lane, next))
+      co_await serve_in_turn(lane, last_table);
     else
       co_await shard_.compaction_wanted.wait_until(plan_at);
   }
 }
 
+// Runs at most one job. Most plans find nothing to do, so several tables share the turn and the wake-up of the other loops.
+Task<void> Compactor::serve_in_turn(Lane lane, TableId& last_table) {
+  co_await take_turn(lane);
+  for (int plans = 0; plans < kPlansInTurn && !shard_.stopping; ++plans) {
+    const StoreRef store = next_due(shard_, lane, last_table);
+    if (!store || co_await serve(store, lane)) break;
+    co_await Executor::current()->yield_if_due();
+  }
+  co_await end_turn(lane);
+  shard_.job_ended.notify_all();
+}
+
 // Runs at most one job of the table. A failed job is retried at the next planning interval, or at once without the file if it
-// found one damaged.
-Task<void> Compactor::serve(StoreRef store, Lane lane) {
+// found one damaged. Returns false if there was nothing to do.
+Task<bool> Compactor::serve(StoreRef store, Lane lane) {
   bool& wanted = wanted_flag(*store, lane);
   wanted = false;  // before planning, so that a request made meanwhile is not lost
   ++store->compaction.loops;
   const size_t damaged_before = store->damaged.size();
-  co_await take_turn(lane);
-  Result<bool> compacted = false;
-  if (!shard_.stopping && admits(*store, lane)) compacted = co_await compact_once(store, lane);
-  co_await end_turn(lane);
+  const Result<bool> compacted = co_await compact_once(store, lane);
   MUST(store->compaction.loops > 0);
   --store->compaction.loops;
   if (compacted && *compacted) {
@@ -125,11 +152,12 @@ Task<void> Compactor::serve(StoreRef store, Lane lane) {
   } else if (!compacted) {
     store->compaction.error = compacted.error();
   }
-  shard_.job_ended.notify_all();
+  co_return !compacted || *compacted;
 }
 
 Task<Result<bool>> Compactor::compact_once(StoreRef store, Lane lane) {
-  CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
+  CO_TRY(CompactionOptions options, parse_compaction_options(store->table->options.compaction));
+  merge_early_if_crowded(shard_, *store, options);
   PlanContext context = plan_context(shard_, *store);
   std::optional<CompactionJob> job = plan_next(*store, options, context, lane, UINT64_MAX);
   if (lane == Lane::any) store->compaction.lacks_space = false;

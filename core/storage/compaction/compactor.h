@@ -55,7 +55,8 @@ class Compactor {
  private:
   Task<void> take_turn(Lane lane);
   Task<void> end_turn(Lane lane);
-  Task<void> serve(StoreRef store, Lane lane);
+  Task<void> serve_in_turn(Lane lane, TableId& last_table);
+  Task<bool> serve(StoreRef store, Lane lane);
   Task<Result<bool>> compact_once(StoreRef store, Lane lane);  // false: nothing was due
   uint64_t input_bytes_max(uint64_t free_bytes, Lane lane) const;
   std::optional<CompactionJob> plan_next(TableStore& store, const CompactionOptions& options, PlanContext context,

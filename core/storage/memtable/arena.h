@@ -1,4 +1,4 @@
-// Arena: memory that is handed out in bits and given back whole, a memtable's. Chunks grow from 4 KiB (many tables are
+// Arena: memory that is handed out in bits and given back whole, a memtable's. Chunks grow from 1 KiB (many tables are
 // nearly empty) to 1 MiB, which the allocator maps and unmaps on its own, so that a flushed memtable leaves no holes.
 #pragma once
 
@@ -25,7 +25,7 @@ class Arena {
   void grow(size_t bytes);
   std::vector<std::unique_ptr<char[]>> chunks_;
   char* next_ = nullptr;
-  size_t left_ = 0, reserved_ = 0, chunk_bytes_ = 4096;
+  size_t left_ = 0, reserved_ = 0;
 };
 
 }  // namespace ringlet

@@ -25,7 +25,9 @@ uint64_t bucket_end(size_t bucket) {
 template <class Count>
 void BasicHistogram<Count>::add(uint64_t number, Count times) {
   number = std::min<uint64_t>(number, UINT32_MAX);
-  buckets_[std::min(bucket_of(number), kBuckets - 1)] += times;
+  const size_t bucket = bucket_of(number);
+  if (bucket >= buckets_.size()) buckets_.resize(bucket + 1);
+  buckets_[bucket] += times;
   count_ += times;
   sum_ += number * times;
   max_ = std::max(max_, number);
@@ -33,7 +35,8 @@ void BasicHistogram<Count>::add(uint64_t number, Count times) {
 
 template <class Count>
 void BasicHistogram<Count>::merge(const BasicHistogram& other) {
-  for (size_t i = 0; i < kBuckets; ++i) buckets_[i] += other.buckets_[i];
+  buckets_.resize(std::max(buckets_.size(), other.buckets_.size()));
+  for (size_t i = 0; i < other.buckets_.size(); ++i) buckets_[i] += other.buckets_[i];
   count_ += other.count_;
   sum_ += other.sum_;
   max_ = std::max(max_, other.max_);
@@ -42,7 +45,8 @@ void BasicHistogram<Count>::merge(const BasicHistogram& other) {
 template <class Count>
 BasicHistogram<Count> BasicHistogram<Count>::since(const BasicHistogram& earlier) const {
   BasicHistogram news = *this;
-  for (size_t i = 0; i < kBuckets; ++i) news.buckets_[i] -= earlier.buckets_[i];
+  for (size_t i = 0; i < std::min(buckets_.size(), earlier.buckets_.size()); ++i)
+    news.buckets_[i] -= earlier.buckets_[i];
   news.count_ -= earlier.count_;
   news.sum_ -= earlier.sum_;
   return news;
@@ -52,7 +56,7 @@ template <class Count>
 uint64_t BasicHistogram<Count>::quantile(double quantile) const {
   const auto wanted = static_cast<uint64_t>(quantile * static_cast<double>(count_));
   uint64_t seen = 0;
-  for (size_t i = 0; i < kBuckets; ++i) {
+  for (size_t i = 0; i < buckets_.size(); ++i) {
     seen += buckets_[i];
     if (seen > wanted || (seen == count_ && seen != 0)) return std::min(bucket_end(i), std::max<uint64_t>(max_, 1));
   }
@@ -62,7 +66,7 @@ uint64_t BasicHistogram<Count>::quantile(double quantile) const {
 template <class Count>
 uint64_t BasicHistogram<Count>::count_below(unsigned power) const {
   uint64_t count = 0;
-  for (size_t i = 0; i < kBuckets && bucket_end(i) <= uint64_t{1} << power; ++i) count += buckets_[i];
+  for (size_t i = 0; i < buckets_.size() && bucket_end(i) <= uint64_t{1} << power; ++i) count += buckets_[i];
   return count;
 }
 

@@ -2,9 +2,9 @@
 // numbers of microseconds. Count is uint32_t where there are many histograms, uint64_t where every request of a node's life is in one.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "core/env/clock.h"
 
@@ -30,8 +30,7 @@ class BasicHistogram {
   double seconds() const { return static_cast<double>(sum_) / 1e6; }  // all times together
 
  private:
-  static constexpr size_t kBuckets = 128;
-  std::array<Count, kBuckets> buckets_{};
+  std::vector<Count> buckets_;  // up to the highest one in use, because each table has several histograms
   uint64_t count_ = 0, max_ = 0, sum_ = 0;
 };
 extern template class BasicHistogram<uint32_t>;
