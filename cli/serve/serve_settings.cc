@@ -80,7 +80,7 @@ constexpr Setting kSettings[] = {
     {kKept, "log-window-us", &C::log_window_us, "US",
      "in group mode, the minimum time between two fsyncs of the commit log"},
     {kKept, "shared-syncs", &C::shared_syncs, "on|off",
-     "let MQTT and line protocol writes of slow senders wait up to two seconds to share an fsync, which spares flash"},
+     "let MQTT and line protocol writes of slow senders wait about a second to share an fsync, which spares flash"},
     {kKept, "compaction", &C::compaction, "on|off", "compact sstables in the background"},
     {kKept, "auto-snapshot-hours", &C::auto_snapshot_hours, "HOURS",
      "hours to retain the snapshot that DROP and TRUNCATE take first, while disk space allows; 0 disables these "

@@ -125,7 +125,7 @@ Task<void> measure_wear(SimWorld& world, bool shares_syncs, uint64_t& bytes_a_da
   bytes_a_day = (written() - before) * 8640 / kReadings;
   MESSAGE(world.shards.size(), " shards, shared syncs ", shares_syncs, ": ", bytes_a_day / 1'000'000, " MB a day, ",
           node.driver.node().log().counts().syncs - syncs_before, " syncs in ", kReadings * 10, " s");
-  CHECK(longest < millis(world.shards.size() == 1 ? 1100 : 2100));
+  CHECK(longest < millis(1100));
   co_await node.restart();
   co_await node.expect("count(*) FROM k.t", "{count:" + std::to_string(kSensors * kReadings) + "}");
   require_ok(co_await node.driver.stop());

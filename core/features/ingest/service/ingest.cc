@@ -396,6 +396,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
 
   const bool reads_all = co_await may_hold_future_data();
   CO_TRY(std::vector<HeldWrites> rivals, co_await held_writes(batch));
+  co_await shared_syncs_.line_up();
   const Instant begun = context.clock.now();
   const Instant all_until = future_.asks_all_replicas(begun) ? begun + kForAllReplicas : begun;
   const Timestamp at = timestamp_for(batch);
