@@ -16,10 +16,11 @@ inline constexpr int64_t kSeriesAtOneTimeMax = 1000;  // with the same key and t
 
 // --- what writes create: beyond these the points that need more are rejected. CQL can create more ------------------------
 inline constexpr size_t kCreatedKeyspacesMax = 64;
-inline constexpr size_t kCreatedTablesOfKeyspaceMax = 256;  // the default of --ingest-tables-max
-inline constexpr size_t kCreatedTablesMax = 1024;           // or four times that setting, if that is more
+inline constexpr size_t kCreatedTablesOfKeyspaceMax = 2000;  // the default of --ingest-tables-max
+// All keyspaces together have at most --memory / kMemoryBytesPerTable tables, within these bounds.
+inline constexpr size_t kMemoryBytesPerTable = 32u << 10, kCreatedTablesLeast = 1024, kCreatedTablesMax = 4000;
 inline constexpr size_t kCreatedColumnsOfTableMax = 1024;
-inline constexpr size_t kMemoryBytesPerColumn = 4096;  // all tables together have at most --memory / this many columns
+inline constexpr size_t kMemoryBytesPerColumn = 2048;  // all tables together have at most --memory / this many columns
 
 // --- memory and time -----------------------------------------------------------------------------------------------------
 inline constexpr size_t kBatchBytesMin = 16u << 10,

@@ -28,7 +28,7 @@ constexpr std::array kKinds{
     Kind{kUnknownMemberAdvice, Errc::invalid, "a member has no column",
          "Run `ringlet mqtt set FILTER --unknown-members add`, or `ignore`."},
     Kind{kCreationLimitAdvice, Errc::invalid, "writes may create no more keyspaces, tables or columns",
-         "Drop some, or create further ones with CQL. For more tables, raise `--ingest-tables-max`."},
+         "Drop some, or create further ones with CQL. For more tables, raise `--ingest-tables-max` and `--memory`."},
     Kind{kCollisionAdvice, Errc::invalid, "two members get the same name when flattened", "Rename one on the device."},
     Kind{"", Errc::unavailable, "the node could not store at the time, and QoS 0 is not sent again",
          "Publish at QoS 1."},

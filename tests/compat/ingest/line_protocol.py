@@ -200,7 +200,7 @@ def guardrails():
 @test
 def limits():
     """Each size has a limit. A line beyond one is rejected alone, and a body beyond one gets a 413."""
-    with Server() as node:
+    with Server("--ingest-tables-max", 256) as node:
         def fields(number, prefix="f"):
             return ",".join(f"{prefix}{i}=1" for i in range(number))
 
@@ -218,8 +218,15 @@ def limits():
         until("the tables are created", lambda: node.write(lines, "db=many").status != 503)
         node.write(lines, "db=many").has(400, "at most 256 tables", "--ingest-tables-max", "4 lines rejected, 256 stored")
         node.kill()
-        node.flags += ["--ingest-tables-max", 259]
+        node.flags[1] = 259
         node.start().write(lines, "db=many").has(400, "at most 259 tables", "1 line rejected, 259 stored")
+        node.kill()
+        del node.flags[:2]
+        node.start().write(lines, "db=many").has(204)
+        metadata = 'ringlet_flash_written_bytes_total{cause="metadata"}'
+        before = node.metric(metadata)
+        assert "flushed 260 tables" in done(node.command("flush", "many")).out
+        assert node.metric(metadata) - before < 260 * 4096, "the tables did not share commits"
 
 
 @test

@@ -43,8 +43,9 @@ Status check_totals(const Schema& schema, const TableNeeds& needs, size_t memory
   }
   if (needs.is_missing) {
     TRY_STATUS(check_limit(siblings, tables_max, " tables in a keyspace with this --ingest-tables-max"));
-    TRY_STATUS(check_limit(tables, std::max(kCreatedTablesMax, 4 * std::min(tables_max, kTablesMax)),
-                           " tables with this --ingest-tables-max"));
+    TRY_STATUS(check_limit(tables, kCreatedTablesMax, " tables"));
+    TRY_STATUS(check_limit(tables, std::max(kCreatedTablesLeast, memory_bytes / kMemoryBytesPerTable),
+                           " tables with this --memory"));
   }
   return check_limit(columns, memory_bytes / kMemoryBytesPerColumn, " columns in all tables with this --memory");
 }
