@@ -37,7 +37,9 @@ class HttpServer::StreamedBody final : public BodyReader {
       if (next == RequestParser::Next::refused) co_return std::unexpected(parser_.refusal());
       if (next == RequestParser::Next::request || out.size() > before) co_return next == RequestParser::Next::request;
       connection_.wait_for_peer(clock_.now() - waited_, kHttpRequestSecondsMax);
+      connection_.awaits_body = true;
       const bool has_more = co_await receive();
+      connection_.awaits_body = false;
       connection_.deadline = kNever;
       if (!has_more) co_return std::unexpected(Refusal{503, "the request body ended early; send the request again"});
       waited_ = clock_.now() - connection_.waiting_since;
@@ -130,8 +132,10 @@ Task<void> HttpServer::close_late() {
   while (!stopping_) {
     co_await stopped_.wait_until(loop_.clock().now() + seconds(1));
     const Instant now = loop_.clock().now();
-    for (Connection& connection : connections_)
-      if (now > connection.deadline) connection.stream->stop();
+    for (Connection& connection : connections_) {
+      if (now <= connection.deadline) continue;
+      std::exchange(connection.awaits_body, false) ? connection.stream->end_read() : connection.stream->stop();
+    }
   }
   // Whoever is in the middle of a request or an answer still has its time, but not more than a moment of it.
   const Instant last = loop_.clock().now() + seconds(1);
@@ -160,7 +164,13 @@ Task<void> HttpServer::converse(Connection& connection) {
           (void)co_await answer(connection, busy, false, false);
           co_return;
         }
+        connection.awaits_body = parser.in_body();
         const bool more = co_await read_more(connection, parser);
+        connection.awaits_body = false;
+        if (!more && parser.in_body() && loop_.clock().now() > connection.deadline) {
+          const Response late = refusal_response({408, "the request body did not arrive in time; send it again"});
+          (void)co_await answer(connection, late, false, false);
+        }
         if (!more) co_return;
         break;
       }

@@ -40,6 +40,7 @@ class HttpServer {
     Instant waiting_since{};    // when that wait began
     bool idle = true;           // no request has begun to arrive
     bool large = false;         // one of kLargeBodiesMax
+    bool awaits_body = false;   // a client that stalls now gets a response
 
     void wait_for_peer(Instant since, int64_t seconds_max) {
       waiting_since = since;
