@@ -2,6 +2,7 @@
 import { button, card, h, heading, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
+import { restoredText } from "./backup_restore.js";
 import { latestBackup, targetsPart } from "./backup_targets.js";
 import { bytes, date, many, short, span, when } from "./words.js";
 
@@ -180,13 +181,7 @@ function work(running) {
 }
 function outcome(last) {
   if (last.error) return h("p", { class: "failed", role: "alert" }, prose(`The restore of ${last.name} failed: ${last.error}`));
-  const size = last.restored.reduce((sum, t) => sum + t.bytes, 0);
-  const hidden = last.restored.reduce((sum, t) => sum + t.hidden_rows, 0);
-  const told = [`Restored ${last.name}: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`, ...(last.missing || []), ...(last.notes || []).map((note) => `Note: ${note}.`)];
-  if (hidden > 0) told.push(`Newer deletes hide ${many(hidden, "restored row")}. To recover them, restore again and choose "Replace the current data".`);
-  if (last.waits_for) told.push(`${last.waits_for.join(", ")} did not respond. That part of the restore will resume automatically.`);
-  if (last.kept) told.push(`The previous data is kept for ${many(last.kept.hours, "hour")}, as ${last.kept.snapshot}.`);
-  return h("div", { class: "work" }, h("span", { class: "done" }, say(told.join(" "))));
+  return h("div", { class: "work" }, h("span", { class: "done" }, say(restoredText(last))));
 }
 
 export async function backupsView() {

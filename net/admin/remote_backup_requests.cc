@@ -18,6 +18,7 @@ namespace {
 
 using Json = JsonBody;
 
+constexpr const char* kScheduledHelp = "Use the account and key of the destination's schedule instead of `store`.";
 constexpr const char* kKindNames[] = {"backup", "restore", "verify", "delete"};
 constexpr const char* kStageNames[] = {"transfer", "commit", "clean"};
 constexpr const char* kWorkerStateNames[] = {"working", "done", "failed"};
@@ -35,10 +36,20 @@ Result<BackupTarget> target_of(const Json& body) {
   return target;
 }
 
-Result<BackupJob> job_of(const Json& body, BackupKind kind) {
+// For reading, a schedule can supply its account and key.
+Result<BackupTarget> source_of(const Json& body, Node& node) {
+  TRY(BackupTarget target, target_of(body));
+  TRY(const auto is_scheduled, flag_of(body, "scheduled"));
+  if (is_scheduled != true) return target;
+  for (BackupSchedule& schedule : schedules_in(*node.catalog().entries()))
+    if (schedule.target.store.url == target.store.url) return std::move(schedule.target);
+  return fail(Errc::not_found, "there is no backup schedule for " + target.store.url + ": give its \"store\" instead");
+}
+
+Result<BackupJob> job_of(const Json& body, BackupKind kind, Node& node) {
   BackupJob job{.kind = kind};
   RestoreRequest& request = job.request;
-  TRY(job.target, target_of(body));
+  TRY(job.target, kind == BackupKind::restore ? source_of(body, node) : target_of(body));
   TRY(request.snapshot, string_of(body, "name"));
   TRY(request.keyspace, string_of(body, "keyspace"));
   TRY(request.table, string_of(body, "table"));
@@ -130,7 +141,7 @@ Task<Result<std::string>> show_status(Json, Node& node) { co_return dump(status_
 
 Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
   const Instant began = node.env().clock.now();
-  CO_TRY(BackupJob job, job_of(body, kind));
+  CO_TRY(BackupJob job, job_of(body, kind, node));
   if (std::string& name = job.request.snapshot; name.empty() && kind == BackupKind::backup) {
     name = timestamp_text(node.env().clock.wall().raw / 1000, 'T');
     name.pop_back();
@@ -145,7 +156,7 @@ Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
 }
 
 Task<Result<std::string>> list_remote(Json body, Node& node) {
-  CO_TRY(BackupTarget target, target_of(body));
+  CO_TRY(BackupTarget target, source_of(body, node));
   CO_TRY(const BackupListing listing, co_await node.service<RemoteBackups>().list(std::move(target)));
   Json lines = Json::array();
   for (const auto& [head, problem] : listing.backups)
@@ -235,6 +246,7 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
       job(BackupKind::verify));
   add(of_backup("POST", "/api/v1/remote-backups/restore",
                 "Restores a backup on this ring, merging it with the current data.")
+          .field("scheduled", "boolean", kScheduledHelp)
           .field("keyspace", "string", "Default: all keyspaces, with roles, grants and uplinks.")
           .field("table", "string", "Requires `keyspace`. Default: all tables.")
           .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
@@ -247,6 +259,7 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .field("uplinks", "boolean", "If false, restore no uplinks."),
       job(BackupKind::restore));
   add(at_destination("POST", "/api/v1/remote-backups/list", "Lists the backups at a destination.")
+          .field("scheduled", "boolean", kScheduledHelp)
           .returns(
               "`backups`, each with `name`, `taken_ms`, `nodes`, `files`, `bytes`, `full`, `complete`, `encrypted` and "
               "`problem`; and `unfinished`, the names of failed backups whose files are still there."),

@@ -19,7 +19,7 @@ async function createReadings(url, keyspace = "plant") {
 }
 const count = async (table, url) => (await query(`SELECT count(*) FROM ${table}`, {}, url)).rows[0][0];
 
-test("Forms set retention, and add and remove a roll-up, an uplink and an encrypted backup target", () =>
+test("Forms set retention, and add and remove a roll-up, an uplink and an encrypted backup target, and restore from that", () =>
   withNodes(async ({ folder, start }) => {
     const [node, central] = await Promise.all([start(), start("127.0.0.2")]);
     await createReadings(node.url);
@@ -74,6 +74,24 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await query("DROP KEYSPACE plant", {}, central.url);
     const restored = spawnSync(process.env.RINGLET_BINARY, ["restore", last_backup, "plant", ...flags], { encoding: "utf8" });
     same([restored.stderr, await count("plant.readings", central.url)], ["", 40]);
+
+    await press(page.getByRole("region", { name: "Backup targets" }), "Restore…");
+    await page.getByLabel("Keyspace").fill("plant");
+    await page.getByLabel("Table", { exact: true }).fill("readings");
+    await page.getByLabel("How").selectOption("aside");
+    await submit(page, "Restore");
+    same(await count("plant.readings_restored", node.url), 40);
+
+    await query("DROP KEYSPACE plant", {}, central.url);
+    const other = await open(central.url + "/#/backups", { width: 390, height: 844 });
+    await press(other, "Restore a backup");
+    await other.getByLabel("Destination").fill(destination);
+    await other.getByLabel("Key file").setInputFiles(await key.path());
+    await submit(other, "List backups");
+    await inspect(other, "restore-phone");
+    await submit(other, "Restore");
+    await other.getByRole("dialog").getByText(`Restored ${last_backup}`).waitFor();
+    same(await count("plant.readings", central.url), 40);
   }));
 
 test("An uplink that lacks its target's CA is repaired with Edit, and keeps its backlog, its filter and the name of its table", () =>
