@@ -5,6 +5,7 @@
 #include "cli/commands/cql_options.h"
 #include "cli/commands/file_options.h"
 #include "cli/transfer/copy_request.h"
+#include "cli/transfer/import_plan.h"
 #include "cli/transfer/importer.h"
 #include "cli/transfer/line_importer.h"
 #include "core/base/numbers.h"
@@ -18,10 +19,10 @@ constexpr int kResponseSecondsMax = 300;  // for one request of line protocol
 struct ImportCommand {
   ImportOptions options;
   CqlFlags flags;
-  std::vector<std::string> constants;
+  std::vector<std::string> constants, types;
   std::string key, precision, default_policy;
   std::optional<uint32_t> http_port;
-  bool json = false;
+  bool json = false, is_dry_run = false;
 };
 
 void print_json(const ImportSummary& summary) {
@@ -50,7 +51,7 @@ bool has_csv_flags(const ImportCommand& command) {
   const ImportOptions& options = command.options;
   const FileOptions plain{.encoding = options.file.encoding, .lines_skipped = options.file.lines_skipped};
   return options.file.as_text() != plain.as_text() || !command.key.empty() || !command.constants.empty() ||
-         options.ttl_seconds;
+         !command.types.empty() || options.ttl_seconds;
 }
 
 int run_line_import(const ImportCommand& command) {
@@ -80,15 +81,39 @@ int run_line_import(const ImportCommand& command) {
                 command.json);
 }
 
+Result<std::pair<std::string, TypeKind>> chosen_type(const std::string& text) {
+  const size_t equals = text.rfind('=');
+  for (const TypeKind kind :
+       {TypeKind::text, TypeKind::bigint, TypeKind::double_, TypeKind::boolean, TypeKind::timestamp, TypeKind::uuid})
+    if (equals != text.npos && text.substr(equals + 1) == to_cql(*native_type(kind)))
+      return std::pair(text.substr(0, equals), kind);
+  return fail(Errc::config,
+              "--type must be COLUMN=TYPE with text, bigint, double, boolean, timestamp or uuid, not '" + text + "'");
+}
+
+int print_plan(const ImportCommand& command) {
+  const auto plan = import_plan(command.options, command.precision, command.default_policy, command.json);
+  if (!plan) return fail_with(plan.error());
+  std::puts(plan->c_str());
+  return kDone;
+}
+
 int run_import(ImportCommand command) {
   ImportOptions& options = command.options;
   options.quiet = command.json;
-  if (!options.table.contains('.')) return run_line_import(command);
-  if (!command.precision.empty() || !command.default_policy.empty())
-    return wrong_usage(
-        "--precision and --default-policy are for line protocol, which takes a KEYSPACE without a table");
-  if (!TableName::parse(options.table))
-    return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
+  if (!command.is_dry_run) {
+    if (!options.table.contains('.')) return run_line_import(command);
+    if (!command.precision.empty() || !command.default_policy.empty())
+      return wrong_usage(
+          "--precision and --default-policy are for line protocol, which takes a KEYSPACE without a table");
+    if (!TableName::parse(options.table))
+      return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
+  }
+  for (const std::string& text : command.types) {
+    const auto type = chosen_type(text);
+    if (!type) return fail_with(type.error());
+    options.types.push_back(*type);
+  }
   options.proposes_table = options.file.reads_annotations = true;
   options.key = names_in(command.key);
   for (const std::string& constant : command.constants) {
@@ -100,6 +125,7 @@ int run_import(ImportCommand command) {
   auto target = target_of(command.flags);
   if (!target) return fail_with(target.error());
   options.target = *std::move(target);
+  if (command.is_dry_run) return print_plan(command);
   const auto summary = Importer::run(options);
   if (!summary) return fail_with(summary.error());
   return report(*summary, "row", options.table, command.json);
@@ -127,6 +153,10 @@ void add_import(CommandLine& line) {
       ->add_option("--key", &import->key,
                    "comma-separated primary key of that table; the last of several columns sorts the rows")
       ->type_name("COLUMN");
+  command->add_option("--type", &import->types, "give a column of that table this type; can be repeated")
+      ->type_name("COLUMN=TYPE");
+  command->add_flag("--dry-run", import->is_dry_run,
+                    "only print the file's format, and the table or keyspaces that it would go to");
   command
       ->add_option("--set", &import->constants,
                    "give a column that the file lacks this value in every row; can be repeated")

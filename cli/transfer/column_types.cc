@@ -43,12 +43,13 @@ bool begins_with_date(const SurveyedColumn& sample, const FileOptions& options) 
   return !value && options.forms.dates.empty() && is_date_with_full_year(**first);
 }
 
-// Such as 21.5 kWh or $4.25.
+// Such as 21.5 kWh, $4.25 or 21,5.
 bool is_number_with_unit(const std::string& text, const FileOptions& options) {
   constexpr size_t kUnitBytesMax = 6;
   const size_t begin = text.find_first_of(kDigits);
   if (begin == text.npos) return false;
-  const std::string number = text.substr(begin, text.find_last_of(kDigits) + 1 - begin);
+  std::string number = text.substr(begin, text.find_last_of(kDigits) + 1 - begin);
+  if (!options.forms.decimal_comma && !number.contains('.')) std::ranges::replace(number, ',', '.');
   return text.size() - number.size() <= kUnitBytesMax && !is_digits(number) &&
          cli::fits(number, TypeKind::double_, options);
 }

@@ -171,7 +171,8 @@ bool take_value(SurveyedColumn& column, const std::string& text, uint64_t line, 
     return true;
   }
   const bool is_integer = word.find_first_not_of("-0123456789") == word.npos;  // and too large
-  if (column.type == TypeKind::bigint && !column.declared && !is_integer && fits(text, TypeKind::double_, options)) {
+  if (column.type == TypeKind::bigint && !column.declared && !column.is_chosen && !is_integer &&
+      fits(text, TypeKind::double_, options)) {
     column.type = TypeKind::double_;
     return true;
   }
@@ -193,7 +194,7 @@ Status take_row(const Rows& rows, Survey& survey, const KeyParts& key, bool does
         return fail(Errc::invalid, "column " + column.name + ": the key is empty; correct it, or use another --key");
       ++column.nulls;
     } else if (!is_valid_utf8(*field) || !take_value(column, *field, rows.line(), is_key && does_key_fit, options)) {
-      if (column.declared || !is_valid_utf8(*field))
+      if (column.declared || column.is_chosen || !is_valid_utf8(*field))
         TRY_STATUS(value_of(field, {.name = column.name}, *native_type(column.type), options));
       has_misfit = true;
     }

@@ -30,6 +30,7 @@ struct SurveyedColumn {
   std::vector<std::optional<std::string>> values;  // one for each row of the sample
   TypeKind type = TypeKind::text;
   std::optional<AnnotatedField> declared;  // in annotated CSV, which needs no sample
+  bool is_chosen = false;                  // the user has named its type
 
   // Of all rows, after check_rows().
   uint64_t nulls = 0, misfits = 0;

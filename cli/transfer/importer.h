@@ -34,11 +34,12 @@ struct ImportOptions {
   std::string table;  // "ks.t"
   FileOptions file;
   std::vector<ConstantColumn> constants;
-  bool proposes_table = false, creates_table = false;  // where it is missing
-  std::vector<std::string> key;                        // of that table; empty: chosen from the file
-  uint64_t errors_max = 0;                             // rows that may be refused
-  std::optional<uint64_t> unreadable_max;              // those that never reach the node have a bound of their own then
-  uint64_t rows_max = UINT64_MAX;                      // of the file
+  bool proposes_table = false, creates_table = false;   // where it is missing
+  std::vector<std::string> key;                         // of that table; empty: chosen from the file
+  std::vector<std::pair<std::string, TypeKind>> types;  // of its columns, where the user chooses
+  uint64_t errors_max = 0;                              // rows that may be refused
+  std::optional<uint64_t> unreadable_max;  // those that never reach the node have a bound of their own then
+  uint64_t rows_max = UINT64_MAX;          // of the file
   uint64_t rows_per_second_max = UINT64_MAX;
   std::string errors_file;              // gets the rows that were refused, as the file has them; empty: none
   bool errors_file_goes_on = false;     // it has those of another file

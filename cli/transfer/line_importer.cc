@@ -291,6 +291,24 @@ class LineImporter {
 
 }  // namespace
 
+Result<std::vector<std::string>> describe_lines(const LineImportOptions& options) {
+  Points points(options);
+  TRY_STATUS(points.open(options));
+  std::map<std::string, uint64_t> counts;
+  for (std::string place;;) {
+    TRY(const Next next, points.next());
+    if (next == Next::end) break;
+    if (const InfluxOrigin& origin = *points.origin; points.is_new_origin)
+      place = (origin.database.empty() ? "" : "database " + origin.database + ", policy " + origin.policy + ": ") +
+              (points.keyspace.empty() ? "skipping " : "keyspace " + points.keyspace + " gets ");
+    counts[place] += next == Next::point ? 1 : 0;
+  }
+  std::vector<std::string> lines;
+  lines.reserve(counts.size());
+  for (const auto& [place, count] : counts) lines.push_back(place + counted(count, "point"));
+  return lines;
+}
+
 // Errors quote the file, which is untrusted.
 Result<LineImportSummary> import_lines(const LineImportOptions& options) {
   auto summary = LineImporter(options).run();

@@ -30,4 +30,7 @@ struct LineImportSummary {
 // Errc::config: the file is not line protocol.
 Result<LineImportSummary> import_lines(const LineImportOptions& options);
 
+// A line for each database and policy, with its keyspace and its number of points. Does not ask the node.
+Result<std::vector<std::string>> describe_lines(const LineImportOptions& options);
+
 }  // namespace ringlet::cli

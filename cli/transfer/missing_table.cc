@@ -45,16 +45,20 @@ Status create_missing_keyspace(CqlClient& client, const std::string& keyspace) {
 
 }  // namespace
 
+ProposalWishes wishes_of(const ImportOptions& options) {
+  ProposalWishes wishes{.key = options.key, .types = options.types};
+  for (const ConstantColumn& constant : options.constants) wishes.constants.push_back(column_name_of(constant.name));
+  return wishes;
+}
+
 Result<bool> create_missing_table(CqlClient& client, const TableName& table, ImportSource& source,
                                   const ImportOptions& options) {
   const std::string missing = "there is no table " + options.table;
   // Reading a pipe could wait for ever, only to fail.
   if (!options.creates_table && (source.input().bytes() == 0 || source.input().bytes() > kUnaskedBytesMax))
     return fail(Errc::not_found, missing + "; add --create to create it from the file");
-  ProposalWishes wishes{.key = options.key};
-  for (const ConstantColumn& constant : options.constants) wishes.constants.push_back(column_name_of(constant.name));
   TRY(const SurveyInput input, survey_input(source, options));
-  const auto proposal = propose_table(input, wishes);
+  const auto proposal = propose_table(input, wishes_of(options));
   if (!proposal) return fail(Errc::not_found, missing + ", and none can be proposed: " + proposal.error().detail);
   const std::string statement = proposal->statement(table.cql());
   if (!options.creates_table || !proposal->needed_flags.empty()) {

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cli/transfer/column_types.h"
+#include "cli/transfer/value_advice.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
 
@@ -169,12 +170,25 @@ bool has_fine_time_in_partition(const Columns& columns, const KeyParts& key, con
 // Readings that are whole numbers so far often have fractions later.
 bool is_whole_reading(const Columns& columns, size_t i, const KeyParts& key) {
   const SurveyedColumn& column = columns[i];
-  return time_of(columns, key) && column.type == TypeKind::bigint && !column.declared &&
+  return time_of(columns, key) && column.type == TypeKind::bigint && !column.declared && !column.is_chosen &&
          !names_identifier(column.name) && !is_in(key, {i}) && !column.has_long_integer;
 }
 
 std::string note_on_text(const std::string& name, const OddValue& odd) {
   return "column " + name + " is text, because line " + std::to_string(odd.line) + " has " + quoted_excerpt(odd.text);
+}
+
+// Empty unless a flag would make a number or a null of the text.
+std::string flag_for_number(const std::string& text, const FileOptions& options) {
+  if (fits(text, TypeKind::double_, options)) return {};
+  const std::string advice = advice_for(options.forms, *native_type(TypeKind::double_), text);
+  return advice.contains("add --") ? advice : "";
+}
+
+std::string example_of(const SurveyedColumn& column) {
+  constexpr size_t kExampleBytes = 40;
+  const auto first = std::ranges::find_if(column.values, [](const auto& value) { return value.has_value(); });
+  return first == column.values.end() ? "" : (*first)->substr(0, kExampleBytes);
 }
 
 // Makes text of the columns that later values do not fit, unless --max-errors covers those rows.
@@ -183,6 +197,7 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
   const bool tolerates_misfits = survey.rejected_rows + survey.misfit_rows <= input.errors_max;
   for (size_t i = 0; i < survey.columns.size(); ++i) {
     SurveyedColumn& column = survey.columns[i];
+    if (column.is_chosen) continue;
     std::optional<OddValue> odd = odd_value_of(column, survey, input.options);
     if (column.misfits > 0 && !tolerates_misfits) {
       if (wishes.key.empty()) TRY_STATUS(check_misfits(column, survey.rows, input.options));
@@ -193,7 +208,7 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
     }
     if (!odd) continue;
     column.type = TypeKind::text;
-    notes.push_back(note_on_text(column.name, *odd));
+    notes.push_back(note_on_text(column.name, *odd) + flag_for_number(odd->text, input.options));
   }
   return {};
 }
@@ -282,7 +297,8 @@ Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& opt
     if (column.declared && column_name_of(column.declared->name) != column.name)
       proposal.notes.push_back(column.declared->name + " has several types, so its " +
                                to_cql(*native_type(column.type)) + " values go to the column " + column.name);
-    proposal.columns.push_back({column.name, is_whole_reading(columns, i, key) ? TypeKind::double_ : column.type});
+    proposal.columns.push_back(
+        {column.name, is_whole_reading(columns, i, key) ? TypeKind::double_ : column.type, example_of(column)});
     if (is_in(key, {i, true})) proposal.columns.push_back({std::string(kNanosColumn), TypeKind::int_});
     has_seconds |= column.type == TypeKind::timestamp && !column.declared && has_digits(column, kSecondsDigits);
   }
@@ -292,6 +308,7 @@ Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& opt
 }
 
 Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& survey, const ProposalWishes& wishes) {
+  if (!wishes.types.empty()) return fail(Errc::invalid, "annotated CSV states its own types; leave out --type");
   TRY_STATUS(check_rows(input, survey, {}));
   TRY(KeyParts key, wishes.key.empty() ? annotated_key(survey.columns) : named_key(survey.columns, wishes));
   for (const KeyPart part : key)
@@ -309,8 +326,15 @@ Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& su
 // Chooses the sample's types and key.
 Result<KeyParts> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
   for (SurveyedColumn& column : columns) column.type = type_of(column, options);
+  for (const auto& [name, type] : wishes.types) {
+    const auto column = index_of(columns, column_name_of(name));
+    if (!column) return fail(Errc::invalid, "--type names " + name + ", which the file does not have");
+    columns[*column].type = type;
+    columns[*column].is_chosen = true;
+  }
   if (!wishes.key.empty()) return named_key(columns, wishes);
-  for (const SurveyedColumn& column : columns) TRY_STATUS(check_notation(column, options));
+  for (const SurveyedColumn& column : columns)
+    if (!column.is_chosen) TRY_STATUS(check_notation(column, options));
   return sampled_key(columns, wishes);
 }
 

@@ -1,4 +1,4 @@
-// Proposes the table for a CSV file from all of its rows. The console's web/table_proposal.js follows the rules for the sample.
+// Proposes the table for a CSV file from all of its rows.
 //
 // Always holds
 //   - the proposal is that of the first rows, unless later rows contradict it
@@ -17,6 +17,7 @@ namespace ringlet::cli {
 struct ProposedColumn {
   std::string name;
   TypeKind type = TypeKind::text;
+  std::string example = {};  // the beginning of its first value
 };
 
 struct TableProposal {
@@ -34,6 +35,7 @@ struct TableProposal {
 struct ProposalWishes {
   std::vector<std::string> key;        // the primary key, if the user names it
   std::vector<std::string> constants;  // columns that the file lacks; they lead the partition key unless `key` is given
+  std::vector<std::pair<std::string, TypeKind>> types = {};  // by column; a value that does not fit is an error
 };
 
 Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wishes);
