@@ -42,7 +42,7 @@ const waysIn = (address) =>
     { class: "ways" },
     wayIn(link("flows/mqtt", {}, "Connect by MQTT"), "Tasmota, Zigbee2MQTT, ESPHome or a broker"),
     wayIn(link("flows/line", {}, "Send line protocol"), "Telegraf, Home Assistant or an InfluxDB client"),
-    mayCreate() && wayIn(button("Upload a CSV file…", upload, "link"), "Readings that you already have"),
+    mayCreate() && wayIn(button("Import a file…", upload, "link"), "Readings that you already have"),
     wayIn(link("manual/connect", {}, "Use a Cassandra driver"), say(`${address}, port ${live.health.cql_port}`)),
   );
 

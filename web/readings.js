@@ -5,6 +5,7 @@
 import { isNumber } from "./formats.js";
 import { ask } from "./node.js";
 import { day, intervalFor } from "./scales.js";
+import { tablesNamed } from "./schema.js";
 import { quoted } from "./words.js";
 
 /**
@@ -121,11 +122,11 @@ async function* keysWithin(layout, known, values, probes) {
  * @param {Layout} layout
  * @returns {Promise<{ all: Series[], isComplete: boolean }>} sorted by name
  */
-export async function listSeries(layout) {
+export async function listSeries(layout, most = partitionsMost, left = probesMost) {
   const partition = layout.table.columns.filter((column) => column.kind === "partition_key"),
     dayAt = partition.findIndex((column) => column === layout.day),
-    probes = { left: probesMost };
-  const partitions = await rowsOf(`SELECT DISTINCT ${list(partition)} FROM ${tableOf(layout)}`, [], partitionsMost);
+    probes = { left };
+  const partitions = await rowsOf(`SELECT DISTINCT ${list(partition)} FROM ${tableOf(layout)}`, [], most);
   /** @type {Map<string, Series>} */
   const found = new Map();
   for (const row of partitions)
@@ -137,7 +138,7 @@ export async function listSeries(layout) {
     }
   const { compare } = new Intl.Collator("en", { numeric: true });
   for (const series of found.values()) series.days.sort().reverse();
-  return { all: [...found.values()].sort((a, b) => compare(nameOf(a), nameOf(b))), isComplete: partitions.length < partitionsMost && probes.left >= 0 };
+  return { all: [...found.values()].sort((a, b) => compare(nameOf(a), nameOf(b))), isComplete: partitions.length < most && probes.left >= 0 };
 }
 
 /**
@@ -261,15 +262,16 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
  * The roll-ups that can stand in for these fields, longest window first.
  * @param {Layout} layout
  * @param {Column[]} fields
- * @param {Map<string, Table>} tables
  * @returns {Promise<Rollup[]>}
  */
-export async function rollupsOf(layout, fields, tables) {
+export async function rollupsOf(layout, fields) {
   /** @type {{ rollups: { keyspace: string, table: string, into: string, every_seconds: number, state: string }[] }} */
   const { rollups } = await ask("/api/v1/rollups").catch(() => ({ rollups: [] }));
   const needed = [layout.time.name, ...fields.flatMap(columnsOf).flatMap(({ name }) => [`${name}_avg`, `${name}_min`, `${name}_max`])];
-  return rollups
-    .filter(({ keyspace, table, state }) => keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date")
+  const own = rollups.filter(({ keyspace, table, state }) => keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date");
+  /** @type {Map<string, Table>} */
+  const tables = own.length > 0 ? await tablesNamed(layout.table.keyspace, own.map(({ into }) => into)) : new Map();
+  return own
     .filter(({ into }) => needed.every((name) => tables.get(tableOf(layout, into))?.columns.some((column) => column.name === name)))
     .map(({ into, every_seconds }) => ({ table: into, window: every_seconds * 1000 }))
     .sort((a, b) => b.window - a.window);

@@ -16,6 +16,9 @@ const pageSize = 25,
   listEvery = 10, // seconds, while the list is short
   listShort = 1000;
 
+/** A name that wraps between its tags. @param {string} name */
+export const breakable = (name) => name.split(/(?<=,)/).map((tag, i) => [i > 0 && h("wbr"), say(tag)]);
+
 /**
  * @param {Layout} layout
  * @param {Series[]} chosen
@@ -75,8 +78,7 @@ export async function seriesList(layout) {
       spark.replaceChildren(sparkline(points));
       latest.replaceChildren(h("b", {}, last ? textOf(last.value) : "none"), h("small", {}, last && (isRecent ? ago(last.at) : timeText(last.at, day))));
     }
-    const tags = nameOf(series).split(/(?<=,)/).map((tag, i) => [i > 0 && h("wbr"), say(tag)]);
-    const name = h("th", { scope: "row" }, link(path, {}, tags));
+    const name = h("th", { scope: "row" }, link(path, {}, breakable(nameOf(series))));
     return { element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest), fill };
   }
 

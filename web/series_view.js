@@ -7,8 +7,8 @@ import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
 import { always, columnsOf, isSilent, layoutOf, listSeries, load, nameOf, paceOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
-import { forgetSchema, schema } from "./schema.js";
-import { chartPath } from "./series_list.js";
+import { tablesNamed } from "./schema.js";
+import { breakable, chartPath } from "./series_list.js";
 import { quoted, span as spanText } from "./words.js";
 
 /**
@@ -91,8 +91,7 @@ async function originalNames(keyspace, name) {
 export async function seriesView(path) {
   /** @type {[string, string, string[][], string[]]} */
   const [keyspace, name, keys, fieldNames] = JSON.parse(path);
-  forgetSchema(); // writers add columns
-  const tables = await schema(),
+  const tables = await tablesNamed(keyspace, [name]),
     table = tables.get(`${quoted(keyspace)}.${quoted(name)}`),
     found = table && layoutOf(table);
   if (!found) return { element: h("div", {}, heading("Table not found.", say(`${keyspace}.${name}`)), link("tables", { class: "button" }, "All tables")) };
@@ -168,7 +167,7 @@ export async function seriesView(path) {
   /** @param {() => boolean} isWanted */
   async function loadAll(isWanted) {
     const { from, to } = range(),
-      rollups = await rollupsOf(layout, fields, tables);
+      rollups = await rollupsOf(layout, fields);
     for (const [i, series] of chosen.entries())
       for await (const part of load(layout, series, fields, { from, to: to + 1 }, { rollups })) {
         if (!isWanted()) return;
@@ -230,7 +229,7 @@ export async function seriesView(path) {
     "div",
     {},
     link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(original.join("."))),
-    h("header", { class: "chart-heading" }, h("h1", {}, say(title), plotted), state, button("Query", toQuery)),
+    h("header", { class: "chart-heading" }, h("h1", {}, breakable(title), plotted), state, button("Query", toQuery)),
     h("div", { class: "tools" }, ranges),
     failure,
     chart.element,

@@ -7,8 +7,9 @@ import { pageRows, pages } from "./pages.js";
 import { layoutOf } from "./readings.js";
 import { seriesList } from "./series_list.js";
 import { setRetention } from "./retention.js";
-import { forgetSchema, schema } from "./schema.js";
-import { bytes, many, plural, quoted, short, span } from "./words.js";
+import { forgetSchema, tablesNamed } from "./schema.js";
+import { extents } from "./table_extent.js";
+import { ago, bytes, many, number, plural, quoted, short, span } from "./words.js";
 import { takeSnapshot } from "./backups.js";
 
 export const upload = async () => (await import("./upload.js")).upload();
@@ -18,13 +19,19 @@ const high = 44, // px of a row
 const sizeOf = (t) => t.sstable_bytes + t.memtable_bytes;
 const columns = [
   ["Table", "name"],
+  ["Rows", "estimate", (t, extent) => (!extent ? "…" : extent.rows === undefined ? `about ${short(Number(t.rows_estimate.toPrecision(2))).replace(" ", "\u00a0")}` : number(extent.rows))],
+  ["Newest reading", "", (_, extent) => (extent ? newestOf(extent) : "…")],
   ["Size", "size", (t) => bytes(sizeOf(t))],
-  ["Rows in files", "rows", (t) => (t.sstables === 0 && t.memtable_partitions > 0 ? "none yet" : short(t.rows_stored))],
-  ["In memory", "memory", (t) => bytes(t.memtable_bytes)],
   ["Files", "files", (t) => short(t.sstables)],
   ["Tombstones", "tombstones", (t) => short(t.tombstones)],
   ["Oldest write", "age", (t) => ageOf(t) ?? "none"],
 ];
+/** @param {import("./table_extent.js").Extent} extent */
+function newestOf({ newest = NaN, isPartial, hasFailed }) {
+  if (!Number.isFinite(newest)) return hasFailed ? "unknown" : "none";
+  const isRecent = newest < Date.now() + 60000 && newest > Date.now() - 30 * 86400000;
+  return (isRecent ? ago(newest) : new Date(newest).toLocaleDateString("en-GB", { dateStyle: "medium" })) + (isPartial ? " or later" : "");
+}
 /** @param {{oldest_write_ms: number | null}} t */
 const ageOf = (t) =>
   t.oldest_write_ms === null ? null : t.oldest_write_ms < Date.UTC(2000, 0) ? "clock not set" : span(Date.now() - t.oldest_write_ms);
@@ -42,23 +49,23 @@ function outlookOf(disk) {
       : `it is full in ${days < 1 ? "less than a day" : `about ${many(Math.round(days), "day")}`}`;
   return `The disk has ${bytes(disk.free_bytes)} free. At the recent write rate, ${outlook}.`;
 }
-const classOf = (i) => (i === 0 ? "" : `figure${i > 1 ? " wide" : ""}`);
+const classOf = (i) => (i === 0 ? "" : `figure${i > 2 ? " wide" : ""}`);
 const keyOf = (t) => `${quoted(t.keyspace)}.${quoted(t.table)}`;
 const toTable = (t) => "tables/" + encodeURIComponent(JSON.stringify([t.keyspace, t.table]));
 
-function row(t, most) {
+function row(t, most, extent) {
   const bar = h("i", { class: "share", "aria-hidden": "true" });
   bar.style.setProperty("--share", sizeOf(t) / Math.max(1, most));
   return h(
     "tr",
-    {},
+    { "data-id": t.id },
     h(
       "th",
       { scope: "row" },
       link(toTable(t), {}, h("span", { class: "keyspace" }, say(t.original_keyspace ?? t.keyspace), "."), say(t.original_name ?? t.table)),
       t.damaged_sstables > 0 && h("em", { class: "flag" }, `${many(t.damaged_sstables, "corrupt file")}`),
     ),
-    columns.slice(1).map(([, , word], i) => h("td", { class: classOf(i + 1) }, word(t), i === 0 && bar)),
+    columns.slice(1).map(([, , word], i) => h("td", { class: classOf(i + 1) }, word(t, extent), i === 2 && bar)),
   );
 }
 
@@ -72,7 +79,13 @@ export async function tablesView(path) {
   let rows = new Map(), // by their place; what was asked for so far
     found = 0,
     most = 1,
+    inSight = [],
     turn = 0; // of asking: an answer to an earlier one is dropped
+  // Only the two cells change, so that a link keeps the focus.
+  const measured = extents(
+    () => (box.isConnected ? inSight : []),
+    (t) => [1, 2].forEach((i) => body.querySelector(`[data-id="${t.id}"]`)?.cells[i].replaceChildren(columns[i][2](t, measured.known.get(t.id)))),
+  );
   const search = h("input", {
     type: "search",
     id: "search",
@@ -84,7 +97,7 @@ export async function tablesView(path) {
     h(
       "th",
       { scope: "col", class: classOf(i) },
-      button(
+      key === "" ? label : button(
         label,
         () => {
           Object.assign(sorted, { backwards: sorted.by === key && !sorted.backwards, by: key });
@@ -131,7 +144,9 @@ export async function tablesView(path) {
       return n > 0 && h("tr", { class: "room", "aria-hidden": "true" }, cell);
     };
     const shown = [];
-    for (let i = first; i < last; i++) shown.push(rows.get(i) ? row(rows.get(i), most) : room(1));
+    for (let i = first; i < last; i++) shown.push(rows.get(i) ? row(rows.get(i), most, measured.known.get(rows.get(i).id)) : room(1));
+    inSight = shown.map((_, i) => rows.get(first + i)).filter(Boolean);
+    measured.read();
     body.replaceChildren(...[room(first), ...shown, room(found - last)].filter(Boolean));
     if (found === 0)
       body.append(h("tr", {}, h("td", { colspan: columns.length, class: "nothing" }, `No table name contains "${search.value}".`)));
@@ -145,12 +160,14 @@ export async function tablesView(path) {
     element: h(
       "div",
       {},
-      heading("Tables", null, mayCreate() && button("Upload a CSV file…", upload, "main"), mayCreate() && link("query/first", { class: "button" }, "Create a table")),
+      heading("Tables", null, mayCreate() && button("Import a file…", upload, "main"), mayCreate() && link("query/first", { class: "button" }, "Create a table")),
       h("div", { class: "tools" }, search, count),
       outlook,
       box,
+      h("p", { class: "quiet below" }, "Small tables are counted. \"About\" is an estimate of this node's rows, in which an overwritten row can count twice."),
     ),
     ready: draw,
+    refresh: true,
   };
 }
 
@@ -185,7 +202,7 @@ async function rowsOf(key, columns) {
 async function tableView(keyspace, name) {
   const key = `${quoted(keyspace)}.${quoted(name)}`;
   forgetSchema(); // writers create tables and add columns
-  const [all, answer, { nodes }] = await Promise.all([schema(), ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`), ask("/api/v1/ring")]);
+  const [all, answer, { nodes }] = await Promise.all([tablesNamed(keyspace, [name]), ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`), ask("/api/v1/ring")]);
   const table = answer.tables.find((t) => t.keyspace === keyspace && t.table === name);
   if (!table && !all.has(key))
     return {

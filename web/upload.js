@@ -1,179 +1,241 @@
-// Uploads a CSV file into a new table. The browser reads and checks the whole file before anything is created, and sends the rows as bound
-// values in the order of the file. After an error, pressing the button again continues with the first row that was not acknowledged.
-import { decode, parseCsv } from "./csv.js";
-import { h, notice, prose, say } from "./elements.js";
-import { form, sideBySide, textField } from "./form.js";
+// Imports a file. The browser only sends its bytes: the node runs `ringlet import` on them, first as a dry run for the user to check.
+//
+// An import goes on when the dialog is closed, and the dialog finds it again.
+import { dialog } from "./dialog.js";
+import { button, download, h, notice, prose, say } from "./elements.js";
+import { refresh, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
-import { forgetSchema, schema } from "./schema.js";
-import { columnName, countReplaced, createStatement, firstMisfit, formats, proposeColumns, valueOf } from "./table_proposal.js";
-import { bytes, many, number, quoted } from "./words.js";
+import { forgetSchema } from "./schema.js";
+import { adviceIn, uploadOptions } from "./upload_options.js";
+import { many } from "./words.js";
 
-/** @typedef {import("./table_proposal.js").Column} Column */
+/**
+ * @typedef {import("./upload_options.js").Plan} Plan
+ * @typedef {import("./upload_options.js").Advice} Advice
+ * @typedef {{ id: string, state: string, dry_run: boolean, progress: string, messages: string[], result: string, error: string, rejected: string,
+ *   has_more_rejected: boolean }} Run
+ */
 
-const fileBytesMost = 64 * 2 ** 20,
-  valuesPerRequest = 5000,
-  charactersPerRequest = 150000; // the node takes 1 MiB, and JSON may need six bytes for a character
-/** @type {[import("./table_proposal.js").Role, string][]} */
-const roles = [["series", "Key: series"], ["time", "Key: time or order"], ["value", "Value"], ["skip", "Skip"]];
+const path = "/api/v1/upload",
+  title = "Import a file",
+  partBytes = 2 ** 19,
+  roundsMost = 6, // of following the node's advice unasked
+  toleratedLines = 1000;
 const nameField = { required: true, pattern: "\\w{1,48}", title: "Up to 48 letters, digits and underscores" };
+const notations = ["date-format", "decimal-comma", "thousands", "encoding"];
+
+const sentence = (/** @type {string} */ text) => text.replace(/^the file: /, "").replace(/^[a-z]+\b/, (word) => word[0].toUpperCase() + word.slice(1)).replace(/\.?$/, ".");
+const discard = (/** @type {string} */ id) => ask(`${path}?id=${id}`, undefined, "DELETE").catch(() => {}); // the node also does so by itself
+const notesOf = (/** @type {Run} */ run) => run.messages.filter((text) => !text.startsWith("CREATE "));
 
 /**
- * @param {Column} column
- * @param {() => void} changed
+ * Waits for the end of a run.
+ * @param {Run} run
+ * @param {(run: Run) => boolean} goesOn
+ * @returns {Promise<Run | null>} null once `goesOn` is false
  */
-function columnRow(column, changed) {
-  const option = (/** @type {string} */ value, /** @type {string} */ text, /** @type {string} */ chosen) => h("option", { value, selected: value === chosen }, text);
-  const format = h("select", { "aria-label": `Type of ${column.name}`, required: true }, !column.format && option("", "Choose…", ""), column.choices.map((id) => option(id, formats[id].label, column.format)));
-  const role = h("select", { "aria-label": `Use of ${column.name}` }, roles.map(([id, text]) => option(id, text, column.role)));
-  format.addEventListener("change", () => {
-    column.format = format.value;
-    changed();
-  });
-  role.addEventListener("change", () => {
-    [column.role] = roles[role.selectedIndex];
-    format.required = column.role !== "skip";
-    changed();
-  });
-  const example = (column.values.find(Boolean) ?? "").slice(0, 40);
-  return h("tr", {}, h("th", { scope: "row" }, say(column.name), h("small", {}, say(example))), h("td", {}, format), h("td", {}, role));
-}
-
-/** @param {string} keyspace */
-async function createMissingKeyspace(keyspace) {
-  const { rows } = await ask("/api/v1/query", { text: "SELECT keyspace_name FROM system_schema.keyspaces WHERE keyspace_name = ?", values: [keyspace] });
-  if (rows.length > 0) return;
-  const replicas = Math.min(3, (await ask("/api/v1/ring")).nodes.length);
-  await ask("/api/v1/query", { text: `CREATE KEYSPACE ${quoted(keyspace)} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': ${replicas}}` });
-}
-
-/**
- * The values of as many rows as fit into one request.
- * @param {Column[]} columns
- * @param {number} from
- */
-function nextRows(columns, from) {
-  const rows = [];
-  for (let row = from, size = 0; row < columns[0].values.length && rows.length * (columns.length + 1) < valuesPerRequest && size < charactersPerRequest; row++) {
-    rows.push(columns.map(({ format, values }) => valueOf(format, values[row])));
-    size += columns.reduce((sum, { values }) => sum + (values[row]?.length ?? 0), 0);
+async function follow(run, goesOn) {
+  const { id } = run;
+  for (let pause = 60; goesOn(run); pause = Math.min(1000, pause * 1.3)) {
+    if (run?.id !== id) throw new Error("The node no longer has this file, so its import may be incomplete. Choose the file again.");
+    if (run.state !== "running") return run;
+    await new Promise((go) => setTimeout(go, pause));
+    run = await ask(path);
   }
-  return rows;
+  return null;
+}
+
+/** @param {Run} run */
+function report(run) {
+  const whole = run.has_more_rejected ? run.rejected.slice(0, run.rejected.lastIndexOf("\n") + 1) : run.rejected;
+  return h(
+    "div",
+    { class: "upload-facts" },
+    run.state === "done" && h("p", { class: "done" }, say(sentence(run.result))),
+    notesOf(run).map((text) => h("p", { class: text.startsWith("database ") ? "quiet" : "warned" }, prose(sentence(text)))),
+    whole !== "" && [
+      h("pre", { class: "whole", tabindex: 0 }, whole.trimEnd().split("\n").filter((line) => !line.startsWith("# CONTEXT-")).slice(0, 10).map((line) => [say(line.trimEnd().slice(0, 200)), "\n"])),
+      button(run.has_more_rejected ? "Save the first rejected lines" : "Save the rejected lines", () => download("rejected.txt", whole)),
+    ],
+  );
+}
+
+/**
+ * Shows an import's progress until it ends.
+ * @param {Run} started
+ * @returns {Promise<Run | null>} null if the user has left or stopped it
+ */
+async function watch(started) {
+  const bar = h("progress", { max: 100, "aria-label": "Imported" }),
+    line = h("p", { role: "status" }, "Importing…");
+  let isStopped = false;
+  async function stop() {
+    isStopped = true;
+    await ask(`${path}?id=${started.id}`, undefined, "DELETE");
+    notice("The import was stopped. The rows that it has stored remain.");
+  }
+  const made = dialog(title, [line, bar, h("p", { class: "quiet" }, `The import goes on if you close this page. Press "${title}" to see it again.`)], [["Stop", stop]]);
+  return follow(started, (run) => {
+    if (run?.progress) [line.textContent, bar.value] = [`Importing: ${run.progress}`, parseInt(run.progress)];
+    return made.open && !isStopped;
+  }).finally(() => made.close());
+}
+
+/** @param {Run} run an import that has ended */
+async function conclude(run) {
+  await discard(run.id);
+  forgetSchema();
+  if (run.state === "done" && notesOf(run).length === 0 && !run.rejected) notice(sentence(run.result));
+  else dialog(title, [run.error !== "" && h("p", { class: "failed", role: "alert" }, prose(sentence(run.error))), report(run)], [["Done", () => {}, "main"]]);
+}
+
+/** @param {string} ownKeyspace */
+function chooseFile(ownKeyspace) {
+  const file = textField("File", { type: "file", required: true }, "CSV, line protocol or an export of InfluxDB, also gzipped. Times without a zone are UTC."),
+    keyspace = textField("Keyspace", { ...nameField, value: ownKeyspace }),
+    table = textField("Table", nameField),
+    options = uploadOptions(replan),
+    rows = h("tbody", {}),
+    statement = h("pre", { class: "whole" }),
+    state = h("p", { class: "quiet", role: "status" }),
+    facts = h("div", { class: "upload-facts", role: "status" });
+  const head = h("thead", {}, h("tr", {}, ["Column", "Type", "Use"].map((text) => h("th", { scope: "col" }, text)))),
+    proposal = h("div", { class: "fields" }, h("table", { class: "list" }, head, rows), h("details", {}, h("summary", {}, "Statement"), statement)),
+    details = h("fieldset", { class: "upload-details", hidden: true }, sideBySide(keyspace, table), proposal, options.element);
+  /** @type {Plan | null} */
+  let plan = null;
+  let id = "",
+    stem = "",
+    hasPoints = false,
+    isImporting = false,
+    turn = 0, // work for an earlier one ends at its next step
+    work = Promise.resolve();
+
+  /** @type {(dry_run: boolean) => Promise<Run>} */
+  const start = (dry_run) =>
+    ask(`${path}/import?id=${id}`, { into: hasPoints ? keyspace.value() : `${keyspace.value()}.${table.value()}`, flags: ["--restart", ...options.flags()], dry_run });
+
+  /** A message of the node, with a button for each flag that it suggests. @type {(text: string, kind: string) => HTMLElement} */
+  const message = (text, kind) => {
+    /** @type {(label: string, advice: Advice) => HTMLElement} */
+    const offer = (label, advice) => button(say(label), () => (options.apply(advice), replan()));
+    const offers = adviceIn(text).map((advice) => offer(`Use --${advice.flag} ${advice.value}`, advice));
+    if (text.includes("--max-errors N")) offers.push(offer(`Tolerate ${many(toleratedLines, "rejected line")}`, { flag: "max-errors", value: String(toleratedLines) }));
+    if (offers.length === 0 && kind === "failed" && text.includes(" --")) options.element.open = true;
+    return h("div", { class: "fields" }, h("p", { class: kind }, prose(sentence(text))), offers.length > 0 && h("div", { class: "actions" }, offers));
+  };
+
+  /** What the file certainly needs: a name for its only series, or the only notation that fits. @type {(run: Run) => Advice[]} */
+  const certainAdvice = (run) => {
+    const needed = plan?.needed_flags ?? "",
+      advised = adviceIn(run.error);
+    return [
+      ...(needed.includes("--set") ? [{ flag: "set", value: `series=${stem}` }] : []),
+      ...(needed.includes("--date-format") ? [{ flag: "date-format", value: "%s" }] : []),
+      ...(advised.length === 1 && notations.includes(advised[0].flag) ? advised : []),
+    ];
+  };
+
+  /** @param {Plan} found */
+  function showPlan(found) {
+    hasPoints = table.element.hidden = table.control.disabled = found.format === "line protocol";
+    options.showFor(found.format);
+    const flags = options.flags().join(" "),
+      focused = document.activeElement?.getAttribute("aria-label");
+    state.replaceChildren(say(`Read as ${found.format}${flags && ` with ${flags}`}${found.rows ? `: ${many(found.rows, "row")}` : ""}.`));
+    facts.replaceChildren(...found.notes.map((text) => message(text, hasPoints ? "quiet" : "warned")));
+    proposal.hidden = !found.statement;
+    statement.replaceChildren(say(found.statement ?? ""));
+    rows.replaceChildren(...options.columnRows(found));
+    [...rows.querySelectorAll("select")].find((select) => select.getAttribute("aria-label") === focused)?.focus();
+  }
+
+  /** @param {() => boolean} isWanted */
+  async function examine(isWanted) {
+    state.classList.add("busy");
+    for (let round = 1; id; round++) {
+      const run = await follow(await start(true), isWanted);
+      if (!run) return;
+      plan = run.state === "done" ? JSON.parse(run.result) : null;
+      const before = String(options.flags());
+      if (round < roundsMost) certainAdvice(run).forEach(options.apply);
+      if (String(options.flags()) !== before) continue;
+      details.hidden = false;
+      if (!plan) throw new Error(run.error);
+      return showPlan(plan);
+    }
+  }
+
+  /** @param {() => boolean} isWanted */
+  async function send(isWanted) {
+    const [chosen] = file.control.files ?? [];
+    if (id) await discard(id);
+    [id, plan, state.textContent] = ["", null, ""];
+    facts.replaceChildren();
+    if (!chosen) return;
+    options.reset();
+    stem = chosen.name.replace(/(\.[^.]*)?(\.gz)?$/, "") || "readings";
+    hasPoints = table.element.hidden = table.control.disabled = /\.(lp|line)(\.gz)?$/i.test(chosen.name);
+    table.control.value = stem.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/\W+/g, "_").slice(0, 48);
+    ({ id } = await ask(`${path}?bytes=${Math.min(chosen.size, 2 ** 32 - 1)}`, {}));
+    for (let at = 0; at < chosen.size && isWanted(); at += partBytes) {
+      state.textContent = `Sending the file: ${Math.floor((100 * at) / chosen.size)} %`;
+      await ask(`${path}/part?id=${id}&at=${at}`, chosen.slice(at, at + partBytes));
+    }
+    state.textContent = "Reading the file…";
+    if (isWanted()) await examine(isWanted);
+  }
+
+  /** @param {(isWanted: () => boolean) => Promise<void>} step */
+  function schedule(step) {
+    const mine = ++turn,
+      isWanted = () => mine === turn && made.open;
+    const fail = (/** @type {Error} */ error) => {
+      [plan, state.textContent] = [null, ""];
+      facts.replaceChildren(message(error.message, "failed"));
+    };
+    work = work.then(() => (isWanted() ? step(isWanted) : undefined)).catch(fail).finally(() => state.classList.remove("busy"));
+  }
+  function replan() {
+    schedule(examine);
+  }
+
+  async function importFile() {
+    const seen = String(plan?.notes);
+    await work;
+    if (!plan) throw new Error("The file cannot be imported as it is. See the message above.");
+    if (!hasPoints && plan.notes.length > 0 && String(plan.notes) !== seen) return false; // a warning is to be read first
+    const started = await start(false);
+    isImporting = true;
+    const run = await watch(started);
+    if (run?.state === "failed") {
+      isImporting = false;
+      facts.replaceChildren(message(run.error, "failed"), report(run));
+      facts.scrollIntoView({ block: "nearest" });
+      return false;
+    }
+    made.close();
+    if (!run) return;
+    const place = "#/tables" + (hasPoints ? "" : "/" + encodeURIComponent(JSON.stringify([keyspace.value(), table.value()])));
+    if (location.hash === place) refresh();
+    else location.hash = place;
+    await conclude(run);
+  }
+
+  file.control.addEventListener("change", () => {
+    details.hidden = proposal.hidden = true;
+    schedule(send);
+  });
+  for (const { control } of [keyspace, table]) control.addEventListener("change", replan);
+  const made = dialog(title, [file.element, state, facts, details], [["Import", importFile, "main"]]);
+  made.classList.add("broad");
+  made.addEventListener("close", () => work.then(() => id && !isImporting && discard(id)));
 }
 
 export async function upload() {
-  const own = [...(await schema()).values()].map((table) => table.keyspace).find((name) => !/^(system.*|telemetry)$/.test(name));
-  const file = textField("CSV file", { type: "file", required: true }, "Its first row names the columns. Times without a zone are UTC."),
-    skipped = textField("Lines above the header", { type: "number", min: 0, max: 100, value: 0 }),
-    keyspace = textField("Keyspace", { ...nameField, value: own ?? "data" }),
-    table = textField("New table", nameField),
-    series = textField("Name of the series", {}, "No column names a series, so all rows get this name."),
-    list = h("tbody", {}),
-    facts = h("div", { role: "status", class: "upload-facts" }),
-    statement = h("pre", { class: "whole" }),
-    progress = h("progress", { "aria-label": "Rows uploaded", hidden: true });
-  const head = h("tr", {}, ["Column", "Type", "Use"].map((text) => h("th", { scope: "col" }, text)));
-  const details = h(
-    "fieldset",
-    { class: "upload-details", hidden: true },
-    sideBySide(keyspace, table),
-    h("table", { class: "list" }, h("thead", {}, head), list),
-    series.element,
-    h("details", {}, h("summary", {}, "Statement"), statement),
-  );
-  /** @type {Column[]} */
-  let columns = [];
-  /** @type {number[]} */
-  let lines = [];
-  let encodingNote = "",
-    problem = "",
-    isCreated = false,
-    sent = 0;
-
-  const target = () => `${quoted(keyspace.value())}.${quoted(table.value())}`;
-  /** @returns {Column[]} */
-  function used() {
-    const kept = columns.filter(({ role }) => role !== "skip");
-    if (kept.some(({ role }) => role === "series")) return kept;
-    return [{ name: "series", format: "text", role: "series", choices: [], values: lines.map(() => series.value() || table.value()) }, ...kept];
-  }
-
-  function check() {
-    const all = used(),
-      key = all.filter(({ role }) => role !== "value"),
-      replaced = countReplaced(key);
-    const gaps = key.map(({ name, format, values }) => ({ name, row: format ? values.findIndex((text) => !text || valueOf(format, text) === null) : -1 })),
-      gap = gaps.find(({ row }) => row >= 0 && table.value());
-    series.element.hidden = columns.includes(all[0]);
-    problem = gap ? `Line ${lines[gap.row]} has no ${gap.name}, but a key column needs a value in every row.` : "";
-    const warnings = [
-      problem,
-      encodingNote,
-      ...all.filter(({ format }) => !format).map(({ name }) => `The values of ${name} can be read in two ways. Choose its type.`),
-      ...all.map((column) => {
-        const row = columns.includes(column) ? firstMisfit(column) : -1;
-        return row >= 0 && `${column.name} is text, because line ${lines[row]} has "${column.values[row]?.slice(0, 40)}". To chart it, correct the file or skip the lines above its header.`;
-      }),
-      replaced > 0 && `The key repeats in ${many(replaced, "row")}, and only the last row of each key is kept. To keep them all, add a column to the key.`,
-    ];
-    facts.replaceChildren(h("p", { class: "quiet" }, many(lines.length, "row")), ...warnings.flatMap((text) => (text ? [h("p", { class: "warned" }, say(text))] : [])));
-    statement.textContent = createStatement(target(), all);
-  }
-
-  async function read() {
-    const [chosen] = file.control.files ?? [];
-    details.hidden = true;
-    columns = [];
-    if (!chosen) return facts.replaceChildren();
-    try {
-      if (chosen.size > fileBytesMost) throw new Error(`The console takes files of up to ${bytes(fileBytesMost)}. Split this one, or use \`ringlet import\`.`);
-      facts.replaceChildren(h("p", { class: "quiet" }, "Reading the file…"));
-      const { text, isGuessed } = decode(new Uint8Array(await chosen.arrayBuffer()));
-      if (/^(PK..|PAR1|[[{])/s.test(text) && !/\.csv$/i.test(chosen.name)) throw new Error("This is not a CSV file. Save it as CSV first.");
-      const parsed = parseCsv(text, Number(skipped.value()));
-      columns = proposeColumns(parsed);
-      lines = parsed.rows.map(({ line }) => line);
-      encodingNote = isGuessed ? "The file is not UTF-8, and was read as windows-1252." : "";
-    } catch (error) {
-      problem = /** @type {Error} */ (error).message;
-      return facts.replaceChildren(h("p", { class: "failed" }, prose(problem)));
-    }
-    const stem = chosen.name.replace(/\.[^.]*$/, "");
-    table.control.value = columnName(stem).replace(/\W+/g, "_").slice(0, 48) || "readings";
-    series.control.value = stem;
-    list.replaceChildren(...columns.filter(({ name }) => name).map((column) => columnRow(column, check)));
-    details.hidden = false;
-    check();
-  }
-
-  async function send() {
-    if (columns.length === 0 || problem) throw new Error("The file cannot be uploaded as it is. See the message above.");
-    const all = used();
-    if (!isCreated) {
-      await createMissingKeyspace(keyspace.value());
-      await ask("/api/v1/query", { text: createStatement(target(), all) });
-      forgetSchema();
-      isCreated = details.disabled = file.control.disabled = skipped.control.disabled = true;
-    }
-    const text = `INSERT INTO ${target()} (${all.map(({ name }) => quoted(name)).join(", ")}) VALUES (${all.map(() => "?").join(", ")})`;
-    // A single node may hold keyspaces whose replication factor was raised for nodes that have not joined yet.
-    const consistency = (await ask("/api/v1/ring")).nodes.length > 1 ? "LOCAL_QUORUM" : "ONE";
-    progress.hidden = false;
-    progress.max = lines.length;
-    while (sent < lines.length && made.open) {
-      const values_list = nextRows(all, sent);
-      await ask("/api/v1/query", { text, values_list, consistency }).catch((error) => {
-        const [, row] = /^values_list\[(\d+)\]/.exec(error.body?.field ?? "") ?? [];
-        const cause = row ? `Line ${lines[sent + Number(row)]}${error.message.replace(/^"[^"]*"/, "")}` : error.message;
-        throw new Error(`${cause} (${number(sent)} of ${many(lines.length, "row")} are stored. Upload continues from there.)`);
-      });
-      progress.value = sent += values_list.length;
-    }
-    notice(sent < lines.length ? `The upload was stopped after ${many(sent, "row")}.` : `Uploaded ${many(sent, "row")}.`);
-    if (made.open) location.hash = "#/tables/" + encodeURIComponent(JSON.stringify([keyspace.value(), table.value()]));
-  }
-
-  for (const { control } of [file, skipped]) control.addEventListener("change", read);
-  for (const { control } of [keyspace, table, series]) control.addEventListener("change", check);
-  const made = form("Upload a CSV file", [sideBySide(file, skipped), details, facts, progress], "Upload", send);
-  made.classList.add("broad");
+  /** @type {[Run | null, { rows: string[][] }]} */
+  const [earlier, { rows }] = await Promise.all([ask(path), ask("/api/v1/query", { text: "SELECT keyspace_name FROM system_schema.keyspaces" })]);
+  if (!earlier || earlier.dry_run || earlier.state === "receiving") return chooseFile(rows.flat().find((name) => !/^(system.*|telemetry)$/.test(name)) ?? "data");
+  const run = await watch(earlier);
+  if (run) await conclude(run).then(refresh);
 }

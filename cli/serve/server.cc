@@ -124,6 +124,12 @@ Status Server::bind_ports() {
   TRY(http_, HttpListeners::open(*machine_.loops().front(), config_, *admin_, remote, *tls_, machine_.env().log));
   if (node_->info().is_witness) return {};
   TRY(cql_, CqlServer::open(*node_, machine_.loops(), config_.listen, config_.cql_port, tls_.get()));
+  const auto holder = [this](const LoginRequest& login) { return ticket_.holder(login); };
+  cql_->accept_ticket(holder);
+  admin_->accept_ticket(holder);
+  uploads_ = std::make_unique<Uploads>(*node_, ticket_, config_.data,
+                                       OwnPorts{config_.listen, http_->host(), cql_->port(), http_->port()});
+  uploads_->add_to(admin_->routes());
   return {};
 }
 
@@ -145,11 +151,13 @@ Task<Status> Server::accept_clients() {
   const auto close = [this] { closing_cql_.spawn(close_cql(Duration{})); };
   node_->missed_node().on_close(close);
   if (node_->missed_node().is_closed()) close();
+  if (uploads_) uploads_->run();
   http_->run();
   co_return Status{};
 }
 
 Task<void> Server::drain_clients() {
+  if (uploads_) co_await uploads_->stop();
   if (cql_ && !node_->is_alone()) co_await cql_->announce_shutdown();
   co_await drain(*node_, cql_ && cql_->connections() > 0);
   co_await mqtt_->stop();
@@ -173,6 +181,7 @@ Task<Status> Server::stop() {
   mqtt_.reset();
   http_.reset();
   admin_.reset();
+  uploads_.reset();
   cql_.reset();
   node_.reset();
   co_return stopped;

@@ -8,6 +8,7 @@
 #include "cli/serve/machine_peer_port.h"
 #include "cli/serve/mqtt_listener.h"
 #include "cli/serve/serve_config.h"
+#include "cli/serve/uploads.h"
 #include "core/os/os_host_probe.h"
 #include "net/cql/server.h"
 
@@ -42,6 +43,7 @@ class Server {
   const http::ProcessControl process_;
   const bool is_migrated_;
   OsHostProbe probe_;
+  LoginTicket ticket_;
   MachinePeerPort peer_port_;
   std::unique_ptr<TlsServer> tls_;
   std::unique_ptr<CertificateKeeper> certificates_;
@@ -50,7 +52,8 @@ class Server {
   std::unique_ptr<http::AdminApi> admin_;
   std::unique_ptr<HttpListeners> http_;
   std::unique_ptr<MqttListener> mqtt_;
-  TaskGroup closing_cql_;  // while the node keeps running
+  std::unique_ptr<Uploads> uploads_;  // null on a witness
+  TaskGroup closing_cql_;             // while the node keeps running
 };
 
 }  // namespace ringlet::cli

@@ -25,6 +25,8 @@ class AdminApi {
            CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, MqttSwitch& mqtt,
            ProcessControl process);
 
+  Routes& routes() { return routes_; }  // for those that only the program around the node can serve
+  void accept_ticket(Gate::TicketHolder holder) { gate_.accept_ticket(std::move(holder)); }
   void know_hosts(std::vector<std::string> names) { routes_.know_hosts(std::move(names)); }
   Task<Response> handle(const Request& request, Exposure exposure) const { return routes_.handle(request, exposure); }
   bool is_streamed(const Request& head) const { return routes_.is_streamed(head); }

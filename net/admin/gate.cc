@@ -112,6 +112,8 @@ Task<Judged> Gate::by_password(const Request& request, Need need, std::string na
   const bool is_token = name.empty() || looks_like_token(password);
   if (request.is_plain_device && !is_token) co_return std::unexpected(refuse(403, kOnlyDeviceTokens));
   LoginRequest login = {std::move(name), std::move(password), host_of(request.peer)};
+  const auto holder = ticket_holder_ ? ticket_holder_(login) : std::nullopt;
+  if (holder && is_current(*holder, *node_.catalog().schema())) co_return *holder;
   auto who = is_token ? log_in_by_token(*node_.catalog().schema(), *node_.catalog().entries(), login.password,
                                         accepted_tokens(request, need))
                       : co_await node_.logins().log_in(std::move(login));
@@ -152,8 +154,7 @@ Judged Gate::by_cookie(const Request& request) {
   return session->identity;
 }
 
-// In some keyspace, or in a new one.
-static bool may_create_tables(const Schema& schema, RoleId role) {
+bool may_create_tables(const Schema& schema, RoleId role) {
   const auto in = [&](const auto& keyspace) {
     return may(schema, role, Permission::create, all_tables_resource(keyspace.first));
   };

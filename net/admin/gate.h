@@ -17,8 +17,9 @@
 #include "net/http/http.h"
 
 namespace ringlet {
+struct LoginRequest;
 class Node;
-}
+}  // namespace ringlet
 
 namespace ringlet::http {
 
@@ -29,9 +30,14 @@ enum class Need : uint8_t {
   login_or_device,  // a device token will do, too; a route asks for it with RouteSpec::for_devices()
 };
 
+bool may_create_tables(const Schema& schema, RoleId role);  // in some keyspace, or in a new one
+
 class Gate {
  public:
   explicit Gate(Node& node);  // it outlives this
+  // Whom a login of the node's own child stands for.
+  using TicketHolder = std::function<std::optional<Identity>(const LoginRequest&)>;
+  void accept_ticket(TicketHolder holder) { ticket_holder_ = std::move(holder); }
 
   // The refusal is an answer, ready to be sent.
   Task<std::expected<Identity, Response>> let_in(const Request& request, Need need);
@@ -53,6 +59,7 @@ class Gate {
 
   Node& node_;
   Sessions sessions_;
+  TicketHolder ticket_holder_;
 };
 
 }  // namespace ringlet::http

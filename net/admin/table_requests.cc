@@ -16,6 +16,12 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+// Memtables do not count their rows, so those are estimated from their size.
+uint64_t rows_estimate(const TableCounts& c) {
+  constexpr uint64_t kMemtableRowBytes = 110;
+  return c.rows + c.memtable_bytes / kMemtableRowBytes;
+}
+
 Json counts_json(const TableCounts& c) {
   return {{"memtable_bytes", c.memtable_bytes},
           {"memtable_partitions", c.memtable_partitions},
@@ -23,6 +29,7 @@ Json counts_json(const TableCounts& c) {
           {"damaged_sstables", c.damaged_sstables},
           {"sstable_bytes", c.sstable_bytes},
           {"rows_stored", c.rows},
+          {"rows_estimate", rows_estimate(c)},
           {"tombstones", c.tombstones},
           {"flushes", c.flushes},
           {"compactions", c.compactions},
@@ -62,6 +69,7 @@ using Measure = uint64_t (*)(const TableCounts&);
 constexpr std::pair<std::string_view, Measure> kMeasures[] = {
     {"size", [](const TableCounts& c) { return c.sstable_bytes + c.memtable_bytes; }},
     {"rows", [](const TableCounts& c) { return c.rows; }},
+    {"estimate", rows_estimate},
     {"tombstones", [](const TableCounts& c) { return c.tombstones; }},
     {"files", [](const TableCounts& c) { return c.sstables; }},
     {"memory", [](const TableCounts& c) { return c.memtable_bytes; }},
@@ -73,7 +81,7 @@ Result<Wish> wish_of(const Request& request) {
   wish.sort = request.parameter("sort").value_or("name");
   if (wish.sort != "name" &&
       std::ranges::none_of(kMeasures, [&](const auto& known) { return known.first == wish.sort; }))
-    return fail(Errc::invalid, "'sort' must be name, size, rows, tombstones, files, memory or age");
+    return fail(Errc::invalid, "'sort' must be name, size, rows, estimate, tombstones, files, memory or age");
   wish.backwards = request.parameter("backwards") == "1";
   TRY(wish.from, number_of(request, "from", 0));
   TRY(wish.count, number_of(request, "count", SIZE_MAX));
@@ -136,16 +144,17 @@ void add_table_requests(Routes& routes, Reporter& reporter) {
       RouteSpec("GET", "/api/v1/tables", Need::login, "Lists the tables with this node's statistics for each.")
           .parameter("find", "string",
                      "Only tables whose KEYSPACE.TABLE or original name contains this text, ignoring case.")
-          .parameter(
-              "sort", "string",
-              "`name` (the default), or largest first by `size`, `rows`, `tombstones`, `files`, `memory` or `age`.")
+          .parameter("sort", "string",
+                     "`name` (the default), or largest first by `size`, `rows`, `estimate`, `tombstones`, `files`, "
+                     "`memory` or `age`.")
           .parameter("backwards", "integer", "1 reverses the order.")
           .parameter("from", "integer", "Number of tables to skip.")
           .parameter("count", "integer", "Maximum number of tables.")
           .exposed_for(Exposure::monitoring)
           .returns("`tables`, each with `keyspace`, `table`, `id`, `original_keyspace` and `original_name` "
                    "(null unless line protocol changed the name), `memtable_bytes`, `sstables`, `sstable_bytes`, "
-                   "`rows_stored`, `tombstones`, `write_amplification`, `oldest_write_ms`, `retention` and further "
+                   "`rows_stored`, `rows_estimate` (roughly, with those in memory), "
+                   "`tombstones`, `write_amplification`, `oldest_write_ms`, `retention` and further "
                    "counters; `found` and `found_bytes` "
                    "cover all matching tables; `disk` has `free_bytes` and `days_until_full`, which is null if the "
                    "tables stop growing before."),

@@ -11,11 +11,13 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <memory>
 #include <utility>
 
 #include "core/os/resolver.h"
+#include "net/client/from_loopback.h"
 #include "net/client/interrupt.h"
 #include "net/client/node_address.h"
 
@@ -31,6 +33,12 @@ Result<std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>> parse(const std::stri
   if (getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0)
     return fail(Errc::invalid, "'" + address + "' is not a valid address");
   return std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>(found, &freeaddrinfo);
+}
+
+bool bind_source(int fd, int family) {
+  if (std::getenv(kFromLoopbackVariable) == nullptr) return true;
+  const auto source = parse(family == AF_INET6 ? "::1" : "127.0.0.1", 0);
+  return source && ::bind(fd, (*source)->ai_addr, (*source)->ai_addrlen) == 0;
 }
 
 }  // namespace
@@ -81,7 +89,8 @@ Result<ClientSocket> ClientSocket::dial(const std::string& host, uint16_t port, 
     socket.fd_ = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const timeval patience{silent_seconds_max, 0};
     for (const int of : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(socket.fd_, SOL_SOCKET, of, &patience, sizeof patience);
-    if (socket.fd_ >= 0 && ::connect(socket.fd_, address->ai_addr, address->ai_addrlen) == 0) {
+    if (socket.fd_ >= 0 && bind_source(socket.fd_, address->ai_family) &&
+        ::connect(socket.fd_, address->ai_addr, address->ai_addrlen) == 0) {
       const int one = 1;
       setsockopt(socket.fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
       return socket;

@@ -86,6 +86,10 @@ std::unique_ptr<Stream> CqlServer::make_stream(LoopExecutor& loop, Socket socket
   return tls_ == nullptr ? std::move(stream) : tls_->guard(std::move(stream));
 }
 
+void CqlServer::accept_ticket(const std::function<std::optional<Identity>(const LoginRequest&)>& holder) {
+  for (const auto& part : parts_) part->host.ticket_holder = holder;
+}
+
 void CqlServer::run() { accepting_.spawn(accept_loop()); }
 
 Task<void> CqlServer::accept_loop() {

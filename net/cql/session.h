@@ -109,6 +109,7 @@ struct SessionHost {
   ShardId shard{0};
   std::function<bool()> is_cut_off = {};                 // from the ring's other nodes
   const std::atomic<bool>* has_stepped_aside = nullptr;  // core/node/upkeep/disk_failover.h
+  std::function<std::optional<Identity>(const LoginRequest&)> ticket_holder = {};
 };
 
 class Session {

@@ -39,7 +39,9 @@ void Session::take_login(const Frame& frame, BytesView message) {
 }
 
 Task<void> Session::log_in(EnvelopeHeader header, LoginRequest credentials) {
-  auto identity = co_await host_.processor.log_in(std::move(credentials));
+  const auto holder = host_.ticket_holder ? host_.ticket_holder(credentials) : std::nullopt;
+  Result<Identity> identity = holder.value_or(Identity{});
+  if (!holder) identity = co_await host_.processor.log_in(std::move(credentials));
   if (identity && !host_.processor.is_current(*identity))  // check_login() looks at connections that are ready
     identity = fail(Errc::bad_credentials, "the role changed during the login: log in again");
   logging_in_ = false;

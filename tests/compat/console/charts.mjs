@@ -1,12 +1,7 @@
 // From a file of readings to a live chart, for every layout of a time series, and the charts of query results.
-import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { base, cql, must, open, same, test } from "./browser.mjs";
 import { call, inspect, query, until, withNodes } from "./nodes.mjs";
-import { decode, parseCsv } from "./web/csv.js";
 import { timeTicks, valueTicks } from "./web/scales.js";
-import { createStatement, firstMisfit, proposeColumns, valueOf } from "./web/table_proposal.js";
 
 const minute = 60000,
   hour = 60 * minute,
@@ -41,12 +36,12 @@ test("An empty node gets a CSV file in the browser, lists its series, and draws 
   withNodes(async ({ start }) => {
     const { url } = await start(),
       page = await open(url + "/");
-    await page.getByRole("button", { name: "Upload a CSV file" }).click();
-    await page.getByLabel("CSV file", { exact: true }).setInputFiles(boilerFile(Date.now()));
+    await page.getByRole("button", { name: "Import a file" }).click();
+    await page.getByLabel("File", { exact: true }).setInputFiles(boilerFile(Date.now()));
     await page.getByLabel("Keyspace").fill("plant");
     await page.getByText("6,480 rows").waitFor();
     await inspect(page, "upload");
-    await page.getByRole("button", { name: "Upload", exact: true }).click();
+    await page.getByRole("button", { name: "Import", exact: true }).click();
     await page.locator(".series .spark").nth(2).waitFor();
     same((await query("SELECT count(*) FROM plant.readings", {}, url)).rows, [[6480]]);
     const write = (value) => query("INSERT INTO plant.readings (sensor, time, temperature) VALUES ('boiler-2', ?, ?)", { values: [Date.now(), value] }, url);
@@ -215,45 +210,5 @@ test("Axes have round labels that enclose any values", () => {
   for (let span = 10; span < 1e15; span *= 3) {
     const ticks = timeTicks(1767600000123, 1767600000123 + span, 8);
     must(ticks.length >= 2 && ticks.length <= 9, `${ticks.length} labels for ${span} ms`);
-  }
-});
-
-const read = (text) => proposeColumns(parseCsv(text));
-
-test("The console and `ringlet import` propose the same table", () =>
-  withNodes(async ({ folder }) => {
-    for (const text of [
-      "site,sensor,ts,value,status\na,b,2026-01-05 08:00,1,ok\na,b,2026-01-05 08:01,2,low\n",
-      "ts;value;Room Name\n2026-01-05;1;a\n2026-01-05;2;b\n",
-      "device_id,time,serial\n7,1767600000000,1767600000\n",
-      'zip,big,huge,ok,"a""b"\n01234,9007199254740993,123456789012345678901234,TRUE,\n',
-      ",a,b,c\n0,x,1,1\n1,x,2,1.5\n",
-    ]) {
-      writeFileSync(join(folder, "t.csv"), text);
-      const { stderr } = spawnSync(process.env.RINGLET_BINARY, ["import", "k.t", join(folder, "t.csv"), "--port", process.env.RINGLET_PORT], { encoding: "utf8" });
-      same(createStatement("k.t", read(text).filter(({ role }) => role !== "skip")), stderr.trim().split("create it as: ")[1]);
-    }
-  }));
-
-test("The console reads a file however it was saved, and asks where a value has two meanings", () => {
-  const valuesOf = (text) => read(text).map(({ format, values }) => values.map((value) => valueOf(format, value)));
-  const expected = [["a\nb", "c"], [Date.UTC(2026, 0, 13, 8), Date.UTC(2026, 0, 13, 9)], ["1.5", null]];
-  for (const text of [
-    'k,ts,v\r\n"a\nb",2026-01-13 08:00,1.5\r\n\r\nc,2026-01-13T10:00+01,\r\n',
-    'sep=;\rk;ts;v\r"a\nb";13.01.2026 08:00;1,5\rc;13.01.2026 9:00:00;NULL',
-    'k, ts, v\n"a\nb", 1768291200, 1.5\nc, 1768294800, \n',
-  ])
-    for (const encoding of ["utf8", "utf16le"]) same(valuesOf(decode(Buffer.from("\ufeff" + text, encoding)).text), expected);
-  same(read("ts;v;w\n01/02/2026;1,234;31.02.2026\n").map(({ format }) => format), ["", "", "text"]);
-  same(read("k,v\na,1\nb,#DIV/0!\nc,3\n").map(firstMisfit), [-1, 1]);
-  same(read("k,ts,v\na,2026-01-05,1\na,2026-01-06,ERR\na,2026-01-07,3\n").map(({ role }) => role), ["series", "time", "value"]);
-  for (const [text, words] of [['a,b\n1,"2\n', "Line 2: a quote"], ["Title\na,b\n1,2", "Line 2 has 2 fields"], ["a,b\n", "at least one row"], ["x,1.5\ny,2", "header"]]) {
-    let message = "";
-    try {
-      read(text);
-    } catch (error) {
-      message = error.message;
-    }
-    must(message.includes(words), `${text}: ${message}`);
   }
 });

@@ -88,7 +88,7 @@ test("From the first page, a device gets a listener, a previewed and edited rule
     await page.getByLabel("Password", { exact: true }).fill("four words are good");
     await press("Log in");
     await page.locator(".ways").waitFor();
-    same(await page.locator(".ways :is(a, button)").allTextContents(), ["Connect by MQTT", "Send line protocol", "Upload a CSV file…", "Use a Cassandra driver"]);
+    same(await page.locator(".ways :is(a, button)").allTextContents(), ["Connect by MQTT", "Send line protocol", "Import a file…", "Use a Cassandra driver"]);
     await inspect(page, "first-page");
     await page.getByRole("link", { name: "Connect by MQTT" }).click();
     await press("Turn on…");

@@ -1,11 +1,13 @@
 // The console as a person uses it, from the first look to a restore, in Chromium.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { connect } from "node:net";
 import "./words.mjs";
 import "./api.mjs";
 import "./scripts.mjs";
 import "./charts.mjs";
 import "./forms.mjs";
+import "./imports.mjs";
 import "./inputs.mjs";
 import "./login.mjs";
 import "./manual.mjs";
@@ -261,6 +263,14 @@ test("The tables show their oldest data, their retention and when the disk is fu
   await page.getByRole("row", { name: /limited.*5 d/ }).getByRole("link").click();
   await page.getByText(/30 d.*kept at most/).waitFor();
 });
+
+// The node waits ten seconds for a body, so these requests begin before all tests.
+const stalled = ["/api/v1/query", "/write?db=stalled"].map((path) => {
+  const socket = connect(Number(new URL(base).port), new URL(base).hostname);
+  socket.write(`POST ${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 50\r\n\r\nm`);
+  return socket.toArray().then((parts) => parts.join("").split(" ")[1], String);
+});
+test("A request whose body stalls gets a status, which makes a writer try again", async () => same(await Promise.all(stalled), ["408", "503"]));
 
 test("The first table is made where its keyspace is there already", async () => {
   const page = await open("/#/tables");
