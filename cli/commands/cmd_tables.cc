@@ -43,6 +43,7 @@ std::string retention_text(const Json& table) {
   for (const auto& [name, value] :
        retention_option({retention->value("max_bytes", uint64_t{0}), retention->value("max_age_seconds", uint64_t{0})}))
     text.insert(0, value + (text.empty() ? "" : ", "));
+  if (!text.empty() && retention->value("shared", false)) text += " (keyspace)";
   return text.empty() ? "-" : text;
 }
 

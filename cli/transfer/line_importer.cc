@@ -3,12 +3,15 @@
 
 #include <poll.h>
 
+#include <ctime>
+
 #include "cli/client/text_table.h"
 #include "cli/transfer/influx_keyspaces.h"
 #include "cli/transfer/line_protocol_file.h"
 #include "cli/transfer/point_repeats.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/data/retention_limits.h"
 #include "core/data/time_text.h"
 #include "core/features/ingest/schema/names.h"
 #include "net/client/url.h"
@@ -21,6 +24,7 @@ using Next = LineProtocolReader::Next;
 
 constexpr size_t kRequestBytes = 1u << 20, kRequestLines = 10'000, kHeadBytes = 256u << 10;
 constexpr uint64_t kProblemsShown = 10;
+constexpr uint64_t kImportSeconds = 3600;  // that an import is expected to take at most
 constexpr int kAttemptsMax = 8, kFirstWaitMs = 100;
 
 // One pass over the file.
@@ -47,7 +51,7 @@ struct Points {
       }
       is_new_origin = origin != reader.origin();
       if (!is_new_origin) return next;
-      auto found = keyspaces.keyspace_of(origin.emplace(reader.origin()), reader.origins());
+      auto found = keyspaces.keyspace_of(origin.emplace(reader.origin()), reader.origins(), reader.default_policy());
       if (!found) return fail(Errc::invalid, where() + ": " + found.error().detail);
       keyspace = *std::move(found);
       return next;
@@ -110,14 +114,21 @@ class LineImporter {
     if (announced_.empty())
       return fail(Errc::invalid, points_.input->name() + " has no points; check the command that wrote it");
     TRY_STATUS(warn_of_retention());
+    if (deleted_ > 0)
+      tell("warning: an earlier DELETE hides " + counted(deleted_, "point") +
+           " of this import, because a point is written with its own time, and the deletion is newer. TRUNCATE the "
+           "table and import again, or use another keyspace");
     summary_.points.seconds = progress_.seconds();
     return summary_;
   }
 
  private:
   struct Keyspace {
-    Json horizons;                          // by table
-    std::map<std::string, int64_t> oldest;  // of the points sent to the tables that have one
+    Json horizons;                             // by table
+    std::map<std::string, int64_t> oldest;     // of the points sent to the tables that have one
+    std::optional<int64_t> new_table_horizon;  // set if the keyspace has retention
+    std::string database;                      // its original name
+    std::optional<int64_t> oldest_in_file;     // unknown for a pipe
   };
 
   std::unexpected<Error> stopped(const Error& error) const {
@@ -133,7 +144,7 @@ class LineImporter {
   }
 
   Result<Json> post(const std::string& keyspace, const std::string& body, uint64_t first_repeat) {
-    const std::string path = "/api/v1/import?db=" + keyspace +
+    const std::string path = "/api/v1/import?db=" + client::percent_encoded(keyspaces_[keyspace].database, false) +
                              "&precision=" + client::percent_encoded(options_.precision, false) +
                              "&first_repeat=" + std::to_string(first_repeat);
     Result<std::string> text = ask_admin(options_.node, "POST", path, body);
@@ -146,17 +157,26 @@ class LineImporter {
     if (!response.is_object() || !response["horizons"].is_object() || !response["rejections"].is_array())
       return fail(Errc::protocol, "the server is not a node's HTTP port; check --host and --http-port");
     keyspaces_[keyspace].horizons = std::move(response["horizons"]);
+    if (response["new_table_horizon"].is_number())
+      keyspaces_[keyspace].new_table_horizon = integer_at(response, "new_table_horizon", INT64_MIN);
     return response;
   }
 
+  Status open_keyspace(const Points& points) {
+    if (keyspaces_.contains(points.keyspace)) return {};
+    keyspaces_[points.keyspace].database = points.keyspaces.database_of(points.keyspace);
+    TRY_STATUS(post(points.keyspace, {}, 0));
+    return {};
+  }
+
   Status check_horizon(const Points& points) {
-    if (!keyspaces_.contains(points.keyspace)) TRY_STATUS(post(points.keyspace, {}, 0));
+    TRY_STATUS(open_keyspace(points));
     Keyspace& keyspace = keyspaces_[points.keyspace];
-    if (keyspace.horizons.empty()) return {};
+    if (keyspace.horizons.empty() && !keyspace.new_table_horizon) return {};
     const std::string table = ingest::table_name(points.reader.series().measurement());
-    if (!keyspace.horizons.contains(table)) return {};
+    if (!keyspace.horizons.contains(table) && !keyspace.new_table_horizon) return {};
     const int64_t time = *points.reader.point().time_ns / 1000,
-                  horizon = integer_at(keyspace.horizons, table, INT64_MIN);
+                  horizon = integer_at(keyspace.horizons, table, keyspace.new_table_horizon.value_or(INT64_MIN));
     if (time < horizon)
       return fail(Errc::invalid, points.where() + " is older than the retention horizon of " + points.keyspace + '.' +
                                      table + " (" + timestamp_text(horizon / 1000) +
@@ -175,6 +195,8 @@ class LineImporter {
       if (points.keyspace.empty()) continue;
       if (next == Next::point) {
         TRY_STATUS(check_horizon(points));
+        std::optional<int64_t>& oldest = keyspaces_[points.keyspace].oldest_in_file;
+        oldest = std::min(oldest.value_or(INT64_MAX), *points.reader.point().time_ns / 1000);
         continue;
       }
       if (bad_lines++ == 0)
@@ -222,6 +244,29 @@ class LineImporter {
     if (origin_.database.empty()) return {};
     tell("database " + origin_.database + ", policy " + origin_.policy + ": " +
          (keyspace_.empty() ? "skipped, because it holds InfluxDB's own statistics" : "keyspace " + keyspace_));
+    if (keyspace_.empty()) return {};
+    TRY_STATUS(open_keyspace(points_));
+    if (const uint64_t duration = points_.reader.duration_seconds(); duration != 0) {
+      const Status set = set_duration(keyspaces_[keyspace_], duration);
+      tell("its duration is " + retention_option({0, duration})["max_age"] +
+           (set ? ", which is now the keyspace's max_age" : ", but " + set.error().detail));
+    }
+    return {};
+  }
+
+  // The node refuses a duration for existing tables. No point of the file may reach it while the import runs either.
+  Status set_duration(const Keyspace& keyspace, uint64_t duration) {
+    const int64_t kept_from =
+        std::time(nullptr) - static_cast<int64_t>(duration - std::min(duration / 2, kImportSeconds));
+    if (keyspace.new_table_horizon) return fail(Errc::invalid, "the keyspace keeps the retention that it has");
+    if (keyspace.oldest_in_file.value_or(INT64_MIN) < kept_from * 1'000'000)
+      return fail(
+          Errc::invalid,
+          "it was not set, because it could remove imported points. Set it with ALTER KEYSPACE ... WITH retention");
+    std::string create = "CREATE DATABASE \"";
+    for (const char c : keyspace.database) create.append(c == '"' || c == '\\' ? 1 : 0, '\\').push_back(c);
+    create += "\" WITH DURATION " + std::to_string(duration) + 's';
+    TRY_STATUS(ask_admin(options_.node, "POST", "/query?q=" + client::percent_encoded(create, false)));
     return {};
   }
 
@@ -238,6 +283,7 @@ class LineImporter {
     has_sent_ = true;
     TRY(Json response, post(keyspace_, request.body, first_repeat));
     summary_.points.rows += static_cast<uint64_t>(integer_at(response, "stored", 0));
+    deleted_ += static_cast<uint64_t>(integer_at(response, "deleted", 0));
     for (const Json& rejection : response["rejections"]) {
       const auto number = static_cast<uint64_t>(integer_at(rejection, "line", 0));
       const auto line = std::ranges::lower_bound(request.lines, number, {}, &Request::Line::in_body);
@@ -281,7 +327,7 @@ class LineImporter {
   InfluxOrigin origin_, rejected_origin_;
   std::string keyspace_;   // of origin_, and of the two requests
   Request first_, later_;  // the points that repeat none, and those that may
-  uint64_t next_repeat_ = 1;
+  uint64_t next_repeat_ = 1, deleted_ = 0;
   bool has_sent_ = false;
   RefusedRows refused_rows_;
   std::string first_problem_;

@@ -60,8 +60,22 @@ Result<bool> LineProtocolReader::take_remark(std::string_view line) {
   if (line.empty() || line.starts_with('#')) return true;
   const auto statement = line.front() == 'C' || line.front() == 'c' ? ingest::parse_influxql(line) : std::nullopt;
   if (!statement) return false;
-  TRY_STATUS(add_origin({statement->database, policy_or_default(statement->policy)}));
+  const InfluxOrigin declared{statement->database, policy_or_default(statement->policy)};
+  TRY_STATUS(add_origin(declared));
+  if (declared.database.empty()) return true;
+  if (statement->duration_seconds) durations_[declared] = *statement->duration_seconds;
+  if (statement->is_default) default_policies_[declared.database] = declared.policy;
   return true;
+}
+
+uint64_t LineProtocolReader::duration_seconds() const {
+  const auto found = durations_.find(origin_);
+  return found == durations_.end() ? 0 : found->second;
+}
+
+std::string LineProtocolReader::default_policy() const {
+  const auto found = default_policies_.find(origin_.database);
+  return found == default_policies_.end() ? "" : found->second;
 }
 
 Result<LineProtocolReader::Next> LineProtocolReader::parse() {

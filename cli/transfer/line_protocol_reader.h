@@ -7,6 +7,7 @@
 //   - a malformed point that spans lines ends the input, because a missing quote may have swallowed any number of good ones
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "core/features/ingest/line_protocol.h"
@@ -40,6 +41,9 @@ class LineProtocolReader {
   const InfluxOrigin& origin() const { return origin_; }
 
   const std::set<InfluxOrigin>& origins() const { return origins_; }  // all that the file has named so far
+  // What the file's statements say about origin(). 0 and empty: nothing.
+  uint64_t duration_seconds() const;
+  std::string default_policy() const;
 
  private:
   void consume(size_t bytes);
@@ -61,6 +65,8 @@ class LineProtocolReader {
   std::string problem_;
   InfluxOrigin origin_;
   std::set<InfluxOrigin> origins_;
+  std::map<InfluxOrigin, uint64_t> durations_;
+  std::map<std::string, std::string> default_policies_;  // by database
 };
 
 }  // namespace ringlet::cli

@@ -8,6 +8,7 @@
 #include "core/data/change_log.h"
 #include "core/data/custom_type.h"
 #include "core/data/data_set.h"
+#include "core/data/keyspace_retention.h"
 
 namespace ringlet {
 namespace {
@@ -28,7 +29,8 @@ enum class Kind : uint8_t {
   put_node = 11,
   drop_node = 12,
   raise_format = 13,
-  set_entry = 14
+  set_entry = 14,
+  put_keyspace_with_options = 15
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
@@ -72,7 +74,12 @@ Status apply_change(Schema& schema, const PutKeyspace& put) {
   keyspace->name = put.name;
   keyspace->replication = put.replication;
   keyspace->durable_writes = put.durable_writes;
+  keyspace->options = put.options;
   for (auto& [name, table] : keyspace->tables) {
+    if (auto limited = with_keyspace_limits(*table, put.options)) {
+      limited->version = schema.version;
+      table = std::move(limited);
+    }
     if (table->durable_writes == put.durable_writes) continue;
     auto changed = std::make_shared<Table>(*table);
     changed->durable_writes = put.durable_writes;
@@ -106,7 +113,8 @@ void settle_change_log(const Schema& schema, Keyspace& keyspace, const std::stri
 Status apply_change(Schema& schema, const PutTable& put) {
   if (is_change_log(put.table->id)) return {};  // follows its base table
   TRY(const auto keyspace, open_keyspace(schema, put.table->keyspace));
-  auto table = std::make_shared<Table>(*put.table);
+  auto table = with_keyspace_limits(*put.table, keyspace->options);
+  if (!table) table = std::make_shared<Table>(*put.table);
   table->version = schema.version;
   table->durable_writes = keyspace->durable_writes;
   keyspace->tables[table->name] = std::move(table);
@@ -201,6 +209,17 @@ Status check_clustering_types(const CatalogCommand& command, FormatVersion forma
   return {};
 }
 
+Status check_keyspace_options(const CatalogCommand& command, FormatVersion format) {
+  for (const CatalogChange& change : command.changes) {
+    const auto* keyspace = std::get_if<PutKeyspace>(&change);
+    const auto* put = std::get_if<PutTable>(&change);
+    if ((keyspace != nullptr && keyspace->options != KeyspaceOptions{}) ||
+        (put != nullptr && retention_limits(put->table->options).is_shared))
+      return require_format(format, kKeyspaceOptionsFormat, "the retention or InfluxDB name of a keyspace");
+  }
+  return {};
+}
+
 Result<FormatVersion> apply_to_format(FormatVersion format, const CatalogCommand& command) {
   for (const CatalogChange& change : command.changes) {
     const auto* raise = std::get_if<RaiseFormat>(&change);
@@ -270,10 +289,12 @@ std::map<std::string, std::string> decode_map(ByteReader& in) {
 
 void encode_change(const CatalogChange& change, ByteWriter& out) {
   if (const auto* put = std::get_if<PutKeyspace>(&change)) {
-    out.u8(static_cast<uint8_t>(Kind::put_keyspace));
+    const bool has_options = put->options != KeyspaceOptions{};
+    out.u8(static_cast<uint8_t>(has_options ? Kind::put_keyspace_with_options : Kind::put_keyspace));
     out.sized_bytes(put->name);
     encode_map(put->replication, out);
     out.u8(put->durable_writes ? 1 : 0);
+    if (has_options) encode_keyspace_options(put->options, out);
   } else if (const auto* drop = std::get_if<DropKeyspace>(&change)) {
     out.u8(static_cast<uint8_t>(Kind::drop_keyspace));
     out.sized_bytes(drop->name);
@@ -326,12 +347,15 @@ void encode_change(const CatalogChange& change, ByteWriter& out) {
 }
 
 Result<CatalogChange> decode_change(ByteReader& in) {
-  switch (static_cast<Kind>(in.u8())) {
+  switch (const auto kind = static_cast<Kind>(in.u8())) {
+    case Kind::put_keyspace_with_options:
     case Kind::put_keyspace: {
       PutKeyspace put;
       put.name = in.sized_bytes();
       put.replication = decode_map(in);
       put.durable_writes = in.u8() != 0;
+      if (kind == Kind::put_keyspace) return put;
+      TRY(put.options, decode_keyspace_options(in));
       return put;
     }
     case Kind::drop_keyspace:
@@ -437,6 +461,7 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY(next.ring, apply_to_ring(state.ring, command));
   TRY(next.format, apply_to_format(state.format, command));
   TRY_STATUS(check_clustering_types(command, next.format));
+  TRY_STATUS(check_keyspace_options(command, next.format));
   TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }

@@ -14,10 +14,13 @@
 
 namespace ringlet {
 
+inline constexpr FormatVersion kKeyspaceOptionsFormat{3};
+
 struct PutKeyspace {  // made or changed; tables and types stay
   std::string name;
   std::map<std::string, std::string> replication;
   bool durable_writes = true;
+  KeyspaceOptions options = {};
 };
 struct DropKeyspace {  // with everything in it
   std::string name;

@@ -30,6 +30,7 @@ void names_record_fields(Fields& f, NamesRecord& record) {
 }
 
 [[gnu::cold]] std::string original_name(const Keyspace& keyspace) {
+  if (!keyspace.options.database.empty()) return keyspace.options.database;
   for (const auto& entry : keyspace.tables)
     if (OriginalNames names = original_names(*entry.second); !names.database.empty()) return std::move(names.database);
   return {};

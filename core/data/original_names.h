@@ -21,7 +21,7 @@ struct OriginalNames {
 };
 
 OriginalNames original_names(const Table& table);
-std::string original_name(const Keyspace& keyspace);  // as one of its tables knows it
+std::string original_name(const Keyspace& keyspace);  // as it or one of its tables knows it
 // Null if the table learns nothing. A name that it has is never replaced.
 TableRef with_original_names(const Table& table, const OriginalNames& names);
 

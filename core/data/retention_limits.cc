@@ -82,19 +82,26 @@ RetentionLimits retention_limits(const TableOptions& options) {
   const auto found = options.extensions.find(kRetentionExtension);
   if (found == options.extensions.end()) return {};
   ByteReader in(found->second);
-  const RetentionLimits limits{in.unsigned_vint(), in.unsigned_vint()};
+  const RetentionLimits limits{in.unsigned_vint(), in.unsigned_vint(), !in.done() && in.u8() == 1};
   const bool is_valid =
       !in.bad() && limits.max_bytes <= kRetentionBytesMax && limits.max_age_seconds <= kRetentionSecondsMax;
   return is_valid ? limits : RetentionLimits{};
 }
 
 void set_retention_limits(TableOptions& options, const RetentionLimits& limits) {
-  if (!limits.any() && !may_have_horizon(options)) return;
+  if (!limits.any() && !limits.is_shared && !may_have_horizon(options)) return;
   Bytes& stored = options.extensions[kRetentionExtension];
   stored.clear();
   ByteWriter out(stored);
   out.unsigned_vint(limits.max_bytes);
   out.unsigned_vint(limits.max_age_seconds);
+  if (limits.is_shared) out.u8(1);
+}
+
+void set_own_retention(TableOptions& options) {
+  const RetentionLimits limits = retention_limits(options);
+  options.extensions.try_emplace(kRetentionExtension);
+  set_retention_limits(options, {limits.max_bytes, limits.max_age_seconds});
 }
 
 bool may_have_horizon(const TableOptions& options) { return options.extensions.contains(kRetentionExtension); }
@@ -106,6 +113,12 @@ Result<RetentionLimits> parse_retention(const std::map<std::string, std::string>
       TRY(limits.max_bytes, parse_max_bytes(value));
     } else if (key == "max_age") {
       TRY(limits.max_age_seconds, parse_max_age(value));
+    } else if (key == "keyspace") {
+      if (value != "true" || option.size() > 1)
+        return fail(Errc::config,
+                    "retention: a table has either its keyspace's limits or its own: write {'keyspace': true} alone, "
+                    "or leave that key out");
+      limits.is_shared = true;
     } else {
       return fail(Errc::config, "retention: unknown option '" + key + "'; it takes max_bytes and max_age");
     }

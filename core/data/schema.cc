@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/data/data_set.h"
 #include "core/data/identifier.h"
+#include "core/data/retention_limits.h"
 
 namespace ringlet {
 
@@ -89,10 +90,11 @@ TableRef Schema::table(const TableId& id) const {
 //   two doubles (8 bytes, big-endian), five maps (vint n x (key, value)), four texts, u8 flags (bit 0 cdc, 1 in_memory,
 //   2 allow_auto_snapshot, 3 incremental_backups)
 // Keyspace, version 1: u8 version, name, u8 flags (bit 0 durable writes, 1 virtual), map replication, vint types x type
+//   version 2, only where it has options, appends them: vint max_bytes, vint max_age in seconds, database, policy
 // Names and texts are sized bytes.
 namespace {
 
-constexpr uint8_t kTableVersion = 2, kIndexedTableVersion = 3, kKeyspaceVersion = 1;
+constexpr uint8_t kTableVersion = 2, kIndexedTableVersion = 3, kKeyspaceVersion = 1, kKeyspaceWithOptionsVersion = 2;
 
 using TextMap = std::map<std::string, std::string>;
 
@@ -304,18 +306,37 @@ Result<TableRef> decode_table(ByteReader& in) {
   return std::make_shared<const Table>(std::move(table));
 }
 
+void encode_keyspace_options(const KeyspaceOptions& options, ByteWriter& out) {
+  out.unsigned_vint(options.max_bytes);
+  out.unsigned_vint(options.max_age_seconds);
+  out.sized_bytes(options.database);
+  out.sized_bytes(options.policy);
+}
+
+Result<KeyspaceOptions> decode_keyspace_options(ByteReader& in) {
+  KeyspaceOptions options{in.unsigned_vint(), in.unsigned_vint(), Bytes(in.sized_bytes()), Bytes(in.sized_bytes())};
+  if (in.bad() || options == KeyspaceOptions{} || options.max_bytes > kRetentionBytesMax ||
+      options.max_age_seconds > kRetentionSecondsMax)
+    return fail(Errc::corrupt, "keyspace: invalid options");
+  return options;
+}
+
 void encode_keyspace(const Keyspace& keyspace, ByteWriter& out) {
-  out.u8(kKeyspaceVersion);
+  const bool has_options = keyspace.options != KeyspaceOptions{};
+  out.u8(has_options ? kKeyspaceWithOptionsVersion : kKeyspaceVersion);
   out.sized_bytes(keyspace.name);
   out.u8(flags_of({keyspace.durable_writes, keyspace.is_virtual}));
   encode_map(keyspace.replication, out);
   out.unsigned_vint(keyspace.types.size());
   for (const auto& [name, type] : keyspace.types) encode_type(*type, out);
+  if (has_options) encode_keyspace_options(keyspace.options, out);
 }
 
 Result<KeyspaceRef> decode_keyspace(ByteReader& in) {
   Keyspace keyspace;
-  if (in.u8() != kKeyspaceVersion) return fail(Errc::corrupt, "keyspace: unknown version");
+  const uint8_t version = in.u8();
+  if (version != kKeyspaceVersion && version != kKeyspaceWithOptionsVersion)
+    return fail(Errc::corrupt, "keyspace: unknown version");
   keyspace.name = in.sized_bytes();
   const uint8_t flags = in.u8();
   keyspace.durable_writes = flags & 1;
@@ -325,6 +346,9 @@ Result<KeyspaceRef> decode_keyspace(ByteReader& in) {
     TRY(TypeRef type, decode_type(in));
     const std::string name = type->name;
     keyspace.types.emplace(name, std::move(type));
+  }
+  if (version == kKeyspaceWithOptionsVersion) {
+    TRY(keyspace.options, decode_keyspace_options(in));
   }
   if (in.bad()) return fail(Errc::corrupt, "keyspace: truncated");
   return std::make_shared<const Keyspace>(std::move(keyspace));

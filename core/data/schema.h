@@ -97,6 +97,14 @@ struct Table {
 };
 using TableRef = std::shared_ptr<const Table>;
 
+// What a keyspace of Cassandra does not have. Anything but the defaults needs format version 3.
+struct KeyspaceOptions {
+  uint64_t max_bytes = 0, max_age_seconds = 0;  // see keyspace_retention.h; 0: no limit
+  std::string database = {};                    // its name for InfluxDB's clients; empty: unchanged or unknown
+  std::string policy = {};                      // the name of that database's default policy; empty: autogen
+  friend bool operator==(const KeyspaceOptions&, const KeyspaceOptions&) = default;
+};
+
 struct Keyspace {
   std::string name;
   std::map<std::string, std::string> replication;  // full class name under 'class'
@@ -104,6 +112,7 @@ struct Keyspace {
   bool is_virtual = false;
   std::map<std::string, TableRef> tables;
   std::map<std::string, TypeRef> types;  // user types, not frozen at the outermost layer
+  KeyspaceOptions options = {};
 };
 using KeyspaceRef = std::shared_ptr<const Keyspace>;
 
@@ -128,5 +137,7 @@ void encode_table(const Table& table, ByteWriter& out);
 Result<TableRef> decode_table(ByteReader& in);
 void encode_keyspace(const Keyspace& keyspace, ByteWriter& out);  // name, replication, types; tables apart
 Result<KeyspaceRef> decode_keyspace(ByteReader& in);
+void encode_keyspace_options(const KeyspaceOptions& options, ByteWriter& out);  // never the defaults
+Result<KeyspaceOptions> decode_keyspace_options(ByteReader& in);
 
 }  // namespace ringlet

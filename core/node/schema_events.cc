@@ -44,10 +44,13 @@ std::vector<SchemaChange> schema_events(const Schema& before, const Schema& afte
     }
     if (old->second == keyspace) continue;
     const Keyspace& was = *old->second;
-    if (was.replication != keyspace->replication || was.durable_writes != keyspace->durable_writes)
+    const bool has_new_options = was.options != keyspace->options;
+    if (was.replication != keyspace->replication || has_new_options || was.durable_writes != keyspace->durable_writes)
       events.push_back({"UPDATED", "KEYSPACE", name, {}, {}});
     const auto same = [](const auto& a, const auto& b) { return a == b; };
     compare(was.types, keyspace->types, "TYPE", name, same, events);
+    // Drivers would fetch each of the tables that only took over the keyspace's retention.
+    if (has_new_options && after.version.raw == before.version.raw + 1) continue;
     const auto looks_same = [](const TableRef& a, const TableRef& b) { return a == b || is_exchanged(a->id, b->id); };
     compare(was.tables, keyspace->tables, "TABLE", name, looks_same, events);
   }

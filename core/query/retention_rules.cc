@@ -1,6 +1,7 @@
 // Counters and conditions need all replicas to agree on what a row holds, and replicas cut at slightly different moments.
 #include "core/query/retention_rules.h"
 
+#include "core/data/keyspace_retention.h"
 #include "core/data/retention_limits.h"
 #include "core/data/time_text.h"
 
@@ -17,6 +18,21 @@ Status check_retention(const CatalogCommand& command, FormatVersion format) {
     TRY_STATUS(require_format(format, kRetentionFormat, "retention"));
   }
   return {};
+}
+
+[[gnu::cold]] void keep_retention_choice(CatalogCommand& command, const Schema& schema, bool names_retention,
+                                         FormatVersion format) {
+  auto* const put = command.changes.empty() ? nullptr : std::get_if<PutTable>(&command.changes.front());
+  if (put == nullptr || may_have_horizon(put->table->options) || format < kKeyspaceOptionsFormat) return;
+  const TableRef before = schema.table(put->table->keyspace, put->table->name);
+  const bool follows = !names_retention && follows_keyspace(before ? *before : *put->table);
+  if (follows == follows_keyspace(*put->table)) return;
+  auto table = std::make_shared<Table>(*put->table);
+  if (follows)
+    set_retention_limits(table->options, {.is_shared = true});
+  else
+    set_own_retention(table->options);
+  put->table = std::move(table);
 }
 
 Status check_retention(const cql::ModifyPlan& plan) {

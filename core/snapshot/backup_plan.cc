@@ -178,6 +178,7 @@ class Plan {
     KeyspaceRef& slot = schema.keyspaces[table->keyspace];
     auto keyspace = std::make_shared<Keyspace>(slot ? *slot : *home);
     if (!slot) keyspace->tables.clear();
+    if (!is_gone) keyspace->options = home->options;  // a dropped table knows only earlier ones
     const TableRef earlier = before_until_.contains(id) ? before_until_[id] : snapshot_.schema->table(id);
     keyspace->tables[table->name] = until_ ? table_until(*table, earlier, *until_) : table;
     slot = std::move(keyspace);

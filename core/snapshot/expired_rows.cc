@@ -45,13 +45,15 @@ std::optional<std::string> rows_over_limit(const Table& saved, const Table& to, 
   const uint64_t limit = retention_limits(to.options).max_bytes, before = retention_limits(saved.options).max_bytes;
   const bool is_tighter = before == 0 || limit < before || bytes_after > bytes_before;
   if (limit == 0 || bytes_after <= limit || !is_tighter) return std::nullopt;
-  return "the oldest rows of " + to.keyspace + "." + to.name + ", because a node gets about " + byte_size(bytes_after) +
+  const std::string name =
+      retention_limits(to.options).is_shared ? "the keyspace " + to.keyspace : to.keyspace + "." + to.name;
+  return "the oldest rows of " + name + ", because a node gets about " + byte_size(bytes_after) +
          " of it and its max_bytes is " + byte_size(limit);
 }
 
 Error over_limit_error(const std::string& rows) {
   return {Errc::invalid, "retention would remove " + rows +
-                             ". Nothing was restored: create or alter the table with a higher max_bytes first, or use "
+                             ". Nothing was restored: create or alter it with a higher max_bytes first, or use "
                              "--incomplete to keep only the newest rows"};
 }
 

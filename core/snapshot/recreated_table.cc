@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/data/data_set.h"
+#include "core/data/keyspace_retention.h"
 #include "core/data/row.h"
 #include "core/query/ddl/describe.h"
 
@@ -51,6 +52,10 @@ TableRef with_saved_options(const Table& recreated, const Table& saved) {
   if (table->options.min_index_interval == defaults.min_index_interval &&
       table->options.max_index_interval == defaults.max_index_interval)  // each limits the other
     take_all(&O::min_index_interval, &O::max_index_interval);
+  if (retention_limits(table->options).is_shared && !follows_keyspace(saved)) {
+    set_retention_limits(table->options, retention_limits(saved.options));
+    has_changed = true;
+  }
   for (const auto& [name, value] : saved.options.extensions)
     if (name != kNoteExtension && table->options.extensions.try_emplace(name, value).second) has_changed = true;
   return has_changed ? table : nullptr;

@@ -152,9 +152,14 @@ Status Restore::check_time() {
 // The parts of a downloaded backup hold the same rows several times, so core/features/backup checks those before the download.
 Status Restore::refuse_over_limit() {
   if (is_transfer_snapshot(request_.snapshot)) return {};
+  std::map<std::string, uint64_t> shared;  // by keyspace
+  for (const RestoreTarget& target : targets_)
+    if (retention_limits(target.to->options).is_shared)
+      for (const SnapshotFile& file : target.files) shared[target.to->keyspace] += file.bytes;
   for (const RestoreTarget& target : targets_) {
     uint64_t bytes = 0;
     for (const SnapshotFile& file : target.files) bytes += file.bytes;
+    if (retention_limits(target.to->options).is_shared) bytes = std::exchange(shared[target.to->keyspace], 0);
     const auto lost = rows_over_limit(*target.from, *target.to, bytes, bytes);
     if (lost && !request_.incomplete) return fail(over_limit_error(*lost));
     if (lost) told_.missing.push_back(*lost);

@@ -6,6 +6,7 @@
 
 #include "core/base/checksum.h"
 #include "core/data/data_set.h"
+#include "core/data/keyspace_retention.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/system/system_tables.h"
 
@@ -107,9 +108,10 @@ bool has_index(const Schema& schema, const std::string& keyspace, const std::str
          });
 }
 
-// An index whose name another one has by now is left out.
+// An index whose name another one has by now is left out. A copy under another name shares no max_bytes, so that it pushes no rows
+// out of the other tables.
 Result<TableRef> new_table(const Table& from, const std::string& keyspace, const std::string& name,
-                           const Schema& schema, TableId id) {
+                           const Schema& schema, const Keyspace& saved, TableId id) {
   if (keyspace != from.keyspace && names_user_type(from))
     return fail(
         Errc::invalid,
@@ -119,6 +121,10 @@ Result<TableRef> new_table(const Table& from, const std::string& keyspace, const
   table->keyspace = keyspace;
   table->name = name;
   std::erase_if(table->indexes, [&](const TableIndex& index) { return has_index(schema, keyspace, index.name); });
+  const KeyspaceRef there = schema.keyspace(keyspace);
+  auto limited = with_keyspace_limits(*table, there ? there->options : saved.options);
+  if (name == from.name) return limited ? limited : table;
+  if (limited || retention_limits(table->options).is_shared) set_own_retention(table->options);
   return table;
 }
 
@@ -136,8 +142,9 @@ RestoreTarget emptied(RestoreTarget target, const TableRef& there, const TableId
   return target;
 }
 
-Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& request, const Schema& schema,
-                                const std::function<TableId()>& new_id, const DroppedTables& dropped) {
+Result<RestoreTarget> target_of(const TableRef& from, const Keyspace& saved, const RestoreRequest& request,
+                                const Schema& schema, const std::function<TableId()>& new_id,
+                                const DroppedTables& dropped) {
   const std::string& keyspace = request.as_keyspace.empty() ? from->keyspace : request.as_keyspace;
   const std::string& name = request.as_table.empty() ? from->name : request.as_table;
   if (is_system_keyspace(keyspace)) return fail(Errc::invalid, "cannot restore into the system keyspace " + keyspace);
@@ -158,7 +165,7 @@ Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& requ
     target.is_new = is_made && !target.undoes_drop && !check_same_columns(*from, *there);
     if (request.of_ring && request.replace && !is_made) return emptied(std::move(target), there, id);
   } else {
-    TRY(target.to, new_table(*from, keyspace, name, schema, id));
+    TRY(target.to, new_table(*from, keyspace, name, schema, saved, id));
     target.is_new = true;
   }
   return target;
@@ -169,7 +176,9 @@ Status add_surroundings(const Keyspace& from, const Table& table, const Schema& 
                         std::vector<CatalogChange>& changes) {
   if (!done.insert(table.keyspace).second) return {};
   const KeyspaceRef there = schema.keyspace(table.keyspace);
-  if (!there) changes.push_back(PutKeyspace{table.keyspace, from.replication, from.durable_writes});
+  KeyspaceOptions options = from.options;
+  if (table.keyspace != from.name) options.database.clear();
+  if (!there) changes.push_back(PutKeyspace{table.keyspace, from.replication, from.durable_writes, std::move(options)});
   if (table.keyspace != from.name) return {};
   for (const auto& [name, type] : from.types) {
     const auto known = there ? there->types.find(name) : from.types.end();
@@ -236,7 +245,7 @@ Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot
   for (const auto& [name, keyspace] : snapshot.schema->keyspaces) {
     for (const auto& [table_name, table] : keyspace->tables) {
       if (!is_requested(*table, request) || is_skipped(*table, request, schema)) continue;
-      TRY(RestoreTarget target, target_of(table, request, schema, new_id, dropped));
+      TRY(RestoreTarget target, target_of(table, *keyspace, request, schema, new_id, dropped));
       for (const SnapshotFile& file : snapshot.files)
         if (file.table == table->id) target.files.push_back(file);
       targets.push_back(std::move(target));

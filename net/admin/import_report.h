@@ -25,6 +25,7 @@ class ImportReport final : public ingest::PointSource {
 
  private:
   ingest::LineSource& lines_;
+  uint64_t deleted_ = 0;
   std::vector<uint32_t> rejected_;
   std::vector<std::string> errors_;  // of the first of those
 };

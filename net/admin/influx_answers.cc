@@ -45,15 +45,15 @@ Result<std::string> database_of_policy(const Schema& schema, std::string_view da
 
 // Version 2 names the default policy of a database of version 1 in two ways.
 Result<std::string> database_of_bucket(const Schema& schema, std::string_view bucket) {
+  if (const size_t slash = bucket.rfind('/'); slash != bucket.npos) {
+    const std::string_view database = bucket.substr(0, slash), policy = bucket.substr(slash + 1);
+    const KeyspaceRef keyspace = schema.keyspace(ingest::keyspace_name(database));
+    if (keyspace && keyspace->options.policy == policy) return database_of_policy(schema, database, policy);
+  }
   const bool names_policy = bucket.ends_with("/autogen");
   if (names_policy) bucket.remove_suffix(ingest::kDefaultPolicy.size() + 1);
   if (bucket.ends_with('/')) bucket.remove_suffix(1);
   return database_of_policy(schema, bucket, names_policy ? ingest::kDefaultPolicy : "");
-}
-
-Result<std::string> keyspace_of_policy(const Schema& schema, std::string_view database, std::string_view policy) {
-  TRY(const std::string name, database_of_policy(schema, database, policy));
-  return ingest::keyspace_name(name);
 }
 
 Result<std::string> keyspace_of_bucket(const Schema& schema, std::string_view bucket) {

@@ -15,9 +15,8 @@ void as_version_2(Response& response);
 Response retry_later(const std::string& why);
 
 // A policy that has no keyspace of its own means the database's. Errc::invalid for a name that is no database's.
-Result<std::string> keyspace_of_policy(const Schema& schema, std::string_view database, std::string_view policy);
 Result<std::string> keyspace_of_bucket(const Schema& schema, std::string_view bucket);
-// The original names of those keyspaces.
+// The original names of such keyspaces.
 Result<std::string> database_of_policy(const Schema& schema, std::string_view database, std::string_view policy);
 Result<std::string> database_of_bucket(const Schema& schema, std::string_view bucket);
 

@@ -4,6 +4,7 @@
 #include "core/base/json.h"
 #include "core/base/xxh64.h"
 #include "core/catalog/catalog.h"
+#include "core/data/original_names.h"
 #include "core/features/ingest/influxql.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/service/ingest.h"
@@ -21,8 +22,6 @@ using Kind = ingest::InfluxStatement::Kind;
 
 constexpr std::string_view kBucketPath = "/api/v2/buckets/";
 constexpr const char* kOrganizationId = "0000000000000001";
-constexpr const char* kNoRetention =
-    "retention is set for each table: run ALTER TABLE ... WITH retention in CQL, and let the client keep data forever";
 
 std::string json_text(std::string_view text) {
   std::string json = dump(Json(text));
@@ -48,12 +47,22 @@ bool is_visible(const Schema& schema, const Identity& who, const std::string& na
          });
 }
 
-// nullopt: the keyspace exists now.
-Task<std::optional<Response>> create(Node& node, const Request& request, const Identity& who,
-                                     Result<std::string> keyspace) {
-  if (!keyspace) co_return refuse(keyspace.error());
-  const ingest::Writer writer{who, host_of(request.peer)};
-  const Status created = co_await node.service<ingest::Ingest>().create_keyspace(*keyspace, writer);
+// The name under which clients reach the keyspace.
+std::string database_name(const Keyspace& keyspace) {
+  std::string original = original_name(keyspace);
+  return ingest::keyspace_name(original) == keyspace.name ? original : keyspace.name;
+}
+
+std::string default_policy(const Keyspace& keyspace) {
+  return keyspace.options.policy.empty() ? std::string(ingest::kDefaultPolicy) : keyspace.options.policy;
+}
+
+// nullopt: the database's keyspace exists now, and has the options.
+Task<std::optional<Response>> create(Node& node, const Request& request, const Identity& who, std::string database,
+                                     ingest::InfluxOptions options) {
+  const ingest::Writer writer{.identity = who, .address = host_of(request.peer), .database = database};
+  const Status created = co_await node.service<ingest::Ingest>().create_keyspace(ingest::keyspace_name(database),
+                                                                                 writer, std::move(options));
   if (created) co_return std::nullopt;
   co_return ingest::is_permanent(created.error()) ? refuse(created.error()) : retry_later(created.error().detail);
 }
@@ -66,17 +75,68 @@ Response result_with(const std::string& members) {
 
 Response show_databases(const Schema& schema, const Identity& who) {
   std::string rows;
-  for (const auto& entry : schema.keyspaces)
-    if (is_visible(schema, who, entry.first)) append_item(rows, '[' + json_text(entry.first) + ']');
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    if (!is_visible(schema, who, name)) continue;
+    const std::string database = database_name(*keyspace);
+    const size_t slash = database.rfind('/');
+    const bool is_policy =
+        slash != database.npos && is_visible(schema, who, ingest::keyspace_name(database.substr(0, slash)));
+    if (!is_policy) append_item(rows, '[' + json_text(database) + ']');
+  }
   return result_with(R"(,"series":[{"name":"databases","columns":["name"],"values":[)" + rows + "]}]");
+}
+
+std::string policy_row(const std::string& name, const Keyspace& keyspace, bool is_default) {
+  const uint64_t age = keyspace.options.max_age_seconds;
+  const std::string duration = (age >= 3600 ? std::to_string(age / 3600) + 'h' : "") +
+                               (age >= 60 ? std::to_string(age / 60 % 60) + 'm' : "") + std::to_string(age % 60) + 's';
+  return '[' + json_text(name) + ',' + json_text(duration) + R"(,"168h0m0s",1,)" + (is_default ? "true]" : "false]");
 }
 
 Response show_policies(const Schema& schema, const Identity& who, const std::string& database) {
   if (database.empty()) return refuse(400, "database is required: add ON \"name\"");
   if (!is_visible(schema, who, ingest::keyspace_name(database)))
     return result_with(R"(,"error":)" + json_text("database not found: " + ingest::excerpt(database)));
+  const Keyspace& main = *schema.keyspace(ingest::keyspace_name(database));
+  std::string rows = policy_row(default_policy(main), main, true);
+  for (const auto& [name, keyspace] : schema.keyspaces)
+    if (const std::string bucket = database_name(*keyspace);
+        bucket.starts_with(database + '/') && is_visible(schema, who, name))
+      append_item(rows, policy_row(bucket.substr(database.size() + 1), *keyspace, false));
   return result_with(R"(,"series":[{"columns":["name","duration","shardGroupDuration","replicaN","default"],)"
-                     R"("values":[["autogen","0s","168h0m0s",1,true]]}])");
+                     R"("values":[)" +
+                     rows + "]}]");
+}
+
+struct PolicyChange {
+  std::string database;  // or the bucket of a policy that has its own keyspace
+  ingest::InfluxOptions options;
+};
+
+// The default policy is the database's keyspace, whatever its name. Any other is a keyspace of its own.
+Result<PolicyChange> plan_policy(const Schema& schema, const ingest::InfluxStatement& statement) {
+  const std::string &database = statement.database, &policy = statement.policy;
+  TRY(const std::string existing, database_of_policy(schema, database, policy));
+  const bool is_database = statement.kind == Kind::create_database;
+  PolicyChange change{existing, {.duration_seconds = statement.duration_seconds}};
+  if (is_database && policy.empty()) return change;
+  TRY_STATUS(ingest::check_name(policy, "retention policy"));
+  const KeyspaceRef main = schema.keyspace(ingest::keyspace_name(database));
+  if (!main && !is_database)
+    return fail(Errc::invalid, "database not found: " + ingest::excerpt(database) + "; send CREATE DATABASE first");
+  if (existing != database && statement.is_default)
+    return fail(Errc::invalid,
+                "the policy " + ingest::excerpt(policy) +
+                    " has its own keyspace, so it cannot become the default: name it in each write with `rp`");
+  if (main && (existing != database || policy == default_policy(*main))) return change;
+  if (statement.kind == Kind::alter_policy)
+    return fail(Errc::invalid,
+                "retention policy not found: " + ingest::excerpt(policy) + "; send CREATE RETENTION POLICY first");
+  if (main && !statement.is_default)
+    change.database = ingest::bucket_name(database, policy);
+  else if (existing == database)
+    change.options.policy = policy == ingest::kDefaultPolicy ? "" : policy;
+  return change;
 }
 
 std::string query_input(const Request& request, const char* name) {
@@ -88,25 +148,22 @@ Task<Response> query(Node& node, const Request& request, const Identity& who) {
   const auto statement = ingest::parse_influxql(query_input(request, "q"));
   if (!statement)
     co_return refuse(400,
-                     "the only InfluxQL statements are SHOW DATABASES, SHOW RETENTION POLICIES and CREATE DATABASE "
-                     "\"name\", one at a time: read and set retention with CQL, for example at /api/v1/query");
+                     "the only InfluxQL statements are SHOW DATABASES, SHOW RETENTION POLICIES, CREATE DATABASE, and "
+                     "CREATE or ALTER RETENTION POLICY, one at a time and with a duration such as 30d or INF: read "
+                     "with CQL, for example at /api/v1/query");
   if (statement->kind == Kind::show_databases) co_return show_databases(*schema, who);
   if (statement->kind == Kind::show_policies)
     co_return show_policies(*schema, who,
                             statement->database.empty() ? query_input(request, "db") : statement->database);
-  if (statement->kind == Kind::create_policy || statement->has_options) co_return refuse(400, kNoRetention);
-  if (!statement->policy.empty() && statement->policy != ingest::kDefaultPolicy)
-    co_return refuse(400,
-                     "a new database has only the policy autogen: load an export with `ringlet import`, which "
-                     "keeps its policies apart");
-  auto keyspace = keyspace_of_policy(*schema, statement->database, {});
-  if (request.method != "POST" && keyspace && !is_visible(*schema, who, *keyspace)) {
-    Response refusal = refuse(405, "a GET changes nothing: send CREATE DATABASE with POST");
-    refusal.headers.emplace_back("Allow", "POST");
-    co_return refusal;
-  }
-  if (request.method != "POST") co_return keyspace ? result_with("") : refuse(keyspace.error());
-  co_return (co_await create(node, request, who, std::move(keyspace))).value_or(result_with(""));
+  const auto change = plan_policy(*schema, *statement);
+  if (!change) co_return refuse(change.error());
+  if (request.method == "POST")
+    co_return (co_await create(node, request, who, change->database, change->options)).value_or(result_with(""));
+  if (!statement->has_options && is_visible(*schema, who, ingest::keyspace_name(change->database)))
+    co_return result_with("");
+  Response refusal = refuse(405, "a GET changes nothing: send this statement with POST, or set retention with CQL");
+  refusal.headers.emplace_back("Allow", "POST");
+  co_return refusal;
 }
 
 Response ping(const Schema&, const Request& request, const Identity&) {
@@ -135,9 +192,12 @@ std::string id_of(const std::string& keyspace) {
   return to_hex(hash);
 }
 
-std::string bucket_json(const std::string& keyspace, const std::string& name) {
+std::string bucket_json(const Schema& schema, const std::string& keyspace, const std::string& name) {
+  const KeyspaceRef found = schema.keyspace(keyspace);
+  const uint64_t age = found ? found->options.max_age_seconds : 0;
+  const std::string rule = age == 0 ? "" : R"({"type":"expire","everySeconds":)" + std::to_string(age) + '}';
   return R"({"id":)" + json_text(id_of(keyspace)) + R"(,"orgID":)" + json_text(kOrganizationId) +
-         R"(,"type":"user","name":)" + json_text(name) + R"(,"retentionRules":[]})";
+         R"(,"type":"user","name":)" + json_text(name) + R"(,"retentionRules":[)" + rule + "]}";
 }
 
 // There is one page, so a client that asks for the next one gets an empty list.
@@ -148,36 +208,56 @@ Response buckets(const Schema& schema, const Request& request, const Identity& w
   std::string list;
   for (const auto& entry : schema.keyspaces)
     if (is_first_page && (!name || entry.first == wanted) && is_visible(schema, who, entry.first))
-      append_item(list, bucket_json(entry.first, name.value_or(entry.first)));
+      append_item(list, bucket_json(schema, entry.first, name.value_or(database_name(*entry.second))));
   return json_response(R"({"links":{"self":"/api/v2/buckets"},"buckets":[)" + list + "]}");
 }
 
+KeyspaceRef bucket_of_path(const Schema& schema, const Request& request, const Identity& who) {
+  for (const auto& [name, keyspace] : schema.keyspaces)
+    if (id_of(name) == request.path.substr(kBucketPath.size()) && is_visible(schema, who, name)) return keyspace;
+  return nullptr;
+}
+
 Response bucket(const Schema& schema, const Request& request, const Identity& who) {
-  for (const auto& entry : schema.keyspaces)
-    if (id_of(entry.first) == request.path.substr(kBucketPath.size()) && is_visible(schema, who, entry.first))
-      return json_response(bucket_json(entry.first, entry.first));
-  return refuse(404, "bucket not found: list the buckets at /api/v2/buckets");
+  const KeyspaceRef keyspace = bucket_of_path(schema, request, who);
+  if (!keyspace) return refuse(404, "bucket not found: list the buckets at /api/v2/buckets");
+  return json_response(bucket_json(schema, keyspace->name, database_name(*keyspace)));
 }
 
-Response change_bucket(const Schema&, const Request&, const Identity&) { return refuse(400, kNoRetention); }
-
-bool asks_for_expiry(const JsonBody& body) {
+// In seconds. 0: forever.
+Result<uint64_t> expiry_of(const JsonBody& body) {
   const auto rules = body.find("retentionRules");
-  return rules != body.end() && std::ranges::any_of(*rules, [](const JsonBody& rule) {
-           const auto seconds = count_of(rule, "everySeconds");
-           return !seconds || seconds->value_or(0) != 0;
-         });
+  if (rules == body.end() || rules->empty()) return 0;
+  if (!rules->is_array() || rules->size() > 1 || !rules->front().is_object())
+    return fail(Errc::invalid, "retentionRules must be a list of at most one rule");
+  TRY(const auto seconds, count_of(rules->front(), "everySeconds"));
+  return seconds.value_or(0);
 }
 
-// An existing bucket is no conflict, because a client does not find a name such as `my-home` among the keyspaces.
+Task<Response> change_bucket(Node& node, const Request& request, const Identity& who) {
+  const auto body = parse_body(request.body);
+  const auto expiry = body ? expiry_of(*body) : fail(body.error());
+  if (!expiry) co_return refuse(expiry.error());
+  if (const KeyspaceRef keyspace = bucket_of_path(*node.catalog().schema(), request, who);
+      keyspace && body->contains("retentionRules"))
+    if (auto refusal = co_await create(node, request, who, keyspace->name, {.duration_seconds = *expiry}))
+      co_return *std::move(refusal);
+  co_return bucket(*node.catalog().schema(), request, who);
+}
+
+// An existing bucket is no conflict, and keeps its retention unless the request has one.
 Task<Response> create_bucket(Node& node, const Request& request, const Identity& who) {
   const auto body = parse_body(request.body);
   const auto name = body ? string_of(*body, "name") : fail(body.error());
   if (!name) co_return refuse(name.error());
-  if (asks_for_expiry(*body)) co_return refuse(400, kNoRetention);
-  const auto keyspace = keyspace_of_bucket(*node.catalog().schema(), *name);
-  if (auto refusal = co_await create(node, request, who, keyspace)) co_return *std::move(refusal);
-  co_return Response{.status = 201, .body = bucket_json(*keyspace, *name) + '\n'};
+  const auto expiry = expiry_of(*body);
+  const auto database = expiry ? database_of_bucket(*node.catalog().schema(), *name) : fail(expiry.error());
+  if (!database) co_return refuse(database.error());
+  ingest::InfluxOptions options;
+  if (*expiry != 0) options.duration_seconds = *expiry;
+  if (auto refusal = co_await create(node, request, who, *database, options)) co_return *std::move(refusal);
+  co_return Response{.status = 201,
+                     .body = bucket_json(*node.catalog().schema(), ingest::keyspace_name(*database), *name) + '\n'};
 }
 
 // The bucket in `import "influxdata/influxdb/schema" schema.FUNCTION(bucket: "NAME")`.
@@ -228,13 +308,14 @@ bool is_influxql_probe(const Request& request) {
   if (request.body.size() > kProbeBytesMax) return false;
   const auto statement = ingest::parse_influxql(query_input(request, "q"));
   return statement && (statement->kind == Kind::show_databases || statement->kind == Kind::show_policies ||
-                       (statement->kind == Kind::create_database && !statement->has_options));
+                       (statement->kind == Kind::create_database && !statement->has_options &&
+                        (statement->policy.empty() || statement->policy == ingest::kDefaultPolicy)));
 }
 
 bool is_bucket_probe(const Request& request) {
   if (request.body.size() > kProbeBytesMax) return false;
   const auto body = parse_body(request.body);
-  return body && !asks_for_expiry(*body);
+  return body && expiry_of(*body).value_or(1) == 0;
 }
 
 bool is_flux_probe(const Request& request) {
@@ -266,8 +347,10 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
                             .for_devices(is_influxql_probe),
                         queries);
   routes.add_for_caller(
-      RouteSpec("POST", "/query", Need::login, "The same, and creates a keyspace unless it exists.")
-          .parameter("q", "string", "Also `CREATE DATABASE \"name\"`. It may be a field of a form in the body.")
+      RouteSpec("POST", "/query", Need::login, "The same, and creates keyspaces or sets their retention.")
+          .parameter("q", "string",
+                     "Also `CREATE DATABASE`, and `CREATE` or `ALTER RETENTION POLICY`. It may be a field of a form in "
+                     "the body.")
           .returns("`results`, with one entry.")
           .adapted_by(as_version_1)
           .for_devices(is_influxql_probe),
@@ -297,7 +380,7 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
       RouteSpec("POST", "/api/v2/buckets", Need::login, "Creates a keyspace unless it exists.")
           .field("name", "string", "Required.")
-          .field("retentionRules", "array", "Refused unless `everySeconds` is 0.")
+          .field("retentionRules", "array", "`everySeconds` sets `max_age`.")
           .example(R"({"name": "plant"})")
           .returns("Status 201 and the bucket.")
           .adapted_by(as_version_2)
@@ -307,8 +390,13 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
           .returns("The bucket.")
           .for_devices(),
       bucket);
-  add(RouteSpec("PATCH", kBucketPath, Need::login, "Explains how to set retention.").returns("Status 400."),
-      change_bucket);
+  routes.add_for_caller(
+      RouteSpec("PATCH", kBucketPath, Need::login, "Sets that bucket's retention.")
+          .field("retentionRules", "array", "`everySeconds` sets `max_age`.")
+          .example(R"({"retentionRules": []})")
+          .returns("The bucket.")
+          .adapted_by(as_version_2),
+      [&node](const Request& request, const Identity& who) { return change_bucket(node, request, who); });
   add(RouteSpec("POST", "/api/v2/query", Need::login, "Runs only Flux's `schema.tagKeys` and `schema.fieldKeys`.")
           .field("query", "string", "The Flux text, which may also be the whole body.")
           .example(R"json({"query": "import \"influxdata/influxdb/schema\" schema.tagKeys(bucket: \"plant\")"})json")

@@ -3,7 +3,8 @@
 // Always holds
 //   - a GET changes nothing
 //   - a caller sees only the keyspaces in which it has a permission, and the requests without a login reveal only a version
-//   - a request for a retention period is refused and not ignored, and every refusal says what to do instead
+//   - a request for a retention period is applied or refused, and never shortens the retention of existing rows;
+//     every refusal says what to do instead
 #pragma once
 
 #include "net/admin/routes.h"

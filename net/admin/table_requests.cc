@@ -47,6 +47,7 @@ Json retention_json(const TableReport& t) {
   const RetentionLimits limits = retention_limits(t.table->options);
   return {{"max_bytes", limits.max_bytes},
           {"max_age_seconds", limits.max_age_seconds},
+          {"shared", limits.is_shared},
           {"horizon", t.horizon == kNoTimestamp ? Json() : Json(t.horizon.raw)},
           {"rows_removed", t.counts.rows_cut},
           {"rows_evicted", t.counts.rows_evicted},

@@ -180,13 +180,12 @@ RouteSpec write_spec(std::string_view path, std::string_view help, std::string_v
 
 void add_write_requests(Routes& routes, Node& node) {
   const auto writes = [&node](const Request& request, const Identity& who) { return write(request, who, node); };
-  routes.add_for_caller(
-      write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
-          .parameter("rp", "string", "A retention policy. It counts only if an import has created it.")
-          .parameter("u", "string", "A role, instead of the `Authorization` header.")
-          .parameter("p", "string", "Its password, or an API token.")
-          .for_devices(),
-      writes);
+  routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
+                            .parameter("rp", "string", "A retention policy. It counts only if it was created.")
+                            .parameter("u", "string", "A role, instead of the `Authorization` header.")
+                            .parameter("p", "string", "Its password, or an API token.")
+                            .for_devices(),
+                        writes);
   routes.add_for_caller(
       write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2).for_devices(),
       writes);
@@ -199,8 +198,8 @@ void add_write_requests(Routes& routes, Node& node) {
               "first_repeat", "integer",
               "For points that may replace earlier ones: the microseconds to add for the first line, and one more "
               "for each further line.")
-          .returns(
-              "`stored`, `rejected`, the first 10,000 `rejections`, and each table's retention horizon in `horizons`."),
+          .returns("`stored`, `rejected`, the first 10,000 `rejections`, the points that deletions hide in `deleted`, "
+                   "and the retention horizons in `horizons` and `new_table_horizon`."),
       writes);
 }
 

@@ -1,10 +1,12 @@
 // Any bytes as an MQTT connection, in pieces (the first byte says how large) and at once: both must give the same packets. The messages
-// among them go through rules for each kind of payload. The bytes are also tried as a filter, a stored rule and a stored token.
+// among them go through rules for each kind of payload, and the first one through their previews.
+// The bytes are also tried as a filter, a stored rule and a stored token.
 #include <cstdint>
 
 #include "core/base/must.h"
 #include "core/catalog/logins/api_tokens.h"
 #include "core/features/ingest/mqtt/message_source.h"
+#include "core/features/ingest/mqtt/preview.h"
 #include "core/features/ingest/rejection_log.h"
 #include "net/mqtt/packet.h"
 #include "tests/fuzz/ingest_tables.h"
@@ -23,6 +25,7 @@ Status decode(const Packet& packet, uint8_t& version, std::vector<ingest::Messag
     TRY(const Publish publish, decode_publish(packet, version));
     messages.push_back({Bytes(publish.topic), Bytes(publish.payload), publish.payload.size() + packet.skipped_bytes});
     messages.back().may_repeat = publish.is_retained;
+    messages.back().has_marked_rounds = publish.qos == 1;
     encode_ack(PacketType::puback, version, publish.id, Reason::success, responses);
   } else if (packet.type == PacketType::pubrel) {
     TRY_STATUS(decode_release(packet));
@@ -46,6 +49,18 @@ Bytes responses_to(BytesView bytes, size_t piece, std::vector<ingest::Message>& 
     reader.feed(bytes.substr(0, piece));
     bytes.remove_prefix(std::min(piece, bytes.size()));
   }
+}
+
+void check_preview(const ingest::MqttRule& rule, const std::string& table, const ingest::Message& message) {
+  const ingest::RuleChange change{.filter = rule.filter,
+                                  .keyspace = rule.keyspace,
+                                  .table = table,
+                                  .column = rule.column,
+                                  .time_zone = rule.time_zone,
+                                  .unknown = rule.unknown,
+                                  .flatten = rule.flatten};
+  if (const auto preview = ingest::preview_message(fuzz::ingest_schema(), {}, {}, change, message))
+    MUST(preview->rows.size() <= std::min(preview->points, ingest::kPreviewRowsMax));
 }
 
 }  // namespace
@@ -79,6 +94,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
        .unknown = ingest::UnknownNames::ignore,
        .flatten = true},
       {.filter = "#", .keyspace = "k"}};
+  for (const ingest::MqttRule& rule : rules)
+    if (!messages.empty()) check_preview(rule, data[0] % 2 == 0 ? rule.table : "missing", messages.front());
   ingest::MessageSource source(messages, rules);
   fuzz::store_all(source, size_t{1} << (data[0] / 16 + 6));
   MUST(source.committed() == messages.size());

@@ -1,5 +1,6 @@
 // A meter beside k.t, in a keyspace of its own. Its measurement has a name that CQL cannot hold, and its field begins as an integer.
-// Whole numbers and fractions then overwrite each other, and each request has a bad line.
+// Whole numbers and fractions then overwrite each other, and each request has a bad line. The keyspace may have retention, which must
+// remove an ancient row of the meter's table, and neither its readings nor such a row of another table.
 #include "core/data/original_names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "tests/sim/combined_features.h"
@@ -22,9 +23,15 @@ class MeterFeature final : public Feature {
     readings_[static_cast<int64_t>(second) * 1000] = round + (is_whole ? 0 : 0.5);
     co_await scene_.insist("the meter writes", [this](Node& node) { return write(node); });
     co_await scene_.sleep(millis(2));  // two nodes may give writes within one millisecond the same timestamp
+    if (is_limited()) co_await change_limits(round);
   }
 
   Task<void> audit(bool) override {
+    if (is_limited() && (co_await scene_.select({"SELECT * FROM meter.notes"})).empty() &&
+        !scene_.may_have_lost_unsynced)
+      scene_.violate("a keyspace's retention leaves other tables alone", "meter.notes is empty");
+    if (is_limited())
+      co_await scene_.insist("the ancient row goes", [](Node& node) { return check_ancient_row(node); });
     std::map<int64_t, double> found;
     const Records records = co_await scene_.select({std::string("SELECT * FROM meter.\"") + kMeterTable + '"'});
     for (const auto& row : records)
@@ -38,6 +45,27 @@ class MeterFeature final : public Feature {
   }
 
  private:
+  bool is_limited() const { return scene_.plan["meter"] != "yes"; }
+
+  Task<void> change_limits(int round) {
+    if (round == 0) {
+      co_await scene_.execute("CREATE TABLE IF NOT EXISTS meter.notes (k int PRIMARY KEY)");
+      co_await scene_.execute("INSERT INTO meter.notes (k) VALUES (1) USING TIMESTAMP 1000000000000000");
+      co_await scene_.execute(
+          std::string("INSERT INTO meter.\"") + kMeterTable +
+          "\" (series, time, nanos, v) VALUES ('old', 9000, 0, 1) USING TIMESTAMP 1000000000000000");
+    }
+    co_await scene_.execute("ALTER KEYSPACE meter WITH retention = {'max_age': '" + std::to_string(3650 - round) +
+                            (scene_.chance(50) ? "d', 'max_bytes': '1M'}" : "d'}"));
+  }
+
+  static Task<Status> check_ancient_row(Node& node) {
+    Records rows;
+    CO_TRY_STATUS(co_await select_on(
+        node, {std::string("SELECT * FROM meter.\"") + kMeterTable + "\" WHERE series = 'old'"}, rows));
+    co_return rows.empty() ? Status{} : fail(Errc::unavailable, "it is still there");
+  }
+
   Task<Status> write(Node& node) const {
     auto& service = node.service<ingest::Ingest>();
     ingest::LineSource lines("meter", 1'000'000'000, service.arrival_ns());

@@ -106,7 +106,7 @@ std::vector<Dimension> scene_dimensions() {
 
       {kScene, "writers", {"cql", "line protocol", "mqtt", "all", "all"}},
       {kScene, "payloads", {"plain", "as devices send them"}},
-      {kScene, "meter", {kUnset, kUnset, "yes"}},
+      {kScene, "meter", {kUnset, kUnset, "yes", "with keyspace retention"}},
       {kScene, "series", {"long", "short", "long and short"}},
       {kScene, "rows", {"dense", "sparse", "large"}},
       {kScene, "values", {"steady", "walk", "random"}},

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/membership/version_gate.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {
@@ -285,6 +286,33 @@ TEST_SUITE("ingest") {
                            "{value:1.0}{value:0.0}{value:1.0}{value:0.0}{value:1.0}{value:1.0}");
       co_await node.catch_up("r/timed", {R"({"time": 5, "value": 1})", R"({"time": 6, "value": 1})"});
       co_await node.expect("count(*) FROM k.t WHERE dev = 'timed'", "{count:2}");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: names, rejections and the retention of a keyspace are stored only from format version 3 on") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      node.driver.options().versions.supported = FormatVersion{2};
+      co_await node.start();
+      node.driver.options().versions.supported = kNewestFormat;
+      co_await node.restart();
+      for (const bool is_final : {false, true}) {
+        if (is_final) REQUIRE(co_await node.driver.node().version_gate().finalize());
+        const std::string other = is_final ? "b" : "a";
+        require_ok(co_await node.points().create_keyspace(other, {.database = "my-home"}));
+        const Status limited = co_await node.points().create_keyspace(other, {}, {.duration_seconds = 60});
+        CHECK_EQ(limited.has_value(), is_final);
+        if (!limited) CHECK(limited.error().detail.contains("ringlet ring finalize"));
+        co_await node.write("°C v=1\nbad", 1);
+        co_await node.wait(10);
+        co_await node.restart();
+        const SchemaRef schema = node.driver.node().catalog().schema();
+        CHECK_EQ(schema->keyspace(other)->options.database.empty(), !is_final);
+        CHECK_EQ(schema->table("k", "__C_34c774a5")->options.extensions.empty(), !is_final);
+        const Lines rejected = co_await node.rejected_payloads();
+        CHECK_EQ(rejected.empty(), !is_final);
+      }
       require_ok(co_await node.driver.stop());
     });
   }

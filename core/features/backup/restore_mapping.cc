@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/data/keyspace_retention.h"
 #include "core/data/own_telemetry.h"
 #include "core/replication/rules/placement.h"
 #include "core/snapshot/expired_rows.h"
@@ -200,18 +201,29 @@ std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vec
   };
   const uint64_t nodes_before = head.nodes.size() + std::min<uint64_t>(head.missing_nodes, kRingNodesMax);
   std::vector<std::string> lost;
-  for (const auto& [id, total] : bytes) {
-    const TableRef table = saved.table(id);
-    if (!table || !is_requested(*table, request)) continue;
-    const KeyspaceRef before = saved.keyspace(table->keyspace);
-    if (!before) continue;
-    const KeyspaceRef there = schema.keyspace(request.as_keyspace.empty() ? table->keyspace : request.as_keyspace);
-    const TableRef to = table_in_place_of(*table, request, schema);
-    const uint64_t per_node = total / parts.size();
-    const uint64_t per_node_after =
-        per_node * nodes_before * copies(there ? *there : *before, nodes) / (copies(*before, nodes_before) * nodes);
-    if (auto rows = rows_over_limit(*table, to ? *to : *table, per_node, per_node_after))
-      lost.push_back(*std::move(rows));
+  for (const auto& [name, before] : saved.keyspaces) {
+    const KeyspaceRef there = schema.keyspace(request.as_keyspace.empty() ? name : request.as_keyspace);
+    const Keyspace& after = there ? *there : *before;
+    uint64_t shared_bytes = 0;
+    std::optional<std::string> shared_rows;
+    for (const auto& [table_name, table] : before->tables) {
+      if (!is_requested(*table, request)) continue;
+      TableRef to = table_in_place_of(*table, request, schema);
+      if (!to && (request.as_table.empty() || request.as_table == table_name))
+        to = with_keyspace_limits(*table, after.options);
+      if (!to) to = table;
+      const bool is_shared = retention_limits(to->options).is_shared;
+      if (is_shared) shared_bytes += bytes[table->id];
+      const uint64_t per_node = (is_shared ? shared_bytes : bytes[table->id]) / parts.size();
+      const uint64_t per_node_after =
+          per_node * nodes_before * copies(after, nodes) / (copies(*before, nodes_before) * nodes);
+      auto rows = rows_over_limit(*table, *to, per_node, per_node_after);
+      if (rows && is_shared)
+        shared_rows = std::move(rows);
+      else if (rows)
+        lost.push_back(*std::move(rows));
+    }
+    if (shared_rows) lost.push_back(*std::move(shared_rows));
   }
   return lost;
 }

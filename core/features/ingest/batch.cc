@@ -124,7 +124,8 @@ void Batch::begin(Context context) {
   repeats_.clear();
   order_.clear();
   other_bytes_ = next_partition_ = next_row_ = 0;
-  points_ = 0;
+  fractions_.clear();
+  points_ = deleted_ = 0;
 }
 
 size_t Batch::bytes() const {
@@ -211,7 +212,7 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   }
   TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
   if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
-  if (to.may_repeat && to.is_only_point && !point.time_ns) note_possible_repeat(series);
+  if (to.may_repeat && to.is_only_point && !point.time_ns) note_possible_repeat(series, to.may_be_outdated);
   return {};
 }
 
@@ -399,6 +400,10 @@ Status Batch::take_with_sibling(const Value& value, const Column& column, const 
   if (!real) return fail(std::move(whole ? real : whole).error());
   if (whole) regulars_.push_back({column.id, keep(*whole)});
   regulars_.push_back({sibling.id, keep(*real)});
+  if (!whole) {
+    fractions_.push_back({column.id, regulars_.back().value});
+    other_bytes_ += 2 * (sizeof(Cell) + sizeof(ReplacedCell));
+  }
   return {};
 }
 

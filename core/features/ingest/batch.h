@@ -21,6 +21,7 @@
 #include "core/features/ingest/arrival_times.h"
 #include "core/features/ingest/history.h"
 #include "core/features/ingest/line_protocol.h"
+#include "core/features/ingest/overwrites.h"
 #include "core/features/ingest/schema/layout.h"
 #include "core/features/ingest/schema/schema_needs.h"
 #include "core/features/ingest/shared_time.h"
@@ -38,9 +39,10 @@ struct Destination {
   std::string_view topic = {};     // points with the same topic have the same destination
   std::span<const Tag> tags = {};  // besides the point's own
   UnknownNames unknown = UnknownNames::add;
-  bool is_only_point = false;  // no other point has its time of arrival
-  bool may_repeat = false;     // an only point without a time is dropped if it equals the newest one of its series
-  bool charts_states = false;  // new columns get natural_type_with_states()
+  bool is_only_point = false;    // no other point has its time of arrival
+  bool may_repeat = false;       // an only point without a time is dropped if it equals the newest one of its series
+  bool charts_states = false;    // new columns get natural_type_with_states()
+  bool may_be_outdated = false;  // with may_repeat: it is also dropped if it equals an older one
 };
 
 struct Rejection {
@@ -74,6 +76,7 @@ class Batch {
   struct EarlierRows {  // of a point's series, newest first
     TableRef table;
     ReadRange range = {};
+    uint32_t rows_max = 0;
   };
   struct TableUse {
     explicit TableUse(TableRef table) : layout(std::move(table)) {}
@@ -103,7 +106,7 @@ class Batch {
   // Including what its mutations will take while they are written.
   bool is_full() const;
   bool needs_reads() const {
-    return !contested_.empty() || !possible_repeats_.empty() || context_.reads_all_partitions;
+    return !contested_.empty() || !possible_repeats_.empty() || !fractions_.empty() || context_.reads_all_partitions;
   }
   const Schema& schema() const { return *context_.schema; }
 
@@ -130,6 +133,10 @@ class Batch {
 
   // Overwrites `mutation`, reusing its buffers. `now` is when TTLs start.
   bool next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history = {});
+  // Of the last mutation, in the order of rows and columns.
+  std::span<const ReplacedCell> replaced_integers() const { return replaced_integers_; }
+  void count_deleted(uint32_t points) { deleted_ += points; }
+  uint32_t deleted() const { return deleted_; }  // of points(): imported ones that a deletion hides
   void reject_last_mutation(const Error& error);
   const Table& table_of_last_mutation() const { return *partitions_[next_partition_ - 1].table->layout.table; }
 
@@ -191,7 +198,9 @@ class Batch {
     uint32_t row, partition;
     uint32_t tags;  // so many of the row's cells, which come first
     Slice series;   // the part of its position before the time
+    bool may_be_outdated;
     Likeness found = Likeness::unrelated;
+    bool is_decided() const { return may_be_outdated ? found == Likeness::same : found != Likeness::unrelated; }
   };
   // An open-addressing table of indexes into a vector whose elements have a `hash`.
   class Index {
@@ -234,13 +243,13 @@ class Batch {
   void note_contested(const Destination& to, const Point& point, const Series& series);
   static uint64_t key_of(const Partition& partition, BytesView millisecond);
   PointValues values_of(const Contested& point, BytesView stored_statics) const;
-  void note_possible_repeat(const Series& series);
+  void note_possible_repeat(const Series& series, bool may_be_outdated);
   Likeness likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const;
   void remove_row(Partition& partition, uint32_t row);
   void reject_row(Partition& partition, uint32_t row, Error error);
   void link(RowList& list, Row row);
   void list_rows(RowList list);
-  void write_row(std::span<const uint32_t> rows, const Liveness& liveness, bool is_live, Bytes& out);
+  void write_row(std::span<const uint32_t> rows, const Liveness& liveness, std::optional<size_t> index, Bytes& out);
 
   Context context_;
   std::deque<TableUse> tables_;
@@ -254,7 +263,9 @@ class Batch {
   std::vector<Slice> keys_;
   Bytes bytes_;
   size_t other_bytes_ = 0;
-  uint32_t points_ = 0;
+  uint32_t points_ = 0, deleted_ = 0;
+  std::vector<Cell>
+      fractions_;  // values that only a sibling holds, each with its integer column, in the order of bytes_
   std::vector<Rejection> rejections_, skipped_members_;
   std::vector<PossibleRepeat> possible_repeats_;
   std::vector<uint32_t> repeats_;
@@ -278,6 +289,7 @@ class Batch {
   int64_t part_ = 0;  // of the partition
   std::vector<uint32_t> order_;
   std::vector<std::pair<uint64_t, Slice>> sorted_cells_;
+  std::vector<ReplacedCell> replaced_integers_;
 };
 
 }  // namespace ringlet::ingest

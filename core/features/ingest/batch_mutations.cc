@@ -12,8 +12,9 @@ void Batch::list_rows(RowList list) {
   for (uint32_t row = list.first; row != kNone; row = rows_[row].next) order_.push_back(row);
 }
 
-// `rows` have one position, and are in the order of their arrival. A static row has no liveness of its own.
-void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, bool is_live, Bytes& out) {
+// `rows` have one position, and are in the order of their arrival. A static row has no `index` in its mutation, and no liveness of its own.
+void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, std::optional<size_t> index,
+                      Bytes& out) {
   sorted_cells_.clear();
   bool is_sorted = true;
   for (const uint32_t row : rows)
@@ -21,11 +22,17 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
       const uint64_t rank = uint64_t{cell.column.raw} << 32 | sorted_cells_.size();
       is_sorted = is_sorted && (sorted_cells_.empty() || sorted_cells_.back().first < rank);
       sorted_cells_.emplace_back(rank, cell.value);
+      if (fractions_.empty() || cell.value.size == 0) continue;
+      const auto fraction =
+          std::ranges::lower_bound(fractions_, cell.value.at, {}, [](const Cell& one) { return one.value.at; });
+      if (fraction == fractions_.end() || fraction->value.at != cell.value.at) continue;
+      sorted_cells_.emplace_back(uint64_t{fraction->column.raw} << 32 | sorted_cells_.size(), Slice{});
+      is_sorted = false;
     }
   if (!is_sorted) std::ranges::sort(sorted_cells_, {}, &std::pair<uint64_t, Slice>::first);
   out.clear();
   RowBuilder builder(out);
-  if (is_live) builder.liveness(liveness);
+  if (index) builder.liveness(liveness);
   if (const Slice as_written = rows_[rows.back()].as_written; as_written.size > 0)
     builder.clustering_as_written(view(as_written));
   CellView cell{.kind = liveness.expiring() ? CellKind::expiring : CellKind::live,
@@ -36,6 +43,10 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
     const uint64_t column = sorted_cells_[i].first >> 32;
     if (i + 1 < sorted_cells_.size() && sorted_cells_[i + 1].first >> 32 == column) continue;
     cell.column = ColumnId{static_cast<uint32_t>(column)};
+    if (index && sorted_cells_[i].second.at == kNone) [[unlikely]] {
+      replaced_integers_.push_back({*index, cell.column});
+      continue;
+    }
     cell.value = view(sorted_cells_[i].second);
     builder.cell(cell);
   }
@@ -66,12 +77,13 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation, const std::optio
     return own;
   };
   mutation.marks = {};
+  replaced_integers_.clear();
   mutation.static_row.clear();
   if (begins_partition) {
     if (history) list_rows(partition.rows);
     const Liveness of_statics = liveness_of(order_);  // that of the newest row
     list_rows(partition.statics);
-    if (!order_.empty()) write_row(order_, of_statics, false, mutation.static_row);
+    if (!order_.empty()) write_row(order_, of_statics, std::nullopt, mutation.static_row);
     list_rows(partition.rows);
     next_row_ = 0;
     if (!partition.is_sorted)
@@ -90,7 +102,7 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation, const std::optio
     RowWrite& row = mutation.rows[count];
     row.position = position;
     const auto merged = std::span(order_).subspan(next_row_, end - next_row_);
-    write_row(merged, liveness_of(merged), true, row.row);
+    write_row(merged, liveness_of(merged), count, row.row);
     bytes += position.size() + row.row.size() + (table.options.cdc ? partition.key.size : 0);
     next_row_ = end;
   }

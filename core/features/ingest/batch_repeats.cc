@@ -1,5 +1,5 @@
-// The part of Batch that drops a point if it only repeats the newest one of its series. The stored rows are the only memory of that, so it
-// survives a power cut and holds on every node.
+// The part of Batch that drops a point if it only repeats the newest one of its series, or an older one if its bridge has marked it as
+// a repeat. The stored rows are the only memory of that, so it survives a power cut and holds on every node.
 #include <algorithm>
 
 #include "core/data/keys.h"
@@ -8,7 +8,7 @@
 namespace ringlet::ingest {
 
 // For the point that was just added. Only in a key that ends with the time are the rows of a series neighbours.
-void Batch::note_possible_repeat(const Series& series) {
+void Batch::note_possible_repeat(const Series& series, bool may_be_outdated) {
   const Layout& layout = series.table->layout;
   if (layout.time == nullptr || layout.time->kind != ColumnKind::clustering) return;
   const Table& table = *layout.table;
@@ -20,7 +20,8 @@ void Batch::note_possible_repeat(const Series& series) {
     if (key_[i].at == kNone) return;
     components_.push_back(view(key_[i]));
   }
-  possible_repeats_.push_back({row, last_partition_, series.regulars.count, keep(make_position(table, components_))});
+  possible_repeats_.push_back(
+      {row, last_partition_, series.regulars.count, keep(make_position(table, components_)), may_be_outdated});
 }
 
 // Another row is about the same thing if it has the point's tags and any of its fields. Several topics may fill one partition.
@@ -50,11 +51,12 @@ std::optional<Batch::EarlierRows> Batch::check_repeat(size_t index) {
     const Cells cells = rows_[earlier.back()].cells;
     for (const Cell& cell : std::span(cells_).subspan(cells.first, cells.count)) values[cell.column] = view(cell.value);
     point.found = likeness(point, values);
-    if (point.found != Likeness::unrelated) return std::nullopt;
+    if (point.is_decided()) return std::nullopt;
   }
   const Layout& layout = partition.table->layout;
   const Bytes series(view(point.series)), position(view(rows_[point.row].position));
-  EarlierRows rows{layout.table};
+  EarlierRows rows{.table = layout.table,
+                   .rows_max = point.may_be_outdated ? kOutdatedRowsReadMax : kRepeatRowsReadMax};
   append_partition_prefix(Token{static_cast<int64_t>(partition.hash)}, view(partition.key), rows.range.first_prefix);
   rows.range.one_partition = true;
   rows.range.static_row = false;
@@ -72,7 +74,7 @@ bool Batch::compare_repeat(size_t index, BytesView stored_row) {
     if (cell.kind != CellKind::tombstone && !cell.is_stripped()) values[cell.column] = cell.value;
   PossibleRepeat& point = possible_repeats_[index];
   point.found = likeness(point, values);
-  return point.found != Likeness::unrelated;
+  return point.is_decided();
 }
 
 void Batch::drop_repeats() {

@@ -1,10 +1,13 @@
 // A statement is a list of words, and a quoted word is never a keyword.
 #include "core/features/ingest/influxql.h"
 
+#include <algorithm>
+#include <charconv>
 #include <span>
 #include <vector>
 
 #include "core/base/ascii.h"
+#include "core/data/retention_limits.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -50,9 +53,53 @@ bool take(std::span<const Word>& words, std::initializer_list<const char*> patte
   return true;
 }
 
+// Such as 52w, 168h0m0s or INF, in seconds. It is rounded up, and more than the longest max_age is forever.
+std::optional<uint64_t> influx_duration(std::string_view text) {
+  struct Unit {
+    std::string_view name;
+    uint64_t seconds, per_second;
+  };
+  constexpr Unit kUnits[] = {{"ns", 1, 1'000'000'000}, {"u", 1, 1'000'000}, {"µ", 1, 1'000'000},
+                             {"ms", 1, 1000},          {"s", 1, 1},         {"m", 60, 1},
+                             {"h", 3600, 1},           {"d", 86400, 1},     {"w", 604800, 1}};
+  constexpr uint64_t kForever = kRetentionSecondsMax + 1;
+  if (equal_ignoring_case(text, "inf")) return 0;
+  uint64_t sum = 0;
+  do {
+    uint64_t number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    text.remove_prefix(static_cast<size_t>(end - text.data()));
+    const Unit* const unit =
+        std::ranges::find_if(kUnits, [text](const Unit& one) { return text.starts_with(one.name); });
+    if (error != std::errc() || unit == std::end(kUnits)) return std::nullopt;
+    text.remove_prefix(unit->name.size());
+    number = number / unit->per_second + (number % unit->per_second == 0 ? 0 : 1);
+    sum = std::min(sum + std::min(number, kForever) * unit->seconds, kForever);
+  } while (!text.empty());
+  return sum == kForever ? 0 : sum;
+}
+
+// InfluxDB's replication and shards mean nothing here.
+std::optional<InfluxStatement> with_clauses(InfluxStatement statement, std::span<const Word> words) {
+  const bool is_database = statement.kind == InfluxStatement::Kind::create_database;
+  for (std::string value; !words.empty();) {
+    if (is_database && take(words, {"name", nullptr}, &statement.policy)) continue;
+    statement.has_options = true;
+    if (!statement.duration_seconds && take(words, {"duration", nullptr}, &value)) {
+      statement.duration_seconds = influx_duration(value);
+      if (!statement.duration_seconds) return std::nullopt;
+    } else if (!is_database && take(words, {"default"})) {
+      statement.is_default = true;
+    } else if (!take(words, {"replication", nullptr}, &value) && !take(words, {"shard", "duration", nullptr}, &value)) {
+      return std::nullopt;
+    }
+  }
+  return statement;
+}
+
 }  // namespace
 
-std::optional<InfluxStatement> parse_influxql(std::string_view text) {
+[[gnu::cold]] std::optional<InfluxStatement> parse_influxql(std::string_view text) {
   using Kind = InfluxStatement::Kind;
   const auto all = words_of(text);
   if (!all) return std::nullopt;
@@ -61,16 +108,14 @@ std::optional<InfluxStatement> parse_influxql(std::string_view text) {
   if (take(words, {"create", "database", nullptr}, &statement.database)) {
     statement.kind = Kind::create_database;
     if (!words.empty() && !take(words, {"with"})) return std::nullopt;
-    std::span<const Word> last = words.last(std::min<size_t>(words.size(), 2));
-    if (take(last, {"name", nullptr}, &statement.policy)) words = words.first(words.size() - 2);
-    statement.has_options = !words.empty();
-    return statement;
+    return with_clauses(std::move(statement), words);
   }
-  if (take(words, {"create", "retention", "policy", nullptr}, &statement.policy)) {
-    statement.kind = Kind::create_policy;
-    if (!take(words, {"on", nullptr}, &statement.database)) return std::nullopt;
-    statement.has_options = !words.empty();
-    return statement;
+  if (const bool creates = take(words, {"create"}); creates || take(words, {"alter"})) {
+    statement.kind = creates ? Kind::create_policy : Kind::alter_policy;
+    if (!take(words, {"retention", "policy", nullptr}, &statement.policy) ||
+        !take(words, {"on", nullptr}, &statement.database))
+      return std::nullopt;
+    return with_clauses(std::move(statement), words);
   }
   if (take(words, {"show", "retention", "policies"})) {
     statement.kind = Kind::show_policies;

@@ -37,9 +37,10 @@ inline constexpr size_t kPacketBytesMax = 256u << 10;
 inline constexpr size_t kTopicBytesMax = 1024;
 inline constexpr size_t kJsonMemoryBytesMax = 2u << 20;  // of one parsed payload
 inline constexpr size_t kRejectedMessagesKept = 100, kRejectedTextBytesKept = 256, kRejectionReasonBytesKept = 512;
-inline constexpr size_t kArrayPointsMax = 1000;      // arrivals are a microsecond apart, so each gets a nanosecond
-inline constexpr size_t kFlattenedElementsMax = 16;  // a longer array stays one member
-inline constexpr size_t kPossibleRepeatsMax = 256;   // of one batch
+inline constexpr size_t kArrayPointsMax = 1000;           // arrivals are a microsecond apart, so each gets a nanosecond
+inline constexpr size_t kFlattenedElementsMax = 16;       // a longer array stays one member
+inline constexpr size_t kPossibleRepeatsMax = 256;        // of one batch
+inline constexpr uint32_t kOutdatedRowsReadMax = 10'000;  // to find the reading that a marked repeat once was
 inline constexpr uint32_t kRepeatRowsReadMax =
     64;  // of other topics in the same partition, to find a point's predecessor
 

@@ -24,7 +24,9 @@ TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes
   if (is_change_log(table.id)) bound(change_log_bounds(options).max_bytes, change_log_bounds(options).ttl_seconds);
   if (options.default_time_to_live > 0)
     bound(0, static_cast<uint64_t>(std::max(options.default_time_to_live, options.gc_grace_seconds)));
-  return {rate, std::max(most - static_cast<double>(bytes), 0.0)};
+  return {rate, std::max(most - static_cast<double>(bytes), 0.0),
+          limits.is_shared && limits.max_bytes != 0 ? table.keyspace : "", static_cast<double>(bytes),
+          static_cast<double>(limits.max_bytes)};
 }
 
 // Until its first flush, a table counts by the size of its memtables.
@@ -38,9 +40,21 @@ TableGrowth table_growth(const Table& table, const TableCounts& counts, Timestam
 }
 
 std::optional<double> days_until_full(std::span<const TableGrowth> tables, uint64_t free_bytes) {
+  std::map<std::string_view, double> shared_room;
+  for (const TableGrowth& table : tables)
+    if (!table.shared_in.empty())
+      shared_room.try_emplace(table.shared_in, table.shared_max_bytes).first->second -= table.bytes;
   const auto is_full_after = [&](double days) {
     double grown = 0;
-    for (const TableGrowth& table : tables) grown += std::min(table.bytes_per_day * days, table.bytes_left);
+    auto room = shared_room;
+    for (const TableGrowth& table : tables) {
+      double more = std::min(table.bytes_per_day * days, table.bytes_left);
+      if (const auto shared = room.find(table.shared_in); shared != room.end()) {
+        more = std::min(more, std::max(shared->second, 0.0));
+        shared->second -= more;
+      }
+      grown += more;
+    }
     return grown >= static_cast<double>(free_bytes);
   };
   double not_yet = 0, full = 36500;

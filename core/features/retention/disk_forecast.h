@@ -11,7 +11,9 @@ namespace ringlet {
 
 struct TableGrowth {
   double bytes_per_day = 0;
-  double bytes_left = 0;  // until its limits or its default TTL stop it; infinity if nothing does
+  double bytes_left = 0;       // until its limits or its default TTL stop it; infinity if nothing does
+  std::string shared_in = {};  // the keyspace whose max_bytes it shares, if any
+  double bytes = 0, shared_max_bytes = 0;
 };
 
 // `week_bytes`: the part of `bytes` that was written in the seven days before `now`. `oldest`: when those writes began.

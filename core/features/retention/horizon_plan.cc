@@ -52,4 +52,27 @@ SizePlan plan_for_size(AgeSamples samples, SizeFacts facts) {
   return plan;
 }
 
+Timestamp latest_cut(AgeSamples samples, const SizeFacts& facts) {
+  prepare_samples(samples, facts);
+  uint64_t left = facts.bytes;
+  for (const AgeSample& sample : samples) {
+    left -= std::min(left, sample.bytes);
+    if (left <= facts.max_bytes / 100 * kSizeTargetPercent) return sample.at;
+  }
+  return facts.now;
+}
+
+void thin_samples(AgeSamples& samples, uint64_t bytes) {
+  std::ranges::sort(samples, {}, &AgeSample::at);
+  size_t kept = 0;
+  for (const AgeSample& sample : samples) {
+    AgeSample* const last = kept == 0 ? nullptr : &samples[kept - 1];
+    if (last != nullptr && (last->at == sample.at || (last->at != kNoTimestamp && last->bytes + sample.bytes <= bytes)))
+      last->bytes += sample.bytes;
+    else
+      samples[kept++] = sample;
+  }
+  samples.resize(kept);
+}
+
 }  // namespace ringlet

@@ -25,4 +25,9 @@ struct SizePlan {
 // future, or if so many rows share a timestamp that passing it would remove most of the table: those rows are evicted instead.
 SizePlan plan_for_size(AgeSamples samples, SizeFacts facts);
 
+// The latest timestamp that such a plan can pass, if no row is newer than its sample says.
+Timestamp latest_cut(AgeSamples samples, const SizeFacts& facts);
+// Joins neighbours in time into samples of at most `bytes`, which get the earlier timestamp. Those of kNoTimestamp stay apart.
+void thin_samples(AgeSamples& samples, uint64_t bytes);
+
 }  // namespace ringlet

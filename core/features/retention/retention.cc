@@ -1,10 +1,9 @@
 // One periodic look at the clock and at the tables' sizes. A change of a table's files brings the next look forward.
 #include "core/features/retention/retention.h"
 
-#include "core/base/numbers.h"
 #include "core/base/planted.h"
+#include "core/catalog/schema_difference.h"
 #include "core/data/retention_limits.h"
-#include "core/features/retention/horizon_plan.h"
 #include "core/storage/retention/cutter.h"
 #include "core/storage/retention/slice_plan.h"
 
@@ -12,11 +11,23 @@ namespace ringlet {
 namespace {
 
 constexpr std::string_view kRetentionSetting = "retention";
-constexpr Duration kRetentionLookEvery = seconds(10), kEvictionWarningEvery = seconds(3600);
+constexpr Duration kRetentionLookEvery = seconds(10);
 constexpr Duration kUntrustedLookEvery = seconds(1);  // such a clock may be set shortly before the power goes
 constexpr int64_t kSecondMicros = 1'000'000;
-// Flushes wait above this share of max_bytes. One more slice of flushes and one that a cut rewrites still fit into 120 percent.
-constexpr uint64_t kRoomPercent = 103;
+// A look visits every table, so with many of them it does not follow each flush.
+constexpr size_t kTablesPerPauseMilli = 10, kPauseMillisMax = 250;
+
+// Writes create tables and columns by the thousand, which all wait for the same look.
+bool only_extends_keyspaces(const Schema& before, const Schema& after) {
+  const SchemaDifference difference = schema_difference(before, after);
+  const auto keeps_limits = [&before](const TableRef& table) {
+    const TableRef old = before.table(table->keyspace, table->name);
+    const RetentionLimits limits = retention_limits(table->options);
+    return limits.is_shared && (!old || retention_limits(old->options) == limits);
+  };
+  return difference.dropped.empty() && !(difference.made.empty() && difference.changed.empty()) &&
+         std::ranges::all_of(difference.made, keeps_limits) && std::ranges::all_of(difference.changed, keeps_limits);
+}
 
 }  // namespace
 
@@ -68,7 +79,11 @@ Task<Status> Retention::join() {
 }
 
 // A new max_age is in force before its statement returns.
-Task<void> Retention::on_catalog_change(const CatalogState& /*before*/, const CatalogState& /*after*/) {
+Task<void> Retention::on_catalog_change(const CatalogState& before, const CatalogState& after) {
+  if (only_extends_keyspaces(*before.schema, *after.schema)) {
+    looks_.run_by(parts_.env.clock.now() + seconds(1));
+    co_return;
+  }
   if (looks_.is_stopping() || (horizons_.empty() && limited_tables().empty())) co_return;
   read_clocks();
   co_await raise(horizons_by_age(), Source::own_limits);
@@ -89,6 +104,8 @@ Task<void> Retention::watch(Shard& shard) {
     has_changed = co_await shard.engine.cutter().wait_for_change();
     co_await home.hop();
     looks_.wake();
+    if (const size_t pause = std::min(sized_tables_ / kTablesPerPauseMilli, kPauseMillisMax); pause > 0 && has_changed)
+      co_await home.sleep_until(parts_.env.clock.now() + millis(static_cast<int64_t>(pause)));
   }
 }
 
@@ -98,8 +115,7 @@ Task<void> Retention::look() {
   read_clocks();
   if (is_lowering_due()) lowerings_.wake();
   co_await raise(horizons_by_age(), Source::own_limits);
-  for (const TableRef& table : limited_tables())
-    if (retention_limits(table->options).max_bytes != 0 && !looks_.is_stopping()) co_await keep_size(table);
+  co_await keep_sizes();
 }
 
 void Retention::read_clocks() {
@@ -123,7 +139,8 @@ std::vector<TableRef> Retention::limited_tables() const {
   return tables;
 }
 
-// A horizon moves a slice at a time, because each move costs a write to metadata.db and a cut.
+// A horizon moves a slice at a time, because each move costs a write to metadata.db and a cut. The tables of a keyspace move together,
+// whenever they were created.
 HorizonMap Retention::horizons_by_age() {
   HorizonMap wanted;
   for (const TableRef& table : limited_tables()) {
@@ -135,76 +152,11 @@ HorizonMap Retention::horizons_by_age() {
     if (lacks_schema_) continue;
     const Timestamp aged = parts_.time.aged_below(static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
     const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));
-    if (target.raw > 0 && parts_.holds.horizon(table->id).raw <= target.raw - step) wanted[table->id] = target;
+    if (target.raw <= 0) continue;
+    const int64_t due_below = limits.is_shared ? target.raw - target.raw % step : target.raw - step + 1;
+    if (parts_.holds.horizon(table->id).raw < due_below) wanted[table->id] = target;
   }
   return wanted;
-}
-
-Task<void> Retention::keep_size(TableRef table) {
-  const TableId id = table->id;
-  const uint64_t max_bytes = retention_limits(table->options).max_bytes;
-  const bool held_other_rows = parts_.holds_rows_of_others();
-  std::vector<uint64_t> shard_bytes;
-  RetainedUsage total;
-  auto measure = [&](Shard& shard) -> Task<void> {
-    const RetainedUsage usage = shard.engine.cutter().usage(id);
-    shard_bytes.push_back(usage.bytes - usage.duplicate_bytes);
-    total.bytes += usage.bytes;
-    total.bytes_on_disk += usage.bytes_on_disk;
-    total.duplicate_bytes += usage.duplicate_bytes;
-    total.is_cutting |= usage.is_cutting;
-    total.is_stuck |= usage.is_stuck;
-    co_return;
-  };
-  co_await parts_.shards.visit_all(measure);
-  const int64_t room = static_cast<int64_t>(max_bytes / 100 * kRoomPercent) - static_cast<int64_t>(total.bytes_on_disk);
-  auto grant = [&](Shard& shard) -> Task<void> {
-    if (!looks_.is_stopping()) shard.engine.cutter().grant_room(id, room / parts_.shards.count());
-    if (total.bytes > max_bytes && total.duplicate_bytes > 0) shard.engine.cutter().remove_duplicates(id);
-    co_return;
-  };
-  co_await parts_.shards.visit_all(grant);
-  MUST(total.duplicate_bytes <= total.bytes);
-  total.bytes -= total.duplicate_bytes;
-  if (total.bytes <= max_bytes || total.is_cutting || held_other_rows || parts_.holds_rows_of_others()) co_return;
-
-  read_clocks();
-  const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), parts_.time.horizon_limit(), total.is_stuck};
-  AgeSamples samples;
-  auto sample = [&](Shard& shard) -> Task<void> {
-    const AgeSamples ages = co_await shard.engine.cutter().ages(id, facts.now);
-    samples.insert(samples.end(), ages.begin(), ages.end());
-  };
-  co_await parts_.shards.visit_all(sample);
-  // The plan is void if the limit was altered or a peer raised the horizon meanwhile.
-  const TableRef current = schema().table(id);
-  if (!current || retention_limits(current->options).max_bytes != max_bytes) co_return;
-  if (parts_.holds.horizon(id) != facts.horizon || looks_.is_stopping()) co_return;
-  const SizePlan plan = plan_for_size(std::move(samples), facts);
-  if (plan.horizon > facts.horizon) co_await raise(HorizonMap{{id, plan.horizon}}, Source::own_limits);
-  if (!plan.eviction) co_return;
-
-  const Eviction of_node = *plan.eviction;
-  if (Instant& next = warned_of_eviction_[id]; next <= parts_.env.clock.now()) {
-    next = parts_.env.clock.now() + kEvictionWarningEvery;
-    parts_.env.log.warning(
-        "retention",
-        table->keyspace + "." + table->name + " exceeds its max_bytes of " + byte_size(max_bytes) +
-            ", and most of its rows " +
-            (of_node.keep_from == kNoTimestamp
-                 ? "have write timestamps in the future, from a clock that is or was ahead"
-                 : "have the same write timestamp, from `ringlet clock repair` or from a writer that repeats it") +
-            ". The rows that arrived first are evicted");
-  }
-  auto evict = [&](Shard& shard) -> Task<void> {
-    Eviction share = of_node;
-    share.bytes =
-        static_cast<uint64_t>(static_cast<double>(of_node.bytes) * static_cast<double>(shard_bytes[shard.id.raw]) /
-                              static_cast<double>(total.bytes));
-    shard.engine.cutter().evict(id, share);
-    co_return;
-  };
-  co_await parts_.shards.visit_all(evict);
 }
 
 // --- storing and publishing ---------------------------------------------------------------------------------------------
@@ -212,14 +164,16 @@ Task<void> Retention::keep_size(TableRef table) {
 // Also forgets the tables that are gone, and stores what an earlier call could not.
 Task<void> Retention::raise(HorizonMap wanted, Source source) {
   co_await raising_.acquire();
-  HorizonMap next = horizons_;
+  HorizonMap all = horizons_, next;
   for (const auto& [table, horizon] : wanted) {
     if (source == Source::own_limits && horizon > parts_.time.horizon_limit())
       continue;  // the clock was corrected meanwhile
-    Timestamp& known = next.try_emplace(table, horizon).first->second;
+    Timestamp& known = all.try_emplace(table, horizon).first->second;
     known = std::max(known, horizon);
   }
-  std::erase_if(next, [this](const auto& one) { return !schema().table(one.first); });
+  for (const auto& [name, keyspace] : schema().keyspaces)
+    for (auto table = keyspace->tables.begin(); table != keyspace->tables.end() && !all.empty(); ++table)
+      next.insert(all.extract(table->second->id));
   if (is_started_ && (next != horizons_ || !is_stored_)) {
     is_stored_ = true;  // read_clocks() may clear it during the write
     const bool has_stored = PLANTED(cut_before_horizon_synced) || co_await store(next);

@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - a horizon lasts as long as its table ID. It falls only on a lone node, from the future, and after all that it hid is durably removed
-//   - only the table's own limits raise it, here or on a peer; the disk's free space is never an input
+//   - only the limits of the table or its keyspace raise it, here or on a peer; the disk's free space is never an input
 //   - max_age waits while a peer has a newer schema
 //   - it never passes the time that the node can rely on, so a wrong clock does not hide the writes that follow its correction
 //   - a horizon that this node raises is in metadata.db before it takes effect. A peer's takes effect even if it cannot be stored, but no
@@ -17,6 +17,7 @@
 #include "core/features/retention/retention_record.h"
 #include "core/peer/node_service.h"
 #include "core/storage/metadata/local_store.h"
+#include "core/storage/retention/age_sample.h"
 #include "core/storage/shard/shard.h"
 #include "core/time/time_service.h"
 
@@ -55,12 +56,19 @@ class Retention final : public NodeService, public HorizonKeeper {
   void read_clocks();
   std::vector<TableRef> limited_tables() const;
   HorizonMap horizons_by_age();
-  Task<void> keep_size(TableRef table);
   enum class Source : uint8_t { own_limits, peer };
   Task<void> raise(HorizonMap wanted, Source source);
   Task<Status> store(const HorizonMap& horizons);
   Task<void> publish(bool is_synced);
   const Schema& schema() const { return *parts_.shards[ShardId{0}].schema; }
+
+  // size_limits.cc
+  struct Budget;
+  Task<void> keep_sizes();
+  Task<void> keep_size(Budget& budget);
+  Task<void> measure(Budget& budget);
+  Task<AgeSamples> sample(const Budget& budget, Timestamp now, std::optional<Timestamp> exact_through);
+  Task<void> evict(const Budget& budget, Eviction eviction);
 
   // horizon_lowering.cc
   bool is_lowering_due() const;
@@ -72,6 +80,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   HorizonMap horizons_;
   bool is_stored_ = true;  // horizons_ and the time service's memory are in metadata.db
   std::map<TableId, Instant> warned_of_eviction_;
+  size_t sized_tables_ = 0;  // with max_bytes, at the last look
   Semaphore raising_{1};
   PeriodicTask looks_, lowerings_;
   Event lowered_;

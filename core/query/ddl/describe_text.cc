@@ -3,6 +3,7 @@
 
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
+#include "core/data/keyspace_retention.h"
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/query/ddl/compact_storage.h"
@@ -137,7 +138,9 @@ std::vector<std::string> option_texts(const TableOptions& options) {
   // Options that Cassandra does not have are shown only where they differ from the default.
   if (!options.tombstone_gc.empty()) texts.push_back("tombstone_gc = " + map_text(options.tombstone_gc));
   if (options.in_memory) texts.push_back("in_memory = true");
-  if (const RetentionLimits limits = retention_limits(options); limits.any())
+  if (const RetentionLimits limits = retention_limits(options); limits.is_shared)
+    texts.emplace_back("retention = {'keyspace': 'true'}");
+  else if (limits.any())
     texts.push_back("retention = " + map_text(retention_option(limits)));
   return texts;
 }
@@ -159,8 +162,10 @@ std::string create_keyspace_text(const Keyspace& keyspace) {
   constexpr std::string_view kLocator = "org.apache.cassandra.locator.";
   std::string& strategy = replication["class"];
   if (strategy.starts_with(kLocator)) strategy.erase(0, kLocator.size());
+  const RetentionLimits limits{keyspace.options.max_bytes, keyspace.options.max_age_seconds};
   return "CREATE KEYSPACE " + name + " WITH replication = " + map_text(replication) +
-         "  AND durable_writes = " + truth(keyspace.durable_writes) + ";";
+         "  AND durable_writes = " + truth(keyspace.durable_writes) +
+         (limits.any() ? "  AND retention = " + map_text(retention_option(limits)) : "") + ";";
 }
 
 std::string create_type_text(const Type& type) {
@@ -192,6 +197,8 @@ std::string create_table_text(const Table& table, bool with_internals) {
     options.push_back("comment = " + quoted(table.options.comment));
   else
     std::ranges::move(option_texts(table.options), std::back_inserter(options));
+  if (has_ingest_definition(table) && !follows_keyspace(table) && !retention_limits(table.options).any())
+    options.emplace_back("retention = {}");
   for (size_t i = 0; i < options.size(); ++i) out += (i == 0 ? " WITH " : "\n    AND ") + options[i];
   out += ";";
   if (is_virtual)

@@ -4,6 +4,9 @@
 
 #include "core/base/error_payload.h"
 #include "core/base/limits.h"
+#include "core/base/numbers.h"
+#include "core/data/identifier.h"
+#include "core/data/keyspace_retention.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/statement_properties.h"
 #include "core/query/system/system_tables.h"
@@ -102,14 +105,64 @@ struct Replication {
   }
 };
 
+Status apply_retention(const Map& given, const Keyspace& before, KeyspaceOptions& options,
+                       std::vector<std::string>& warnings) {
+  if (given.contains("keyspace")) return config("retention: a keyspace takes only max_bytes and max_age");
+  TRY(const RetentionLimits limits, parse_retention(given));
+  options.max_bytes = limits.max_bytes;
+  options.max_age_seconds = limits.max_age_seconds;
+  if (const size_t followers = count_followers(before); limits.any() && followers < before.tables.size())
+    warnings.push_back("The retention of " + before.name + " applies to " + grouped(followers) + " of its " +
+                       counted(before.tables.size(), "table") +
+                       ", and to those that line protocol and MQTT create. Add another with ALTER TABLE ... WITH "
+                       "retention = {'keyspace': true}");
+  return {};
+}
+
+// A node cannot know that a table is empty in the whole ring, so every table counts as having rows.
+Status apply_duration(const std::string& duration, const Keyspace& before, KeyspaceOptions& options) {
+  TRY(RetentionLimits limits, parse_retention(duration == "0s" ? Map{} : Map{{"max_age", duration}}));
+  const uint64_t was = before.options.max_age_seconds, wanted = limits.max_age_seconds;
+  options.max_age_seconds = wanted;
+  if (wanted == 0 || (was != 0 && wanted >= was) || count_followers(before) == 0) return {};
+  limits.max_bytes = options.max_bytes;
+  std::string entries;
+  for (const auto& [key, value] : retention_option(limits))
+    entries += (entries.empty() ? "'" : ", '") + key + "': '" + value + "'";
+  return fail(Errc::invalid,
+              "the duration was not set, because it would shorten the retention of existing rows. To remove older "
+              "rows, run this in CQL: ALTER KEYSPACE " +
+                  quote_if_needed(before.name) + " WITH retention = {" + entries + "}");
+}
+
+// What InfluxDB's routes ask for. As part of a statement, it is checked against the schema that it changes.
+Status apply_influxdb(const Map& given, const Keyspace& before, KeyspaceOptions& options) {
+  constexpr size_t kInfluxNameBytesMax = 512;
+  for (const auto& [key, value] : given) {
+    if (key == "duration")
+      TRY_STATUS(apply_duration(value, before, options));
+    else if ((key == "database" || key == "policy") && value.size() <= kInfluxNameBytesMax)
+      (key == "database" ? options.database : options.policy) = value;
+    else
+      return config("influxdb: invalid option '" + key +
+                    "'; it takes a duration, and a database and a policy of at most 512 bytes");
+  }
+  return {};
+}
+
 // Applies the properties of CREATE or ALTER to `put`, which comes with the values that hold where a property is not
 // written.
 Result<std::vector<std::string>> apply_properties(const cql::PropertyMap& written, const SchemaPlanning& planning,
-                                                  PutKeyspace& put) {
+                                                  const Keyspace& before, PutKeyspace& put) {
   std::vector<std::string> warnings;
   TRY(StatementProperties properties, StatementProperties::of(written));
   TRY(auto replication, properties.map("replication"));
   TRY(const auto durable, properties.boolean("durable_writes"));
+  TRY(const auto retention, properties.map("retention"));
+  TRY(const auto influxdb, properties.map("influxdb"));
+  if (retention || influxdb) TRY_STATUS(check_user_keyspace(put.name));
+  if (retention) TRY_STATUS(apply_retention(*retention, before, put.options, warnings));
+  if (influxdb) TRY_STATUS(apply_influxdb(*influxdb, before, put.options));
   for (const char* ignored : {"tablets", "storage"})
     if (properties.ignore(ignored)) warnings.push_back(std::string("Property '") + ignored + "' has no effect here");
   TRY_STATUS(properties.nothing_left());
@@ -137,7 +190,7 @@ SchemaPlan plan_create_keyspace(const cql::CreateKeyspace& create, const Schema&
     return fail(Errc::invalid, "System keyspace '" + create.name + "' is not user-modifiable");
   TRY_STATUS(check_keyspace_name(create.name));
   PutKeyspace put{create.name, {}, true};
-  TRY(auto warnings, apply_properties(create.properties, planning, put));
+  TRY(auto warnings, apply_properties(create.properties, planning, Keyspace{}, put));
   const KeyspaceRef known = schema.keyspace(create.name);
   if (replicated_system || (known && !is_own_telemetry(*known))) {
     if (create.if_not_exists) return std::nullopt;
@@ -159,8 +212,8 @@ SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& sc
     if (alter.if_exists) return std::nullopt;
     TRY(keyspace, existing_keyspace(schema, alter.name));
   }
-  PutKeyspace put{alter.name, keyspace->replication, keyspace->durable_writes};
-  TRY(auto warnings, apply_properties(alter.properties, planning, put));
+  PutKeyspace put{alter.name, keyspace->replication, keyspace->durable_writes, keyspace->options};
+  TRY(auto warnings, apply_properties(alter.properties, planning, *keyspace, put));
   uint32_t nodes = 0;
   for (const auto& [name, count] : planning.data_centers) nodes += count;
   const bool moves_rows = !keyspace->tables.empty() && put.replication != keyspace->replication;

@@ -129,6 +129,15 @@ void grant_to_creator(const Schema& schema, const SchemaPlanning& planning, Plan
   grant(functions_resource(plan.change.keyspace));
 }
 
+bool names_table_retention(const cql::Statement& statement) {
+  const auto* create = std::get_if<cql::CreateTable>(&statement);
+  const auto* alter = std::get_if<cql::AlterTable>(&statement);
+  const auto* with = alter != nullptr ? std::get_if<cql::AlterProperties>(&alter->action) : nullptr;
+  if (create == nullptr && with == nullptr) return false;
+  return std::ranges::any_of(create != nullptr ? create->properties : with->properties,
+                             [](const cql::Property& property) { return property.name == "retention"; });
+}
+
 template <class S>
 concept SchemaStatement = requires(const S& s, const Schema& schema, const SchemaPlanning& p) { plan(s, schema, p); };
 
@@ -236,6 +245,7 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
     const SchemaRef schema = home.schema;
     CO_TRY(auto planned, plan_schema_statement(statement, *schema, planning));
     if (!planned) co_return QueryResult{};
+    keep_retention_choice(planned->command, *schema, names_table_retention(statement), catalog.format());
     CO_TRY_STATUS(check_retention(planned->command, catalog.format()));
     auto done = co_await catalog.propose(std::move(planned->command));
     if (done) co_return QueryResult{std::move(planned->change), std::move(planned->warnings)};

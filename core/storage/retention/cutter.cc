@@ -212,7 +212,7 @@ RetainedUsage Cutter::usage(const TableId& table) const {
   return usage;
 }
 
-Task<AgeSamples> Cutter::ages(TableId table, Timestamp now) {
+Task<AgeSamples> Cutter::ages(TableId table, Timestamp now, std::optional<Timestamp> exact_through) {
   shard_.must_be_home();
   const StoreRef store = shard_.find(table);
   if (!store) co_return AgeSamples{};
@@ -231,7 +231,10 @@ Task<AgeSamples> Cutter::ages(TableId table, Timestamp now) {
       for (const AgeSample& sample : known)
         all.push_back({sample.at, static_cast<uint64_t>(static_cast<double>(sample.bytes) * with_indexes)});
       if (!known.empty() || store->damaged.contains(file.id)) continue;
-      if (may_read && !has_one_age(files, i, context))
+      const bool is_unclear = exact_through
+                                  ? file.oldest != file.newest && (file.oldest <= *exact_through || file.newest > now)
+                                  : !has_one_age(files, i, context);
+      if (may_read && is_unclear)
         unknown = &file;
       else
         all.push_back({file.newest, file.bytes});
@@ -290,6 +293,8 @@ Task<void> Cutter::run() {
       end_split_if_done(*store);
       if (store->retention.retry_at > shard_.env.clock.now()) {
         wake_at = std::min(wake_at, store->retention.retry_at);
+      } else if (first && (next || id <= last) && !store->retention.holds_flushes()) {
+        continue;  // it cannot be the next one, and a keyspace may have thousands that are due
       } else if (is_due(*store)) {
         if (!first) first = store;
         if (!next && id > last) next = store;

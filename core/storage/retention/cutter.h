@@ -55,7 +55,8 @@ class Cutter {
 
   RetainedUsage usage(const TableId& table) const;
   // Reads the files whose statistics do not tell enough, once for each file.
-  Task<AgeSamples> ages(TableId table, Timestamp now);
+  // With `exact_through`, it reads those instead that begin by then or reach into the future.
+  Task<AgeSamples> ages(TableId table, Timestamp now, std::optional<Timestamp> exact_through = {});
 
   // Returns true when the files of a table with max_bytes have changed, and false after end_waits().
   Task<bool> wait_for_change();

@@ -41,9 +41,13 @@ SliceFiles free_slices(const ShardStore& shard, const TableStore& store, const s
 }  // namespace
 
 SliceContext slice_context(const ShardStore& shard, const TableStore& store) {
-  return {.bounds = slice_bounds(store.retention.limits, shard.shard_count),
-          .horizon = store.retention.cut_horizon(),
-          .now = shard.env.clock.wall()};
+  SliceBounds bounds = slice_bounds(store.retention.limits, shard.shard_count);
+  if (store.retention.limits.is_shared) {
+    uint64_t bytes = 0;
+    for (const auto& file : *store.files) bytes += file->statistics().file_bytes;
+    bounds = shared_slice_bounds(bounds, bytes);
+  }
+  return {.bounds = bounds, .horizon = store.retention.cut_horizon(), .now = shard.env.clock.wall()};
 }
 
 SliceFiles slice_files(const ShardStore& shard, const TableStore& store, Timestamp now) {

@@ -68,6 +68,13 @@ SliceBounds slice_bounds(const RetentionLimits& limits, uint16_t shard_count) {
   return bounds;
 }
 
+SliceBounds shared_slice_bounds(SliceBounds of_limits, uint64_t table_bytes) {
+  constexpr uint64_t kSharedSlices = 8, kSharedBytesLeast = 256u << 10;
+  const uint64_t bytes = table_bytes / kSharedSlices;
+  return {std::min(of_limits.bytes, std::max(bytes, kSharedBytesLeast)),
+          bytes < kSharedBytesLeast ? INT64_MAX : of_limits.micros};
+}
+
 void sort_slices(SliceFiles& files, Timestamp now) {
   std::ranges::sort(files, [now](const SliceFile& a, const SliceFile& b) {
     const Timestamp of_a = std::min(a.newest, now), of_b = std::min(b.newest, now);

@@ -20,6 +20,8 @@ struct SliceBounds {  // of one shard
   int64_t micros = INT64_MAX;
 };
 SliceBounds slice_bounds(const RetentionLimits& limits, uint16_t shard_count);
+// For a table that shares its limits with any number of others, and has `table_bytes` in this shard. A small one keeps few files.
+SliceBounds shared_slice_bounds(SliceBounds of_limits, uint64_t table_bytes);
 
 struct SliceFile {
   FileId id;

@@ -4,6 +4,7 @@ import device_access
 import devices
 import history
 import influx_clients
+import keyspace_retention
 import kills
 import line_protocol
 import mqtt
@@ -11,6 +12,7 @@ import mqtt_setup
 import ring
 from suite import run_all
 
-MODULES = (line_protocol, influx_clients, history, mqtt, mqtt_setup, devices, device_access, ring, kills)  # importing them registers their tests
+# Importing them registers their tests.
+MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, device_access, ring, kills)
 
 run_all()

@@ -17,7 +17,7 @@ ALLOWED = [("POST", "/write?db=plant", POINT), ("POST", "/api/v2/write?bucket=pl
            ("POST", "/api/v2/buckets", '{"name": "plant"}'),
            ("POST", "/api/v2/query", 'import "influxdata/influxdb/schema" schema.tagKeys(bucket: "plant")')]
 BEYOND_PROBES = [("GET", "/query?db=plant&q=SELECT+*+FROM+boiler", None), ("POST", "/query", "q=DROP+DATABASE+plant"),
-                 ("POST", "/query", "q=CREATE+DATABASE+plant+WITH+DURATION+1h"),
+                 ("POST", "/query", "q=CREATE+DATABASE+plant+WITH+DURATION+1h"), ("POST", "/query", "q=CREATE+DATABASE+plant+WITH+NAME+other"),
                  ("POST", "/query", "q=CREATE+RETENTION+POLICY+p+ON+plant+DURATION+1h+REPLICATION+1+DEFAULT"),
                  ("POST", "/api/v2/buckets", '{"name": "plant", "retentionRules": [{"everySeconds": 60}]}'),
                  ("POST", "/api/v2/query", 'from(bucket: "plant")')]

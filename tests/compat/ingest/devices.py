@@ -144,7 +144,9 @@ def bridge_with_marked_rounds() -> None:
             node.mqtt(*RULE)
             for sensor in ("dead", "steady"):
                 mosquitto_pub(bridge, "-r", "-q", 1, "-t", f"plant/a/{sensor}", "-m", 7)
-            until("both arrive", lambda: node.mqtt()["stored"] == 2)
+            mosquitto_pub(bridge, "-r", "-q", 1, "-t", "plant/a/outdated", "-m", 7)
+            mosquitto_pub(bridge, "-q", 1, "-t", "plant/a/outdated", "-m", 8)
+            until("all arrive", lambda: node.mqtt()["stored"] == 4)
             node.kill()
             log = node.folder / "mosquitto.log"
             for values in ("7\n7\n", "7\n8\n8\n"):
@@ -155,7 +157,7 @@ def bridge_with_marked_rounds() -> None:
             until("the bridge connects", lambda: node.mqtt()["connections"] > 0 and node.mqtt()["stored"] >= 5)
             mosquitto_pub(bridge, "-q", 1, "-t", "plant/a/last", "-m", 0)
             until("the queue has arrived", lambda: count(node, "plant.readings WHERE site = 'a' AND sensor = 'last'") == 1)
-            for sensor, values in (("dead", [7]), ("steady", [7, 7, 7, 7, 8, 8])):
+            for sensor, values in (("dead", [7]), ("outdated", [7, 8]), ("steady", [7, 7, 7, 7, 8, 8])):
                 stored = node.values(f"SELECT value FROM plant.readings WHERE site = 'a' AND sensor = '{sensor}'")
                 assert stored == [(value,) for value in values], (protocol, sensor, stored)
 

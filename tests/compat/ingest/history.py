@@ -151,3 +151,16 @@ def rejected_history() -> None:
         for wrong, words in ((load(node, "home", "id,v\n1,2\n"), "KEYSPACE.TABLE"), (load(node, "home", text, "--ttl", 5), "--ttl"),
                              (ringlet("import", "home", errors, "--host", node.host, "--port", node.cql_port), "--http-port")):
             assert wrong.code == 2 and words in wrong.err, wrong
+
+
+@test
+def history_warns_of_deletions() -> None:
+    """An import counts the points that a deleted series, range, row or value hides."""
+    with Server() as node:
+        text = "".join(f"m,s={series} v=1 {TIME + i * 10**6}\n" for series in "ab" for i in range(1000))
+        assert "DELETE" not in done(load(node, "plant", text)).err
+        first, of_b = TIME // 10**6, "FROM plant.m WHERE series = 's=b' AND time"
+        node.rows(f"DELETE FROM plant.m WHERE series = 's=a'; DELETE {of_b} < {first + 3};"
+                  f"DELETE {of_b} = {first + 5} AND nanos = 0; DELETE v {of_b} = {first + 7} AND nanos = 0")
+        assert "DELETE hides 1,005 points" in done(load(node, "plant", text)).err
+        assert node.values("SELECT count(v) FROM plant.m") == [(995,)]

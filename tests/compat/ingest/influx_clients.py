@@ -47,16 +47,15 @@ def version_1_clients_start() -> None:
         assert {"home", "iobroker"} <= set(databases(node)) and databases(node, "POST") == databases(node)
         policies = influxql(node, "GET", 'SHOW RETENTION POLICIES ON "iobroker"').has(200).json()["results"][0]["series"][0]
         assert dict(zip(policies["columns"], policies["values"][0], strict=True)).items() >= {"duration": "0s", "default": True}.items()
-        influxql(node, "GET", 'ALTER RETENTION POLICY "autogen" ON "iobroker" DURATION 60s').has(400, "retention with CQL")
+        influxql(node, "GET", 'ALTER RETENTION POLICY "autogen" ON "iobroker" DURATION 60s').has(405, "retention with CQL")
         influxql(node, "GET", "SELECT * FROM m").has(400, "CQL")
-        influxql(node, "POST", "CREATE DATABASE brief WITH DURATION 1d").has(400, "ALTER TABLE")
-        influxql(node, "POST", "CREATE DATABASE brief WITH NAME yearly").has(400, "ringlet import")
+        influxql(node, "POST", "CREATE DATABASE brief WITH DURATION 1y").has(400, "such as 30d")
         assert "brief" not in databases(node)
 
 
 @test
 def version_2_clients_start() -> None:
-    """InfluxDB's Python client takes the steps of ioBroker's start, and a request for retention is refused."""
+    """InfluxDB's Python client takes the steps of ioBroker's start, and sets retention unless that shortens it."""
     with Server() as node, InfluxDBClient(f"http://{node.host}:{node.http_port}", "unused", org="my home") as client:
         assert client.ready().status == "ready" and client.health().status == "pass"
         organization, = client.organizations_api().find_organizations(org="my home")
@@ -71,15 +70,17 @@ def version_2_clients_start() -> None:
             tables = client.query_api().query(f'import "influxdata/influxdb/schema" schema.{function}(bucket: "io-broker")')
             assert [record.get_value() for record in tables[0]] == names
         created.retention_rules = [BucketRetentionRules(every_seconds=3600)]
-        for refused, advice in ((lambda: buckets.update_bucket(created), "ALTER TABLE"),
-                                (lambda: buckets.create_bucket(bucket_name="brief", retention_rules=created.retention_rules), "ALTER TABLE"),
+        for refused, advice in ((lambda: buckets.update_bucket(created), "ALTER KEYSPACE"),
+                                (lambda: buckets.create_bucket(bucket_name="io-broker", retention_rules=created.retention_rules), "shorten"),
                                 (lambda: client.query_api().query("buckets()"), "read with CQL")):
             try:
                 refused()
                 raise AssertionError("the request succeeded")
             except ApiException as error:
                 assert error.status == 400 and advice in error.message, error
-        assert "brief" not in databases(node)
+        brief = buckets.create_bucket(bucket_name="brief", retention_rules=created.retention_rules)
+        brief.retention_rules[0].every_seconds *= 2
+        assert buckets.update_bucket(brief).retention_rules[0].every_seconds == 7200
         for body in ("", "[]", '{"name": 1}', '{"name": "a", "retentionRules": [{"everySeconds": "1"}]}'):
             node.request("POST", "/api/v2/buckets", body).has(400)
 
@@ -100,3 +101,11 @@ def listings_follow_permissions() -> None:
         node.request("POST", "/api/v2/buckets", json.dumps({"name": "new"}), token).has(403)
         for path in ("/query?q=SHOW+DATABASES", "/api/v2/orgs", "/api/v2/buckets"):
             node.request("GET", path, headers={}).has(401)
+
+
+@test
+def refused_table_gets_no_keyspace() -> None:
+    """A write that may create no table leaves no empty keyspace behind."""
+    with Server("--ingest-tables-max", 0) as node:
+        node.write("m v=1").has(400, "--ingest-tables-max")
+        assert "plant" not in databases(node)

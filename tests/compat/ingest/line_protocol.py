@@ -374,3 +374,14 @@ def many_series_in_little_memory():
         assert all(pool.map(send, range(0, 200_000, 12_500)))
         assert node.peak_memory() < 64 << 20, node.peak_memory()
         assert node.values("SELECT count(*), sum(v) FROM plant.m") == [(200_000, sum(range(200_000)))]
+
+
+@test
+def fraction_replaces_integer() -> None:
+    """A fraction and an integer replace each other, also within a request, and only a replaced integer leaves a tombstone."""
+    with Server() as node:
+        for body in ("m v=1i 1", "m v=1.5 1\nm v=2.5 2", "m v=2i 2", "m v=3i 3\nm v=3.5 3\nm v=4.5 4\nm v=4i 4\nm v=5.5 5"):
+            node.write(body).has(204)
+        assert node.values('SELECT v, "v::float" FROM plant.m') == [(None, 1.5), (2, 2.0), (None, 3.5), (4, 4.0), (None, 5.5)]
+        done(node.command("flush"))
+        assert node.request("GET", "/api/v1/tables?find=plant.m").json()["tables"][0]["tombstones"] == 1

@@ -134,6 +134,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   const bool is_binary = column != nullptr && column->type->kind == TypeKind::blob;
   to.is_only_point = format != PayloadFormat::line || !payload.contains('\n');
   to.may_repeat = message.may_repeat;
+  to.may_be_outdated = message.has_marked_rounds;
   to.charts_states = rule.flatten;
   Status added;
   if (payload.empty() && !is_binary) {

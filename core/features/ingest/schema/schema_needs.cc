@@ -61,6 +61,19 @@ Status TableNeeds::add(const std::vector<NeededColumn>& more) {
   return fits;
 }
 
+[[gnu::cold]] std::string InfluxOptions::property() const {
+  std::string entries;
+  const auto add = [&entries](const char* key, const std::string& value) {
+    entries.append(entries.empty() ? "'" : ", '").append(key).append("': '");
+    for (const char c : value) entries.append(c == '\'' ? 2 : 1, c);
+    entries += '\'';
+  };
+  if (!database.empty()) add("database", database);
+  if (policy) add("policy", *policy);
+  if (duration_seconds) add("duration", std::to_string(*duration_seconds) + 's');
+  return entries.empty() ? "" : "influxdb = {" + entries + '}';
+}
+
 Result<std::string> SchemaPlanner::create_keyspace(const std::string& name) const {
   Status allowed = need(schema, who, Permission::create, std::string(kAllKeyspaces));
   if (allowed) allowed = check_limit(schema.keyspaces.size() + 1, kCreatedKeyspacesMax, " keyspaces");

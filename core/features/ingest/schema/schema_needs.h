@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,15 @@ struct TableNeeds {
 
 // Why a table could not be created or changed, by "keyspace.table".
 using SchemaRefusals = std::map<std::string, Error>;
+
+// The keyspace option `influxdb`. What is not given stays as it is.
+struct InfluxOptions {
+  std::string database = {};
+  std::optional<std::string> policy = {};
+  std::optional<uint64_t> duration_seconds = {};  // 0: forever
+
+  std::string property() const;  // as CQL; empty if nothing is given
+};
 
 struct SchemaPlanner {
   const Schema& schema;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/utf8.h"
+#include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/features/ingest/limits.h"
 #include "core/membership/missed_node.h"
@@ -162,7 +163,7 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
       std::min({kBatchBytesMin + source.bytes_left() * kBatchBytesPerInputByte, kBatchBytesMax, batches_.capacity()});
   const ByteSemaphore::Permit permit = co_await batches_.acquire({bytes}, context.deadline);
   if (!permit) co_return fail(Errc::overloaded, "earlier writes are still using the memory for points");
-  const bool reads_all = co_await may_hold_future_data();
+  const bool reads_all = co_await may_hold_future_data() || writer.history;
   std::unique_ptr<Batch> batch = spare_batch_ ? std::move(spare_batch_) : std::make_unique<Batch>();
   for (int round = 1;; ++round) {
     if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
@@ -252,7 +253,7 @@ Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const Batch::Ear
          co_await node_.coordinator(kHome).read(*rows.table, rows.range, factor, level, kRowsExpected, context));
   Status compared;
   Fragment fragment;
-  for (uint32_t seen = 0; compared && seen < kRepeatRowsReadMax;) {
+  for (uint32_t seen = 0; compared && seen < rows.rows_max;) {
     const Result<Step> step = read->stream().next(fragment);
     if (!step) {
       compared = fail(step.error());
@@ -373,6 +374,24 @@ Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& cont
   co_return fits;
 }
 
+// New points usually lie beyond the stored ones, so one slice around them all is read first.
+[[gnu::cold]] Task<Status> Ingest::meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
+                                                    const RequestContext& context) {
+  constexpr size_t kAroundBytesMax = 16u << 10;
+  ReadCommand around{.table = mutation.table, .token = mutation.token, .range = {}, .bytes_max = kAroundBytesMax};
+  append_partition_prefix(mutation.token, mutation.partition_key, around.range.first_prefix);
+  around.range.one_partition = true;
+  around.range.static_row = false;
+  around.range.slices.front() = {mutation.rows.front().position, mutation.rows.back().position + kPositionEnd};
+  Result<FragmentPage> stored = co_await read(around, writer.level, context);
+  if (!stored && stored.error().code == Errc::invalid) stored = co_await read(rows_of(mutation), writer.level, context);
+  // Rows that are too large to compare are still written.
+  if (!stored) co_return stored.error().code == Errc::invalid ? Status{} : fail(std::move(stored).error());
+  if (writer.history) batch.count_deleted(count_deleted_rows(mutation, *stored));
+  delete_replaced(mutation, batch.replaced_integers(), *stored, now);
+  co_return Status{};
+}
+
 Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestContext& context) {
   Shard& shard = node_.shards()[kHome];
   Coordinator& coordinator = node_.coordinator(kHome);
@@ -412,6 +431,8 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
+    if (admitted && (writer.history || !batch.replaced_integers().empty())) [[unlikely]]
+      admitted = co_await meet_stored_rows(batch, mutation, writer, now, context);
     const bool reads_first = reads_all || std::ranges::find(rivals, mutation.table, &HeldWrites::table) != rivals.end();
     if (admitted && reads_first && !writer.history) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
@@ -463,13 +484,31 @@ SchemaPlanner Ingest::planner(const Writer& writer) const {
           settings_.tables_max};
 }
 
-Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer) {
-  if (node_.shards()[kHome].schema->keyspace(name)) co_return Status{};
-  co_return co_await run_statement(planner(writer).create_keyspace(name), writer);
+[[gnu::cold]] Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer, InfluxOptions options) {
+  const SchemaRef& schema = node_.shards()[kHome].schema;
+  if (!schema->keyspace(name)) {
+    if (writer.database != name && node_.catalog().format() >= kKeyspaceOptionsFormat)
+      options.database = writer.database;
+    CO_TRY(std::string create, planner(writer).create_keyspace(name));
+    if (const std::string property = options.property(); !property.empty()) create += " AND " + property;
+    CO_TRY_STATUS(co_await run_statement(std::move(create), writer));
+    options.database.clear();
+  }
+  if (const KeyspaceRef known = schema->keyspace(name)) {
+    if (options.policy == known->options.policy) options.policy.reset();
+    if (options.duration_seconds == known->options.max_age_seconds) options.duration_seconds.reset();
+  }
+  const std::string property = options.property();
+  if (property.empty()) co_return Status{};
+  co_return co_await run_statement("ALTER KEYSPACE " + quote_if_needed(name) + " WITH " + property, writer);
 }
 
-Task<Status> Ingest::create_or_alter(const TableNeeds& needs, const Writer& writer) {
-  CO_TRY_STATUS(co_await create_keyspace(needs.table->keyspace, writer));
+[[gnu::cold]] Task<Status> Ingest::create_or_alter(const TableNeeds& needs, const Writer& writer) {
+  if (const std::string& keyspace = needs.table->keyspace; !node_.shards()[kHome].schema->keyspace(keyspace)) {
+    CO_TRY_STATUS(planner(writer).create_keyspace(keyspace));
+    CO_TRY_STATUS(planner(writer).create_or_alter(needs));  // a table that is refused gets no keyspace
+    CO_TRY_STATUS(co_await create_keyspace(keyspace, writer));
+  }
   co_return co_await run_statement(planner(writer).create_or_alter(needs), writer);
 }
 

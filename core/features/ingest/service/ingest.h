@@ -57,7 +57,8 @@ class Ingest final : public Service {
   explicit Ingest(Node& node);  // which owns it
 
   Task<Status> store(PointSource& source, const Writer& writer);
-  Task<Status> create_keyspace(std::string name, const Writer& writer);  // does nothing if it exists
+  // Gives an existing one the options, and does nothing if it has them.
+  Task<Status> create_keyspace(std::string name, const Writer& writer, InfluxOptions options = {});
   Task<Status> create_or_alter(const TableNeeds& needs, const Writer& writer);
 
   int64_t arrival_ns();
@@ -86,6 +87,8 @@ class Ingest final : public Service {
   Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<Status> check_growth(Mutation& mutation, const RequestContext& context);
+  Task<Status> meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
+                                const RequestContext& context);
   Task<bool> may_hold_future_data();
   Task<Result<std::vector<HeldWrites>>> held_writes(const Batch& batch);
   Task<Result<std::optional<Outranked>>> find_outranked(Mutation& mutation, Consistency level, Instant all_until,

@@ -25,6 +25,19 @@ TEST_SUITE("ingest") {
     CHECK_EQ(parsed("CREATE RETENTION POLICY y ON home DURATION 0s REPLICATION 1"), "policy home/y with options");
   }
 
+  TEST_CASE("InfluxQL: a duration is never read as shorter than it is") {
+    const auto duration = [](const char* text) {
+      return parse_influxql(std::string("ALTER RETENTION POLICY p ON d SHARD DURATION 1h DURATION ") + text)
+          .value_or(InfluxStatement{})
+          .duration_seconds;
+    };
+    CHECK(duration("1w1d1h1m1s") == 694861u);
+    CHECK(duration("1500ms") == 2u);
+    for (const char* text : {"inf", "0s", "18446744073709551615w"}) CHECK(duration(text) == 0u);
+    for (const char* text : {"", "1", "d", "-1d", "1.5h", "6M", "1month", "9d DURATION 1s"})
+      CHECK_FALSE(duration(text));
+  }
+
   TEST_CASE("InfluxQL: other statements, and several, are not taken for one that is known") {
     for (const char* text :
          {"", ";", "CREATE DATABASE", "CREATE DATABASE a b", "CREATE DATABASE \"a", "CREATE DATABASE=1 5",

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/data/retention_limits.h"
+#include "core/features/retention/disk_forecast.h"
 #include "core/features/retention/retention_record.h"
 #include "core/query/retention_rules.h"
 #include "core/replication/rpc/messages.h"
@@ -35,6 +36,37 @@ TEST_CASE("retention: the option has golden bytes, and needs format version 2") 
   const Status early = check_retention(command, FormatVersion{1});
   REQUIRE_FALSE(early);
   CHECK_NE(early.error().detail.find("ringlet ring finalize"), std::string::npos);
+}
+
+TEST_CASE("retention: a keyspace's options have golden bytes, and need format version 3") {
+  const CatalogCommand command{{}, {PutKeyspace{"k", {}, true, {1u << 20, 60, "d", "p"}}}};
+  Bytes bytes;
+  ByteWriter out(bytes);
+  encode_command(command, out);
+  CHECK_EQ(to_hex(bytes), "0300010f016b0001d000003c01640170");
+  CHECK_FALSE(ringlet::apply(CatalogState{.format = FormatVersion{2}}, command));
+  CatalogState state = ringlet::apply(CatalogState{.format = FormatVersion{3}}, decode_command(bytes).value()).value();
+  bytes.clear();
+  encode_keyspace(*state.schema->keyspace("k"), out);
+  CHECK_EQ(to_hex(bytes), "02016b010000d000003c01640170");
+  for (size_t size = 0; size <= bytes.size(); ++size) {
+    ByteReader in(BytesView(bytes).substr(0, size));
+    CHECK_EQ(decode_keyspace(in).has_value(), size == bytes.size());
+  }
+  const auto table = std::make_shared<Table>(Table{.keyspace = "k", .name = "t"});
+  set_retention_limits(table->options, {.is_shared = true});
+  const CatalogCommand join{state.schema->version, {PutTable{table}}};
+  CHECK_EQ(to_hex(ringlet::apply(state, join)->schema->table("k", "t")->options.extensions.at("ringlet.retention")),
+           "d000003c01");
+  state.format = FormatVersion{2};
+  CHECK_FALSE(ringlet::apply(state, join));
+}
+
+TEST_CASE("retention: the forecast counts a shared max_bytes once") {
+  const std::vector<TableGrowth> tables(
+      10, {.bytes_per_day = 1, .bytes_left = 99, .shared_in = "k", .bytes = 1, .shared_max_bytes = 100});
+  CHECK_FALSE(days_until_full(tables, 91));
+  CHECK_EQ(days_until_full(tables, 80).value_or(0), doctest::Approx(8));
 }
 
 TEST_CASE("retention: the stored record has golden bytes, and no part of it decodes") {

@@ -1,0 +1,24 @@
+// What the stored rows mean for a mutation of points: which integers its fractions replace, and which points a deletion hides. Pure.
+//
+// Always holds
+//   - only a stored value gets a tombstone, because one for every fraction would make reads of the series fail
+#pragma once
+
+#include <span>
+
+#include "core/data/mutation.h"
+#include "core/replication/fragment_page.h"
+
+namespace ringlet::ingest {
+
+struct ReplacedCell {
+  size_t row;  // of the mutation, which has no cell of the column there
+  ColumnId column;
+};
+
+// `stored` is a forward read of the partition that covers the mutation's rows. `cells` are in the order of the rows.
+void delete_replaced(Mutation& mutation, std::span<const ReplacedCell> cells, const FragmentPage& stored, Seconds now);
+// The rows of which a stored deletion hides at least one value.
+uint32_t count_deleted_rows(const Mutation& mutation, const FragmentPage& stored);
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,157 @@
+// The part of Retention that keeps tables within max_bytes. The tables that follow a keyspace count as one, and get the same horizon.
+#include "core/base/numbers.h"
+#include "core/data/retention_limits.h"
+#include "core/features/retention/horizon_plan.h"
+#include "core/features/retention/retention.h"
+#include "core/storage/retention/cutter.h"
+#include "core/storage/retention/slice_plan.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kEvictionWarningEvery = seconds(3600);
+// Flushes wait above this share of max_bytes. One more slice of flushes and one that a cut rewrites still fit into 120 percent.
+constexpr uint64_t kRoomPercent = 103;
+constexpr size_t kSharedSamplesMax = 8192, kThinnedSamples = 2048;
+
+}  // namespace
+
+// One max_bytes, and the tables that count toward it.
+struct Retention::Budget {
+  struct Member {
+    TableRef table;
+    Timestamp horizon = kNoTimestamp;  // when it was measured
+  };
+  RetentionLimits limits;
+  std::vector<Member> members = {};
+  RetainedUsage total = {};
+};
+
+Task<void> Retention::keep_sizes() {
+  std::vector<Budget> budgets;
+  size_t shared = SIZE_MAX;  // the last such budget; the tables come by keyspace
+  sized_tables_ = 0;
+  for (const TableRef& table : limited_tables()) {
+    const RetentionLimits limits = retention_limits(table->options);
+    if (limits.max_bytes == 0) continue;
+    ++sized_tables_;
+    if (!limits.is_shared || shared == SIZE_MAX || budgets[shared].members.front().table->keyspace != table->keyspace) {
+      if (limits.is_shared) shared = budgets.size();
+      budgets.push_back({limits});
+    }
+    (limits.is_shared ? budgets[shared] : budgets.back()).members.push_back({table});
+  }
+  for (Budget& budget : budgets)
+    if (!looks_.is_stopping()) co_await keep_size(budget);
+}
+
+// Also tells the shards how much they may flush.
+Task<void> Retention::measure(Budget& budget) {
+  for (Budget::Member& member : budget.members) member.horizon = parts_.holds.horizon(member.table->id);
+  RetainedUsage& total = budget.total;
+  std::vector<TableId> with_duplicates;
+  auto add = [&](Shard& shard) -> Task<void> {
+    for (const Budget::Member& member : budget.members) {
+      const RetainedUsage usage = shard.engine.cutter().usage(member.table->id);
+      total.bytes += usage.bytes;
+      total.bytes_on_disk += usage.bytes_on_disk;
+      total.duplicate_bytes += usage.duplicate_bytes;
+      total.is_cutting |= usage.is_cutting;
+      total.is_stuck |= usage.is_stuck;
+      if (usage.duplicate_bytes > 0) with_duplicates.push_back(member.table->id);
+    }
+    co_return;
+  };
+  co_await parts_.shards.visit_all(add);
+  const uint64_t max_bytes = budget.limits.max_bytes;
+  const int64_t room = static_cast<int64_t>(max_bytes / 100 * kRoomPercent) - static_cast<int64_t>(total.bytes_on_disk);
+  auto grant = [&](Shard& shard) -> Task<void> {
+    for (const Budget::Member& member : budget.members)
+      if (!looks_.is_stopping()) shard.engine.cutter().grant_room(member.table->id, room / parts_.shards.count());
+    if (total.bytes > max_bytes)
+      for (const TableId& table : with_duplicates) shard.engine.cutter().remove_duplicates(table);
+    co_return;
+  };
+  co_await parts_.shards.visit_all(grant);
+  MUST(total.duplicate_bytes <= total.bytes);
+  total.bytes -= total.duplicate_bytes;
+}
+
+// What is below the horizon of its own table has kNoTimestamp.
+Task<AgeSamples> Retention::sample(const Budget& budget, Timestamp now, std::optional<Timestamp> exact_through) {
+  AgeSamples samples;
+  auto add = [&](Shard& shard) -> Task<void> {
+    for (const Budget::Member& member : budget.members) {
+      if (looks_.is_stopping()) break;
+      if (budget.limits.is_shared && samples.size() > kSharedSamplesMax)
+        thin_samples(samples, (budget.total.bytes + budget.total.duplicate_bytes) / kThinnedSamples);
+      const AgeSamples ages = co_await shard.engine.cutter().ages(member.table->id, now, exact_through);
+      for (const AgeSample& age : ages) samples.push_back({age.at < member.horizon ? kNoTimestamp : age.at, age.bytes});
+    }
+  };
+  co_await parts_.shards.visit_all(add);
+  co_return samples;
+}
+
+Task<void> Retention::keep_size(Budget& budget) {
+  const bool held_other_rows = parts_.holds_rows_of_others();
+  co_await measure(budget);
+  const RetainedUsage& total = budget.total;
+  if (total.bytes <= budget.limits.max_bytes || total.is_cutting || held_other_rows || parts_.holds_rows_of_others())
+    co_return;
+
+  read_clocks();
+  const SizeFacts facts{budget.limits.max_bytes, total.bytes, Timestamp{kNoTimestamp.raw + 1},
+                        parts_.time.horizon_limit(), total.is_stuck};
+  // The files of many small tables all cover the same time, so their statistics only tell which ones have to be read.
+  std::optional<Timestamp> exact_through;
+  if (budget.limits.is_shared) exact_through = latest_cut(co_await sample(budget, facts.now, kNoTimestamp), facts);
+  const SizePlan plan = plan_for_size(co_await sample(budget, facts.now, exact_through), facts);
+  HorizonMap wanted;
+  for (const auto& [table, horizon] : budget.members) {
+    // The plan is void if a limit was altered or a peer raised a horizon meanwhile.
+    const TableRef current = schema().table(table->keyspace, table->name);
+    if (!current || current->id != table->id || retention_limits(current->options) != budget.limits) co_return;
+    if (parts_.holds.horizon(table->id) != horizon || looks_.is_stopping()) co_return;
+    if (plan.horizon > std::max(horizon, facts.horizon)) wanted[table->id] = plan.horizon;
+  }
+  if (!wanted.empty()) co_await raise(std::move(wanted), Source::own_limits);
+  if (plan.eviction) co_await evict(budget, *plan.eviction);
+}
+
+Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
+  const Table& first = *budget.members.front().table;
+  if (Instant& next = warned_of_eviction_[first.id]; next <= parts_.env.clock.now()) {
+    next = parts_.env.clock.now() + kEvictionWarningEvery;
+    parts_.env.log.warning(
+        "retention",
+        (budget.limits.is_shared ? "the keyspace " + first.keyspace : first.keyspace + "." + first.name) +
+            " exceeds its max_bytes of " + byte_size(budget.limits.max_bytes) + ", and most of its rows " +
+            (eviction.keep_from == kNoTimestamp
+                 ? "have write timestamps in the future, from a clock that is or was ahead"
+                 : "have the same write timestamp, from `ringlet clock repair` or from a writer that repeats it") +
+            ". The rows that arrived first are evicted");
+  }
+  const double part = static_cast<double>(eviction.bytes) / static_cast<double>(budget.total.bytes);
+  auto request = [&](Shard& shard) -> Task<void> {
+    // An eviction takes whole files. Small tables therefore take turns, or each would lose its only one.
+    double owed = 0;
+    for (const Budget::Member& member : budget.members) {
+      const RetainedUsage usage = shard.engine.cutter().usage(member.table->id);
+      const AgeSamples ages = co_await shard.engine.cutter().ages(member.table->id, Timestamp{INT64_MAX}, kNoTimestamp);
+      const auto is_evicted = [&](const AgeSample& age) {
+        return age.at < eviction.keep_from || age.at > eviction.keep_through;
+      };
+      if (budget.limits.is_shared && std::ranges::none_of(ages, is_evicted)) continue;
+      const uint64_t bytes = usage.bytes - usage.duplicate_bytes;
+      owed += part * static_cast<double>(bytes);
+      if (owed < 1) continue;
+      shard.engine.cutter().evict(member.table->id,
+                                  {eviction.keep_from, eviction.keep_through, static_cast<uint64_t>(owed)});
+      owed = std::min(0.0, owed - static_cast<double>(std::min(bytes, 2 * shared_slice_bounds({}, bytes).bytes)));
+    }
+  };
+  co_await parts_.shards.visit_all(request);
+}
+
+}  // namespace ringlet
