@@ -14,8 +14,8 @@ constexpr std::string_view kRetentionSetting = "retention";
 constexpr Duration kRetentionLookEvery = seconds(10);
 constexpr Duration kUntrustedLookEvery = seconds(1);  // such a clock may be set shortly before the power goes
 constexpr int64_t kSecondMicros = 1'000'000;
-// A look visits every table, so with many of them it does not follow each flush.
-constexpr size_t kTablesPerPauseMilli = 10, kPauseMillisMax = 250;
+// A look visits every table, so with many of them it follows neither each flush nor each check of the clock.
+constexpr size_t kManyTables = 10, kTablesPerPauseMilli = 2, kPauseMillisMax = 1000;
 
 // Writes create tables and columns by the thousand, which all wait for the same look.
 bool only_extends_keyspaces(const Schema& before, const Schema& after) {
@@ -87,6 +87,7 @@ Task<void> Retention::on_catalog_change(const CatalogState& before, const Catalo
   if (looks_.is_stopping() || (horizons_.empty() && limited_tables().empty())) co_return;
   read_clocks();
   co_await raise(horizons_by_age(), Source::own_limits);
+  measure_at_ = {};
   looks_.wake();
 }
 
@@ -103,8 +104,10 @@ Task<void> Retention::watch(Shard& shard) {
     co_await shard.executor.hop();
     has_changed = co_await shard.engine.cutter().wait_for_change();
     co_await home.hop();
+    measure_at_ = {};
     looks_.wake();
-    if (const size_t pause = std::min(sized_tables_ / kTablesPerPauseMilli, kPauseMillisMax); pause > 0 && has_changed)
+    const size_t pause = std::min(sized_tables_ / kTablesPerPauseMilli, kPauseMillisMax);
+    if (sized_tables_ >= kManyTables && has_changed)
       co_await home.sleep_until(parts_.env.clock.now() + millis(static_cast<int64_t>(pause)));
   }
 }
@@ -115,6 +118,8 @@ Task<void> Retention::look() {
   read_clocks();
   if (is_lowering_due()) lowerings_.wake();
   co_await raise(horizons_by_age(), Source::own_limits);
+  if (sized_tables_ >= kManyTables && parts_.env.clock.now() < measure_at_) co_return;
+  measure_at_ = parts_.env.clock.now() + kRetentionLookEvery;
   co_await keep_sizes();
 }
 
@@ -143,15 +148,19 @@ std::vector<TableRef> Retention::limited_tables() const {
 // whenever they were created.
 HorizonMap Retention::horizons_by_age() {
   HorizonMap wanted;
+  std::map<uint64_t, Timestamp> aged_below;  // by max_age
   for (const TableRef& table : limited_tables()) {
     const RetentionLimits limits = retention_limits(table->options);
     if (limits.max_age_seconds == 0) continue;
     const int64_t step = slice_bounds(limits, 1).micros;
-    if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
-    if (!parts_.time.is_trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
+    const auto [aged, is_first] = aged_below.try_emplace(limits.max_age_seconds);
+    if (is_first) {
+      if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
+      if (!parts_.time.is_trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
+    }
     if (lacks_schema_) continue;
-    const Timestamp aged = parts_.time.aged_below(static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
-    const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));
+    if (is_first) aged->second = parts_.time.aged_below(static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
+    const Timestamp target = std::min(aged->second, parts_.holds.needed_from(table->id, table->options.cdc));
     if (target.raw <= 0) continue;
     const int64_t due_below = limits.is_shared ? target.raw - target.raw % step : target.raw - step + 1;
     if (parts_.holds.horizon(table->id).raw < due_below) wanted[table->id] = target;

@@ -81,6 +81,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   bool is_stored_ = true;  // horizons_ and the time service's memory are in metadata.db
   std::map<TableId, Instant> warned_of_eviction_;
   size_t sized_tables_ = 0;  // with max_bytes, at the last look
+  Instant measure_at_{};     // if they are many, unless files or the schema change earlier
   Semaphore raising_{1};
   PeriodicTask looks_, lowerings_;
   Event lowered_;

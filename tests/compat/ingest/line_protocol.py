@@ -175,11 +175,11 @@ def fractions_reach_rollups_and_uplinks():
     """The sibling column of an integer field is rolled up and forwarded, with the whole numbers that follow."""
     with Server() as node, Server() as hub:
         node.write("m v=1i 0", "db=plant&precision=s").has(204)
-        done(node.command("rollup", "add", "plant.m", "--keep", "avg"))
+        done(node.command("rollup", "add", "plant.m", "--every", "2s", "--keep", "avg"))
         done(node.command("uplink", "add", "hub", "--to", f"{hub.host}:{hub.cql_port}", "--table", "plant.m", "--create-table"))
         node.write("m v=1.5 60\nm v=3i 61", "db=plant&precision=s").has(204)
         assert node.values('SELECT v, "v::float" FROM plant.m') == [(1, None), (None, 1.5), (3, 3.0)]
-        until("the window is written", lambda: any(2.25 in row for row in node.values("SELECT * FROM plant.m_60s")))
+        until("the window is written", lambda: any(2.25 in row for row in node.values("SELECT * FROM plant.m_2s")))
         until("the fraction arrives", lambda: any(1.5 in row for row in hub.values("SELECT * FROM plant.m")))
 
 
