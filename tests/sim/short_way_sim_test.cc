@@ -113,7 +113,8 @@ TEST_CASE("sim: reads that are under way during a TRUNCATE succeed, or get an er
     bool is_done = false;
     const auto read = [&](size_t reader) -> Task<void> {
       const std::string text = "SELECT v FROM k.t WHERE k = " + to_string(reader);
-      for (PreparedClient client; !is_done;) {
+      while (!is_done) {
+        PreparedClient client;
         const auto rows = co_await (reader % 2 == 0 ? client.run(scene.cluster, reader % 3, text, Consistency::quorum)
                                                     : scene.cluster.query(reader % 3, text));
         if (!rows)
