@@ -27,12 +27,13 @@ function limitField(label, units, current) {
   };
 }
 
-/** @param {{ keyspace: string, table: string, sstable_bytes: number, oldest_write_ms: number | null, retention: { max_bytes: number, max_age_seconds: number } | null }} table */
+/** @param {{ keyspace: string, table: string, sstable_bytes: number, oldest_write_ms: number | null, retention: { max_bytes: number, max_age_seconds: number, shared: boolean } | null }} table */
 export function setRetention(table) {
   const age = limitField("Maximum age", ageUnits, table.retention?.max_age_seconds ?? 0),
     size = limitField("Maximum size on each node", sizeUnits, table.retention?.max_bytes ?? 0),
     warning = h("p", { class: "warned", role: "status", hidden: true }, "The table already exceeds this limit. Saving deletes its oldest rows, and that cannot be undone.");
-  const about = h("p", {}, "The oldest rows are removed first. A row's age counts from when it was written, not from its time column.");
+  const about = h("p", {}, "The oldest rows are removed first. A row's age counts from when it was written, not from its time column.",
+    table.retention?.shared ? " This table shares its keyspace's limits, which ALTER KEYSPACE changes. Saving gives it limits of its own instead." : "");
   const made = form(["Retention of ", say(`${table.keyspace}.${table.table}`)], [about, age, size, warning], "Save", async () => {
     const limits = [age.value() > 0 && `'max_age': '${age.text()}'`, size.value() > 0 && `'max_bytes': '${size.text()}'`].filter(Boolean);
     await ask("/api/v1/query", { text: `ALTER TABLE ${quoted(table.keyspace)}.${quoted(table.table)} WITH retention = {${limits.join(", ")}}` });

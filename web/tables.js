@@ -242,7 +242,7 @@ async function tableView(keyspace, name) {
     [table.sstables > 0 && short(table.rows_stored), `${plural(table.rows_stored, "row")} in files`],
     [table.tombstones > 0 && short(table.tombstones), plural(table.tombstones, "tombstone")],
     [ageOf(table), "since the oldest write"],
-    [limitsOf(table.retention), "kept at most"],
+    [limitsOf(table.retention), table.retention?.shared ? "kept at most by the keyspace" : "kept at most"],
   ].filter(([figure]) => figure);
   const definition = async () => {
     const { rows: lines } = await ask("/api/v1/query", { text: `DESCRIBE TABLE ${key}` });

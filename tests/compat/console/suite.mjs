@@ -262,6 +262,13 @@ test("The tables show their oldest data, their retention and when the disk is fu
   await page.getByRole("searchbox").fill(`${space}.limited`);
   await page.getByRole("row", { name: /limited.*5 d/ }).getByRole("link").click();
   await page.getByText(/30 d.*kept at most/).waitFor();
+  await cql(`CREATE KEYSPACE ${space}_kept WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1} AND retention = {'max_age': '9d'}`);
+  await cql(`CREATE TABLE ${space}_kept.limited (id int PRIMARY KEY) WITH retention = {'keyspace': true}`);
+  await page.goto(page.url().replace(`/${space}`, `/${space}_kept`));
+  await page.getByText(/9 d.*kept at most by the keyspace/).waitFor();
+  await page.getByRole("button", { name: "Retention" }).click();
+  await page.getByText("Saving gives it limits of its own").waitFor();
+  await cql(`DROP KEYSPACE ${space}_kept`);
 });
 
 // The node waits ten seconds for a body, so these requests begin before all tests.
