@@ -68,6 +68,9 @@ Result<ImportSummary> Importer::import_file(const ImportOptions& options) {
   TRY_STATUS(kept);
   if (options.keeps_marks && importer.source_.input().can_go_on()) remove_mark(mark_path(options.file.path));
   importer.warn_of_retention();
+  if (importer.had_table_ && importer.source_.annotated())
+    importer.tell("each row was written at its own time, so any later DELETE or write of that row in " + options.table +
+                  " wins over it");
   TRY_STATUS(distinct);
   return ImportSummary{importer.acknowledged_, importer.refused_, resumed_at, importer.progress_.seconds()};
 }
@@ -142,6 +145,7 @@ Status Importer::prepare() {
 
 Result<TableFacts> Importer::find_table(CqlClient& client) {
   auto facts = facts_of(client, table_);
+  had_table_ = facts.has_value();
   if (facts && options_.creates_table) repeated_keys_.emplace();
   if (facts || facts.error().code != Errc::not_found || !options_.proposes_table) return facts;
   TRY(const bool fits_all_rows, create_missing_table(client, table_, source_, options_));

@@ -134,7 +134,7 @@ class Importer {
   std::chrono::steady_clock::time_point began_;  // when the node gave mark_.first_timestamp
   int64_t oldest_timestamp_ = INT64_MAX;
   std::optional<RepeatedKeys> repeated_keys_;
-  bool is_key_guessed_ = false;  // from the first rows of a pipe
+  bool is_key_guessed_ = false, had_table_ = false;  // from the first rows of a pipe
   std::vector<std::string> told_;
   bool keeps_marks_ = true, has_mark_ = false;
   ValueNotes notes_;

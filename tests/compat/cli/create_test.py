@@ -122,7 +122,7 @@ def annotated_csv_merges_and_rounds_nothing():
         refused(load("cli_flux_odd.t", block("double", [first], [row.format(1)]) + block("double", [second], [row.format(2)])), "would share")
     refused(load("cli_flux_odd.t", block("double", ["nanos"], [row.format(1)])), "column nanos")
     done(load("cli_flux_odd.t", block("double", ["room"], [row.format(1.5)])))
-    done(load("cli_flux_odd.t", block("long", ["room"], [row.format(2**60)])))
+    assert "any later DELETE" in done(load("cli_flux_odd.t", block("long", ["room"], [row.format(2**60)]))).err
     large = block("long", ["room"], [row.format(2**53 + 1)])
     refused(load("cli_flux_odd.t", large), "would round", '"_value_bigint"')
     done(cql('ALTER TABLE cli_flux_odd.t ADD "_value_bigint" bigint'))
