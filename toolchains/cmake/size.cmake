@@ -25,6 +25,14 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
   set_source_files_properties(${cold_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE}")
 endif()
 
+# The innermost loops, which run for each cell, keep Clang's own threshold for inlining (flags.cmake).
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
+  set(innermost core/base core/data core/env core/storage/columns core/storage/log core/storage/memtable core/storage/stream core/time net/cql)
+  list(TRANSFORM innermost REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
+  file(GLOB innermost_sources CONFIGURE_DEPENDS ${patterns})
+  set_source_files_properties(${innermost_sources} PROPERTIES COMPILE_OPTIONS -mllvm=-inlinedefault-threshold=225)
+endif()
+
 # Under a sanitizer, these folders run for less time than optimising them takes.
 if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
   set(unoptimised cli net/admin net/client core/features/dataset core/features/lake core/legacy core/node/offline core/query/ddl)
