@@ -124,7 +124,7 @@ Result<TableRef> new_table(const Table& from, const std::string& keyspace, const
   const KeyspaceRef there = schema.keyspace(keyspace);
   auto limited = with_keyspace_limits(*table, there ? there->options : saved.options);
   if (name == from.name) return limited ? limited : table;
-  if (limited || retention_limits(table->options).is_shared) set_own_retention(table->options);
+  if (follows_keyspace(*table)) set_own_retention(table->options);
   return table;
 }
 

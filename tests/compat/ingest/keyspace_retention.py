@@ -63,6 +63,9 @@ def keyspace_limits_created_tables() -> None:
         refused(node.command("restore", "unlimited", "plant.m"), "retention of plant.m")
         done(node.command("restore", "unlimited", "plant.m", "--as", "plant.copy"))
         assert len(node.values("SELECT v FROM plant.copy")) == 2
+        done(node.command("restore", "unlimited", "plant.m", "--as", "twin.copy"))
+        node.rows("ALTER KEYSPACE twin WITH retention = {'max_age': '7d'}")
+        assert len(node.values("SELECT v FROM twin.copy")) == 2
         done(node.command("rollup", "add", "plant.later", "--every", "1h"))
         assert {days for name, days in limits(node).items() if name not in wanted} == {0}
 
