@@ -50,7 +50,7 @@ export async function restoreFrom(source) {
     meaning = h("p", { class: "quiet" }, ways.merge[1]),
     roles = checkField("Also restore roles and their passwords", true),
     uplinks = checkField("Also restore uplinks", true),
-    incomplete = checkField("Restore the readable data even if files are corrupt or missing"),
+    incomplete = checkField("Allow an incomplete restore, if files are corrupt or missing or retention removes rows"),
     running = h("p", { role: "status" }),
     unreadable = backups.filter(({ problem }) => problem).map(({ name, problem }) => h("p", { class: "warned" }, say(`${name} cannot be read: ${problem}`)));
 

@@ -133,7 +133,7 @@ function restore(snapshot, backups, began) {
       ),
       backups && snapshot.backup_run > 0 && h("label", {}, since, h("span", {}, "Include later incremental backups")),
       backups && snapshot.backup_run > 0 && h("div", {}, h("label", { for: "until" }, "Ignore changes after this time in UTC (optional, not with a merge)"), until),
-      h("label", {}, incomplete, h("span", {}, "Restore the readable data even if files are corrupt or missing")),
+      h("label", {}, incomplete, h("span", {}, "Allow an incomplete restore, if files are corrupt or missing or retention removes rows")),
     ],
     [
       [
