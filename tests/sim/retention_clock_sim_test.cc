@@ -30,6 +30,23 @@ TEST_CASE("sim: rows that an unset clock has stamped age from when it is set") {
   });
 }
 
+TEST_CASE("sim: after an outage with an untrusted clock, max_bytes still removes the oldest rows first") {
+  for (const uint64_t seed : {1, 2})
+    on_gateway(seed, {}, [](Gateway& g) -> Task<void> {
+      g.world.clock.set_synchronized(false);
+      co_await g.begin(g.world.seed == 1 ? "'max_bytes': '1M'" : "'keyspace': true");
+      co_await g.run("ALTER KEYSPACE k WITH retention = {'max_bytes': '1M'}");
+      co_await g.write(150);
+      g.world.clock.jump_wall(seconds(86400));
+      co_await g.cut_power(1, 1);
+      co_await g.write(900);
+      co_await g.pass(seconds(20));
+      CHECK_GT(check_newest(co_await g.readings(), 1050), 350);
+      CHECK_LE(sstable_bytes(g.world.disk), kLimitBytes);
+      CHECK_LT(g.horizon().raw, g.world.clock.wall().raw - kHourMicros);
+    });
+}
+
 TEST_CASE("sim: retention removes nothing for a clock that jumps ahead and back") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     g.world.clock.set_synchronized(false);

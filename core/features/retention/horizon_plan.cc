@@ -47,7 +47,10 @@ SizePlan plan_for_size(AgeSamples samples, SizeFacts facts) {
       break;
     }
     freed += tied;
-    plan.horizon = Timestamp{at.raw + 1};
+    if (at < facts.horizon_limit)
+      plan.horizon = Timestamp{at.raw + 1};
+    else
+      plan.evict_below = Timestamp{at.raw + 1};
   }
   return plan;
 }

@@ -11,14 +11,17 @@ namespace ringlet {
 struct SizeFacts {
   uint64_t max_bytes = 0, bytes = 0;
   Timestamp horizon = kNoTimestamp;
-  Timestamp now;  // the horizon never passes it, or new writes would be lost
+  Timestamp now;  // later timestamps are from the future
   bool is_stuck =
       false;  // a cut has failed. The rows that it would remove do not count, or a full disk would raise the horizon
+  // The horizon never passes it, or writes would be lost if the clock is set back. It trails `now` for a while after an outage.
+  Timestamp horizon_limit{INT64_MAX};
 };
 
 struct SizePlan {
   Timestamp horizon = kNoTimestamp;  // never lower than before
   std::optional<Eviction> eviction;
+  std::optional<Timestamp> evict_below;  // the oldest rows, where the horizon may not go yet
 };
 
 // Brings a table that exceeds max_bytes a little below it. Timestamps decide wherever they can. They cannot if most rows are from the

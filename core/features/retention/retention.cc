@@ -127,13 +127,17 @@ void Retention::read_clocks() {
   const RetentionPeers peers = parts_.peers();
   lacks_schema_ = peers.has_newer_schema;
   if (parts_.time.review(peers.clocks)) is_stored_ = false;
-  for (uint16_t s = 0; s < parts_.shards.count(); ++s)
-    if (const auto drivers = parts_.shards[ShardId{s}].timestamps.slow_drivers();
-        drivers && parts_.time.observe_drivers(*drivers))
+  present_ = parts_.time.now();
+  if (peers.clocks.is_in_ring) present_ = std::min(present_, peers.clocks.latest.value_or(Timestamp{0}));
+  for (uint16_t s = 0; s < parts_.shards.count(); ++s) {
+    const auto drivers = parts_.shards[ShardId{s}].timestamps.slow_drivers();
+    if (drivers) present_ = Timestamp{0};
+    if (drivers && parts_.time.observe_drivers(*drivers))
       parts_.env.log.warning(
           "clock",
           "this node's clock jumped forward, but the clocks of its drivers did not. max_age follows the drivers "
           "while they write, but a restart can remove their rows early. Correct the wrong clock first");
+  }
 }
 
 std::vector<TableRef> Retention::limited_tables() const {

@@ -77,6 +77,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<Status> commit_lowering(const Table& table, Timestamp from);
 
   const Parts parts_;
+  Timestamp present_{0};  // of new writes, unless the peers or the drivers contradict this node's clock
   HorizonMap horizons_;
   bool is_stored_ = true;  // horizons_ and the time service's memory are in metadata.db
   std::map<TableId, Instant> warned_of_eviction_;

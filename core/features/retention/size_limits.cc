@@ -101,8 +101,9 @@ Task<void> Retention::keep_size(Budget& budget) {
     co_return;
 
   read_clocks();
-  const SizeFacts facts{budget.limits.max_bytes, total.bytes, Timestamp{kNoTimestamp.raw + 1},
-                        parts_.time.horizon_limit(), total.is_stuck};
+  const Timestamp limit = parts_.time.horizon_limit();
+  const SizeFacts facts{budget.limits.max_bytes,   total.bytes,    Timestamp{kNoTimestamp.raw + 1},
+                        std::max(limit, present_), total.is_stuck, limit};
   // The files of many small tables all cover the same time, so their statistics only tell which ones have to be read.
   std::optional<Timestamp> exact_through;
   if (budget.limits.is_shared) exact_through = latest_cut(co_await sample(budget, facts.now, kNoTimestamp), facts);
@@ -117,6 +118,12 @@ Task<void> Retention::keep_size(Budget& budget) {
   }
   if (!wanted.empty()) co_await raise(std::move(wanted), Source::own_limits);
   if (plan.eviction) co_await evict(budget, *plan.eviction);
+  auto evict_oldest = [&](Shard& shard) -> Task<void> {
+    for (const Budget::Member& member : budget.members)
+      shard.engine.cutter().evict(member.table->id, {.keep_from = *plan.evict_below, .bytes = UINT64_MAX});
+    co_return;
+  };
+  if (plan.evict_below) co_await parts_.shards.visit_all(evict_oldest);
 }
 
 Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
