@@ -71,6 +71,9 @@ void Engine::alter_table(TableRef table) {
       if (store->active->empty()) store->active = std::make_shared<Memtable>(store->table);
       if (!store->frozen.empty()) flusher_->request(*store);
     }
+    // The memtable of a table without writes would keep the old definition in memory for good.
+    if (store->active->empty() && store->active->log_uses().empty())
+      store->active = std::make_shared<Memtable>(store->table);
     throttle_->files_changed(*store, FileChange::flushed);
   }
   shard_->job_ended.notify_all();     // for the cache pins: in_memory may have changed

@@ -11,6 +11,7 @@
 #include "core/storage/flusher.h"
 #include "core/storage/index/index_builder.h"
 #include "core/storage/log/flushed_positions.h"
+#include "core/storage/many_tables.h"
 #include "core/storage/retention/cutter.h"
 #include "core/storage/sstable/sstable_unreadable.h"
 
@@ -54,6 +55,7 @@ Task<void> pin_loop(ShardStore& shard) {
       (void)co_await file->fill_cache(context, shard.stopping);
     } else {
       co_await shard.job_ended.wait();
+      co_await pause_before_scan(shard);
     }
   }
 }

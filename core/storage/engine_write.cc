@@ -9,6 +9,7 @@
 #include "core/storage/change_feed.h"
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
+#include "core/storage/many_tables.h"
 #include "core/storage/sstable/large_blocks.h"
 
 namespace ringlet {
@@ -16,7 +17,7 @@ namespace ringlet {
 constexpr Duration kFlushWaitMax = seconds(2);
 
 bool Engine::admits_at_once(const Mutation& mutation) const {
-  return shard_->has_memtable_room() && !shard_->is_disk_full() && !throttle_->is_throttled(mutation.table);
+  return has_room_for_writes(*shard_) && !shard_->is_disk_full() && !throttle_->is_throttled(mutation.table);
 }
 
 // Waits for whatever keeps the mutation out; an error says that it stays out.
@@ -26,7 +27,7 @@ Task<Status> Engine::wait_for_admission(const Mutation& mutation, const RequestC
     CO_TRY_STATUS(refuse_when_full(mutation));
   }
   if (throttle_->is_throttled(mutation.table)) CO_TRY_STATUS(co_await throttle_->delay(mutation, context, promised));
-  if (!shard_->has_memtable_room()) CO_TRY_STATUS(co_await flusher_->wait_for_room(context));
+  if (!has_room_for_writes(*shard_)) CO_TRY_STATUS(co_await flusher_->wait_for_room(context));
   co_return Status{};
 }
 

@@ -7,6 +7,8 @@
 #include "core/base/planted.h"
 #include "core/storage/change_feed.h"
 #include "core/storage/engine.h"
+#include "core/storage/many_tables.h"
+#include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {
 namespace {
@@ -20,6 +22,16 @@ constexpr size_t kRoundsInBudget = 16;
 Task<void> free_gradually(std::shared_ptr<Memtable> memtable) {
   Executor& home = *Executor::current();
   while (memtable.use_count() == 1 && memtable->free_some()) co_await home.yield();
+}
+
+// A round shares one commit, while each merge and cut needs its own, so flushes of many tables would outrun them. The pause ends when
+// nothing is being written, as during a stop.
+Task<void> give_way_to_retention(const ShardStore& shard) {
+  constexpr Duration kPauseMax = millis(500), kLookEvery = millis(50);
+  const Instant end = shard.env.clock.now() + kPauseMax;
+  while (!shard.stopping && shard.active_bytes != 0 && !shard.is_disk_full() && shard.env.clock.now() < end &&
+         shared_tables_behind(shard) > kTablesFlushedTogether)
+    co_await Executor::current()->sleep_until(shard.env.clock.now() + kLookEvery);
 }
 
 bool is_flush_due(const TableStore& store) {
@@ -166,7 +178,7 @@ Task<Status> Flusher::wait_for_room(const RequestContext& context, size_t large_
   const auto would_exceed = [&] {
     return shard_.frozen_bytes != 0 && shard_.memtable_bytes() + large_bytes > shard_.options.memtable_bytes;
   };
-  while (!shard_.has_memtable_room() || would_exceed()) {
+  while (!has_room_for_writes(shard_) || would_exceed()) {
     for (const auto& [id, store] : shard_.tables)
       if (const std::optional<Error>& error = store->flush.error)
         co_return fail(error->code, "memtables are full and cannot be flushed: " + error->detail);
@@ -233,6 +245,7 @@ Task<void> Flusher::run() {
       continue;
     }
     const Status flushed = co_await flush_round(store, is_flush_due);
+    if (flushed) co_await give_way_to_retention(shard_);
     if (flushed || shard_.stopping) continue;
     if (flushed.error().code == Errc::no_space && shard_.local.reserve().release()) continue;
     co_await shard_.flush_wanted.wait_until(shard_.env.clock.now() + kFlushRetryAfter);

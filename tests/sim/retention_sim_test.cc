@@ -180,6 +180,57 @@ TEST_CASE("sim: rows from the future neither raise the retention horizon nor cro
     });
 }
 
+TEST_CASE("sim: an eviction takes the first rows of each table that shares max_bytes, and empties none") {
+  for (const uint64_t seed : {1, 2})
+    on_gateway(seed, {.shards = seed}, [](Gateway& g) -> Task<void> {
+      constexpr int kTables = 12, kRows = 60;
+      const auto in_table = [](std::string text, int t) {
+        return text.insert(text.find("k.r") + 3, std::to_string(t));
+      };
+      co_await g.begin("'keyspace': true");
+      const bool is_future = g.world.seed == 2;
+      const int64_t future = g.world.clock.wall().raw + 24000 * kHourMicros;
+      for (int t = 0; t < kTables; ++t) {
+        co_await g.run(in_table(create_table("'keyspace': true"), t));
+        for (int n = 0; n < kRows; ++n)
+          co_await g.run(
+              in_table(insert_reading(n * kSensors + t % kSensors, using_timestamp(is_future ? future + n : 1)), t));
+        require_ok(co_await g.driver.flush(*g.driver.node().catalog().schema()->table("k", "r" + std::to_string(t))));
+      }
+      co_await g.write(5);  // with the right time
+      co_await g.flush();
+      co_await g.run("ALTER KEYSPACE k WITH retention = {'max_bytes': '1M'}");
+      co_await g.pass(seconds(30));
+      co_await g.cut_power(1, g.world.shards.size());
+      CHECK_LE(sstable_bytes(g.world.disk), kLimitBytes);
+      g.check_size();
+      CHECK_EQ(check_newest(co_await g.readings(), 5), 5);
+      for (int t = 0; t < kTables; ++t) {
+        Numbers found = co_await g.run(in_table("SELECT a FROM k.r", t));
+        for (int64_t& n : found) n /= kSensors;
+        CHECK_GE(check_newest(found, kRows), kRows / 2);
+      }
+    });
+}
+
+TEST_CASE("sim: the max_age of a keyspace with many tables removes rows on time under an untrusted clock") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    g.world.clock.set_synchronized(false);
+    co_await g.begin("'keyspace': true");
+    for (int t = 0; t < 12; ++t)
+      co_await g.run("CREATE TABLE k.t" + std::to_string(t) +
+                     " (p int PRIMARY KEY) WITH retention = {'keyspace': true}");
+    co_await g.run("ALTER KEYSPACE k WITH retention = {'max_age': '64s'}");
+    for (int second = 1; second <= 100; ++second) {
+      co_await g.write(1);
+      co_await g.pass(seconds(1));
+      const size_t kept = check_newest(co_await g.readings(), second);
+      CHECK_GE(kept, std::min(second, 62));
+      CHECK_LE(kept, 70);
+    }
+  });
+}
+
 TEST_CASE("sim: a hold stops the max_age of retention, but not max_bytes") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     struct Hold final : RetentionHold {

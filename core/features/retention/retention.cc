@@ -81,6 +81,7 @@ Task<Status> Retention::join() {
 // A new max_age is in force before its statement returns.
 Task<void> Retention::on_catalog_change(const CatalogState& before, const CatalogState& after) {
   if (only_extends_keyspaces(*before.schema, *after.schema)) {
+    age_at_ = {};
     looks_.run_by(parts_.env.clock.now() + seconds(1));
     co_return;
   }
@@ -117,8 +118,13 @@ Task<void> Retention::watch(Shard& shard) {
 Task<void> Retention::look() {
   read_clocks();
   if (is_lowering_due()) lowerings_.wake();
-  co_await raise(horizons_by_age(), Source::own_limits);
-  if (sized_tables_ >= kManyTables && parts_.env.clock.now() < measure_at_) co_return;
+  const Instant now = parts_.env.clock.now();
+  const bool skips_ages = is_stored_ && now < age_at_;
+  if (skips_ages)
+    looks_.run_by(parts_.time.is_trusted() ? age_at_ : std::min(age_at_, now + kUntrustedLookEvery));
+  else
+    co_await raise(horizons_by_age(), Source::own_limits);
+  if ((skips_ages || sized_tables_ >= kManyTables) && parts_.env.clock.now() < measure_at_) co_return;
   measure_at_ = parts_.env.clock.now() + kRetentionLookEvery;
   co_await keep_sizes();
 }
@@ -153,12 +159,15 @@ std::vector<TableRef> Retention::limited_tables() const {
 HorizonMap Retention::horizons_by_age() {
   HorizonMap wanted;
   std::map<uint64_t, Timestamp> aged_below;  // by max_age
-  for (const TableRef& table : limited_tables()) {
+  const std::vector<TableRef> tables = limited_tables();
+  age_at_ = tables.size() < kManyTables ? Instant{} : parts_.env.clock.now() + kRetentionLookEvery;
+  for (const TableRef& table : tables) {
     const RetentionLimits limits = retention_limits(table->options);
     if (limits.max_age_seconds == 0) continue;
     const int64_t step = slice_bounds(limits, 1).micros;
     const auto [aged, is_first] = aged_below.try_emplace(limits.max_age_seconds);
     if (is_first) {
+      age_at_ = std::min(age_at_, parts_.env.clock.now() + micros(step / 2));
       if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
       if (!parts_.time.is_trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
     }

@@ -83,6 +83,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   std::map<TableId, Instant> warned_of_eviction_;
   size_t sized_tables_ = 0;  // with max_bytes, at the last look
   Instant measure_at_{};     // if they are many, unless files or the schema change earlier
+  Instant age_at_{};         // with many limited tables, earlier looks only check the clock
   Semaphore raising_{1};
   PeriodicTask looks_, lowerings_;
   Event lowered_;

@@ -4,7 +4,6 @@
 #include "core/features/retention/horizon_plan.h"
 #include "core/features/retention/retention.h"
 #include "core/storage/retention/cutter.h"
-#include "core/storage/retention/slice_plan.h"
 
 namespace ringlet {
 namespace {
@@ -141,8 +140,6 @@ Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
   }
   const double part = static_cast<double>(eviction.bytes) / static_cast<double>(budget.total.bytes);
   auto request = [&](Shard& shard) -> Task<void> {
-    // An eviction takes whole files. Small tables therefore take turns, or each would lose its only one.
-    double owed = 0;
     for (const Budget::Member& member : budget.members) {
       const RetainedUsage usage = shard.engine.cutter().usage(member.table->id);
       const AgeSamples ages = co_await shard.engine.cutter().ages(member.table->id, Timestamp{INT64_MAX}, kNoTimestamp);
@@ -150,12 +147,8 @@ Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
         return age.at < eviction.keep_from || age.at > eviction.keep_through;
       };
       if (budget.limits.is_shared && std::ranges::none_of(ages, is_evicted)) continue;
-      const uint64_t bytes = usage.bytes - usage.duplicate_bytes;
-      owed += part * static_cast<double>(bytes);
-      if (owed < 1) continue;
-      shard.engine.cutter().evict(member.table->id,
-                                  {eviction.keep_from, eviction.keep_through, static_cast<uint64_t>(owed)});
-      owed = std::min(0.0, owed - static_cast<double>(std::min(bytes, 2 * shared_slice_bounds({}, bytes).bytes)));
+      const auto bytes = static_cast<uint64_t>(part * static_cast<double>(usage.bytes - usage.duplicate_bytes));
+      shard.engine.cutter().evict(member.table->id, {eviction.keep_from, eviction.keep_through, bytes});
     }
   };
   co_await parts_.shards.visit_all(request);

@@ -6,6 +6,7 @@
 #include "core/env/run_on.h"
 #include "core/storage/change_log_plan.h"
 #include "core/storage/compaction/plan_inputs.h"
+#include "core/storage/many_tables.h"
 #include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {
@@ -115,10 +116,12 @@ Task<void> Compactor::loop(Lane lane) {
       for (const auto& [id, store] : shard_.tables)
         if (!store->files->empty()) wanted_flag(*store, lane) = true;
     }
-    if (TableId next = last_table; next_due(shard_, lane, next))
+    if (TableId next = last_table; next_due(shard_, lane, next)) {
       co_await serve_in_turn(lane, last_table);
-    else
+    } else {
       co_await shard_.compaction_wanted.wait_until(plan_at);
+      co_await pause_before_scan(shard_);
+    }
   }
 }
 

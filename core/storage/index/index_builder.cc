@@ -6,6 +6,7 @@
 
 #include "core/data/value_index.h"
 #include "core/storage/engine.h"
+#include "core/storage/many_tables.h"
 #include "core/storage/stream/entry_bounds.h"
 
 namespace ringlet {
@@ -98,6 +99,7 @@ Task<void> IndexBuilder::run() {
       done = co_await remove_garbage(littered);
     } else {
       co_await shard_.job_ended.wait();
+      co_await pause_before_scan(shard_);
     }
     if (!done && !shard_.stopping) co_await shard_.job_ended.wait_until(shard_.env.clock.now() + kBuildRetryAfter);
   }

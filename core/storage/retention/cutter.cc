@@ -6,6 +6,7 @@
 #include "core/base/planted.h"
 #include "core/storage/compaction/compactor.h"
 #include "core/storage/flusher.h"
+#include "core/storage/many_tables.h"
 #include "core/storage/metadata/disk_plan.h"
 #include "core/storage/retention/cut_run.h"
 #include "core/storage/retention/duplicates.h"
@@ -239,7 +240,12 @@ Task<AgeSamples> Cutter::ages(TableId table, Timestamp now, std::optional<Timest
       else
         all.push_back({file.newest, file.bytes});
     }
-    if (unknown == nullptr) co_return all;
+    if (unknown == nullptr) {
+      // The samples of thousands of files would take megabytes, and the cut that follows replaces most of those files.
+      if (context.bounds.small_files != SIZE_MAX)
+        for (auto& [id, state] : store->retention.files) state.ages = AgeSamples();
+      co_return all;
+    }
     const auto count = static_cast<size_t>(std::clamp<uint64_t>(unknown->bytes / context.bounds.bytes * 16, 32, 16384));
     const AgeSamples by_statistics{{unknown->newest, statistics_of(*store, unknown->id).file_bytes}};
     const CompactionPause::Options pause{.budget = shard_.budget.get(), .small = true};
@@ -286,26 +292,27 @@ Task<void> Cutter::run() {
   TableId last{};
   while (!shard_.stopping) {
     Instant wake_at = kNever;
-    StoreRef first, next;
-    for (const auto& [id, store] : shard_.tables) {
+    const Instant now = shard_.env.clock.now();
+    StoreRef next;
+    auto at = shard_.tables.upper_bound(last);
+    for (size_t left = shard_.tables.size(); left > 0 && !next; --left, ++at) {
+      if (at == shard_.tables.end()) at = shard_.tables.begin();
+      const StoreRef& store = at->second;
       if (store->retention.horizon == kNoTimestamp && !store->retention.eviction && !store->retention.wants_comparison)
         continue;
       end_split_if_done(*store);
-      if (store->retention.retry_at > shard_.env.clock.now()) {
+      if (store->retention.retry_at > now) {
         wake_at = std::min(wake_at, store->retention.retry_at);
-      } else if (first && (next || id <= last) && !store->retention.holds_flushes()) {
-        continue;  // it cannot be the next one, and a keyspace may have thousands that are due
       } else if (is_due(*store)) {
-        if (!first) first = store;
-        if (!next && id > last) next = store;
+        next = store;
       } else if (store->retention.is_split() && store->retention.holds_flushes() && !store->lock.has_jobs()) {
         store->retention.flushes_held_until = kNever;  // the cut is waiting for those flushes
         shard_.flush_wanted.notify_all();
       }
     }
-    if (!next) next = first;
     if (!next) {
       co_await shard_.job_ended.wait_until(wake_at);
+      co_await pause_before_scan(shard_);
       continue;
     }
     last = next->table->id;
@@ -379,6 +386,8 @@ Task<Status> Cutter::evict_next(StoreRef store, uint64_t workspace) {
   const Eviction eviction = store->retention.eviction.value_or(Eviction{});
   SliceContext context = slice_context(shard_, *store);
   context.now = std::min(context.now, eviction.keep_through);
+  // A small table may be a single file, of which only its share of the keyspace's excess has to go.
+  if (store->retention.limits.is_shared) context.bounds.bytes = std::min(context.bounds.bytes, eviction.bytes / 4);
   CutRule rule{.kept = {eviction.keep_from, eviction.keep_through}, .horizon = context.horizon};
   EvictionPlan plan = plan_eviction(slice_files(shard_, *store, context.now), rule.kept, eviction.bytes, context);
   // If earlier evictions had to keep everything that is left to evict, the limit comes before whole rows.

@@ -54,7 +54,7 @@ class Cutter {
   void grant_room(const TableId& table, std::optional<int64_t> bytes);
 
   RetainedUsage usage(const TableId& table) const;
-  // Reads the files whose statistics do not tell enough, once for each file.
+  // Reads the files whose statistics do not tell enough. The samples are kept unless the shard has many tables.
   // With `exact_through`, it reads those instead that begin by then or reach into the future.
   Task<AgeSamples> ages(TableId table, Timestamp now, std::optional<Timestamp> exact_through = {});
 

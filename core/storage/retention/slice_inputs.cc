@@ -38,6 +38,13 @@ SliceFiles free_slices(const ShardStore& shard, const TableStore& store, const s
   return slices;
 }
 
+// Each open file takes memory and a descriptor. Together they may take about as much memory as the memtables.
+size_t files_for_each_table(const ShardStore& shard) {
+  constexpr size_t kBytesPerFile = 1280, kNodeFilesMax = 32768, kFilesLeast = 3;
+  const size_t files = std::min(shard.options.memtable_bytes / kBytesPerFile, kNodeFilesMax / shard.shard_count);
+  return std::max(files / (shard.tables.size() + 1), kFilesLeast);
+}
+
 }  // namespace
 
 SliceContext slice_context(const ShardStore& shard, const TableStore& store) {
@@ -45,7 +52,7 @@ SliceContext slice_context(const ShardStore& shard, const TableStore& store) {
   if (store.retention.limits.is_shared) {
     uint64_t bytes = 0;
     for (const auto& file : *store.files) bytes += file->statistics().file_bytes;
-    bounds = shared_slice_bounds(bounds, bytes);
+    bounds = shared_slice_bounds(bounds, bytes, files_for_each_table(shard));
   }
   return {.bounds = bounds, .horizon = store.retention.cut_horizon(), .now = shard.env.clock.wall()};
 }
@@ -79,6 +86,22 @@ bool is_cutting(const TableStore& store) {
   if (retention.horizon == kNoTimestamp) return false;
   return std::ranges::any_of(
       retention.files, [&](const auto& file) { return file.second.needs_cut && !store.damaged.contains(file.first); });
+}
+
+size_t shared_tables_behind(const ShardStore& shard) {
+  const size_t files_each = files_for_each_table(shard);
+  size_t behind = 0, without_room = 0;
+  bool is_any_split = false;
+  for (const auto& [id, store] : shard.tables) {
+    const TableRetention& retention = store->retention;
+    if (!retention.limits.is_shared || retention.is_failing || !retention.is_synced) continue;
+    const bool awaits_cut = (retention.is_split() || retention.eviction) && store->frozen.empty();
+    if (awaits_cut || (store->compaction.wanted && retention.files.size() > files_each)) ++behind;
+    if (retention.room_bytes <= 0) ++without_room;
+    is_any_split |= retention.is_split();
+  }
+  // Over the limit and before any cut, the node is still looking for the horizon.
+  return is_any_split ? behind : std::max(behind, without_room);
 }
 
 void keep_to_slices(const ShardStore& shard, const TableStore& store, const std::vector<PlanFile>& files,

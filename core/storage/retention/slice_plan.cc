@@ -35,6 +35,7 @@ class Neighbours {
 
   size_t count() const { return count_; }
   bool is_full_tier() const { return count_ >= kTierFiles && 3 * largest_ <= bytes_; }
+  double evenness() const { return static_cast<double>(bytes_) / static_cast<double>(largest_ + 1); }
   bool is_worth_closing() const { return count_ >= 2 && 4 * largest_ <= 3 * bytes_; }
 
  private:
@@ -54,6 +55,24 @@ CompactionJob slice_job(std::span<const SliceFile> files, const char* reason) {
   return job;
 }
 
+// Takes the three neighbours that are most alike in size, so that a large file is rarely rewritten for a small one.
+std::optional<CompactionJob> plan_early_merge(const SliceFiles& files, const SliceContext& context) {
+  constexpr size_t kInputs = 3;
+  const auto is_small = [&](const SliceFile& file) { return file.bytes <= context.bounds.bytes / kInputs; };
+  if (static_cast<size_t>(std::ranges::count_if(files, is_small)) <= context.bounds.small_files) return std::nullopt;
+  std::optional<CompactionJob> best;
+  double best_evenness = 0;
+  for (size_t first = 0; first + kInputs <= files.size(); ++first) {
+    const auto inputs = std::span(files).subspan(first, kInputs);
+    Neighbours run(context);
+    const auto joins = [&run](const SliceFile& file) { return file.is_idle && run.add(file); };
+    if (!std::ranges::all_of(inputs, joins) || run.evenness() <= best_evenness) continue;
+    best_evenness = run.evenness();
+    best = slice_job(inputs, "too many files for a shard with many tables");
+  }
+  return best;
+}
+
 bool exceeds_two_slices(uint64_t bytes, const SliceBounds& bounds) { return bytes / 2 > bounds.bytes; }
 
 }  // namespace
@@ -68,11 +87,12 @@ SliceBounds slice_bounds(const RetentionLimits& limits, uint16_t shard_count) {
   return bounds;
 }
 
-SliceBounds shared_slice_bounds(SliceBounds of_limits, uint64_t table_bytes) {
-  constexpr uint64_t kSharedSlices = 8, kSharedBytesLeast = 256u << 10;
-  const uint64_t bytes = table_bytes / kSharedSlices;
-  return {std::min(of_limits.bytes, std::max(bytes, kSharedBytesLeast)),
-          bytes < kSharedBytesLeast ? INT64_MAX : of_limits.micros};
+SliceBounds shared_slice_bounds(SliceBounds of_limits, uint64_t table_bytes, size_t files_each) {
+  constexpr uint64_t kSharedSlices = 8, kSharedBytesLeast = 256u << 10, kCrowdedBytesLeast = 16u << 20;
+  const bool is_crowded = files_each < kSlicesPerTable;
+  const uint64_t bytes = table_bytes / kSharedSlices, least = is_crowded ? kCrowdedBytesLeast : kSharedBytesLeast;
+  return {std::min(of_limits.bytes, std::max(bytes, least)), bytes < least ? INT64_MAX : of_limits.micros,
+          is_crowded ? files_each : SIZE_MAX};
 }
 
 void sort_slices(SliceFiles& files, Timestamp now) {
@@ -96,7 +116,7 @@ std::optional<CompactionJob> plan_slice_merge(const SliceFiles& files, const Sli
       if (is_closed) break;
     }
   }
-  if (best_count == 0) return std::nullopt;
+  if (best_count == 0) return plan_early_merge(files, context);
   return slice_job(std::span(files).subspan(best_first, best_count), "neighbours that fit into one slice");
 }
 

@@ -18,10 +18,12 @@ inline constexpr uint64_t kSlicesPerTable = 16;
 struct SliceBounds {  // of one shard
   uint64_t bytes = UINT64_MAX;
   int64_t micros = INT64_MAX;
+  size_t small_files = SIZE_MAX;  // of a third of a slice or less; more are merged before they fill a tier
 };
 SliceBounds slice_bounds(const RetentionLimits& limits, uint16_t shard_count);
 // For a table that shares its limits with any number of others, and has `table_bytes` in this shard. A small one keeps few files.
-SliceBounds shared_slice_bounds(SliceBounds of_limits, uint64_t table_bytes);
+// `files_each`: how many files the shard can keep open for each of its tables.
+SliceBounds shared_slice_bounds(SliceBounds of_limits, uint64_t table_bytes, size_t files_each);
 
 struct SliceFile {
   FileId id;

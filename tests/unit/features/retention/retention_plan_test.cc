@@ -139,6 +139,23 @@ TEST_CASE("retention: merges keep few files of at most one slice, and rewrite ea
   CHECK_LE(rewritten, 4 * 160'000);
 }
 
+TEST_CASE("retention: one of very many tables keeps four files, and rarely rewrites the large ones") {
+  const SliceContext context{.bounds = shared_slice_bounds({.micros = 100}, 4'000'000, 4), .now = Timestamp{INT64_MAX}};
+  SliceFiles files;
+  uint64_t rewritten = 0;
+  for (uint64_t id = 1; id <= 1000; ++id) {
+    files.push_back(slice_file(id, 4000));
+    while (const auto job = plan_slice_merge(files, context)) {
+      rewritten += job->bytes;
+      const auto first = std::ranges::find(files, job->inputs.front(), &SliceFile::id);
+      first->bytes = job->bytes;
+      files.erase(first + 1, first + static_cast<ptrdiff_t>(job->inputs.size()));
+    }
+    REQUIRE_LE(files.size(), 4);
+  }
+  CHECK_LE(rewritten, 20 * 4'000'000);
+}
+
 TEST_CASE("retention: a cut takes old files together, but only one that it has to rewrite") {
   SliceFiles files{slice_file(1, 90), slice_file(2, 90), slice_file(3, 90), slice_file(4, 90)};
   const SliceContext context{.bounds = {.bytes = 100}, .horizon = Timestamp{35}, .now = Timestamp{1000}};
