@@ -173,10 +173,13 @@ HorizonMap Retention::horizons_by_age() {
     }
     if (lacks_schema_) continue;
     if (is_first) aged->second = parts_.time.aged_below(static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
+    const auto is_due = [&](Timestamp to) {
+      return to.raw > 0 &&
+             parts_.holds.horizon(table->id).raw < (limits.is_shared ? to.raw - to.raw % step : to.raw - step + 1);
+    };
+    if (!is_due(aged->second)) continue;  // asking a hold may visit every table
     const Timestamp target = std::min(aged->second, parts_.holds.needed_from(table->id, table->options.cdc));
-    if (target.raw <= 0) continue;
-    const int64_t due_below = limits.is_shared ? target.raw - target.raw % step : target.raw - step + 1;
-    if (parts_.holds.horizon(table->id).raw < due_below) wanted[table->id] = target;
+    if (is_due(target)) wanted[table->id] = target;
   }
   return wanted;
 }
