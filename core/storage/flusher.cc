@@ -214,7 +214,6 @@ Task<Status> Flusher::flush_replayed() {
     while (flushed && !store->frozen.empty()) {
       last_table_ = id;
       flushed = co_await flush_round(store, has_frozen);
-      if (!flushed && flushed.error().code == Errc::no_space && shard_.local.reserve().release()) flushed = {};
     }
   }
   co_await shard_.background.join();  // a start that fails from here on never calls Engine::stop()
@@ -247,7 +246,6 @@ Task<void> Flusher::run() {
     const Status flushed = co_await flush_round(store, is_flush_due);
     if (flushed) co_await give_way_to_retention(shard_);
     if (flushed || shard_.stopping) continue;
-    if (flushed.error().code == Errc::no_space && shard_.local.reserve().release()) continue;
     co_await shard_.flush_wanted.wait_until(shard_.env.clock.now() + kFlushRetryAfter);
   }
 }
@@ -272,11 +270,19 @@ void Flusher::record_outcome(TableStore& store, const Status& flushed) {
 
 Task<Status> Flusher::flush_round(StoreRef first, bool (*is_due)(const TableStore&)) {
   const Instant end = shard_.env.clock.now() + kRoundTimeMax;
+  // Nobody learns of a full disk before the next round has tried again with the reserve.
+  const auto takes_reserve = [this](const Status& step) {
+    return !step && step.error().code == Errc::no_space && shard_.local.reserve().release();
+  };
   Round round;
   size_t bytes = first->frozen.front()->bytes();
   Status written;
   for (StoreRef store = std::move(first);;) {
     written = co_await write_oldest(store, round);
+    if (takes_reserve(written)) {
+      written = {};
+      break;
+    }
     if (!written) record_outcome(*store, written);
     if (!written || shard_.stopping || round.size() == kTablesFlushedTogether || shard_.env.clock.now() >= end) break;
     TableId next = last_table_;
@@ -288,6 +294,7 @@ Task<Status> Flusher::flush_round(StoreRef first, bool (*is_due)(const TableStor
   }
   if (round.empty()) co_return written;
   const Status committed = co_await commit(round);
+  if (takes_reserve(committed)) co_return written;
   for (const TableLock& lock : round) record_outcome(*lock.store(), committed);
   co_return committed ? written : committed;
 }
