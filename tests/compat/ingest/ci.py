@@ -3,6 +3,7 @@
 import device_access
 import devices
 import history
+import home_assistant
 import influx_clients
 import keyspace_retention
 import kills
@@ -13,6 +14,6 @@ import ring
 from suite import run_all
 
 # Importing them registers their tests.
-MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, device_access, ring, kills)
+MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, home_assistant, device_access, ring, kills)
 
 run_all()

@@ -110,6 +110,12 @@ class Server:
     def values(self, statement):
         return [tuple(row.values()) for row in self.rows(statement)]
 
+    def chart(self, table: str, column: str, **key: str) -> list[float]:
+        """One series' average in each minute, oldest first, grouped as the console's charts do."""
+        where = " AND ".join(f"{name} = '{value}'" for name, value in key.items())
+        rows = self.values(f"SELECT floor(time, 1m), avg({column}) FROM {table} WHERE {where} GROUP BY {', '.join(key)}, floor(time, 1m)")
+        return [average for _, average in sorted(rows)]
+
     def command(self, *words):
         return ringlet(*words, "--host", self.host, "--http-port", self.http_port, *self.login)
 

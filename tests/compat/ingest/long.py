@@ -1,4 +1,4 @@
-"""The tests that need Telegraf or InfluxDB: the group `ingest`."""
+"""The tests that need Telegraf, InfluxDB or Node.js: the group `ingest`."""
 
 import http.client
 import json
@@ -9,10 +9,14 @@ import subprocess
 import time
 import urllib.parse
 
+import node_clients
 from free_port import free_port
 from kills import SECOND, kill_repeatedly, repeating, stored
 from kit import ADMIN, Bridge, Publisher, Server, listens, running, until
 from suite import done, run_all, test
+
+# Importing it registers its tests.
+MODULES = (node_clients,)
 
 TELEGRAF = """
 [agent]

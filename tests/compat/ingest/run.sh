@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # ingest: line protocol and MQTT with curl, influxdb-client, paho-mqtt and Mosquitto, on nodes that it starts itself with RINGLET_BINARY
-# (build/release/ringlet). `run.sh TEST...` runs some tests. `run.sh long` runs those with Telegraf and InfluxDB instead.
+# (build/release/ringlet). `run.sh TEST...` runs some tests. `run.sh long [TEST...]` runs those with Telegraf, InfluxDB, Node-RED
+# and the Node.js clients instead.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
@@ -14,13 +15,28 @@ python_with "$here/requirements.txt"
 export PATH=$PWD:$PATH PYTHONPATH=$here/..
 
 if [ "${1:-}" != long ]; then exec "$python" -B -W ignore "$here/ci.py" "$@"; fi
-unpack influxdb usr/bin/influxd
-if [ ! -x influx_inspect ]; then
+shift
+chosen=$*
+
+# runs PATTERN: whether a test with such a name will run. Only the programs of those tests are installed.
+runs() { [[ -z $chosen || $chosen =~ $1 ]]; }
+
+if runs '_js|node_red'; then
+  need npm nodejs npm
+  if stale npm-installed "$here/package-lock.json"; then
+    cp "$here/package.json" "$here/package-lock.json" .
+    npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+    fresh npm-installed "$here/package-lock.json"
+  fi
+  cp "$here/node_clients.mjs" .
+fi
+if runs influxdb; then unpack influxdb usr/bin/influxd; fi
+if runs move_from_influxdb && [ ! -x influx_inspect ]; then
   need go golang-go ca-certificates
   say "building influx_inspect"
   GOBIN=$PWD go install github.com/influxdata/influxdb/cmd/influx_inspect@v1.8.10
 fi
-if [ ! -x telegraf ]; then
+if runs 'telegraf|forwarders' && [ ! -x telegraf ]; then
   go version 2>/dev/null | grep -qE 'go1\.(2[5-9]|[3-9][0-9])' || die "building Telegraf needs Go 1.25 or later, which Debian 12 lacks: install it"
   say "building Telegraf"
   telegraf=github.com/influxdata/telegraf@v1.37.2
@@ -28,4 +44,4 @@ if [ ! -x telegraf ]; then
   (cd "$sources" && go build -o "$RINGLET_CACHE/telegraf" \
     -tags custom,inputs.socket_listener,inputs.cpu,inputs.mem,outputs.influxdb,outputs.influxdb_v2,parsers.influx ./cmd/telegraf)
 fi
-exec "$python" -B -W ignore "$here/long.py" "${@:2}"
+exec "$python" -B -W ignore "$here/long.py" "$@"
