@@ -47,6 +47,27 @@ TEST_CASE("sim: after an outage with an untrusted clock, max_bytes still removes
     });
 }
 
+TEST_CASE("sim: after such an outage, max_bytes keeps all of a row that was updated later") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    g.world.clock.set_synchronized(false);
+    co_await g.begin("'keyspace': true");
+    co_await g.run("ALTER KEYSPACE k WITH retention = {'max_bytes': '1M'}");
+    g.world.clock.jump_wall(seconds(86400));
+    co_await g.cut_power(1, 1);
+    co_await g.write(200);
+    for (int n = 0; n < 900; ++n) {
+      co_await g.write(1);
+      co_await g.run("UPDATE k.r SET b = 1 WHERE p = " + std::to_string(n % kSensors) +
+                     " AND c = " + std::to_string(n));
+    }
+    co_await g.pass(seconds(60));
+    const Numbers counts = co_await g.run("SELECT count(*), count(a) FROM k.r");
+    CHECK_GT(counts.at(0), 300);
+    CHECK_EQ(counts.at(0), counts.at(1));
+    CHECK_LE(sstable_bytes(g.world.disk), kLimitBytes);
+  });
+}
+
 TEST_CASE("sim: retention removes nothing for a clock that jumps ahead and back") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     g.world.clock.set_synchronized(false);

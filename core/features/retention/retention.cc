@@ -134,7 +134,7 @@ void Retention::read_clocks() {
   lacks_schema_ = peers.has_newer_schema;
   if (parts_.time.review(peers.clocks)) is_stored_ = false;
   present_ = parts_.time.now();
-  if (peers.clocks.is_in_ring) present_ = std::min(present_, peers.clocks.latest.value_or(Timestamp{0}));
+  if (peers.clocks.latest) present_ = std::min(present_, *peers.clocks.latest);
   for (uint16_t s = 0; s < parts_.shards.count(); ++s) {
     const auto drivers = parts_.shards[ShardId{s}].timestamps.slow_drivers();
     if (drivers) present_ = Timestamp{0};

@@ -79,7 +79,8 @@ class Retention final : public NodeService, public HorizonKeeper {
   const Parts parts_;
   Timestamp present_{0};  // of new writes, unless the peers or the drivers contradict this node's clock
   HorizonMap horizons_;
-  bool is_stored_ = true;  // horizons_ and the time service's memory are in metadata.db
+  bool is_stored_ = true;     // horizons_ and the time service's memory are in metadata.db
+  HorizonMap evicted_below_;  // while that is between the horizon and the present
   std::map<TableId, Instant> warned_of_eviction_;
   size_t sized_tables_ = 0;  // with max_bytes, at the last look
   Instant measure_at_{};     // if they are many, unless files or the schema change earlier

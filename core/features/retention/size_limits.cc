@@ -19,7 +19,8 @@ constexpr size_t kSharedSamplesMax = 8192, kThinnedSamples = 2048;
 struct Retention::Budget {
   struct Member {
     TableRef table;
-    Timestamp horizon = kNoTimestamp;  // when it was measured
+    Timestamp horizon = kNoTimestamp;        // when it was measured
+    Timestamp removed_below = kNoTimestamp;  // by that or by an eviction. Older cells belong to rows that stay
   };
   RetentionLimits limits;
   std::vector<Member> members = {};
@@ -30,10 +31,14 @@ Task<void> Retention::keep_sizes() {
   std::vector<Budget> budgets;
   size_t shared = SIZE_MAX;  // the last such budget; the tables come by keyspace
   sized_tables_ = 0;
+  HorizonMap evicted = std::exchange(evicted_below_, {});
   for (const TableRef& table : limited_tables()) {
     const RetentionLimits limits = retention_limits(table->options);
     if (limits.max_bytes == 0) continue;
     ++sized_tables_;
+    if (auto below = evicted.extract(table->id);
+        below && parts_.holds.horizon(table->id) < below.mapped() && below.mapped() <= present_)
+      evicted_below_.insert(std::move(below));
     if (!limits.is_shared || shared == SIZE_MAX || budgets[shared].members.front().table->keyspace != table->keyspace) {
       if (limits.is_shared) shared = budgets.size();
       budgets.push_back({limits});
@@ -46,7 +51,11 @@ Task<void> Retention::keep_sizes() {
 
 // Also tells the shards how much they may flush.
 Task<void> Retention::measure(Budget& budget) {
-  for (Budget::Member& member : budget.members) member.horizon = parts_.holds.horizon(member.table->id);
+  for (Budget::Member& member : budget.members) {
+    member.horizon = parts_.holds.horizon(member.table->id);
+    const auto evicted = evicted_below_.find(member.table->id);
+    member.removed_below = std::max(member.horizon, evicted == evicted_below_.end() ? kNoTimestamp : evicted->second);
+  }
   RetainedUsage& total = budget.total;
   std::vector<TableId> with_duplicates;
   auto add = [&](Shard& shard) -> Task<void> {
@@ -85,7 +94,8 @@ Task<AgeSamples> Retention::sample(const Budget& budget, Timestamp now, std::opt
       if (budget.limits.is_shared && samples.size() > kSharedSamplesMax)
         thin_samples(samples, (budget.total.bytes + budget.total.duplicate_bytes) / kThinnedSamples);
       const AgeSamples ages = co_await shard.engine.cutter().ages(member.table->id, now, exact_through);
-      for (const AgeSample& age : ages) samples.push_back({age.at < member.horizon ? kNoTimestamp : age.at, age.bytes});
+      for (const AgeSample& age : ages)
+        samples.push_back({age.at < member.removed_below ? kNoTimestamp : age.at, age.bytes});
     }
   };
   co_await parts_.shards.visit_all(add);
@@ -108,7 +118,7 @@ Task<void> Retention::keep_size(Budget& budget) {
   if (budget.limits.is_shared) exact_through = latest_cut(co_await sample(budget, facts.now, kNoTimestamp), facts);
   const SizePlan plan = plan_for_size(co_await sample(budget, facts.now, exact_through), facts);
   HorizonMap wanted;
-  for (const auto& [table, horizon] : budget.members) {
+  for (const auto& [table, horizon, removed_below] : budget.members) {
     // The plan is void if a limit was altered or a peer raised a horizon meanwhile.
     const TableRef current = schema().table(table->keyspace, table->name);
     if (!current || current->id != table->id || retention_limits(current->options) != budget.limits) co_return;
@@ -117,12 +127,15 @@ Task<void> Retention::keep_size(Budget& budget) {
   }
   if (!wanted.empty()) co_await raise(std::move(wanted), Source::own_limits);
   if (plan.eviction) co_await evict(budget, *plan.eviction);
+  if (!plan.evict_below) co_return;
+  const Timestamp keep_from = *plan.evict_below;
   auto evict_oldest = [&](Shard& shard) -> Task<void> {
     for (const Budget::Member& member : budget.members)
-      shard.engine.cutter().evict(member.table->id, {.keep_from = *plan.evict_below, .bytes = UINT64_MAX});
+      shard.engine.cutter().evict(member.table->id, {.keep_from = keep_from, .bytes = UINT64_MAX});
     co_return;
   };
-  if (plan.evict_below) co_await parts_.shards.visit_all(evict_oldest);
+  for (const Budget::Member& member : budget.members) evicted_below_[member.table->id] = keep_from;
+  co_await parts_.shards.visit_all(evict_oldest);
 }
 
 Task<void> Retention::evict(const Budget& budget, Eviction eviction) {

@@ -390,9 +390,10 @@ Task<Status> Cutter::evict_next(StoreRef store, uint64_t workspace) {
   if (store->retention.limits.is_shared) context.bounds.bytes = std::min(context.bounds.bytes, eviction.bytes / 4);
   CutRule rule{.kept = {eviction.keep_from, eviction.keep_through}, .horizon = context.horizon};
   EvictionPlan plan = plan_eviction(slice_files(shard_, *store, context.now), rule.kept, eviction.bytes, context);
-  // If earlier evictions had to keep everything that is left to evict, the limit comes before whole rows.
+  // If earlier evictions had to keep everything that is left to evict, the limit comes before whole rows. One that takes all rows
+  // below a timestamp never needs that, because the next one takes a later timestamp.
   const auto was_evicted = [&](FileId id) { return store->retention.files.at(id).was_evicted; };
-  if (std::ranges::all_of(plan.files, was_evicted)) rule.horizon = Timestamp{INT64_MAX};
+  if (eviction.bytes != UINT64_MAX && std::ranges::all_of(plan.files, was_evicted)) rule.horizon = Timestamp{INT64_MAX};
   Result<uint64_t> removed = 0;
   if (!plan.files.empty()) {
     uint64_t rows = 0;
