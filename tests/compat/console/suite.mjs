@@ -264,7 +264,8 @@ test("The tables show their oldest data, their retention and when the disk is fu
   await page.getByText(/30 d.*kept at most/).waitFor();
   await cql(`CREATE KEYSPACE ${space}_kept WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1} AND retention = {'max_age': '9d'}`);
   await cql(`CREATE TABLE ${space}_kept.limited (id int PRIMARY KEY) WITH retention = {'keyspace': true}`);
-  await page.goto(page.url().replace(`/${space}`, `/${space}_kept`));
+  await page.goto(page.url().replace(space, `${space}_kept`));
+  await page.reload();
   await page.getByText(/9 d.*kept at most by the keyspace/).waitFor();
   await page.getByRole("button", { name: "Retention" }).click();
   await page.getByText("Saving gives it limits of its own").waitFor();
