@@ -33,12 +33,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   set_source_files_properties(${innermost_sources} PROPERTIES COMPILE_OPTIONS -mllvm=-inlinedefault-threshold=225)
 endif()
 
-# Under a sanitizer, these folders run for less time than optimising them takes.
-if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
+# Under the address sanitizer, these folders run for less time than optimising them takes.
+if(RINGLET_SANITIZE MATCHES address AND NOT RINGLET_FUZZ)
   set(unoptimised cli net/admin net/client core/features/dataset core/features/lake core/legacy core/node/offline core/query/ddl)
-  if(RINGLET_SANITIZE STREQUAL "thread")
-    set(unoptimised core/catalog core/data core/peer core/storage core/time net/peer tests/unit)
-  endif()
   list(TRANSFORM unoptimised REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
   file(GLOB_RECURSE unoptimised_sources CONFIGURE_DEPENDS ${patterns})
   set_source_files_properties(${unoptimised_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE};-O0")
