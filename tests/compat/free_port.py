@@ -4,13 +4,17 @@
 Linux gives the ports from 32768 up to connections that go out, so one from there could be taken before a node listens on it.
 """
 
+import itertools
 import random
 import socket
+
+# A port that was handed out may have no listener yet, so a process repeats none before it has used them all.
+PORTS = itertools.cycle(random.SystemRandom().sample(range(20000, 32768), 12768))
 
 
 def free_port():
     while True:
-        port = random.randrange(20000, 32768)
+        port = next(PORTS)
         with socket.socket() as s:
             try:
                 s.bind(("127.0.0.1", port))

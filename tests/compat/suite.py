@@ -125,7 +125,8 @@ class Node:
                 return self
             except OSError:
                 time.sleep(0.05)
-        raise AssertionError(f"the node did not start: {self.process.poll()}")
+        said = "" if self.process.poll() is None else self.process.stderr.read()
+        raise AssertionError(f"the node did not start: {self.process.poll()} {said}")
 
     def kill(self):
         self.process.send_signal(signal.SIGKILL)

@@ -21,7 +21,8 @@ run_suite() {
   mkdir -p "$(dirname "$dir")" "$root/build/cache/$client"
   export RINGLET_HOST=127.0.0.1 RINGLET_PORT RINGLET_HTTP_PORT
   RINGLET_PORT=$(free_port)
-  RINGLET_HTTP_PORT=$(free_port)
+  RINGLET_HTTP_PORT=$RINGLET_PORT
+  while [ "$RINGLET_HTTP_PORT" = "$RINGLET_PORT" ]; do RINGLET_HTTP_PORT=$(free_port); done
   export RINGLET_RESTART="'$root/toolchains/node.sh' restart '$dir'" RINGLET_CACHE=$root/build/cache/$client
   export RINGLET_CA=$dir/certs/ca.pem
   if [ -f "tests/compat/$client/flags" ]; then export RINGLET_FLAGS="$(<"tests/compat/$client/flags")"; fi
