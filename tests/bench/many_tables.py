@@ -28,7 +28,7 @@ class Scene:
     def __init__(self, node: Node, data: pathlib.Path, options: argparse.Namespace) -> None:
         self.node, self.data, self.options, self.tables = node, data, options, options.tables
         self.rows, self.retries, self.peak_mib, self.peak_disk_mib, self.longest_write = 0, 0, 0.0, 0.0, 0.0
-        self.dice = random.Random(1)
+        self.rng = random.Random(1)
 
     def disk_mib(self) -> float:
         size = 0
@@ -81,7 +81,7 @@ class Scene:
         for _ in range(rows):
             self.rows += 1
             lines = [f'sensor.room_{i},domain=sensor,entity_id=room_{i}_{self.rows % self.options.series} value={self.rows},'
-                     f'state="on{self.dice.randbytes(self.options.pad // 2).hex()}",friendly_name_str="Room {i}" {1_700_000_000 + self.rows}'
+                     f'state="on{self.rng.randbytes(self.options.pad // 2).hex()}",friendly_name_str="Room {i}" {1_700_000_000 + self.rows}'
                      for i in range(self.tables)]
             for first in range(0, self.tables, LINES_PER_REQUEST):
                 self.post("\n".join(lines[first:first + LINES_PER_REQUEST]))

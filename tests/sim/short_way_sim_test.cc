@@ -108,7 +108,7 @@ TEST_CASE("sim: a driver's writes that are under way together keep their order, 
   });
 }
 
-TEST_CASE("sim: reads that are under way during a TRUNCATE succeed, or get an error that may be retried") {
+TEST_CASE("sim: reads that are in flight during a TRUNCATE succeed, or get an error that may be retried") {
   in_ring({.shards = 2}, [](StatementScene& scene) -> Task<void> {
     bool is_done = false;
     const auto read = [&](size_t reader) -> Task<void> {
