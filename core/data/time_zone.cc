@@ -232,12 +232,22 @@ int64_t offset_at(std::span<const Period> zone, int64_t utc) {
   return offset_in(zone.back(), utc);
 }
 
+std::span<const Period> find_zone(std::string_view name) {
+  static const Database database;
+  return database.zone(name);
+}
+
 }  // namespace
 }  // namespace tz
 
+std::optional<int64_t> zone_offset_at(std::string_view name, int64_t utc_seconds) {
+  const auto zone = tz::find_zone(name);
+  if (zone.empty()) return std::nullopt;
+  return tz::offset_at(zone, utc_seconds);
+}
+
 std::optional<int64_t> zone_offset_seconds(std::string_view name, int64_t local_seconds) {
-  static const tz::Database database;
-  const auto zone = database.zone(name);
+  const auto zone = tz::find_zone(name);
   if (zone.empty()) return std::nullopt;
   const int64_t before = tz::offset_at(zone, local_seconds - tz::kDaySeconds);
   const int64_t after = tz::offset_at(zone, local_seconds - before);

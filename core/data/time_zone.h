@@ -11,6 +11,8 @@ namespace ringlet {
 // The zone's offset in seconds east of UTC when its clocks show `local_seconds` (since their 1970-01-01); nullopt for an unknown name.
 // A time that the clocks show twice or skip has the offset from before the change.
 std::optional<int64_t> zone_offset_seconds(std::string_view name, int64_t local_seconds);
+// The same at a moment of UTC.
+std::optional<int64_t> zone_offset_at(std::string_view name, int64_t utc_seconds);
 
 // The text of tzdata.zi without its comments. The build generates the definition (toolchains/cmake/tzdata.cmake).
 std::string_view tzdata_text();

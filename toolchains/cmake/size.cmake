@@ -27,7 +27,7 @@ endif()
 
 # The innermost loops, which run for each cell, keep Clang's own threshold for inlining (flags.cmake).
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
-  set(innermost core/base core/data core/env core/storage/columns core/storage/log core/storage/memtable core/storage/stream core/time net/cql)
+  set(innermost core/base core/data core/env core/series core/storage/columns core/storage/log core/storage/memtable core/storage/stream core/time net/cql)
   list(TRANSFORM innermost REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
   file(GLOB innermost_sources CONFIGURE_DEPENDS ${patterns})
   set_source_files_properties(${innermost_sources} PROPERTIES COMPILE_OPTIONS -mllvm=-inlinedefault-threshold=225)
