@@ -176,10 +176,31 @@ def overlap():
     assert code == 0 and f"nice {os.nice(0)} {min(19, os.nice(0) + 10)} 19" in out, out
 
 
-def share_a_unit(first, second, headers=None):
+def unit_of(first, second, headers=None):
+    """The text of the two files' unit, or None if they stay apart."""
     with Folder() as folder:
         write(folder, {"a.cc": first, "b.cc": second, **(headers or {})})
-        return len(Sources(folder, {"timezone"}).units(["a.cc", "b.cc"])) == 1
+        sources = Sources(folder, {"timezone"})
+        units = sources.units(["a.cc", "b.cc"])
+        return sources.text_of(units[0]) if len(units) == 1 else None
+
+
+def share_a_unit(first, second, headers=None):
+    return unit_of(first, second, headers) is not None
+
+
+def share_the_name_f(first, second, headers):
+    text = unit_of(first, second, headers)
+    return text is not None and "#define f " not in text
+
+
+@test
+def units_with_private_names():
+    """a private name that clashes gets a suffix within its file, unless the file also uses the word for something else"""
+    private, calls_f, headers = "static int f(int) { return 0; }", '#include "long.h"\nint b() { return f(1); }', {"long.h": "int f(long);"}
+    assert unit_of(private, calls_f, headers) == '#include "long.h"\n#define f f_of_file0\n#include "a.cc"\n#undef f\n#include "b.cc"\n'
+    for first in ('#include "long.h"\n' + private, private + " int a(S s) { return s.f; }", private + " int f(char) { return 0; }"):
+        assert not share_a_unit(first, calls_f, headers), first
 
 
 @test
@@ -193,7 +214,7 @@ def units_that_fit():
 
 @test
 def units_that_do_not_fit():
-    """files stay apart if one could change what a name means in the other"""
+    """files stay apart, or a name is replaced, if one could change what it means in the other"""
     headers = {"long.h": "int f(long);\n", "int.h": "int f(int);\n", "macro.h": "#define f g\n"}
     calls_f = '#include "long.h"\nint b() { return f(1); }\n'
     for first in ("namespace { int f(int) { return 0; } }", "static int f(int) { return 0; }", "int f(int) { return 0; }",
@@ -202,8 +223,8 @@ def units_that_do_not_fit():
                   "constexpr int e = max(1, 2), f = 3;", "enum { e, f };", "int (*f)(int) = nullptr;", "DECLARE(f)\n",
                   "constexpr auto e = [](int) { return 0; };\nconstexpr auto f = e;", "template <> int g<int>() { return 0; }",
                   "S::S() : a{1}, b(2) {}\nstatic int f(int) { return 0; }", "static bool operator<(S, S) { return true; }"):
-        assert not share_a_unit(first, calls_f, headers), first
-        assert not share_a_unit(calls_f, first, headers), first
+        assert not share_the_name_f(first, calls_f, headers), first
+        assert not share_the_name_f(calls_f, first, headers), first
     assert not share_a_unit("#include <iomanip>\n", "static int quoted(View);\nint b(std::string s) { return quoted(s); }")
     assert not share_a_unit("namespace n { using T = int; }", "namespace n { namespace { using T = long; } T t; }")
     assert not share_a_unit("constexpr int kLimit = 1;", "constexpr int kLimit = 2;")
@@ -224,7 +245,7 @@ def units_with_an_overload_that_matters():
     """an overload for an unknown class still keeps files apart if it hides a function or makes its address ambiguous"""
     headers = {"long.h": "int f(long);\n"}
     for scope in ("namespace n", "namespace"):
-        assert not share_a_unit(scope + " { struct A {}; int f(A); }", '#include "long.h"\n' + scope + " { int b() { return f(1); } }", headers)
+        assert not share_the_name_f(scope + " { struct A {}; int f(A); }", '#include "long.h"\n' + scope + " { int b() { return f(1); } }", headers)
     assert not share_a_unit("struct A {}; int f(A);", '#include "long.h"\nauto b = &f;', headers)
     assert not share_a_unit("struct A {}; int f(A);", "struct B {}; int f(B);\nint b() { return f({}); }")
     assert not share_a_unit("struct A {}; int f(int, A = {});", '#include "long.h"\nint b() { return f(1); }', headers)

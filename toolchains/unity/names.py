@@ -47,6 +47,8 @@ class Names:
     declared: set[Entity] = field(default_factory=set)
     used: set[str] = field(default_factory=set)  # looked up by scope: not after `.`, `->`, `std::` or `Class::`
     untyped: set[str] = field(default_factory=set)  # those of `used` that appear without a call, or with a braced first argument
+    qualified: set[str] = field(default_factory=set)  # after `.`, `->` or `::`
+    local: set[str] = field(default_factory=set)  # declared as static or in an unnamed namespace
     words: set[str] = field(default_factory=set)  # every token
     directives: set[str] = field(default_factory=set)  # each `using namespace`, with the namespace that it stands in
     alone: bool = False
@@ -166,6 +168,8 @@ def add_declaration(names: Names, path: str, namespaces: list[str], parts: list[
     for name, signature in declared_by(parts):
         names.declared.add(Entity(name, namespace, signature, path if is_local or not signature else ""))
         names.alone |= name == "operator"
+        if is_local:
+            names.local.add(name)
 
 
 def read_names(path: str, text: str) -> Names:
@@ -183,6 +187,8 @@ def read_names(path: str, text: str) -> Names:
     for at, token in enumerate(tokens):
         scope, before = padded[at : at + 2]
         is_member = before in (".", "->") or (before == "::" and (scope == "std" or scope[:1].isupper()))
+        if before in (".", "->", "::"):
+            names.qualified.add(token)
         if is_name(token) and not is_member:
             names.used.add(token)
             if padded[at + 3] != "(" or padded[at + 4] == "{":

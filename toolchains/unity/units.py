@@ -2,8 +2,9 @@
 """Groups C++ source files into units, each of which is compiled as one file.
 
 Two files share a unit only if neither of them, with its headers, adds a declaration that could win a lookup of the other
-one. Every name therefore means in a unit what it means when its file is compiled alone. A file that fits
-no unit is compiled alone, so a new file or name needs no entry anywhere. The grouping depends only on the files' contents.
+one. Every name therefore means in a unit what it means when its file is compiled alone. A private name that
+another file also declares gets a suffix. A file that fits no unit is compiled alone, so a new file or name
+needs no entry anywhere. The grouping depends only on the files' contents.
 
 units.py ROOT SYSROOT LIST FOLDER: each line of LIST is "target|flags|file". Writes the units and units.cmake to FOLDER.
 """
@@ -13,7 +14,7 @@ import os
 import pickle
 import re
 import sys
-from collections import defaultdict
+from collections import Counter, defaultdict
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from names import Entity, Names, read_names
 FILES_MAX = 32  # larger units save little more, and a change of one file compiles its whole unit
 # The standard library's functions that code may call without `std::`, through their arguments.
 FOUND_BY_ARGUMENT = {"begin", "end", "get", "swap"}
+CALLED_BY_LIBRARIES = {"from_json", "load", "quoted", "save", "serialize", "to_json", "toString"}
 
 
 @dataclass
@@ -75,9 +77,19 @@ class Sources:
             found += [header for header in self.headers[file] if header not in found]
         return found
 
+    def private_names(self, path: str) -> set[str]:
+        """The local names whose every appearance is the file's own, so that a macro can replace them without changing a meaning."""
+        own = self.names(path)
+        private = own.local - own.qualified - self.c_library - FOUND_BY_ARGUMENT - CALLED_BY_LIBRARIES
+        private -= {entity.name for entity in own.declared if entity.owner != path}
+        for header in self.with_headers(path)[1:]:
+            private = private - self.names(header).words
+        return {name for name in private if not name.isupper()}
+
     def source(self, path: str) -> Source:
         own, files = self.names(path), [self.names(file) for file in self.with_headers(path)]
-        visible = {entity for file in files for entity in file.declared}
+        private = self.private_names(path)
+        visible = {entity for file in files for entity in file.declared if entity.name not in private}
         by_name: dict[str, list[Entity]] = {}
         for entity in visible:
             by_name.setdefault(entity.name, []).append(entity)
@@ -85,7 +97,7 @@ class Sources:
         for name in own.used & (self.c_library | FOUND_BY_ARGUMENT):
             found[name] = [*found.get(name, []), Entity(name, "", "library", "")]
         return Source(path, own, visible, found, by_name=by_name,
-                      types={entity.name for entity in visible if entity.signature == "type" or " = Strong < " in entity.signature},
+                      types={entity.name for entity in visible | own.declared if entity.signature == "type" or " = Strong < " in entity.signature},
                       macros={entity for entity in visible if entity.signature == "macro"},
                       directives={directive for file in files for directive in file.directives})
 
@@ -104,7 +116,14 @@ class Sources:
     def text_of(self, unit: list[str]) -> str:
         """The headers come first, so that none of them sees a file's local names."""
         includes = [include for path in unit if len(unit) > 1 for include in self.names(path).includes]
-        return "".join(f"#include {each}\n" for each in dict.fromkeys([*includes, *(f'"{path}"' for path in unit)]))
+        lines = [f"#include {each}" for each in dict.fromkeys(includes)]
+        files = {file for path in unit for file in self.with_headers(path)}
+        declarations = Counter(name for file in files for name in {entity.name for entity in self.names(file).declared})
+        for number, path in enumerate(unit):
+            clashing = sorted(name for name in self.private_names(path) if declarations[name] > 1)
+            lines += [f"#define {name} {name}_of_file{number}" for name in clashing]
+            lines += [f'#include "{path}"', *(f"#undef {name}" for name in clashing)]
+        return "\n".join([*lines, ""])
 
 
 def encloses(outer: str, inner: str) -> bool:
