@@ -17,6 +17,7 @@ from units import Sources
 PASSED = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "ringlet/clang-tidy"
 CONFIGURATION = Path("tests/tidy/lint/clang-tidy.yaml")
 FILES_MAX = 48  # in one run
+FUZZ_ENTRY = "LLVMFuzzerTestOneInput"
 STANDARD_HEADERS = "algorithm atomic cmath coroutine deque expected functional list map memory optional ranges set span string variant vector"
 COMMAND = ["clang-tidy-22", "--quiet", f"--config-file={CONFIGURATION}"]
 FLAGS = ["--target=x86_64-linux-gnu", "--sysroot=build/sysroot/amd64", "-std=c++23", "-I.", "-Ibuild/release/generated"]
@@ -56,6 +57,15 @@ def findings_of(text: str, paths: list[str], more_flags: list[str]) -> str:
     return "" if outcome.returncode == 0 else outcome.stdout or f"clang-tidy exited with {outcome.returncode}"
 
 
+def text_of_fuzzers(sources: Sources, paths: list[str]) -> str:
+    """All fuzzers define the same function, so each gets a namespace and a name for it."""
+    lines = [f"#include {include}" for path in paths for include in sources.names(path).includes]
+    for path in paths:
+        name = Path(path).stem
+        lines += [f"#define {FUZZ_ENTRY} run_{name}", f"namespace {name} {{", f'#include "{path}"', "}", f"#undef {FUZZ_ENTRY}"]
+    return "\n".join([*lines, ""])
+
+
 def clang_tidy(paths: list[str]) -> bool:
     sources = Sources(Path(), set())
     stamps = {path: stamp_of(sources, path) for path in paths}
@@ -65,8 +75,9 @@ def clang_tidy(paths: list[str]) -> bool:
 
     # A header is checked with the first unit that includes it, or else alone.
     headers = {path for path in waiting if path.endswith(".h")}
-    runs = []
-    for unit in sources.units([path for path in waiting if path not in headers], FILES_MAX):
+    fuzzers = [path for path in waiting if path.endswith("_fuzz.cc")]
+    runs = [(text_of_fuzzers(sources, fuzzers), fuzzers)] if fuzzers else []
+    for unit in sources.units([path for path in waiting if path not in headers and path not in fuzzers], FILES_MAX):
         included = headers & {file for path in unit for file in sources.with_headers(path)}
         headers -= included
         runs.append((sources.text_of(unit), [*unit, *sorted(included)]))
