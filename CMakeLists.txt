@@ -100,12 +100,13 @@ ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/legacy core/features)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
-# Those of unit_tests that have real threads: all that the thread sanitizer can tell something about.
+# Those of unit_tests that have real threads: all that the thread sanitizer can tell something about. They need little of core/storage.
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
                                         tests/unit/net_peer/*.cc
                                         tests/unit/storage/metadata/*.cc tests/unit/storage/log/*log*.cc tests/unit/storage/memory_disk.cc
                                         tests/unit/storage/compaction/compaction_pause_test.cc
-                   LINKS core/storage core/os net/transport net/peer)
+                                        core/storage/log/*.cc core/storage/compaction/compaction_pause.cc
+                   LINKS core/storage/metadata core/os net/transport net/peer thirdparty::lz4)
 # And those that another architecture can fail: the width of words, alignment, vector instructions, system calls.
 ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/*.cc tests/unit/compression/*.cc tests/unit/os/*.cc
                                           tests/unit/loop/*.cc tests/unit/storage/metadata/*.cc

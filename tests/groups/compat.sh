@@ -9,7 +9,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 at_a_time=2
-slowest=(ring cli limits kill9 dataset console package rust java apps) # they start first, so that no long suite ends the group alone
+slowest=(ring console releases ingest rust package limits cli rolling manual java) # they start first, so that no long suite ends the group alone
 logs=$root/build/tests/compat
 mkdir -p "$logs"
 

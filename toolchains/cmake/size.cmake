@@ -41,10 +41,11 @@ if(RINGLET_SANITIZE MATCHES address AND NOT RINGLET_FUZZ)
   set_source_files_properties(${unoptimised_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE};-O0")
 endif()
 
-# The preset `armhf-quick` optimises only what portable_tests links. Those objects are the same as in `armhf`.
-option(RINGLET_QUICK "Leave the layers above storage and transport unoptimised" OFF)
+# The preset `armhf-quick` optimises only the code that lays out bytes or calls the system, which is what portable_tests checks.
+option(RINGLET_QUICK "Leave the engine and the layers above it unoptimised" OFF)
 if(RINGLET_QUICK)
   file(GLOB_RECURSE upper_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} cli/*.cc core/*.cc net/*.cc)
-  list(FILTER upper_sources EXCLUDE REGEX "^(core/(base|compression|data|env|os|storage|time)|net/(loop|transport))/")
+  list(FILTER upper_sources EXCLUDE REGEX "^(core/(base|compression|data|env|os|time)|net/(loop|transport))/")
+  list(FILTER upper_sources EXCLUDE REGEX "^core/storage/(columns|log|memtable|metadata|sstable|stream)/")
   set_source_files_properties(${upper_sources} PROPERTIES COMPILE_OPTIONS -O0)
 endif()
