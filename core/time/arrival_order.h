@@ -1,6 +1,6 @@
 // ArrivalOrder: raises writes above a replica's timestamp that is in the coordinator's future, which no translation can reach. Pure.
 //
-// Always holds, for the writes to one partition that are under way together on one shard
+// Always holds, for the writes to one partition that are in flight together on one shard
 //   - the raised ones get timestamps in the order of their arrival
 //   - once a write is raised, every later one is raised too
 // Nothing is remembered of a partition without such writes, because its replicas then report the raised timestamps themselves.

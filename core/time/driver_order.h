@@ -1,10 +1,10 @@
-// DriverOrder: keeps the order of drivers' writes to one partition that are under way together. Pure.
+// DriverOrder: keeps the order of drivers' writes to one partition that are in flight together. Pure.
 //
 // A replica may call one of the writes late, for a timestamp that a node has given, and the late write moves to the nodes' time and goes again
 // (resend.h). The other writes may meet their level without that replica.
 //
 // Always holds, for the writes that one shard coordinates
-//   - a write that moves takes all later ones along: those under way, and those to come until their driver's clock has passed the moved ones
+//   - a write that moves takes all later ones along: those in flight, and those to come until their driver's clock has passed the moved ones
 //   - a write that keeps its timestamp makes the earlier ones keep theirs that would pass it
 // Writes through other coordinators are unknown here.
 #pragma once

@@ -5,7 +5,7 @@
 //   - A driver's plain write is translated to the node's time, in the order that DriverOrder keeps.
 //   - While another node is ahead, all of these and the parts of a logged batch go above the timestamps that were in the future when
 //     they arrived, in the order that ArrivalOrder keeps. While the clocks agree, such a timestamp belongs to a concurrent write, and
-//     passing it could reorder the writes that a driver has under way through several coordinators.
+//     passing it could reorder the writes that a driver has in flight through several coordinators.
 #pragma once
 
 #include <memory>
