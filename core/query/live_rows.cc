@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/data/reconcile.h"
+#include "core/replication/tombstone_limit.h"
 #include "core/storage/stream/row_run.h"
 
 namespace ringlet {
@@ -25,11 +26,7 @@ void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_
   tombstones_max_ = tombstones_max;
 }
 
-Status LiveRows::too_many() const {
-  return fail(Errc::tombstones, "Scanned over " + std::to_string(uint64_t{tombstones_max_} + 1) +
-                                    " tombstones; query aborted (see tombstone_failure_threshold): read a smaller "
-                                    "range, or delete ranges instead of single rows and cells");
-}
+Status LiveRows::too_many() const { return too_many_tombstones(tombstones_max_); }
 
 Result<bool> LiveRows::show(const Fragment& fragment, const Deletion& covering, LiveItem& out) {
   BytesView row = fragment.row;

@@ -92,10 +92,13 @@ class Coordinator {
   // shard the fragments on their way here. Other shards are taken to have as many files as this one.
   size_t scan_bytes(const Table& table);
 
- private:
+  // For reads of series (series/series_read.h), which go to the shards and replicas themselves.
+  Shards& shards() { return shards_; }
   std::shared_ptr<const Placement> placement_of(const TableId& table);  // null: this node's copy is the only one
   uint32_t alive() const;  // replicas, as far as that is known before they are asked
   void count_hop(const Placement* placement, Token token);
+
+ private:
   Task<void> write_part(Mutation mutation, Consistency level, WriteOptions options, Status& first_error);
   Shard& home() { return shards_[home_]; }
   Shards& shards_;

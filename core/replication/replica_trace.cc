@@ -14,7 +14,8 @@ const char* request_name(const PeerMessage& message) {
   constexpr const char* kSteps[] = {"Paxos prepare", "Paxos proposal", "Paxos commit"};
   if (const auto* batch = std::get_if<PaxosSteps>(&message.body); batch != nullptr && !batch->steps.empty())
     if (const auto kind = static_cast<size_t>(batch->steps.front().kind); kind < std::size(kSteps)) return kSteps[kind];
-  if (std::holds_alternative<PageCommand>(message.body)) return "Read";
+  if (std::holds_alternative<PageCommand>(message.body) || std::holds_alternative<FoldRequest>(message.body))
+    return "Read";
   if (std::holds_alternative<CountCommand>(message.body)) return "Counter update";
   return std::holds_alternative<Writes>(message.body) ? "Write" : "Request";
 }

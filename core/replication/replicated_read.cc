@@ -13,7 +13,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint32_t kRowsAtOnceMax = 1024;
+constexpr uint32_t kRowsAtOnceMax = 1024, kRowsAfterSkip = 32;
 
 // Tokens that one set of nodes holds, beginning with the range's first.
 struct Part {
@@ -62,10 +62,12 @@ class ReplicatedStream final : public FragmentStream {
         if (!goes_on) skipping_ = false;
         repeated_ = goes_on;
         begun_ = true;
+        dropped_ = 0;
         prefix_ = out.prefix;
         if (goes_on) continue;
       }
       if (!skipping_ && !(repeated_ && out.kind == Fragment::Kind::static_row)) return Step::fragment;
+      ++dropped_;
     }
     return at_end_ ? Step::end : Step::blocked;
   }
@@ -76,6 +78,10 @@ class ReplicatedStream final : public FragmentStream {
       at_end_ = true;
       co_return Status{};
     }
+    // A reader that skips wide partitions would drop most of a large page.
+    if (skipping_ && dropped_ >= kRowsAfterSkip && 4 * dropped_ >= page_rows_ * 3)
+      rows_wanted_ = std::max(2 * kRowsAfterSkip, page_rows_ / 2);
+    page_rows_ = rows_wanted_;
     drop_page();
     while (true) {
       Part part = placement_ ? first_part(*placement_, range_) : Part{};
@@ -136,7 +142,8 @@ class ReplicatedStream final : public FragmentStream {
   ReadRange range_;  // what is still to be fetched
   const Consistency level_;
   uint32_t rows_wanted_;
-  PagePermit permit_;  // for page_
+  uint32_t page_rows_ = 0, dropped_ = 0;  // requested for page_, and skipped in its last partition
+  PagePermit permit_;                     // for page_
   ReplicaPage page_;
   PageReader reader_;
   Bytes prefix_;  // of the partition that next() is in

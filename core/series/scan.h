@@ -47,6 +47,7 @@ struct Scan {
   bool counts_rows = false;
   uint32_t rows_hint = 1024;  // about how many points or windows of a partition the caller will take
   Seconds now;
+  bool checks_rows = true;  // false: Wants::partitions is content with a live static row, and `has_rows` is false then
 };
 
 Kind kind_of(const Type& type);
@@ -68,7 +69,8 @@ struct Piece {
   bool begins_partition = false;
   Bytes
       static_row;  // in a partition's first piece, if the range asks for it: encoded, and its cells may be dead at `now`
-  bool has_rows = false;  // for Wants::partitions: a live row is in the slices and times
+  bool has_rows = false;    // for Wants::partitions: a live row is in the slices and times
+  bool is_inexact = false;  // an empty time or number (blobAsInt(0x)) was taken for a missing one
 
   std::vector<SummaryWindow> windows;
   std::vector<Summary> summaries;  // for each window, one for each field

@@ -34,7 +34,8 @@ Bytes version4_reply(const KnownVersions& known, const paxos::Request& step, con
 
 // --- release 0.2.0 and earlier ---------------------------------------------------------------------------------------
 
-bool all_send_status(FormatVersion active);  // in their check-ins, with their generation and their version
+bool all_send_status(FormatVersion active);         // in their check-ins, with their generation and their version
+bool all_fold_series(const ShardContext& context);  // otherwise peers are asked for rows
 
 GenerationList generations_for_greeting(const ShardContext& context);  // empty if no member needs them
 // On the receiver of a greeting: the generation that the sender has lost, or 0.

@@ -35,13 +35,14 @@ enum class Kind : uint8_t {
   writes = 18,
   taken = 19,
   steps = 20,
-  answers = 21
+  answers = 21,
+  fold = 22,
+  folded = 23
 };
 enum class AnswerTag : uint8_t { plain, with_rows, refused, send_alone };
-constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;                           // of a Paxos step
-constexpr uint8_t kOnePartition = 1, kStaticRow = 2, kReversed = 4, kFirstApart = 8, kDigest = 16;  // of a read
-constexpr uint8_t kPageReversed = 1, kMore = 2;                                                     // of a page
-constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16;            // of a welcome
+constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;                 // of a Paxos step
+constexpr uint8_t kPageReversed = 1, kMore = 2;                                           // of a page
+constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16;  // of a welcome
 constexpr auto kTraceEnvelopeTag = static_cast<uint8_t>(PeerTag::trace);  // its checksum leaves out the tag
 constexpr size_t kAddressBytesMax = 300;
 
@@ -83,24 +84,9 @@ Result<PageCommand> read_command(ByteReader& in) {
   const BytesView table = in.bytes(16);
   if (in.bad()) return malformed("a read request is truncated");
   command.table = uuid_from_bytes(table);
-  ReadRange& range = command.range;
-  const uint8_t flags = in.u8();
-  range.one_partition = (flags & kOnePartition) != 0;
-  range.static_row = (flags & kStaticRow) != 0;
-  range.reversed = (flags & kReversed) != 0;
-  command.digest = (flags & kDigest) != 0;
-  range.first_prefix = in.sized_bytes();
-  range.last_prefix = in.sized_bytes();
-  TRY(range.slices, read_slices(in));
-  if (flags & kFirstApart) {
-    TRY(range.slices_of_first, read_slices(in));
-  }
-  TRY(range.values, read_conditions(in));
+  TRY(command.digest, read_range(in, command.range));
   const uint64_t rows = in.unsigned_vint();
-  if (in.bad() || !in.done() || flags >= 2 * kDigest || rows > UINT32_MAX) return malformed("invalid read request");
-  const size_t prefix_bytes = partition_prefix_bytes(range.first_prefix);
-  if (range.one_partition && (prefix_bytes == 0 || prefix_bytes != range.first_prefix.size()))
-    return malformed("a read request has no valid partition key");
+  if (in.bad() || !in.done() || rows > UINT32_MAX) return malformed("invalid read request");
   command.rows_max = static_cast<uint32_t>(rows);
   return command;
 }
@@ -270,16 +256,8 @@ Bytes encode_writes_taken(const KnownVersions& known, const WritesTaken& taken) 
 
 Bytes encode_read(const KnownVersions& known, const PageCommand& command) {
   return message(Kind::read, known, [&](ByteWriter& out) {
-    const ReadRange& range = command.range;
     out.bytes(command.table.bytes());
-    out.u8(static_cast<uint8_t>((range.one_partition ? kOnePartition : 0) | (range.static_row ? kStaticRow : 0) |
-                                (range.reversed ? kReversed : 0) | (range.slices_of_first ? kFirstApart : 0) |
-                                (command.digest ? kDigest : 0)));
-    out.sized_bytes(range.first_prefix);
-    out.sized_bytes(range.last_prefix);
-    write_slices(range.slices, out);
-    if (range.slices_of_first) write_slices(*range.slices_of_first, out);
-    write_conditions(range.values, out);
+    write_range(command.range, command.digest, out);
     out.unsigned_vint(command.rows_max);
   });
 }
@@ -290,6 +268,14 @@ Bytes encode_rows_asked(const KnownVersions& known, const RowsAsked& asked) {
 
 Bytes encode_rows_told(const KnownVersions& known, const RowsTold& told) {
   return message(Kind::found, known, [&](ByteWriter& out) { out.bytes(told.rows); });
+}
+
+Bytes encode_fold_request(const KnownVersions& known, const FoldRequest& request) {
+  return message(Kind::fold, known, [&](ByteWriter& out) { out.bytes(request.command); });
+}
+
+Bytes encode_fold_reply(const KnownVersions& known, const FoldReply& reply) {
+  return message(Kind::folded, known, [&](ByteWriter& out) { out.bytes(reply.page); });
 }
 
 Bytes encode_count(const KnownVersions& known, const CountCommand& command) {
@@ -473,6 +459,12 @@ static Result<PeerMessage> decode_bare_message(BytesView bytes) {
       TRY(message.body, read_rows_told(in.rest()));
       return message;
     }
+    case Kind::fold:
+      message.body = FoldRequest{Bytes(in.rest())};
+      return message;
+    case Kind::folded:
+      message.body = FoldReply{Bytes(in.rest())};
+      return message;
     case Kind::done:
       message.body = Done{};
       break;

@@ -29,6 +29,9 @@
 // From format version 2 on, kind 18 with one mutation replaces 1, and may wait or be refused as that does. These two replace 11 and 12:
 //   20 steps    1 to 64 sized Paxos steps: u8 flags (bit 0 keeps the promise, 1 reads rows, 2 with the static row), [slices], a request (paxos.h)
 //   21 answers  for each step a u8 tag, then: 0 sized answer (paxos.h); 1 sized answer, sized fragments; 2 as `refused`; 3 nothing: send it alone
+// From format version 3 on (core/replication/series/fold_messages.h):
+//   22 fold     a scan of series, for one shard
+//   23 folded   a page of its partial results
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
 //
@@ -96,6 +99,12 @@ struct RowsAsked {
 struct RowsTold {
   Bytes rows;  // as in the message
 };
+struct FoldRequest {  // the receivers of these two decode them, with the table's schema
+  Bytes command;
+};
+struct FoldReply {
+  Bytes page;
+};
 struct Writes {
   std::vector<Mutation> mutations;
 };
@@ -116,7 +125,7 @@ struct PeerMessage {
   KnownVersions known;
   std::variant<Mutation, PageCommand, Done, ReplicaPage, Error, Greeting, PageDigest, CountCommand, BatchBegun,
                BatchDone, Late, paxos::Request, paxos::Answer, Owing, Welcome, RowsAsked, RowsTold, Writes, WritesTaken,
-               PaxosSteps, PaxosAnswers>
+               PaxosSteps, PaxosAnswers, FoldRequest, FoldReply>
       body;
   HorizonNote retention{};
   std::optional<Uuid> trace{};
@@ -129,6 +138,8 @@ Bytes encode_writes_taken(const KnownVersions& known, const WritesTaken& taken);
 Bytes encode_read(const KnownVersions& known, const PageCommand& command);
 Bytes encode_rows_asked(const KnownVersions& known, const RowsAsked& asked);
 Bytes encode_rows_told(const KnownVersions& known, const RowsTold& told);
+Bytes encode_fold_request(const KnownVersions& known, const FoldRequest& request);
+Bytes encode_fold_reply(const KnownVersions& known, const FoldReply& reply);
 Bytes encode_count(const KnownVersions& known, const CountCommand& command);
 Bytes encode_batch_message(const KnownVersions& known, BytesView record);
 Bytes encode_done(const KnownVersions& known);

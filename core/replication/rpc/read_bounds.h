@@ -15,4 +15,8 @@ Result<std::vector<Slice>> read_slices(ByteReader& in);
 void write_conditions(const std::vector<ValueCondition>& values, ByteWriter& out);
 Result<std::vector<ValueCondition>> read_conditions(ByteReader& in);
 
+// A whole range, whose flags also say whether a digest is enough. The reader returns that.
+void write_range(const ReadRange& range, bool wants_digest, ByteWriter& out);
+Result<bool> read_range(ByteReader& in, ReadRange& range);
+
 }  // namespace ringlet

@@ -15,6 +15,7 @@
 #include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/rpc/heartbeat.h"
 #include "core/replication/rpc/row_questions.h"
+#include "core/replication/series/page_fold.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
@@ -35,7 +36,7 @@ bool needs_earlier_writes(const PeerMessage& message, Traffic traffic) {
   return traffic == Traffic::data &&
          (std::holds_alternative<PageCommand>(body) || std::holds_alternative<RowsAsked>(body) ||
           std::holds_alternative<paxos::Request>(body) || std::holds_alternative<PaxosSteps>(body) ||
-          std::holds_alternative<CountCommand>(body));
+          std::holds_alternative<CountCommand>(body) || std::holds_alternative<FoldRequest>(body));
 }
 
 // The error for a request during which the ring changed, or nullopt if its reply stays valid. A write can be repeated under the new ring.
@@ -201,6 +202,17 @@ Task<Result<Bytes>> ReplicaService::handle(PageCommand& command, const RequestCo
   auto& page = std::get<ReplicaPage>(answer);
   page.newest_stamp = newest_local_stamp(context_);
   co_return encode_page(view_.known(), page, command.range.reversed);
+}
+
+// The ranges are opened one after the other, so the ring must stay the same until the last.
+Task<Result<Bytes>> ReplicaService::handle(FoldRequest& fold, const RequestContext& request) {
+  const KnownVersions under = view_.known();
+  CO_TRY(series::FoldCommand command, series::decode_fold_command(fold.command));
+  const TableRef table = view_.table(command.table);
+  if (!table) co_return table_is_gone();
+  CO_TRY(Bytes page, co_await series::fold_on_shard(context_.shards, *table, std::move(command), request));
+  CO_TRY_STATUS(view_.check_versions(under));
+  co_return encode_fold_reply(view_.known(), {std::move(page)});
 }
 
 Task<Result<ReplicaAnswer>> ReplicaService::read(const PageCommand& command, const RequestContext& request) {

@@ -39,6 +39,7 @@ class ReplicaService {
   Task<Result<Bytes>> handle(Writes& writes, const RequestContext& request);
   Task<Result<Bytes>> handle(RowsAsked& asked, const RequestContext& request);
   Task<Result<Bytes>> handle(PageCommand& command, const RequestContext& request);
+  Task<Result<Bytes>> handle(FoldRequest& fold, const RequestContext& request);
   Task<Result<Bytes>> handle(paxos::Request& step, const RequestContext& request);
   Task<Result<Bytes>> handle(PaxosSteps& batch, const RequestContext& request);
   Task<Result<Bytes>> handle(CountCommand& command, const RequestContext& request);

@@ -1,0 +1,443 @@
+// Merges the lanes of all chosen replicas and their shards. A piece is used if all replicas have the same digest for it. Otherwise the
+// rest of its partition takes a detour through the path of rows.
+//
+// Whatever goes wrong with a replica, the lanes are dropped and planned again from the last piece on, without that replica. When too few
+// are left, the path of rows takes over and reports the error. Only requests to peers outlive a call of next().
+#include "core/replication/series/series_read.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+#include "core/data/keys.h"
+#include "core/replication/replica_trace.h"
+#include "core/replication/series/lane.h"
+#include "core/replication/series/page_fold.h"
+#include "core/replication/tombstone_limit.h"
+
+namespace ringlet {
+namespace series {
+namespace {
+
+constexpr size_t kSegmentsAtOnce = 1024, kLanesAtFullSize = 8;
+constexpr uint32_t kPieceSummariesMax = 1536, kWholePartitionHint = 1024, kSetbacksMax = 16, kDetoursTolerated = 64;
+constexpr uint32_t kFirstPageRows = 1u << 18, kPageRowsMax = 1u << 21;
+constexpr size_t kBytesAtStart = 64u << 10;
+constexpr Duration kMemoryWait = seconds(3), kFoldTime = millis(100);
+
+using LaneRef = std::shared_ptr<Lane>;
+
+// The placement keeps `node` alive.
+Task<void> fetch_from_peer(Replicas& replicas, PlacementRef /*placement*/, const RingNode& node, LaneRef lane,
+                           Bytes request, Instant deadline, std::shared_ptr<Event> replied) {
+  auto reply = co_await replicas.peers().call<FoldReply>(node, std::move(request), deadline);
+  lane->accept(reply ? Result<Bytes>(std::move(reply->page)) : fail(std::move(reply).error()));
+  replied->notify_all();
+}
+
+class MergedLanes final : public SeriesRead {
+ public:
+  MergedLanes(Coordinator& coordinator, TableRef table, FoldPlan plan, SeriesReadOptions options,
+              const RequestContext& context)
+      : coordinator_(coordinator),
+        table_(std::move(table)),
+        plan_(std::move(plan)),
+        options_(options),
+        context_(context),
+        memory_(context.memory),
+        items_hint_(std::max(plan_.scan.rows_hint, 1u)),
+        reads_rows_(is_trace_table(table_->id)) {
+    const Scan& scan = plan_.scan;
+    command_ = {.table = table_->id,
+                .page_bytes = kFoldPageBytes / 4,
+                .page_rows = kFirstPageRows,
+                .tombstones_max = options.tombstones_max,
+                .scan = {scan.wants,
+                         {},
+                         scan.axis,
+                         scan.windows,
+                         scan.times,
+                         scan.fields,
+                         scan.counts_rows,
+                         scan.rows_hint,
+                         scan.now,
+                         scan.checks_rows}};
+  }
+
+  bool take_memory() { return memory_.grow_to(kBytesAtStart); }
+
+  Task<Result<Piece*>> next() override {
+    while (true) {
+      CO_TRY(const Step step, advance());
+      if (step == Step::end) co_return nullptr;
+      if (step == Step::blocked) CO_TRY_STATUS(co_await fetch());
+      if (step == Step::blocked || work_ >= kPieceItemsMax) {
+        work_ = 0;
+        CO_TRY_STATUS(context_.check());
+        co_await Executor::current()->yield_if_due();
+      }
+      if (step == Step::fragment) co_return &piece_;
+    }
+  }
+
+  void skip_partition() override {
+    if (resume_.position.empty()) return;
+    resume_.position.clear();
+    if (!detour_.empty()) return detour_.clear();
+    for (const LaneRef& lane : lanes_) lane->skip(segment_, resume_.prefix);
+  }
+
+  SeriesReadCounts counts() const override { return counts_; }
+
+  Task<void> close() override {
+    drop_lanes();
+    memory_.set(0);
+    co_return;
+  }
+
+ private:
+  // --- planning ---
+
+  void drop_lanes() {
+    lanes_.clear();
+    detour_.clear();
+    segments_.clear();
+    planned_until_.reset();
+  }
+
+  void plan_lanes() {
+    placement_ = coordinator_.placement_of(table_->id);
+    std::optional<ScanRoute> route;
+    if (placement_) route.emplace(replicas(), *placement_, *table_, options_.level, failed_, slow_);
+    size_t origin = origin_;
+    for (; origin < plan_.scan.ranges.size() && segments_.size() < kSegmentsAtOnce; ++origin) {
+      ReadRange range = plan_.scan.ranges[origin];
+      plan_.adapt(range);
+      if (origin == origin_ && !resume_at(range, resume_)) continue;
+      if (reads_rows_ || (route && !range.values.empty()))
+        segments_.push_back({origin, std::move(range), {}});
+      else if (route)
+        route->add(origin, std::move(range), segments_);
+      else
+        segments_.push_back({origin, std::move(range), {NodeIndex{}}});
+    }
+    planned_until_ = origin;
+    for (size_t i = 0; i < segments_.size(); ++i) assign(i);
+    const size_t fields = plan_.fields.size();
+    const size_t items = plan_.scan.wants == Scan::Wants::points ? kPieceItemsMax / (1 + fields)
+                                                                 : kPieceSummariesMax / std::max<size_t>(fields, 1);
+    command_.items_max = std::max(static_cast<uint32_t>(items) / crowding(), 1u);
+    command_.heads_only = items_hint_ < std::min(kWholePartitionHint, command_.items_max);
+    if (command_.heads_only) command_.items_max = items_hint_;
+  }
+
+  // By how much pages shrink, so that many lanes hold no more than a few.
+  uint32_t crowding() const { return 1 + static_cast<uint32_t>(lanes_.size() / kLanesAtFullSize); }
+
+  void assign(size_t index) {
+    const Segment& segment = segments_[index];
+    if (segment.nodes.empty()) return lane_of({}).add_segment(index);
+    std::optional<Token> token;
+    if (segment.range.one_partition) token = token_of_prefix(segment.range.first_prefix);
+    if (token && segment.origin >= hops_counted_) {
+      coordinator_.count_hop(placement_.get(), *token);
+      hops_counted_ = segment.origin + 1;
+    }
+    for (const NodeIndex node : segment.nodes) {
+      const uint16_t shards = shards_of_.try_emplace(node, coordinator_.shards().count()).first->second;
+      for (uint16_t shard = 0; shard < shards; ++shard) {
+        if (token && shard_of(*token, shards).raw != shard) continue;
+        Lane& lane = lane_of({node, shard, shards, node == segment.nodes.front(), segment.nodes.size() > 1});
+        lane.add_segment(index);
+        lane.has_spare |= segment.has_spare;
+      }
+    }
+  }
+
+  Lane& lane_of(const Lane::Source& source) {
+    for (const LaneRef& lane : lanes_)
+      if (lane->source == source) return *lane;
+    return *lanes_.emplace_back(std::make_shared<Lane>(source));
+  }
+
+  // --- merging ---
+
+  std::vector<LaneRef>& active() { return detour_.empty() ? lanes_ : detour_; }
+
+  Result<Step> advance() {
+    if (std::exchange(has_cut_head_, false) && !resume_.position.empty()) {  // the caller takes more than it hinted
+      items_hint_ *= 8;
+      drop_lanes();
+    }
+    while (origin_ < plan_.scan.ranges.size()) {
+      if (!planned_until_) plan_lanes();
+      if (!find_least()) return Step::blocked;
+      if (!least_.empty()) {
+        TRY(const bool has_piece, take_least());
+        if (has_piece) return Step::fragment;
+      } else if (!detour_.empty()) {
+        detour_.clear();
+      } else {
+        move_to(planned_until_.value_or(origin_));
+        drop_lanes();
+      }
+    }
+    return Step::end;
+  }
+
+  void move_to(size_t origin) {
+    if (std::exchange(origin_, origin) == origin) return;
+    resume_.prefix.clear();
+    resume_.position.clear();
+    range_tombstones_ = 0;
+  }
+
+  // Finds the lanes whose heads come next. False: a lane needs a page first.
+  bool find_least() {
+    const auto key = [](const Lane& lane) { return std::pair(lane.head()->range, lane.head()->prefix); };
+    least_.clear();
+    uint32_t starving = UINT32_MAX;
+    for (const LaneRef& lane : active()) {
+      if (lane->head() == nullptr) {
+        starving = std::min(starving, lane->starves_at().value_or(UINT32_MAX));
+        continue;
+      }
+      const auto order = least_.empty() ? std::strong_ordering::less : key(*lane) <=> key(*least_.front());
+      if (order < 0) least_.clear();
+      if (order <= 0) least_.push_back(lane.get());
+    }
+    return least_.empty() ? starving == UINT32_MAX : least_.front()->head()->range < starving;
+  }
+
+  Result<bool> take_least() {
+    const FoldEntry& first = *least_.front()->head();
+    segment_ = first.range;
+    const Segment& segment = active_segments()[segment_];
+    move_to(segment.origin);
+    const uint64_t digest = least_.size() < segment.nodes.size() ? 0 : first.digest;
+    const auto differs = [&](const Lane* lane) { return lane->head()->digest != digest; };
+    if (std::ranges::any_of(least_, differs) && !PLANTED(series_digest_ignored)) {
+      begin_detour(segment, Bytes(first.prefix));
+      return false;
+    }
+    bool has_piece = false;
+    for (Lane* lane : least_) {
+      if (lane->source.wants_results) {
+        has_piece = !lane->head()->piece.empty();
+        TRY_STATUS(take(*lane->head()));
+      }
+      lane->pop();
+    }
+    return has_piece;
+  }
+
+  Status take(const FoldEntry& entry) {
+    piece_.begins_partition = resume_.prefix != entry.prefix;
+    piece_.prefix = resume_.prefix = entry.prefix;
+    resume_.position = entry.next_position;
+    has_cut_head_ = command_.heads_only;
+    counts_.partitions += piece_.begins_partition ? 1 : 0;
+    counts_.rows += entry.rows;
+    counts_.rows_from_columns += entry.rows_from_columns;
+    counts_.tombstones += entry.tombstones + (entry.is_deleted && piece_.begins_partition ? 1 : 0);
+    range_tombstones_ += entry.tombstones;
+    if (range_tombstones_ > options_.tombstones_max) return too_many_tombstones(options_.tombstones_max);
+    if (entry.piece.empty()) return {};
+    work_ += sizeof entry + entry.piece.size();
+    TRY_STATUS(decode_piece(plan_, entry.piece, piece_));
+    if (!piece_.begins_partition) piece_.static_row.clear();
+    return {};
+  }
+
+  void begin_detour(const Segment& segment, const Bytes& prefix) {
+    context_.note("The digests of a series differ; reading its rows");
+    if (++detours_ > kDetoursTolerated + counts_.partitions / 2) {  // whole pages of rows repair a replica sooner
+      reads_rows_ = true;
+      return drop_lanes();
+    }
+    for (Lane* lane : least_) lane->skip(segment_, prefix);
+    detour_segment_ = {segment.origin, segment.range, {}};
+    ReadRange& range = detour_segment_.range;
+    if (resume_.prefix == prefix) resume_at(range, resume_);
+    if (range.slices_of_first && range.first_prefix == prefix) range.slices = *range.slices_of_first;
+    range.slices_of_first.reset();
+    range.first_prefix = prefix;
+    range.one_partition = true;
+    detour_.emplace_back(std::make_shared<Lane>(Lane::Source{}))->add_segment(0);
+  }
+
+  std::span<const Segment> active_segments() const {
+    return detour_.empty() ? std::span(segments_) : std::span(&detour_segment_, 1);
+  }
+
+  // --- fetching ---
+
+  Replicas& replicas() { return *coordinator_.replicas(); }
+  const RingNode* peer_of(const Lane& lane) {
+    const RingNode* const node = placement_ && lane.source.node ? &placement_->ring().node(*lane.source.node) : nullptr;
+    return node != nullptr && !replicas().is_self(*node) ? node : nullptr;
+  }
+
+  Task<void> fetch_here(Lane& lane, FoldCommand command) {
+    auto page = co_await (lane.source.node ? fold_on_shard(coordinator_.shards(), *table_, std::move(command), context_)
+                                           : fold_rows(coordinator_, *table_, command, options_, context_));
+    if (placement_ && lane.source.node)
+      if (Status same = replicas().view().check_versions(replicas().view().known()); !same) page = fail(same.error());
+    lane.accept(std::move(page));
+  }
+
+  // This shard's own work comes last, so that the others work meanwhile.
+  void start_fetches(TaskGroup& here, Instant deadline) {
+    command_.page_bytes = std::min(command_.page_bytes, kFoldPageBytes / crowding());
+    for (const bool own_turn : {false, true})
+      for (const LaneRef& lane : active()) {
+        const RingNode* const peer = peer_of(*lane);
+        const bool is_own = peer == nullptr && coordinator_.shards()[ShardId{lane->source.shard}].executor.is_current();
+        if (is_own != own_turn || !lane->has_room()) continue;
+        FoldCommand command = command_;
+        if (!lane->prepare(active_segments(), command)) continue;
+        if (peer == nullptr) {
+          here.spawn(fetch_here(*lane, std::move(command)));
+          continue;
+        }
+        Bytes request = with_trace(encode_fold_request(replicas().view().known(), {encode_fold_command(command)}),
+                                   traced_session(replicas(), &context_));
+        replicas().behind().spawn(
+            fetch_from_peer(replicas(), placement_, *peer, lane, std::move(request), deadline, replied_));
+      }
+    command_.page_bytes *= 4;
+    command_.page_rows = std::min(command_.page_rows * 4, kPageRowsMax);
+  }
+
+  Task<Status> fetch() {
+    if (has_ring_changed()) co_return Status{};
+    const Instant began = context_.clock.now(),
+                  deadline = std::min(context_.deadline, began + seconds(kPeerSecondsMax));
+    TaskGroup here;
+    start_fetches(here, deadline);
+    co_await here.join();
+    Instant patience = patience_since(began);
+    while (std::ranges::any_of(active(), &Lane::is_fetching)) {  // a call ends by its deadline
+      if (co_await replied_->wait_until(std::min(patience, context_.clock.now() + seconds(1)))) continue;
+      CO_TRY_STATUS(context_.cancelled != nullptr && *context_.cancelled ? context_.check() : Status{});
+      if (context_.clock.now() < patience) continue;
+      if (avoid_slow_peers()) co_return Status{};
+      patience = kNever;
+    }
+    co_return has_ring_changed() ? Status{} : check_lanes();
+  }
+
+  // A fold takes longer than the reads that `speculative_retry` goes by. This node's own time shows how much.
+  Instant patience_since(Instant began) {
+    const auto usual =
+        placement_ ? replicas().peers().speculation().patience(table_->options.speculative_retry) : std::nullopt;
+    const Instant now = context_.clock.now();
+    return usual ? now + Duration{usual->nanos + (kFoldTime.nanos << setbacks_) + 3 * (now - began).nanos} : kNever;
+  }
+
+  bool avoid_slow_peers() {
+    NodeSet slow;
+    for (const LaneRef& lane : lanes_)
+      if (lane->is_fetching && lane->has_spare && lane->source.node) slow.set(lane->source.node->raw);
+    if (slow.none()) return false;
+    slow_ = (slow & ~slow_).any() ? slow_ | slow : slow;  // when all have been slow, the others get another turn
+    start_over();
+    return true;
+  }
+
+  bool has_ring_changed() {
+    if (reads_rows_ || (placement_ ? replicas().view().is_current(*placement_) : !coordinator_.is_shared(table_->id)))
+      return false;
+    failed_ = slow_ = {};
+    shards_of_.clear();
+    start_over();
+    return true;
+  }
+
+  void start_over() {
+    reads_rows_ |= ++setbacks_ == kSetbacksMax;
+    drop_lanes();
+  }
+
+  Status check_lanes() {
+    bool has_failed = false;
+    for (const LaneRef& lane : active()) {
+      if (lane->status) continue;
+      const Error& error = lane->status.error();
+      const auto node = lane->source.node;
+      if (!node || (!placement_ && error.code != Errc::would_block)) return lane->status;
+      if (const RingNode* const peer = peer_of(*lane); peer != nullptr && context_.clock.now() >= context_.deadline) {
+        const uint32_t needed = replicas_needed(options_.level, options_.replication_factor);
+        auto late = timed_out(needed - 1, needed, "the replica " + peer->address + " did not respond in time");
+        blame(late.error(), peer->address);
+        return late;
+      }
+      has_failed = true;
+      reads_rows_ |= error.code == Errc::would_block;
+      if (lane->reported_shards == lane->source.shards)
+        failed_.set(node->raw);
+      else
+        shards_of_[*node] = lane->reported_shards;
+    }
+    if (has_failed) start_over();
+    size_t bytes = piece_.summaries.capacity() * sizeof(Summary) + 2 * segments_.size() * sizeof(Segment);
+    for (const auto* lanes : {&lanes_, &detour_})
+      for (const LaneRef& lane : *lanes) bytes += lane->bytes();
+    memory_.set(kBytesAtStart + bytes);
+    return {};
+  }
+
+  Coordinator& coordinator_;
+  const TableRef table_;
+  const FoldPlan plan_;
+  const SeriesReadOptions options_;
+  const RequestContext& context_;
+  MemoryShare memory_;
+  FoldCommand command_;  // what the commands of all lanes share
+  const std::shared_ptr<Event> replied_ = std::make_shared<Event>();
+
+  // How far the caller has come.
+  size_t origin_ = 0;
+  ResumePoint resume_;
+  uint32_t segment_ = 0;
+  bool has_cut_head_ = false;
+  Piece piece_;
+  SeriesReadCounts counts_;
+  uint64_t range_tombstones_ = 0;
+  size_t work_ = 0, hops_counted_ = 0;
+
+  // What the read has learned.
+  uint32_t items_hint_, setbacks_ = 0, detours_ = 0;
+  bool reads_rows_;
+  NodeSet failed_, slow_;
+  std::map<NodeIndex, uint16_t> shards_of_;  // as many as this node has, until a peer corrects that
+
+  PlacementRef placement_;
+  std::optional<size_t> planned_until_;  // among the scan's ranges
+  std::vector<Segment> segments_;
+  std::vector<LaneRef> lanes_, detour_;  // the detour has at most one
+  Segment detour_segment_;
+  std::vector<Lane*> least_;
+};
+
+}  // namespace
+}  // namespace series
+
+Task<Result<std::unique_ptr<SeriesRead>>> read_series(Coordinator& coordinator, TableRef table,
+                                                      const series::Scan& scan, SeriesReadOptions options,
+                                                      const RequestContext& context) {
+  Replicas* const replicas = coordinator.replicas();
+  CO_TRY_STATUS(check_read(options.level, options.replication_factor, replicas != nullptr ? UINT32_MAX : 1));
+  if (replicas != nullptr && coordinator.is_shared(table->id))
+    CO_TRY_STATUS(co_await replicas->view().confirm_member(options.level, context.deadline));
+  CO_TRY(series::FoldPlan plan, series::FoldPlan::make(*table, scan));
+  auto read = std::make_unique<series::MergedLanes>(coordinator, std::move(table), std::move(plan), options, context);
+  const Instant patience = std::min(context.deadline, context.clock.now() + series::kMemoryWait);
+  while (!read->take_memory())
+    if (!co_await context.memory->freed().wait_until(patience))
+      co_return fail(Errc::overloaded,
+                     "concurrent scans and responses are using all the request memory: try again later, or run fewer "
+                     "scans concurrently");
+  co_return read;
+}
+
+}  // namespace ringlet
