@@ -12,6 +12,7 @@
 #include "core/storage/retention/cut_stream.h"
 #include "core/storage/shard_store.h"
 #include "core/storage/sstable/large_blocks.h"
+#include "core/storage/sstable/sstable_stream.h"
 #include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
@@ -88,6 +89,8 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
     add_split_sources(*read, *store, range);
   else
     add_sources(*read, *store, range);
+  if (sources_.size() > 1)
+    for (const auto& source : sources_) defer_rows(*source);
   read->stream_ = merge_all(sources_, range.reversed);
   if (store->retention.horizon != kNoTimestamp)
     read->stream_ = above_horizon(std::move(read->stream_), store->retention.horizon, range);

@@ -14,6 +14,8 @@
 //   filter, filter_block  one partition wanted: does the Bloom filter rule it out?
 //   jump                  rows from the middle of a partition wanted: begin in their block, if that tells enough
 //   partition, jump       yield the partition with its deletion
+//   next_slice            skips slices that the statistics rule out, and yields the marker of defer_rows()
+//   leave                 yields the next partition itself if its head is cached (partition_heads.h)
 //   open, close_slice     yield markers for a range deletion that is open at the slice's edge
 // The stream is done from `start`, `filter_block` or `partition` where the file has nothing (more) of the range, and from
 // `leave` where one partition was wanted. Bytes that make no sense are Errc::corrupt.
@@ -25,6 +27,7 @@
 #include "core/base/must.h"
 #include "core/data/keys.h"
 #include "core/storage/sstable/bloom.h"
+#include "core/storage/sstable/partition_heads.h"
 
 namespace ringlet {
 namespace {
@@ -32,128 +35,9 @@ namespace {
 // A file that had so many of the last partitions asked for has the next one too, most likely: its filter is not fetched, and leaves the cache
 // and the medium to index and data. The first partition that is missing ends this, so that one look in 33 at most reads a block in vain.
 constexpr uint32_t kFoundWithoutFilter = 32;
+constexpr uint64_t kWideRows = 16;  // heads are cached for files whose partitions have so many rows on average
 
-constexpr char kMarkerKind = '\x00';
-constexpr BytesView kRowsTag{"\x02", 1};
 constexpr BytesView kPastPartition{"\x03", 1};
-
-bool is_marker_key(BytesView key) {
-  const size_t prefix = partition_prefix_bytes(key);
-  return prefix > 0 && key.size() >= prefix + 2 && key.substr(prefix, 1) == kRowsTag && key.back() == kMarkerKind;
-}
-
-}  // namespace
-
-// --- KeyCursor --------------------------------------------------------------------------------------------------------
-
-Status KeyCursor::seek(bool backwards) {
-  backwards_ = backwards;
-  if (state_ == State::standing) {
-    TRY(const bool found, seek_in_this_block());
-    if (found) return {};
-  }
-  source_.stop_scanning();
-  state_ = State::seek_index;
-  index_.begin_seek(file_.footer.index, target_.view(), file_.index_top.get());
-  return {};
-}
-
-// Slices and partitions are often in the block at hand. It has the answer when it reaches from below the target to above.
-Result<bool> KeyCursor::seek_in_this_block() {
-  BytesView first;
-  if (!block_.first_key(first)) return corrupt("a data block is corrupt");
-  if (first >= target_.view()) return false;
-  const bool within = block_.seek(target_.view()) && (!backwards_ || block_.previous());
-  if (block_.bad()) return corrupt("a data block is corrupt");
-  if (within) TRY_STATUS(find_open());
-  return within;
-}
-
-bool KeyCursor::seek_in_block() { return backwards_ ? block_.seek_below(target_.view()) : block_.seek(target_.view()); }
-
-Status KeyCursor::step() {
-  if (state_ != State::standing) return {};
-  if (backwards_ ? block_.previous() : block_.next()) return {};
-  if (block_.bad()) return corrupt("a data block is corrupt");
-  source_.scanning(backwards_);
-  return begin_index_step();
-}
-
-void KeyCursor::let_go_of_block() {
-  MUST(state_ == State::standing);
-  target_.assign(block_.key(), backwards_ ? BytesView("\0", 1) : BytesView());
-  state_ = State::seek_block;
-  bytes_ = {};
-  source_.moved_on();
-}
-
-Status KeyCursor::begin_index_step() {
-  state_ = State::step_index;
-  if (bytes_ && bytes_.bytes().size() >= kLargeBlockBytes) [[unlikely]]
-    bytes_ = {};
-  return backwards_ ? index_.begin_previous() : index_.begin_next();
-}
-
-Result<bool> KeyCursor::open_block() {
-  TRY(const bool here, source_.get(BlockKind::data, index_.entry().place, bytes_));
-  if (here && !block_.open(bytes_.bytes())) return corrupt("a data block is corrupt");
-  return here;
-}
-
-// The last marker below the target says what is open there; without one in the block, the index entry does.
-Status KeyCursor::find_open() {
-  open_ = {};
-  if (!has_markers_) return {};
-  open_ = index_.entry().open;
-  if (!block_.has_markers()) return {};
-  BlockCursor scan;
-  bool more = scan.open(bytes_.bytes()) && scan.first();
-  for (Deletion before; more && scan.key() < target_.view(); more = scan.next()) {
-    if (is_marker_key(scan.key()) && !decode_marker(scan.value(), before, open_))
-      return corrupt("a range tombstone marker is corrupt");
-  }
-  return {};
-}
-
-bool KeyCursor::block_begins_with(BytesView prefix) {
-  BytesView first;
-  return block_.first_key(first) && first.starts_with(prefix);
-}
-
-Result<Step> KeyCursor::settle() {
-  while (state_ != State::standing) {
-    if (state_ == State::ended) return Step::end;
-    if (state_ == State::seek_index || state_ == State::step_index) {
-      TRY(const Step step, index_.settle());
-      if (step == Step::end) state_ = State::ended;
-      if (step != Step::fragment) return step;
-      if (state_ == State::step_index && ends_with_partition_ && !backwards_ && !index_.entry().inside_partition) {
-        state_ = State::ended;
-        return Step::end;
-      }
-      state_ = state_ == State::seek_index ? State::seek_block : State::step_block;
-    }
-    TRY(const bool here, open_block());
-    if (!here) return Step::blocked;
-    bool found = false;
-    if (state_ == State::seek_block) {
-      TRY_STATUS(find_open());
-      found = seek_in_block();
-    } else {
-      found = backwards_ ? block_.last() : block_.first();
-    }
-    if (block_.bad()) return corrupt("a data block is corrupt");
-    if (found)
-      state_ = State::standing;
-    else
-      TRY_STATUS(begin_index_step());
-  }
-  return Step::fragment;
-}
-
-// --- the stream -------------------------------------------------------------------------------------------------------
-
-namespace {
 
 // True if the statistics prove that the file has nothing for the range: no row, and no partition deletion or static row
 // either.
@@ -232,6 +116,8 @@ class SstableStream final : public FragmentStream {
            cursor_.take_run(request, range_.reversed ? slice().start : slice().end, run);
   }
 
+  void defer_rows() { defers_rows_ = true; }
+
  private:
   // In the order in which a stream goes through them: see the drawing at the top.
   enum class Phase : uint8_t {
@@ -261,7 +147,7 @@ class SstableStream final : public FragmentStream {
       case Phase::filter_block:
         return ask_filter();
       case Phase::enter:
-        return enter();
+        return enter(out);
       case Phase::jump:
         return jump(out);
       case Phase::partition:
@@ -269,7 +155,7 @@ class SstableStream final : public FragmentStream {
       case Phase::static_row:
         return yield_static(out);
       case Phase::next_slice:
-        return next_slice();
+        return next_slice(out);
       case Phase::seek_slice:
         return seek_slice();
       case Phase::open_slice:
@@ -279,7 +165,7 @@ class SstableStream final : public FragmentStream {
       case Phase::close_slice:
         return close_slice(out);
       case Phase::leave:
-        return leave();
+        return leave(out);
       case Phase::done:
         return Turn::go_on;
     }
@@ -318,9 +204,17 @@ class SstableStream final : public FragmentStream {
     return to(answer == FilterAnswer::none ? Phase::done : Phase::enter);
   }
 
-  Result<Turn> enter() {
+  Result<Turn> enter(Fragment& out) {
     const std::vector<Slice>& slices = slices_of(range_.first_prefix);
     const bool prefix_known = range_.one_partition || range_.slices_of_first;
+    if (slices.size() == 1 && is_outside(slices.front())) return seek_first();
+    if (prefix_known && !slices.empty() && is_deferred(range_.reversed ? slices.back() : slices.front())) {
+      const bool may_have_head =
+          statistics_.partition_deletions > 0 || (range_.static_row && statistics_.static_rows > 0);
+      if (may_have_head || !range_.one_partition) return seek_first();
+      head_ = {.prefix = range_.first_prefix};
+      return yield_head(out);
+    }
     if (prefix_known && !slices.empty() && (range_.reversed || !slices.front().start.empty())) {
       prefix_.assign(range_.first_prefix, {});
       slices_ = &slices;
@@ -376,7 +270,7 @@ class SstableStream final : public FragmentStream {
     if (range_.one_partition) cursor_.end_with_partition();
     slices_ = &slices_of(prefix_.view());
     slice_ = 0;
-    sought_ = false;
+    sought_ = is_away_ = has_deferred_ = false;
     out = Fragment{.kind = Fragment::Kind::partition, .prefix = prefix_.view()};
     if (tag() == KeyTag::partition_deletion) {
       ByteReader in(cursor_.value());
@@ -388,7 +282,20 @@ class SstableStream final : public FragmentStream {
     } else {
       out.pins_large_row = is_at_large_row();
     }
+    head_ = {prefix_.view(), out.deletion, {}};
     phase_ = Phase::static_row;
+    return Turn::yield;
+  }
+
+  // Begins the partition of head_ without moving the cursor.
+  Turn yield_head(Fragment& out) {
+    prefix_.assign(head_.prefix, {});
+    slices_ = &slices_of(prefix_.view());
+    slice_ = 0;
+    sought_ = has_deferred_ = false;
+    is_away_ = true;
+    out = Fragment{.kind = Fragment::Kind::partition, .prefix = prefix_.view(), .deletion = head_.deletion};
+    phase_ = range_.static_row && !head_.static_row.empty() ? Phase::static_row : Phase::next_slice;
     return Turn::yield;
   }
 
@@ -409,10 +316,20 @@ class SstableStream final : public FragmentStream {
   KeyTag tag() const { return static_cast<KeyTag>(cursor_.key()[prefix_.size()]); }
 
   Result<Turn> yield_static(Fragment& out) {
+    if (is_away_) {
+      out = Fragment{.kind = Fragment::Kind::static_row, .prefix = prefix_.view(), .row = head_.static_row};
+      phase_ = Phase::next_slice;
+      return Turn::yield;
+    }
     TRY(const Step step, cursor_.settle());
     if (step == Step::blocked) return Turn::blocked;
     phase_ = Phase::next_slice;
-    if (step == Step::end || !in_partition() || tag() != KeyTag::static_row) return Turn::go_on;
+    const bool has_static = step != Step::end && in_partition() && tag() == KeyTag::static_row;
+    if (!previous_.empty()) {
+      if (has_static) head_.static_row = cursor_.value();
+      cache_head_after(*file_.cache, file_.footer.id, previous_, head_);
+    }
+    if (!has_static) return Turn::go_on;
     if (!range_.static_row) {
       TRY_STATUS(cursor_.step());
       return Turn::go_on;
@@ -425,10 +342,34 @@ class SstableStream final : public FragmentStream {
 
   const Slice& slice() const { return (*slices_)[range_.reversed ? slices_->size() - 1 - slice_ : slice_]; }
 
-  Result<Turn> next_slice() {
+  bool is_outside(const Slice& slice) const {
+    return file_.access == SstableAccess::shard &&
+           (slice.start > statistics_.last_position || slice.end <= statistics_.first_position);
+  }
+
+  // Whether the slice begins ahead of all rows of the file. Sets edge_ to a position between the two.
+  bool is_deferred(const Slice& slice) {
+    if (!defers_rows_) return false;
+    const BytesView first = statistics_.first_position;
+    if (range_.reversed ? slice.end <= statistics_.last_position : slice.start >= first) return false;
+    if (edge_.empty())
+      edge_ = range_.reversed ? statistics_.last_position + kPositionEnd : Bytes(first.substr(0, first.size() - 1));
+    return slice.start < edge_ && edge_ < slice.end;
+  }
+
+  Result<Turn> next_slice(Fragment& out) {
     open_ = {};
     if (slice_ == slices_->size()) return to(Phase::leave);
-    const bool is_here = !range_.reversed && slice_ == 0 && slice().start.empty();
+    if (!sought_ && is_outside(slice())) {
+      ++slice_;
+      return Turn::go_on;
+    }
+    const bool is_here = !is_away_ && !range_.reversed && slice_ == 0 && slice().start.empty();
+    if (!sought_ && !(is_here && cursor_.settled()) && !std::exchange(has_deferred_, true) && is_deferred(slice())) {
+      out = marker(edge_, {}, {});
+      return Turn::yield;
+    }
+    is_away_ = false;
     if (is_here) return to(Phase::rows);
     if (!sought_) TRY_STATUS(seek_rows(range_.reversed ? slice().end : slice().start));
     sought_ = false;
@@ -509,14 +450,23 @@ class SstableStream final : public FragmentStream {
     return Turn::yield;
   }
 
-  Result<Turn> leave() {
+  Result<Turn> leave(Fragment& out) {
     if (range_.one_partition) return to(Phase::done);
     source_.moved_on();
-    const bool beyond = !range_.reversed && cursor_.settled() && !cursor_.key().starts_with(prefix_.view());
-    if (!beyond) {
-      cursor_.target().assign(prefix_.view(), kPastPartition);
-      TRY_STATUS(cursor_.seek(false));
+    previous_.clear();
+    const bool beyond =
+        !is_away_ && !range_.reversed && cursor_.settled() && !cursor_.key().starts_with(prefix_.view());
+    if (beyond) return to(Phase::partition);
+    const bool caches_heads =
+        file_.access == SstableAccess::shard && statistics_.rows >= kWideRows * statistics_.partitions;
+    if (caches_heads) {
+      if (prefix_.view() == statistics_.last_prefix) return to(Phase::done);
+      cached_head_ = find_head_after(*file_.cache, file_.footer.id, prefix_.view(), head_);
+      if (cached_head_) return past_range(head_.prefix) ? to(Phase::done) : yield_head(out);
+      previous_ = prefix_.view();
     }
+    cursor_.target().assign(prefix_.view(), kPastPartition);
+    TRY_STATUS(cursor_.seek(false));
     return to(Phase::partition);
   }
 
@@ -534,9 +484,19 @@ class SstableStream final : public FragmentStream {
   Phase phase_;
   bool sought_ = false;    // the cursor is on its way to the slice already
   bool step_due_ = false;  // the fragment under the cursor was yielded
+  bool is_away_ = false;   // the partition was begun without the cursor
+  bool defers_rows_ = false, has_deferred_ = false;
+  Bytes edge_;
+  PartitionHead head_;
+  BlockCache::Handle cached_head_;
+  Bytes previous_;  // the partition under which head_ is to be cached; empty: none
 };
 
 }  // namespace
+
+void defer_rows(FragmentStream& stream) {
+  if (auto* const of_file = dynamic_cast<SstableStream*>(&stream)) of_file->defer_rows();
+}
 
 FilterLook look_at_filter(const SstableFile& file, const SstableStatistics& statistics, const ReadRange& range,
                           uint64_t hash) {
