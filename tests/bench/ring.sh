@@ -2,6 +2,7 @@
 # ring.sh [--seconds S] [--without-cassandra] [--without-etcd] [--only OP,...]: the table of ring.py. It starts nodes with RINGLET_BINARY (build/release/ringlet).
 # ring.sh large_values [NAME...]: the table of large_values_table.py.
 # ring.sh first_try [--rounds N] [--rate N]: the share of requests that need no retry through a rolling restart (first_try.py).
+# ring.sh series_cost ring|growth: the CPU time of queries of series (series_cost.py).
 set -euo pipefail
 RINGLET_CACHE=$(cd "$(dirname "$0")/../.." && pwd)/build/bench
 source "$(dirname "$0")/../compat/lib.sh"
@@ -10,6 +11,7 @@ python_with "$root/tests/compat/python/requirements.txt" python
 export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 [ "${1:-}" != large_values ] || exec "$python" -B -W ignore "$here/large_values_table.py" "${@:2}"
 [ "${1:-}" != first_try ] || PYTHONPATH=$root/tests/compat exec "$python" -B -W ignore "$here/first_try.py" "${@:2}"
+[ "${1:-}" != series_cost ] || exec "$python" -B -W ignore "$here/series_cost.py" "${@:2}"
 need go golang-go ca-certificates
 [[ " $* " == *" --without-etcd "* ]] || need etcd etcd-server
 export RINGLET_DRIVER=$RINGLET_CACHE/driver

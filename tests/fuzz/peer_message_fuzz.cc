@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/replication/page_merge.h"
 #include "core/replication/rpc/messages.h"
+#include "core/replication/series/fold_messages.h"
 
 using namespace ringlet;
 
@@ -48,9 +49,35 @@ Bytes encoded(const PeerMessage& message, bool reversed) {
     for (const paxos::Request& step : batch->steps) steps.push_back(encode_paxos_step(step));
     return encode_paxos_steps(message.known, std::vector<BytesView>(steps.begin(), steps.end()));
   }
+  if (const auto* fold = std::get_if<FoldRequest>(&message.body)) return encode_fold_request(message.known, *fold);
+  if (const auto* folded = std::get_if<FoldReply>(&message.body)) return encode_fold_reply(message.known, *folded);
   if (std::holds_alternative<Owing>(message.body)) return encode_owing(message.known);
   if (const auto* greeting = std::get_if<Greeting>(&message.body)) return encode_greeting(message.known, *greeting);
   return encode_done(message.known);
+}
+
+void check_command(BytesView bytes) {
+  const auto command = series::decode_fold_command(bytes);
+  if (!command) return;
+  const Bytes again = encode_fold_command(*command);
+  const auto second = series::decode_fold_command(again);
+  MUST(second && encode_fold_command(*second) == again);
+}
+
+// Reads each piece as the answer to every kind of scan.
+void check_page(BytesView bytes) {
+  using namespace series;
+  const Table table;
+  Scan scan;
+  Piece piece;
+  const FoldPage page = decode_fold_page(bytes, kFoldRangesMax).value_or(FoldPage{});
+  for (const FoldEntry& entry : page.entries)
+    for (const Scan::Wants wants : {Scan::Wants::partitions, Scan::Wants::summaries, Scan::Wants::points})
+      for (const Kind kind : {Kind::integer, Kind::real, Kind::bytes}) {
+        scan.wants = wants;
+        (void)decode_piece({.table = table, .scan = scan, .fields = {{.kind = kind, .needs = UINT8_MAX}}}, entry.piece,
+                           piece);
+      }
 }
 
 }  // namespace
@@ -62,6 +89,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kMessageVersion));
   const auto message = decode_message(bytes);
   if (!message) return 0;
+  if (const auto* fold = std::get_if<FoldRequest>(&message->body)) check_command(fold->command);
+  if (const auto* folded = std::get_if<FoldReply>(&message->body)) check_page(folded->page);
   bool reversed = false;
   if (const auto* page = std::get_if<ReplicaPage>(&message->body)) {
     reversed = !FragmentPage::checked(page->fragments.packed(), false);

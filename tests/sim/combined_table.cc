@@ -35,7 +35,8 @@ class TableFeature final : public Feature {
     for (int i = 0; i < 3 && !rows.empty(); ++i) {
       const auto& [key, row] = *std::next(rows.begin(), static_cast<std::ptrdiff_t>(scene_.below(rows.size())));
       co_await check_series(key.series);
-      co_await check_count(key.series);
+      co_await check_count(key.series, false);
+      if (i == 0) co_await check_count(key.series, true);
       if (const auto cell = row.find(indexed_); cell != row.end() && cell->second.front().value)
         co_await check_index(*cell->second.front().value);
     }
@@ -170,10 +171,11 @@ class TableFeature final : public Feature {
     co_await check_rows(query + (scene_.chance(50) ? " ORDER BY time DESC" : " ORDER BY time ASC"), series);
   }
 
-  // Aggregates read column blocks without making rows of them.
-  Task<void> check_count(std::string series) {
+  // Aggregates read column blocks without making rows of them, on the shards and replicas that have them.
+  Task<void> check_count(std::string series, bool scans_windows) {
     const int64_t began = scene_.now();
-    const Records answer = co_await scene_.select({"SELECT count(value) AS n FROM k.t" + scene_.where(series)});
+    const std::string rest = scans_windows ? " GROUP BY " + scene_.key() + ", floor(time, 10s)" : scene_.where(series);
+    Records answer = co_await scene_.select({"SELECT " + scene_.key() + ", count(value) AS n FROM k.t" + rest});
     const Reading reading = scene_.reading_since(began);
     Interval bounds;
     for (const auto& [key, row] : model_.rows()) {
@@ -183,7 +185,8 @@ class TableFeature final : public Feature {
       bounds.from += nulls == 0 ? 1 : 0;
       bounds.to += nulls < values.size() ? 1 : 0;
     }
-    const int64_t count = answer.empty() ? -1 : integer_of(answer.front().at("n"));
+    int64_t count = answer.empty() && !scans_windows ? -1 : 0;
+    for (auto& group : answer) count += !scans_windows || group[scene_.key()] == series ? integer_of(group.at("n")) : 0;
     if (count < bounds.from || count > bounds.to)
       scene_.violate("an aggregate counts the readable values", series + " has " + std::to_string(count) + ", not " +
                                                                     std::to_string(bounds.from) + " to " +

@@ -1,0 +1,74 @@
+// The bytes of scans and partial results, and the hash of a row, which all releases of a ring must share.
+#include <doctest/doctest.h>
+
+#include "core/data/keys.h"
+#include "core/replication/rpc/messages.h"
+#include "core/replication/series/piece_folder.h"
+
+namespace ringlet::series {
+namespace {
+
+FoldCommand example_command() {
+  return {.shard = 1,
+          .shards = 2,
+          .wants_digests = true,
+          .items_max = 9,
+          .page_bytes = 100,
+          .page_rows = 50,
+          .scan = {.wants = Scan::Wants::summaries,
+                   .ranges = {{}},
+                   .axis = TimeAxis{ColumnId{1}},
+                   .windows = {.tick = Tick::millisecond, .length = 10, .zone = "UTC"},
+                   .times = {5, 60},
+                   .fields = {{ColumnId{2}, {}, UINT8_MAX}},
+                   .now = Seconds{7}}};
+}
+
+}  // namespace
+
+TEST_CASE("a scan of series has golden bytes, and no part of them decodes") {
+  const Bytes bytes = encode_fold_command(example_command());
+  CHECK(to_hex(encode_fold_request({}, {bytes})) ==
+        "2290dcd1041600000000000000000000000000000000000001022301096432f0ffffffff1400000a780e0355544302000103"
+        "00ff01020000010001ff00");
+  CHECK(encode_fold_command(decode_fold_command(bytes).value()) == bytes);
+  for (size_t size = 0; size < bytes.size(); ++size) CHECK(!decode_fold_command(bytes.substr(0, size)));
+}
+
+TEST_CASE("partial results and their digest have golden bytes, and no part of a piece decodes") {
+  Table table;
+  table.clustering = {{ColumnId{1}, "t", native_type(TypeKind::timestamp), ColumnKind::clustering}};
+  table.regulars = {{ColumnId{2}, "v", native_type(TypeKind::tinyint)}};
+  Bytes time, row, prefix, page = begin_fold_page(2);
+  ByteWriter(time).big(int64_t{23});
+  append_partition_prefix(Token{1}, "k", prefix);
+  RowBuilder builder(row);
+  builder.liveness({Timestamp{4}});
+  builder.cell({.column = ColumnId{2}, .at = Timestamp{4}, .value = "\x05"});
+  builder.finish();
+  FoldCommand command = example_command();
+  for (const Scan::Wants wants : {Scan::Wants::summaries, Scan::Wants::points}) {
+    command.scan.wants = wants;
+    const FoldPlan plan = FoldPlan::make(table, command.scan).value();
+    RowBatch batch(plan, true);
+    REQUIRE(batch.read_row(make_position(table, {time}), row));
+    PieceFolder folder(plan, command, Windows::make(command.scan.windows).value());
+    folder.add(batch);
+    const BytesView bytes = folder.finish({}, false);
+    append_entry(
+        {.range = static_cast<uint32_t>(wants), .prefix = prefix, .digest = batch.hashes[0], .rows = 1, .piece = bytes},
+        page);
+    Piece piece;
+    for (size_t size = 0; size <= bytes.size(); ++size)
+      CHECK(decode_piece(plan, bytes.substr(0, size), piece).has_value() == (size == bytes.size()));
+  }
+  CHECK(to_hex(encode_fold_reply({}, {page})) ==
+        "c07ee552041700000102010b80000000000000016b0001000118edf2bf3ee9361b0100006600000128010105000000000000"
+        "0000000000000000000500000000000000170000000000000005000000000000001700000000000000170000000000000005"
+        "000000000000001700000000000000050000000000000000000000000014400000000000000000020b80000000000000016b"
+        "0001000118edf2bf3ee9361b0100000d0000012e000500000000000000");
+  CHECK(decode_fold_page(page, 3).value().entries.size() == 2);
+  CHECK(!decode_fold_page(page, 2));
+}
+
+}  // namespace ringlet::series
