@@ -123,7 +123,7 @@ struct SeriesScene : StatementScene, TraceSink {
     for (const char* name : {"f", "i", "x", "t"})
       if (below(4) == 0) scan.fields.push_back({id(name), {}, *name == 'x' ? kNeedsLast : kNeedsAll});
     scan.counts_rows = below(3) != 0;
-    if (scan.counts_rows) scan.windows.length = below(4) * below(50) * milli;
+    if (scan.counts_rows) scan.windows.length = milli * below(4) * below(50);
     for (const Needs end = below(2) == 0 ? kNeedsFirst : kNeedsLast; ScanField & field : scan.fields)
       if (!scan.counts_rows) field.needs = end;
     if (below(2) == 0) scan.rows_hint = static_cast<uint32_t>(1 + below(20));
