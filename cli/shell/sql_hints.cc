@@ -109,9 +109,11 @@ constexpr SqlHabit kSqlHabits[] = {
     {[](Failed s) { return s.says("No PRIMARY KEY"); },
      "every table needs a key, such as PRIMARY KEY (sensor, ts); see `ringlet manual from-sql`"},
     {[](Failed s) { return s.has({"GROUP", "BY"}) && s.complains_of_alias(); },
-     "an alias cannot be used outside the SELECT list: repeat the expression, as in GROUP BY sensor, floor(ts, 1h)"},
+     "an alias in GROUP BY needs ALLOW FILTERING: add that, or repeat the expression, as in GROUP BY sensor, floor(ts, "
+     "1h)"},
     {[](Failed s) { return s.says("Group by "); },
-     "GROUP BY takes primary key columns in order, starting with the partition key, as in GROUP BY sensor, floor(ts, "
+     "add ALLOW FILTERING to group by any columns; without it, GROUP BY takes primary key columns in order, starting "
+     "with the partition key, as in GROUP BY sensor, floor(ts, "
      "1h); see `ringlet manual time-series`"},
     {[](Failed s) {
        return s.is_syntax_error() &&

@@ -9,7 +9,7 @@ namespace {
 
 constexpr uint8_t kVersion = 2;
 constexpr size_t kHeaderBytes = 1 + 16 + 4;
-constexpr uint8_t kBegun = 1, kHadLiveRow = 2;
+constexpr uint8_t kBegun = 1, kHadLiveRow = 2, kOfGroups = 4;
 
 uint64_t seed_of(const TableId& table) { return load_little<uint64_t>(table.bytes().data()); }
 
@@ -20,7 +20,8 @@ Bytes encode_paging_state(const PagingState& state) {
   ByteWriter out(body);
   out.sized_bytes(state.prefix);
   out.sized_bytes(state.position);
-  out.u8(static_cast<uint8_t>((state.begun ? kBegun : 0) | (state.had_live_row ? kHadLiveRow : 0)));
+  out.u8(static_cast<uint8_t>((state.begun ? kBegun : 0) | (state.had_live_row ? kHadLiveRow : 0) |
+                              (state.of_groups ? kOfGroups : 0)));
   out.unsigned_vint(state.remaining + 1);  // wraps "no limit" to 0
   out.unsigned_vint(state.remaining_in_partition + 1);
   Bytes bytes;
@@ -52,11 +53,13 @@ Result<PagingState> decode_paging_state(BytesView bytes, const TableId& table) {
   const uint8_t flags = in.u8();
   state.begun = (flags & kBegun) != 0;
   state.had_live_row = (flags & kHadLiveRow) != 0;
+  state.of_groups = (flags & kOfGroups) != 0;
   state.remaining = in.unsigned_vint() - 1;
   state.remaining_in_partition = in.unsigned_vint() - 1;
   if (in.bad() || !in.done()) return invalid();
   // Whoever knows the table can make a checksum, and a ring asks the prefix for its token.
-  if (state.prefix.empty() || partition_prefix_bytes(state.prefix) != state.prefix.size()) return invalid();
+  if (state.prefix.empty() != state.of_groups || partition_prefix_bytes(state.prefix) != state.prefix.size())
+    return invalid();
   return state;
 }
 

@@ -4,7 +4,8 @@
 // Version 2: u8 version, table id 16 bytes, u32 checksum of what follows (seeded with the table id), then
 //   sized prefix     the partition that the last page ended in
 //   sized position   of its last row that was used up; empty with `begun` clear: the partition is done
-//   u8 flags         bit 0 begun: rows after `position` are still to come; bit 1 a row of this partition was live
+//   u8 flags         bit 0 begun: rows after `position` are still to come; bit 1 a row of this partition was live;
+//                    bit 2 of groups: the prefix is empty, and `position` is the last result row's key (groups/grouped_select.cc)
 //   vint remaining, vint remaining in the partition      of LIMIT and PER PARTITION LIMIT; 0 is "no limit"
 // Of partitions that a statement names (IN), those that it puts before the one in `prefix` are done: they come in the order
 // of their keys' values.
@@ -25,6 +26,7 @@ struct PagingState {
   bool had_live_row = false;
   uint64_t remaining = UINT64_MAX;
   uint64_t remaining_in_partition = UINT64_MAX;
+  bool of_groups = false;
 
   ReadPosition at() const { return {prefix, begun ? std::optional(position) : std::nullopt}; }
 };

@@ -289,7 +289,10 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
                               options.paging_state,
                               now_of(options),
                               services_.node.tombstones,
-                              statement.text};
+                              statement.text,
+                              {&services_.coordinator,
+                               table,
+                               {statement.replication_factor, options.consistency, services_.node.tombstones.fail}}};
   ReadSize size;
   QueryResult result;
   result.warnings = statement.warnings;

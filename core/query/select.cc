@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "core/base/answer_too_large.h"
-#include "core/base/numbers.h"
 #include "core/data/keys.h"
 #include "core/data/row_position.h"
+#include "core/query/groups/select_reader.h"
 #include "core/query/live_rows.h"
 #include "core/query/paging_state.h"
 #include "core/query/read_limits.h"
@@ -45,9 +45,7 @@ class SelectRun {
       read = co_await run_merged();
     else
       read = co_await run_ranges();
-    if (context_.trace != nullptr) [[unlikely]]
-      tell_trace();
-    if (!read) co_return read_failure(std::move(read).error(), request_.text, prefix_);
+    CO_TRY_STATUS(read);
     if (request_.bound.nearest) put_nearest();
     request_.evaluation.context.begin_work();
     if (!paused_) CO_TRY_STATUS(run_.finish(cells_));
@@ -58,8 +56,7 @@ class SelectRun {
     if (paused_) result.paging_state = encode_paging_state(state_);
     co_return result;
   }
-  BytesView last_prefix() const { return prefix_; }
-  ReadSize size() const { return {rows_live_, tombstones_}; }
+  const SelectCounts& counts() const { return counts_; }
 
  private:
   // first() and last() read each partition from their end, unless something else depends on the direction.
@@ -67,7 +64,7 @@ class SelectRun {
     const cql::FoldPlan& fold = plan_.selection().fold_plan();
     const cql::BoundSelect& bound = request_.bound;
     if (bound.merge_partitions || plan_.distinct()) return;
-    folds_runs_ = fold.folds_runs && bound.where.filter.empty();
+    folds_runs_ = fold.folds_runs && bound.where.filter.tests_only_tags();
     if (!fold.end) return;
     const bool from_last = *fold.end == cql::RowEnd::last;
     if (!fold.shows_first_row && bound.where.values.empty() && !plan_.table()->is_virtual) reversed_ = from_last;
@@ -77,7 +74,7 @@ class SelectRun {
   Status resume() {
     state_.table = request_.data;
     if (!request_.paging_state) return {};
-    TRY(resumed_, decode_paging_state(*request_.paging_state, request_.data));
+    TRY(resumed_, resumed_state(request_));
     limit_ = std::min(limit_, resumed_->remaining);
     return {};
   }
@@ -85,40 +82,15 @@ class SelectRun {
   Task<Status> run_ranges() {
     const cql::BoundSelect& bound = request_.bound;
     if (bound.where.nothing) co_return Status{};
-    CO_TRY(const size_t first, first_range());
+    CO_TRY(const size_t first, first_range(bound, resumed_));
     for (size_t i = first; i < bound.range_count() && !done(); ++i) {
       ReadRange range = bound.read_range(i);
       range.reversed = reversed_;
       if (resumed_ && !resume_after(range, resumed_->at())) continue;
-      if (context_.trace != nullptr) range.counts = &counts_;
+      if (context_.trace != nullptr) range.counts = &counts_.sources;
       CO_TRY_STATUS(co_await run_range(range));
     }
     co_return Status{};
-  }
-
-  void tell_trace() {
-    const std::string read = "Read " + counted(rows_live_, "live row") + " and " + counted(tombstones_, "tombstone") +
-                             " of " + counted(partitions_, "partition");
-    const bool has_sources =
-        counts_.memtables + counts_.sstables + counts_.out_of_range > 0;  // replicas report their own
-    context_.trace->event(!has_sources ? read
-                                       : read + " from " + counted(counts_.memtables, "memtable") + " and " +
-                                             counted(counts_.sstables - counts_.filtered, "sstable") + "; " +
-                                             counted(counts_.filtered, "sstable") + " skipped by Bloom filters, " +
-                                             std::to_string(counts_.out_of_range) + " out of range");
-    if (rows_folded_ != 0) context_.trace->event("Aggregated " + counted(rows_folded_, "row") + " from column blocks");
-  }
-
-  // Partitions that are named come in the order of their keys' values, which their prefixes do not tell: earlier pages
-  // have used up what stands before the one where the last page ended.
-  Result<size_t> first_range() const {
-    const cql::BoundSelect& bound = request_.bound;
-    if (!resumed_ || !bound.where.by_key) return size_t{0};
-    TRY(const PartitionPrefix at, read_partition_prefix(resumed_->prefix));
-    const auto& partitions = bound.where.partitions;
-    const auto found = std::ranges::find(partitions, at.partition_key, &cql::PartitionTarget::key);
-    if (found == partitions.end()) return fail(Errc::protocol, "Invalid value for the paging state");
-    return static_cast<size_t>(found - partitions.begin());
   }
 
   uint32_t rows_hint() const {
@@ -132,25 +104,11 @@ class SelectRun {
     if (range.one_partition)
       reading_.set(kPartitionReadBytesCharged);
     else
-      CO_TRY_STATUS(co_await take_scan_memory());
+      CO_TRY_STATUS(co_await take_scan_memory(reading_, source_, context_));
     CO_TRY(const auto read, co_await source_.read(range, rows_hint(), context_));
     const Status status = co_await run_read(read->stream(), range.reversed);
     co_await read->close();
     co_return status;
-  }
-
-  Task<Status> take_scan_memory() {
-    MemoryBudget* budget = context_.memory;
-    if (budget == nullptr) co_return Status{};
-    const size_t bytes = std::min(std::max(source_.scan_bytes(), kScanBytesCharged), budget->bytes() / 2);
-    const Instant patience = std::min(context_.deadline, context_.clock.now() + seconds(kScanWaitSecondsMax));
-    while (!reading_.grow_to(bytes)) {
-      if (!co_await budget->freed().wait_until(patience))
-        co_return fail(Errc::overloaded,
-                       "concurrent scans and responses are using all the request memory: try again later, or run fewer "
-                       "scans concurrently");
-    }
-    co_return Status{};
   }
 
   // Which dead rows a query by an index meets is the engine's choice, not the client's: only the deadline bounds them.
@@ -162,9 +120,9 @@ class SelectRun {
     LiveRows rows(stream, request_.now, reversed, tombstones_max());
     const struct Counted {  // also those of a read that fails
       LiveRows& rows;
-      uint32_t& into;
+      uint64_t& into;
       ~Counted() { into += rows.tombstones(); }
-    } counted{rows, tombstones_};
+    } counted{rows, counts_.tombstones};
     Executor& executor = *Executor::current();
     LiveItem item;
     while (!done()) {
@@ -203,12 +161,12 @@ class SelectRun {
       return {};
     }
     if (!folder_) folder_ = std::make_unique<RunFolder>(plan_.selection().fold_plan(), run_);
-    steps_ += run.end - run.begin;
+    pace_.steps += run.end - run.begin;
     folder_->open(run, reversed_);
     for (bool moved_window = false; folder_->has_rows() && !done() && !partition_done_;) {
       TRY(const uint32_t folded, folder_->fold());
-      rows_live_ += folded;
-      rows_folded_ += folded;
+      counts_.rows += folded;
+      counts_.rows_from_columns += folded;
       if (folded != 0) state_.position = folder_->last_position();
       if (!folder_->has_rows()) break;
       if (moved_window && folded == 0) return columns::corrupt_columns();  // its keys are out of order
@@ -224,13 +182,8 @@ class SelectRun {
     return {};
   }
 
-  // Looking whether others wait costs as much as an ordinary row: that is done after so many of them, or after one that took longer.
   bool is_time_to_look(const LiveItem& item) {
-    constexpr uint64_t kSteps = 64, kStepWork = 16u << 10;
-    steps_ += 1 + (item.row.size() + request_.evaluation.context.worked()) / kStepWork;
-    if (steps_ < kSteps) return false;
-    steps_ = 0;
-    return true;
+    return pace_.is_time_to_look(item.row.size() + request_.evaluation.context.worked());
   }
 
   Status take(const LiveItem& item, LiveRows& rows) {
@@ -252,14 +205,14 @@ class SelectRun {
 
   Status begin_partition(const LiveItem& item) {
     TRY(const PartitionPrefix prefix, read_partition_prefix(item.prefix));
-    ++partitions_;
+    ++counts_.partitions;
     prefix_ = item.prefix;
     partition_key_ = prefix.partition_key;
     key_parts_ = split_partition_key(*plan_.table(), partition_key_);
     input_.partition(key_parts_);
     input_.no_static_row();
     if (stops_early_) run_.begin_partition();
-    had_static_ = had_row_ = partition_done_ = false;
+    has_tested_tags_ = had_static_ = had_row_ = partition_done_ = false;
     left_in_partition_ = request_.bound.per_partition_limit;
     const bool resumes = resumed_ && resumed_->begun && resumed_->prefix == prefix_;
     if (resumes) {
@@ -277,13 +230,18 @@ class SelectRun {
 
   Status take_row(const LiveItem& item, LiveRows& rows) {
     had_row_ = true;
-    ++rows_live_;
+    if (!std::exchange(has_tested_tags_, true) && !request_.bound.where.filter.matches_tags(input_)) {
+      partition_done_ = true;
+      rows.skip_partition();
+      return {};
+    }
+    ++counts_.rows;
     RowReader reader(item.row);
     TRY_STATUS(split_position(*plan_.table(), item.position, reader.clustering_as_written(), clustering_));
     clustering_views_.assign(clustering_.begin(), clustering_.end());
     TRY_STATUS(input_.row(clustering_views_, item.row, request_.now));
     TRY_STATUS(rows.count_tombstones(input_.dead_cells()));
-    TRY(const bool wanted, matches(item.row.size()));
+    TRY(const bool wanted, matches_filter(request_, input_, item.row.size()));
     if (!wanted) return {};
     TRY_STATUS(emit(item.position));
     if (paused_) return {};
@@ -297,20 +255,12 @@ class SelectRun {
   Status end_partition() {
     if (!had_row_ && had_static_ && plan_.static_only_rows()) {
       input_.no_row();
-      TRY(const bool wanted, matches(static_row_.size()));
+      TRY(const bool wanted, matches_filter(request_, input_, static_row_.size()));
       if (wanted) TRY_STATUS(emit(BytesView{}));
     }
     if (groups_) TRY_STATUS(finish_group());  // no group holds rows of two partitions
     note_used_up(BytesView{}, false);
     return {};
-  }
-
-  Result<bool> matches(size_t row_bytes) const {
-    constexpr uint64_t kTestsAtOnce = 64;  // of a row's bytes most tests see few
-    const cql::RowFilter& filter = request_.bound.where.filter;
-    if (filter.empty()) return true;
-    TRY_STATUS(request_.evaluation.context.work(uint64_t{filter.tests.size()} * row_bytes / kTestsAtOnce));
-    return filter.matches(*plan_.table(), input_);
   }
 
   // One matching row: the page or the partition may end before it (with the group before it) or after it.
@@ -424,7 +374,7 @@ class SelectRun {
       merged_bytes_ -= nearest_.back().cells.size();
       nearest_.pop_back();
     }
-    Near near{*similarity, rows_live_, {}};
+    Near near{*similarity, counts_.rows, {}};
     TRY_STATUS(run_.add(input_, near.cells));
     merged_bytes_ += near.cells.size();
     nearest_.push_back(std::move(near));
@@ -449,7 +399,7 @@ class SelectRun {
     const uint64_t limit = limit_;
     for (size_t i = 0; i < bound.range_count() && !bound.where.nothing; ++i) {
       ReadRange range = bound.read_range(i);
-      if (context_.trace != nullptr) range.counts = &counts_;
+      if (context_.trace != nullptr) range.counts = &counts_.sources;
       limit_ = limit;
       reading_.set(kPartitionReadBytesCharged);
       CO_TRY(const auto read, co_await source_.read(range, rows_hint(), context_));
@@ -481,7 +431,7 @@ class SelectRun {
           }
         }
       }
-      tombstones_ += rows.tombstones();
+      counts_.tombstones += rows.tombstones();
       co_await read->close();
       CO_TRY_STATUS(status);
     }
@@ -505,7 +455,7 @@ class SelectRun {
   uint64_t rows_left_in_page_ = UINT64_MAX, left_in_partition_ = UINT64_MAX;
   const bool groups_ = plan_.selection().groups();
   bool paged_ = false, page_full_ = false, paused_ = false;
-  bool had_static_ = false, had_row_ = false, partition_done_ = false;
+  bool has_tested_tags_ = false, had_static_ = false, had_row_ = false, partition_done_ = false;
   bool reversed_ = plan_.reversed(), stops_early_ = false, folds_runs_ = false;
   uint32_t rows_until_try_ = 0;
   std::unique_ptr<RunFolder> folder_;  // made at the first run
@@ -517,25 +467,55 @@ class SelectRun {
   size_t page_bytes_max_ = kPageBytesMax, answer_bytes_max_ = kUnpagedResultBytesMax;
   size_t merged_bytes_ = 0;
   std::vector<Near> nearest_;
-  uint32_t merged_rows_ = 0, tombstones_ = 0, partitions_ = 0;
-  uint64_t rows_live_ = 0, rows_folded_ = 0, steps_ = 0;
-  ReadCounts counts_;  // of a traced request
-  Bytes prefix_, partition_key_, static_row_;
+  uint32_t merged_rows_ = 0;
+  WorkPace pace_;
+  SelectCounts counts_;
+  Bytes& prefix_ = counts_.prefix;
+  Bytes partition_key_, static_row_;
   Bytes sorted_by_, next_sorted_by_;  // of sorted partitions: where the last result row stands, and the one being made
   std::vector<BytesView> key_parts_, clustering_views_;
   std::vector<Bytes> clustering_;
 };
 
+std::optional<cql::ScanPlan> scan_of(const SelectRequest& request) {
+  const cql::Selection& selection = request.plan.selection();
+  if (request.series.coordinator == nullptr ||
+      !(request.plan.distinct() || selection.aggregates() || selection.groups()))
+    return std::nullopt;
+  auto plan = cql::plan_scan(request.bound, cql::SelectionRun(selection, request.evaluation).state());
+  if (!plan) return plan;
+  plan->scan.now = request.now;
+  if (request.plan.group_plan() == nullptr && plan->floor) {
+    const uint64_t page = request.page_size > 0 ? static_cast<uint64_t>(request.page_size) : UINT64_MAX;
+    plan->scan.rows_hint = static_cast<uint32_t>(
+        std::min<uint64_t>({plan->scan.rows_hint, page, request.bound.limit, request.bound.per_partition_limit}));
+  }
+  return plan;
+}
+
 }  // namespace
 
 Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& source, const RequestContext& context,
                                     std::vector<std::string>& warnings, ReadSize& size) {
+  const auto report = [&](Result<RowsResult> result, const SelectCounts& counts) -> Result<RowsResult> {
+    if (context.trace != nullptr) [[unlikely]]
+      trace_counts(counts, *context.trace);
+    size = {counts.rows, counts.tombstones};
+    if (!result) return read_failure(std::move(result).error(), request.text, counts.prefix);
+    if (size.tombstones > request.tombstones.warn)
+      warnings.push_back(tombstone_warning(size.rows, size.tombstones, request.text, counts.prefix));
+    return result;
+  };
+  const bool has_group_plan = request.plan.group_plan() != nullptr;
+  for (auto scan = scan_of(request); scan || has_group_plan; scan.reset()) {
+    const auto reader =
+        (has_group_plan ? make_grouped_select : make_scanned_select)(request, source, context, scan ? &*scan : nullptr);
+    auto result = co_await reader->run();
+    if (!reader->needs_rows()) co_return report(std::move(result), reader->counts());
+  }
   SelectRun run(request, source, context);
   auto result = co_await run.run();
-  size = run.size();
-  if (result && size.tombstones > request.tombstones.warn)
-    warnings.push_back(tombstone_warning(size.rows, size.tombstones, request.text, run.last_prefix()));
-  co_return result;
+  co_return report(std::move(result), run.counts());
 }
 
 }  // namespace ringlet

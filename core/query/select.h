@@ -11,6 +11,7 @@
 #include "core/query/read_source.h"
 #include "core/query/result.h"
 #include "core/replication/rules/node_info.h"
+#include "core/replication/series/series_read.h"
 
 namespace ringlet {
 
@@ -20,6 +21,12 @@ namespace ringlet {
 inline constexpr size_t kScanBytesCharged = 256u << 10;
 inline constexpr size_t kPartitionReadBytesCharged = 16u << 10;
 inline constexpr int64_t kScanWaitSecondsMax = 3;
+
+struct SeriesSource {                  // the arguments of read_series()
+  Coordinator* coordinator = nullptr;  // null: only rows can be read
+  TableRef table;
+  SeriesReadOptions options;
+};
 
 struct SelectRequest {
   const cql::SelectPlan& plan;
@@ -31,6 +38,7 @@ struct SelectRequest {
   Seconds now;
   TombstoneBounds tombstones = {};
   std::string_view text = {};  // of the statement, for what is said about tombstones
+  SeriesSource series = {};
 };
 
 struct ReadSize {

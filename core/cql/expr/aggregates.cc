@@ -2,8 +2,6 @@
 #include "core/cql/expr/aggregates.h"
 
 #include <algorithm>
-#include <cmath>
-#include <limits>
 
 #include "core/cql/expr/number.h"
 #include "core/data/value.h"
@@ -106,7 +104,7 @@ class AtEnd : public AggregateState {
     return {};
   }
   Result<FunctionValue> result() const override { return has_value_ ? FunctionValue(value_) : std::nullopt; }
-  size_t bytes() const override { return value_.size(); }
+  size_t bytes() const override { return position_.size() + value_.size(); }
 
  private:
   Bytes position_, value_;
@@ -128,6 +126,10 @@ class Sum : public AggregateState {
     for (const uint64_t word : words) sum += word;
     return AggregateState::add_words({&sum, 1}, width);
   }
+  void merge(const series::Summary& summary) override {
+    const series::Word sum = series::word_of(summary.integer_sum.wrapped);
+    MUST(add_words({&sum, 1}, integer_width(kind_)).has_value());
+  }
   Result<FunctionValue> result() const override { return sum_; }
 
  private:
@@ -148,36 +150,30 @@ class FloatingSum : public AggregateState {
   }
   Status add_words(std::span<const uint64_t> words, size_t width) override {
     if (width != floating_width(kind_)) return AggregateState::add_words(words, width);
-    Sums sums = sums_;
+    series::RealSum sums = sums_;
     for (const uint64_t word : words)
       sums.add(width == 8 ? std::bit_cast<double>(word) : std::bit_cast<float>(static_cast<uint32_t>(word)));
     sums_ = sums;
     count_ += static_cast<int64_t>(words.size());
     return {};
   }
+  void merge(const series::Summary& summary) override {
+    if (count_ == 0)
+      sums_ = summary.real_sum;
+    else
+      sums_.merge(summary.real_sum);
+    count_ += static_cast<int64_t>(summary.count);
+  }
   Result<FunctionValue> result() const override {
-    // What was lost of infinity is no number.
-    double sum = std::isnan(sums_.compensated) ? sums_.plain : sums_.compensated;
-    if (std::isnan(sum))
-      sum = std::numeric_limits<double>::quiet_NaN();  // which NaN an addition passes on is up to the compiler
+    double sum = sums_.value();
     if (kAverage && count_ != 0) sum /= static_cast<double>(count_);
     TRY(Bytes value, convert_number(TypeKind::double_, double_bytes(sum), kind_));
     return value;
   }
 
  private:
-  struct Sums {
-    void add(double number) {
-      const double next = number - lost, sum = compensated + next;
-      lost = (sum - compensated) - next;
-      compensated = sum;
-      plain += number;
-    }
-    double compensated = 0, lost = 0, plain = 0;
-  };
-
   TypeKind kind_;
-  Sums sums_;
+  series::RealSum sums_;
   int64_t count_ = 0;
 };
 
@@ -211,14 +207,18 @@ class Average : public AggregateState {
     return {};
   }
   Status add_words(std::span<const uint64_t> words, size_t width) override {
-    int64_t sum = 0;
-    const auto overflows = [&](uint64_t word) { return __builtin_add_overflow(sum, integer_of(word, width), &sum); };
-    if (width != integer_width(kind_) || std::ranges::any_of(words, overflows))
-      return AggregateState::add_words(words, width);
-    TRY(const Bytes wide, convert_number(TypeKind::bigint, bigint(sum), TypeKind::varint));
-    TRY(sum_, compute(ArithmeticOperator::add, TypeKind::varint, sum_, wide));
-    count_ += static_cast<int64_t>(words.size());
+    if (width != integer_width(kind_)) return AggregateState::add_words(words, width);
+    series::Summary summary;
+    summary.count = words.size();
+    for (const uint64_t word : words) summary.integer_sum.add(integer_of(word, width));
+    merge(summary);
     return {};
+  }
+  void merge(const series::Summary& summary) override {
+    const auto [low, wraps] = summary.integer_sum;
+    const Bytes high = wraps == 0 ? Bytes{} : bigint(series::integer_of(series::word_of(wraps) - (low < 0 ? 1 : 0)));
+    sum_ = *compute(ArithmeticOperator::add, TypeKind::varint, sum_, high + bigint(low));
+    count_ += static_cast<int64_t>(summary.count);
   }
   Result<FunctionValue> result() const override {
     if (count_ == 0) {
@@ -259,14 +259,15 @@ Result<Aggregate> find_aggregate(const std::string& name, const TypeRef& argumen
   using Kind = AggregateKind;
   if (name == "count")
     return Aggregate{Kind::count, native_type(TypeKind::bigint), [](const TypeRef&) { return start_count(); }};
-  if (name == "min") return Aggregate{Kind::extreme, argument, start<Extreme<false>>};
-  if (name == "max") return Aggregate{Kind::extreme, argument, start<Extreme<true>>};
+  if (name == "min") return Aggregate{Kind::min, argument, start<Extreme<false>>};
+  if (name == "max") return Aggregate{Kind::max, argument, start<Extreme<true>>};
   if (name == "first") return Aggregate{Kind::first, argument, start<AtEnd<false>>};
   if (name == "last") return Aggregate{Kind::last, argument, start<AtEnd<true>>};
   if (!is_number(argument->kind))
     return fail(Errc::invalid, "Invalid call to function " + name +
                                    ", none of its type signatures match (known type signatures: " + "system." + name +
                                    " : (number) -> number)");
+  if (const auto of_series = find_series_aggregate(name, argument)) return *of_series;
   if (argument->kind == TypeKind::float_ || argument->kind == TypeKind::double_)
     return Aggregate{Kind::sum, argument, name == "sum" ? start<FloatingSum<false>> : start<FloatingSum<true>>};
   if (name == "sum") return Aggregate{Kind::sum, argument, start<Sum>};

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "core/base/murmur3.h"
+#include "core/cql/expr/aggregates.h"
 #include "core/data/keys.h"
 
 namespace ringlet::cql {
@@ -139,6 +140,8 @@ Result<FunctionRef> find_function(const FunctionLookup& lookup) {
     if (similarity) return best_of({similarity}, lookup);
     TRY(FunctionRef mask, mask_function(name, lookup.arguments));
     if (mask) return best_of({mask}, lookup);
+    TRY(FunctionRef floor, zone_floor_function(name, lookup.arguments));
+    if (floor) return best_of({floor}, lookup);
     if (is_collection_function_name(name))
       return invalid("Invalid call to function " + name + ", none of its type signatures match its arguments");
     if (const auto found = registry().find(name); found != registry().end()) {
@@ -150,14 +153,16 @@ Result<FunctionRef> find_function(const FunctionLookup& lookup) {
   const char* const hint =
       name == "date_trunc" || name == "time_bucket"
           ? ": use floor(time, 1h) to round a time down to an interval, as in GROUP BY sensor, floor(time, 1h)"
-          : "";
+      : name == "mean"       ? ": use avg(), or time_weighted_avg() for readings at irregular times"
+      : name == "difference" ? ": use increase() for the consumption that a meter shows"
+                             : "";
   return invalid((lookup.in_selection ? "Unknown function '" + full + "'" : "Unknown function " + full + " called") +
                  hint);
 }
 
 bool is_aggregate_name(const std::string& name) {
   return name == "count" || name == "min" || name == "max" || name == "sum" || name == "avg" || name == "first" ||
-         name == "last";
+         name == "last" || find_series_aggregate(name, native_type(TypeKind::double_));
 }
 
 std::string signature(const Function& function) {

@@ -77,6 +77,7 @@ FunctionRef json_function(const std::string& name, const std::vector<ArgumentPro
 FunctionRef token_function(const Table& table);
 // Null where the name is not theirs; an error where the arguments are not right.
 Result<FunctionRef> similarity_function(const std::string& name, const std::vector<ArgumentProbe>& arguments);
+Result<FunctionRef> zone_floor_function(const std::string& name, const std::vector<ArgumentProbe>& arguments);
 Result<FunctionRef> mask_function(const std::string& name, const std::vector<ArgumentProbe>& arguments);
 
 }  // namespace ringlet::cql

@@ -25,7 +25,7 @@ struct FoldPlan {
 
   std::span<const Column> clustering;  // the table's
   size_t group_columns = 0;            // the rows of a group agree in this many clustering columns
-  NodeRef interval, start;             // GROUP BY floor(next clustering column, interval [, start]); else null
+  NodeRef floor;                       // GROUP BY floor(next clustering column, ...); else null
   bool folds_runs = false;             // the rows of a group are one slice, and no aggregate needs each row
   bool moves_window = false;  // of a group's first row, the selectors need only the clustering columns up to floor()'s
 
@@ -34,10 +34,14 @@ struct FoldPlan {
   std::optional<RowEnd> end;
   bool shows_first_row = false;  // a selector outside the aggregates depends on which row is read first
   bool has_last_alone = false;   // last() is called, and first() is not
+
+  std::vector<NodeRef> time_floors;  // the calls of floor() on the first clustering column, outside the aggregates
+  bool shows_rows = false;           // anything else outside the aggregates differs among the rows of a partition
 };
 
 FoldPlan plan_fold(const Table& table, const RowShape& shape,
                    std::span<const std::shared_ptr<const AggregateNode>> aggregates,
-                   std::span<const NodeRef> group_keys, std::span<const Column* const> shown_columns);
+                   std::span<const NodeRef> group_keys, std::span<const Column* const> shown_columns,
+                   std::span<const ColumnUse> floors);
 
 }  // namespace ringlet::cql

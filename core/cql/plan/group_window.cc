@@ -7,23 +7,9 @@
 
 namespace ringlet::cql {
 
-bool GroupWindow::evaluate_interval(const FoldPlan& plan, const SelectionState& state) {
-  const auto has_bytes = [](const Result<TermValue>& value) {
-    return value && value->has_bytes() && !value->bytes().empty();
-  };
-  if (plan.start) {
-    const auto start = plan.start->value(state.first.row, state);
-    if (!has_bytes(start)) return false;
-    start_ = ByteReader(start->bytes()).big<int64_t>();
-  }
-  const auto interval = plan.interval->value(state.first.row, state);
-  if (has_bytes(interval)) interval_ = duration_from_bytes(interval->bytes());
-  return interval_.has_value();
-}
-
 bool GroupWindow::find_window(BytesView time) {
-  if (time.empty() || !interval_) return false;
-  const auto window = time_window(ByteReader(time).big<int64_t>(), *interval_, start_);
+  if (time.empty() || !floor_) return false;
+  const auto window = floor_->at(ByteReader(time).big<int64_t>());
   if (window) window_ = *window;
   return window.has_value();
 }
@@ -34,8 +20,8 @@ bool GroupWindow::learn(const FoldPlan& plan, const SelectionState& state) {
   prefix_.clear();
   for (size_t i = 0; i < plan.group_columns; ++i)
     append_ordered(*plan.clustering[i].type, clustering[i], plan.clustering[i].descending, prefix_);
-  is_known_ =
-      !plan.interval || ((interval_ || evaluate_interval(plan, state)) && find_window(clustering[plan.group_columns]));
+  if (plan.floor && !floor_) floor_ = bind_floor(*plan.floor, state);
+  is_known_ = !plan.floor || find_window(clustering[plan.group_columns]);
   return is_known_;
 }
 
@@ -43,10 +29,10 @@ bool GroupWindow::find_edge(const FoldPlan& plan, const SelectionState& state, b
   if (!is_known_ && !learn(plan, state)) return false;
   position.clear();
   if (!prefix_.empty()) position += prefix_;
-  if (plan.interval) {
+  if (plan.floor) {
     const Column& column = plan.clustering[plan.group_columns];
     char edge[8];
-    store_big(edge, backwards == column.descending ? window_.last_ms : window_.first_ms);
+    store_big(edge, backwards == column.descending ? window_.last : window_.first);
     append_ordered(*column.type, {edge, sizeof edge}, column.descending, position);
   }
   if (!backwards) position.push_back(kPositionEnd.front());
@@ -62,7 +48,7 @@ bool GroupWindow::move_to(const FoldPlan& plan, SelectionState& state, BytesView
   if (!time || !find_window(*time)) return false;
   RowCopy& first = state.first;
   time->copy(first.bytes.data() + (first.clustering[plan.group_columns].data() - first.bytes.data()), sizeof(int64_t));
-  store_big(state.group_key.data() + state.group_key.size() - sizeof(int64_t), window_.first_ms);
+  store_big(state.group_key.data() + state.group_key.size() - sizeof(int64_t), window_.first);
   return true;
 }
 

@@ -20,14 +20,12 @@ class GroupWindow {
 
  private:
   bool learn(const FoldPlan& plan, const SelectionState& state);
-  bool evaluate_interval(const FoldPlan& plan, const SelectionState& state);
   bool find_window(BytesView time);
 
   bool is_known_ = false;
   Bytes prefix_;  // the position of the clustering columns in which the group's rows agree
-  TimeWindow window_;
-  std::optional<CalendarDuration> interval_;  // with start_, the same for the whole statement
-  int64_t start_ = 0;
+  series::Window window_;
+  std::optional<Floor> floor_;  // the same for the whole statement
 };
 
 }  // namespace ringlet::cql

@@ -48,10 +48,16 @@ struct TupleTest {   // (c1, c2) > (1, 2) where it could not become slices
   RelationOperator op = RelationOperator::equal;
   std::vector<std::vector<Bytes>> tuples;
 };
+inline bool is_tag(const Column& column) {
+  return column.kind == ColumnKind::partition_key || column.kind == ColumnKind::static_;
+}
 class RowFilter {
  public:
   bool empty() const { return tests.empty() && tuples.empty(); }
   bool matches(const Table& table, const RowInput& row) const;
+  // Tags are the partition key and the static columns: a test of one holds for all rows of a partition or for none.
+  bool matches_tags(const RowInput& row) const;
+  bool tests_only_tags() const;
   std::vector<ColumnTest> tests;
   std::vector<TupleTest> tuples;
 };

@@ -128,6 +128,15 @@ bool matches_tuple(const Table& table, const TupleTest& test, const RowInput& ro
 
 }  // namespace
 
+bool RowFilter::matches_tags(const RowInput& row) const {
+  return std::ranges::all_of(tests,
+                             [&](const ColumnTest& test) { return !is_tag(*test.column) || matches_test(test, row); });
+}
+
+bool RowFilter::tests_only_tags() const {
+  return tuples.empty() && std::ranges::all_of(tests, [](const ColumnTest& test) { return is_tag(*test.column); });
+}
+
 bool RowFilter::matches(const Table& table, const RowInput& row) const {
   return std::ranges::all_of(tests, [&](const ColumnTest& test) { return matches_test(test, row); }) &&
          std::ranges::all_of(tuples, [&](const TupleTest& test) { return matches_tuple(table, test, row); });

@@ -2,7 +2,9 @@
 #include "core/cql/plan/select_plan.h"
 
 #include <algorithm>
+#include <set>
 
+#include "core/cql/groups/group_plan.h"
 #include "core/cql/plan/fold_plan.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/plan/select_checks.h"
@@ -47,61 +49,95 @@ Result<uint64_t> bind_limit(const TermRef& term, const Evaluation& evaluation) {
   return static_cast<uint64_t>(limit);
 }
 
+bool orders_by_alias(const Select& select) {
+  std::set<std::string_view> names;
+  for (const Ordering& ordering : select.order_by) names.insert(ordering.column);
+  return std::ranges::any_of(select.items,
+                             [&](const SelectItem& item) { return item.alias && names.contains(*item.alias); });
+}
+
 }  // namespace
 
+// A statement that Cassandra accepts keeps Cassandra's plan, and with it its order of rows.
 Result<SelectPlan> SelectPlan::prepare(const Select& select, size_t marker_count, const PlanContext& context) {
+  const auto is_expression = [](const Ordering& ordering) { return ordering.expression.has_value(); };
+  if (!select.fill && select.having.empty() && std::ranges::none_of(select.order_by, is_expression)) {
+    SelectPlan plan;
+    const Status planned = plan.prepare_clauses(select, marker_count, context);
+    if (std::ranges::none_of(plan.selection_.calls(), needs_group_plan, &AggregateNode::kind)) {
+      if (planned) return plan;
+      if (select.group_by.empty() || select.distinct || !(select.allow_filtering || orders_by_alias(select)))
+        return fail(planned.error());
+    }
+  }
   SelectPlan plan;
-  TRY(plan.table_, find_table(context, select.table));
-  const Table& table = *plan.table_;
-  plan.shape_ = std::make_shared<RowShape>(plan.table_);
+  plan.group_plan_ = std::make_shared<GroupPlan>();
+  TRY_STATUS(plan.prepare_clauses(select, marker_count, context));
+  return plan;
+}
+
+Status SelectPlan::check_clauses(const Select& select, TermContext& terms) {
+  Status follows_key = check_group_by(select, restrictions_, *table_);
+  if (group_plan_) {
+    if (!follows_key && !select.allow_filtering)
+      return invalid("GROUP BY needs ALLOW FILTERING unless it names the leading columns of the primary key");
+    return group_plan_->complete(select, restrictions_, terms);
+  }
+  if (!follows_key) return follows_key;
+  if (select.distinct) TRY_STATUS(check_distinct(select, selection_, restrictions_, *table_));
+  TRY(order_, order_of(select, restrictions_, *table_));
+  return {};
+}
+
+Status SelectPlan::prepare_clauses(const Select& select, size_t marker_count, const PlanContext& context) {
+  TRY(table_, find_table(context, select.table));
+  const Table& table = *table_;
+  shape_ = std::make_shared<RowShape>(table_);
   BindMarkers binds(marker_count);
   TermContext terms{.plan = context, .binds = binds, .table = &table, .keyspace = table.keyspace};
-  TRY(plan.selection_, Selection::prepare(select, plan.table_, *plan.shape_, terms));
-  TRY(plan.nearness_, Nearness::prepare(select, table, *plan.shape_, terms));
-  if (plan.nearness_ && (plan.selection_.aggregates() || plan.selection_.groups()))
+  TRY(selection_, Selection::prepare(select, table_, *shape_, terms, group_plan_.get()));
+  TRY(nearness_, Nearness::prepare(select, table, *shape_, terms));
+  if (nearness_ && (selection_.aggregates() || selection_.groups()))
     return invalid("Top-K queries can not be run with aggregation");
-  if (plan.nearness_ && select.distinct)
+  if (nearness_ && select.distinct)
     return invalid(
         "SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.");
   const RestrictionRules rules{.kind = StatementKind::select,
-                               .only_statics = only_statics(select, plan.selection_),
+                               .only_statics = !group_plan_ && only_statics(select, selection_),
                                .allow_filtering = select.allow_filtering,
                                .distinct = select.distinct,
-                               .nearest = plan.nearness_.has_value()};
-  TRY(plan.restrictions_, Restrictions::prepare(select.where, rules, plan.table_, *plan.shape_, terms));
-  TRY_STATUS(check_group_by(select, plan.restrictions_, table));
-  if (select.distinct) TRY_STATUS(check_distinct(select, plan.selection_, plan.restrictions_, table));
-  TRY(plan.order_, order_of(select, plan.restrictions_, table));
-  plan.distinct_ = select.distinct;
-  plan.says_allow_filtering_ = select.allow_filtering;
+                               .nearest = nearness_.has_value()};
+  TRY(restrictions_, Restrictions::prepare(select.where, rules, table_, *shape_, terms));
+  TRY_STATUS(check_clauses(select, terms));
+  distinct_ = select.distinct;
+  says_allow_filtering_ = select.allow_filtering;
 
-  TRY(plan.per_partition_limit_, prepare_limit(select.per_partition_limit, "[per_partition_limit]", table, terms));
-  TRY(plan.limit_, prepare_limit(select.limit, "[limit]", table, terms));
+  TRY(per_partition_limit_, prepare_limit(select.per_partition_limit, "[per_partition_limit]", table, terms));
+  TRY(limit_, prepare_limit(select.limit, "[limit]", table, terms));
   if (select.usings.timeout) {
-    TRY(plan.timeout_, prepare_timeout(*select.usings.timeout, terms));
+    TRY(timeout_, prepare_timeout(*select.usings.timeout, terms));
   }
-  if (plan.per_partition_limit_ && select.distinct)
+  if (per_partition_limit_ && select.distinct)
     return invalid("PER PARTITION LIMIT is not allowed with SELECT DISTINCT queries");
-  if (plan.per_partition_limit_ && plan.selection_.aggregates() && !plan.selection_.groups())
+  if (per_partition_limit_ && selection_.aggregates() && !selection_.groups())
     return invalid("PER PARTITION LIMIT is not allowed with aggregate queries.");
 
-  plan.static_only_rows_ = !table.statics.empty() && !plan.restrictions_.clustering_is_restricted();
-  plan.reads_statics_ = plan.shape_->wants_statics() || plan.static_only_rows_;
-  if (plan.selection_.aggregates() || plan.selection_.groups()) {
-    if (!plan.restrictions_.partition_key_is_restricted())
-      plan.warnings_.push_back("Aggregation query used without partition key");
-    else if (plan.restrictions_.partition_key_is_in())
-      plan.warnings_.push_back("Aggregation query used on multiple partition keys (IN restriction)");
+  static_only_rows_ = !table.statics.empty() && !restrictions_.clustering_is_restricted();
+  reads_statics_ = shape_->wants_statics() || static_only_rows_;
+  if ((selection_.aggregates() || selection_.groups()) && !(group_plan_ && select.allow_filtering)) {
+    if (!restrictions_.partition_key_is_restricted())
+      warnings_.push_back("Aggregation query used without partition key");
+    else if (restrictions_.partition_key_is_in())
+      warnings_.push_back("Aggregation query used on multiple partition keys (IN restriction)");
   }
-  if (plan.selection_.fold_plan().has_last_alone && sorts_newest_first(table))
-    plan.warnings_.push_back(
+  if (selection_.fold_plan().has_last_alone && sorts_newest_first(table))
+    warnings_.push_back(
         "last() gives the oldest value here, because the table's clustering order is newest first: use first() for the "
         "latest value");
-  plan.names_one_row_ = plan.restrictions_.is_plain() && plan.restrictions_.clustering_is_full() &&
-                        plan.selection_.plain() && !plan.distinct_ && !plan.limit_ && !plan.per_partition_limit_ &&
-                        !plan.timeout_ && !table.is_virtual;
-  plan.binds_ = std::move(binds).take();
-  return plan;
+  names_one_row_ = restrictions_.is_plain() && restrictions_.clustering_is_full() && selection_.plain() && !distinct_ &&
+                   !limit_ && !per_partition_limit_ && !timeout_ && !table.is_virtual;
+  binds_ = std::move(binds).take();
+  return {};
 }
 
 Result<BoundSelect> SelectPlan::bind(const Evaluation& evaluation, int32_t page_size) const {

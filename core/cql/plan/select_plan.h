@@ -44,6 +44,7 @@ class SelectPlan {
   const TableRef& table() const { return table_; }
   const RowShape& shape() const { return *shape_; }
   const Selection& selection() const { return selection_; }
+  const GroupPlan* group_plan() const { return group_plan_.get(); }  // null: groups follow the primary key
   const Restrictions& restrictions() const { return restrictions_; }
   const std::vector<ResultColumn>& binds() const { return binds_; }
   std::vector<uint16_t> partition_key_binds() const { return restrictions_.partition_key_binds(); }
@@ -59,6 +60,10 @@ class SelectPlan {
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
+  Status prepare_clauses(const Select& select, size_t marker_count, const PlanContext& context);
+  Status check_clauses(const Select& select, TermContext& terms);
+
+  std::shared_ptr<GroupPlan> group_plan_;
   TableRef table_;
   std::shared_ptr<RowShape> shape_;
   Selection selection_;

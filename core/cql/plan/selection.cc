@@ -5,6 +5,7 @@
 #include <map>
 
 #include "core/base/must.h"
+#include "core/cql/groups/group_plan.h"
 #include "core/cql/plan/fold_plan.h"
 #include "core/cql/plan/selection_builder.h"
 #include "core/cql/syntax/render.h"
@@ -31,9 +32,11 @@ Status append_key(const NodeRef& node, const RowInput& row, const SelectionState
 
 }  // namespace
 
-Result<Selection> Selection::prepare(const Select& select, TableRef table, RowShape& shape, TermContext& context) {
+Result<Selection> Selection::prepare(const Select& select, TableRef table, RowShape& shape, TermContext& context,
+                                     GroupPlan* groups) {
   Selection selection;
   SelectionBuilder builder(*table, shape, context);
+  if (groups != nullptr) builder.kept = &groups->kept;
   std::vector<ResultColumn> columns;
   const auto add = [&](NodeRef node, std::string name) {
     columns.push_back({table->keyspace, table->name, std::move(name), node->type()});
@@ -46,9 +49,14 @@ Result<Selection> Selection::prepare(const Select& select, TableRef table, RowSh
     add(std::move(node), item.alias ? *item.alias : selector_name(item.selector, builder.idle_casts));
   }
   selection.columns_ = builder.columns;
-  for (const Selector& key : select.group_by) {
-    TRY(NodeRef node, builder.prepare(key));
-    selection.group_keys_.push_back(std::move(node));
+  if (groups != nullptr) {
+    for (size_t i = 0; i < select.items.size(); ++i)
+      if (select.items[i].alias) builder.aliases.emplace(*select.items[i].alias, selection.nodes_[i]);
+    TRY_STATUS(groups->prepare(select, *table, builder, selection.group_keys_));
+  } else {
+    for (const Selector& key : select.group_by) {
+      TRY(selection.group_keys_.emplace_back(), builder.prepare(key));
+    }
   }
   if (select.json) {
     for (const ResultColumn& column : columns) selection.json_keys_.push_back(json_key(column.name));
@@ -57,8 +65,8 @@ Result<Selection> Selection::prepare(const Select& select, TableRef table, RowSh
   selection.metadata_ = make_result_metadata(std::move(columns));
   selection.aggregate_calls_ = std::move(builder.aggregates);
   selection.aggregates_ = !selection.aggregate_calls_.empty();
-  selection.fold_plan_ = std::make_shared<FoldPlan>(
-      plan_fold(*table, shape, selection.aggregate_calls_, selection.group_keys_, builder.shown_columns));
+  selection.fold_plan_ = std::make_shared<FoldPlan>(plan_fold(
+      *table, shape, selection.aggregate_calls_, selection.group_keys_, builder.shown_columns, builder.floors));
   selection.shape_ = &shape;
   std::map<std::pair<SelectionNode::Source, size_t>, size_t> shown;
   for (const NodeRef& node : selection.nodes_)
@@ -101,9 +109,7 @@ Status SelectionRun::fold(const RowInput& row, BytesView position, Bytes& out) {
   if (!state_->open) {
     state_->group_key.clear();
     for (const NodeRef& key : selection_.group_keys_) TRY_STATUS(append_key(key, row, *state_, state_->group_key));
-    open_group();
-    row.copy_to(state_->first);
-    state_->window.forget();
+    open_group_at(row);
   }
   for (const auto& call : selection_.aggregate_calls_) TRY_STATUS(call->add(row, position, *state_));
   return {};
@@ -140,6 +146,12 @@ Status SelectionRun::add_value(size_t call, BytesView value) {
 
 Status SelectionRun::add_words(size_t call, std::span<const uint64_t> words, size_t width) {
   return state_->add_to(call, [words, width](AggregateState& own) { return own.add_words(words, width); });
+}
+
+void SelectionRun::open_group_at(const RowInput& row) {
+  open_group();
+  row.copy_to(state_->first);
+  state_->window.forget();
 }
 
 void SelectionRun::open_group() {

@@ -15,13 +15,16 @@ namespace ringlet::cql {
 class SelectionNode;    // one prepared selector
 class AggregateNode;    // ... that calls an aggregate
 struct SelectionState;  // what a run remembers: the open group
+struct GroupPlan;       // group_plan.h
 struct FoldPlan;        // fold_plan.h
 
 enum class RowEnd : uint8_t { first, last };  // in clustering order
 
 class Selection {
  public:
-  static Result<Selection> prepare(const Select& select, TableRef table, RowShape& shape, TermContext& context);
+  // With `groups`, which this fills, the selectors read a finished group instead of a row.
+  static Result<Selection> prepare(const Select& select, TableRef table, RowShape& shape, TermContext& context,
+                                   GroupPlan* groups = nullptr);
 
   const ResultMetadataRef& metadata() const { return metadata_; }
   // Every result column is a column as it is, and rows are not folded: append_plain() is all there is to a row.
@@ -32,6 +35,7 @@ class Selection {
   bool aggregates() const { return aggregates_; }       // some selector is an aggregate: rows are folded
   bool groups() const { return !group_keys_.empty(); }  // GROUP BY
   const std::vector<const Column*>& columns() const { return columns_; }  // between SELECT and FROM, each once
+  const std::vector<std::shared_ptr<const AggregateNode>>& calls() const { return aggregate_calls_; }
   const FoldPlan& fold_plan() const { return *fold_plan_; }
 
  private:
@@ -81,8 +85,12 @@ class SelectionRun {
   Status add_value(size_t call, BytesView value);
   Status add_words(size_t call, std::span<const uint64_t> words, size_t width);
 
- private:
+  // --- for readers that fill the aggregates themselves ---
+  SelectionState& state() { return *state_; }
+  void open_group_at(const RowInput& row);  // which is shown, but not added
   Status append_row(const RowInput& row, Bytes& out);
+
+ private:
   Status append_json(const RowInput& row, Bytes& out);
   Status fold(const RowInput& row, BytesView position, Bytes& out);
   void open_group();

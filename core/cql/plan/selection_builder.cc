@@ -76,11 +76,20 @@ Result<NodeRef> SelectionBuilder::prepare(const Selector& selector, const TypeRe
 NodeRef SelectionBuilder::column_node(const Column& column) {
   if (std::ranges::find(columns, &column) == columns.end()) columns.push_back(&column);
   if (!inside_aggregate_) shown_columns.push_back(&column);
-  if (column.kind == ColumnKind::partition_key || column.kind == ColumnKind::clustering) return key_node(column);
-  return cell_node(column, shape_.slot_of(column));
+  if (column.kind == ColumnKind::partition_key || column.kind == ColumnKind::clustering)
+    return keep(column, key_node(column));
+  return keep(column, cell_node(column, shape_.slot_of(column)));
+}
+
+NodeRef SelectionBuilder::keep(const Column& column, NodeRef node) {
+  if (kept == nullptr || inside_aggregate_) return node;
+  kept->push_back({&column, std::move(node)});
+  return kept_node(kept->back().node->type(), kept->size() - 1);
 }
 
 Result<NodeRef> SelectionBuilder::prepare_column(const ColumnSelector& selector) {
+  if (const auto alias = aliases.find(selector.column); alias != aliases.end() && kept != nullptr && !inside_aggregate_)
+    return alias->second;
   TRY(const Column* column, find_column(table_, selector.column));
   return column_node(*column);
 }
@@ -121,10 +130,23 @@ Result<NodeRef> SelectionBuilder::settle(Operand operand, const TypeRef& to) {
   return term_node(std::move(term));
 }
 
+Result<std::pair<NodeRef, NodeRef>> SelectionBuilder::prepare_comparison(const Selector& left, const Selector& right) {
+  TRY(const Operand a, operand(left));
+  TRY(const Operand b, operand(right));
+  const auto beside = [this](const Operand& own, const Operand& other) -> Result<NodeRef> {
+    if (other.type && (!own.type || probe(own).fits(other.type) != Assignable::no)) return settle(own, other.type);
+    return own.type ? settle(own, own.type) : cannot_infer(*own.selector);
+  };
+  TRY(NodeRef first, beside(a, b));
+  TRY(NodeRef second, beside(b, a));
+  return std::pair(std::move(first), std::move(second));
+}
+
 // --- functions -------------------------------------------------------------------------------------------------------
 Result<NodeRef> SelectionBuilder::prepare_function(const FunctionSelector& selector, const TypeRef& expected) {
   const bool native = !selector.name.keyspace || *selector.name.keyspace == "system";
   if (native && is_aggregate_name(selector.name.name)) return prepare_aggregate(selector);
+  const size_t shown_before = shown_columns.size();
   std::vector<Operand> operands;
   for (const Selector& argument : selector.arguments) {
     TRY(Operand prepared, operand(argument));
@@ -139,15 +161,23 @@ Result<NodeRef> SelectionBuilder::prepare_function(const FunctionSelector& selec
     TRY(NodeRef argument, settle(std::move(operands[i]), function->arguments[i]));
     arguments.push_back(std::move(argument));
   }
-  return call_node(std::move(function), std::move(arguments));
+  NodeRef call = call_node(std::move(function), std::move(arguments));
+  if (selector.name.name == "floor" && shown_columns.size() == shown_before + 1 &&
+      std::holds_alternative<ColumnSelector>(selector.arguments[0].node) &&
+      std::ranges::all_of(call->arguments().subspan(1), &SelectionNode::is_term))
+    floors.push_back({shown_columns.back(), call});
+  return call;
 }
 
 Result<NodeRef> SelectionBuilder::prepare_aggregate(const FunctionSelector& selector) {
   const std::string& name = selector.name.name;
   if (inside_aggregate_) return invalid("aggregate functions cannot be used as arguments of aggregate functions");
-  if (selector.arguments.size() != 1)
-    return invalid("Invalid number of arguments in call to function system." + name + ": 1 required but " +
-                   std::to_string(selector.arguments.size()) + " provided");
+  const size_t required = name == "percentile" ? 2 : 1;
+  if (selector.arguments.size() != required)
+    return invalid("Invalid number of arguments in call to function system." + name + ": " + std::to_string(required) +
+                   " required but " + std::to_string(selector.arguments.size()) + " provided");
+  const std::string text = kept != nullptr ? to_cql(Selector{selector}) : "";
+  if (const auto known = calls_by_text_.find(text); known != calls_by_text_.end()) return known->second;
   inside_aggregate_ = true;
   auto argument = prepare(selector.arguments[0]);
   inside_aggregate_ = false;
@@ -155,6 +185,12 @@ Result<NodeRef> SelectionBuilder::prepare_aggregate(const FunctionSelector& sele
   TRY(const Aggregate aggregate, find_aggregate(name, node->type()));
   auto call = std::make_shared<AggregateNode>(aggregates.size(), aggregate, std::move(node));
   aggregates.push_back(call);
+  if (required == 2) {
+    TRY(call->percent, prepare(selector.arguments[1], native_type(TypeKind::double_)));
+    if (!call->percent->is_term() || !is_number(call->percent->type()->kind))
+      return invalid("percentile() takes a number or a bind marker as its percentage, as in percentile(value, 95)");
+  }
+  if (kept != nullptr && text.find_first_of("?:") == std::string::npos) calls_by_text_[text] = call;
   return call;
 }
 

@@ -1,6 +1,8 @@
 // Inside of selection.h: selectors as written to selection nodes.
 #pragma once
 
+#include <map>
+
 #include "core/cql/plan/selection_nodes.h"
 
 namespace ringlet::cql {
@@ -13,13 +15,21 @@ class SelectionBuilder {
   // `expected` is the type that a hint or a function's signature asks for; null: whatever the selector has.
   Result<NodeRef> prepare(const Selector& selector, const TypeRef& expected = nullptr);
   NodeRef column_node(const Column& column);
+  // A literal or a marker takes the type of the other side.
+  Result<std::pair<NodeRef, NodeRef>> prepare_comparison(const Selector& left, const Selector& right);
 
   std::vector<std::shared_ptr<const AggregateNode>> aggregates;
   std::vector<const Column*> columns;           // looked at, each once
   std::vector<const CastSelector*> idle_casts;  // to the type that is there already
   std::vector<const Column*> shown_columns;     // used outside the aggregates
+  std::vector<ColumnUse> floors;                // floor(column, terms) outside the aggregates
+
+  // While this is set, selectors read a finished group, and the columns that they need outside the aggregates are listed here.
+  std::vector<ColumnUse>* kept = nullptr;
+  std::map<std::string, NodeRef> aliases;  // which hide such columns
 
  private:
+  NodeRef keep(const Column& column, NodeRef node);
   Result<NodeRef> prepare_column(const ColumnSelector& selector);
   Result<NodeRef> prepare_term_selector(const TermSelector& selector, const TypeRef& expected);
   Result<NodeRef> prepare_function(const FunctionSelector& selector, const TypeRef& expected);
@@ -54,6 +64,7 @@ class SelectionBuilder {
   const Table& table_;
   RowShape& shape_;
   TermContext& context_;
+  std::map<std::string, NodeRef> calls_by_text_;  // a group holds a repeated aggregate once
   bool inside_aggregate_ = false;
 };
 

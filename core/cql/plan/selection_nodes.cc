@@ -54,6 +54,17 @@ class MultiCellNode : public SelectionNode {
   size_t slot_;
 };
 
+class KeptNode : public SelectionNode {
+ public:
+  KeptNode(TypeRef type, size_t index) : SelectionNode(std::move(type)), index_(index) {}
+  Result<TermValue> value(const RowInput&, const SelectionState& state) const override {
+    return borrowed(state.group.kept[index_]);
+  }
+
+ private:
+  size_t index_;
+};
+
 class TermNode : public SelectionNode {
  public:
   explicit TermNode(TermRef term) : SelectionNode(term->type()), term_(std::move(term)) {}
@@ -391,10 +402,20 @@ std::unexpected<Error> row_too_large(size_t bytes_max) {
 }
 
 Result<TermValue> AggregateNode::value(const RowInput&, const SelectionState& state) const {
+  if (!state.group.results.empty()) return borrowed(state.group.results[index_]);
   TRY(FunctionValue result, state.aggregates[index_]->result());
   return result ? TermValue::own(*std::move(result)) : TermValue::null();
 }
 
+std::optional<Floor> bind_floor(const SelectionNode& call, const SelectionState& state) {
+  const NodeRef& last_node = call.arguments().back();
+  const auto duration = call.arguments()[1]->value(state.first.row, state),
+             last = last_node->value(state.first.row, state);
+  if (!duration || !last || duration->bytes().empty() || last->bytes().empty()) return std::nullopt;
+  return Floor::of(duration->bytes(), last_node->type()->kind, last->bytes());
+}
+
+NodeRef kept_node(TypeRef type, size_t index) { return std::make_shared<KeptNode>(std::move(type), index); }
 NodeRef key_node(const Column& column) { return std::make_shared<KeyNode>(column); }
 NodeRef cell_node(const Column& column, size_t slot) {
   if (column.type->is_multi_cell()) return std::make_shared<MultiCellNode>(column.type, slot);

@@ -10,6 +10,11 @@ namespace ringlet::cql {
 
 std::unexpected<Error> row_too_large(size_t bytes_max);
 
+struct FinishedGroup {  // of a GroupPlan
+  Bytes key;
+  std::vector<FunctionValue> kept, results;  // by GroupPlan::kept, and by aggregate
+};
+
 struct SelectionState {
   Evaluation evaluation;
   std::vector<std::unique_ptr<AggregateState>> aggregates;
@@ -20,6 +25,7 @@ struct SelectionState {
   size_t aggregate_bytes = 0;
   std::vector<bool> has_met_value;  // by aggregate, in this partition
   GroupWindow window;
+  FinishedGroup group = {};
 
   // Calls add(state) of one aggregate, within row_bytes_max.
   template <class Add>
@@ -51,6 +57,14 @@ class SelectionNode {
 };
 using NodeRef = std::shared_ptr<const SelectionNode>;
 
+struct ColumnUse {
+  const Column* column;
+  NodeRef node;  // which reads it
+};
+
+// Of a call of floor() whose other arguments are terms. nullopt if one of them has no value.
+std::optional<Floor> bind_floor(const SelectionNode& call, const SelectionState& state);
+
 // A call of an aggregate: `argument` is null for COUNT(*).
 class AggregateNode : public SelectionNode {
  public:
@@ -65,6 +79,8 @@ class AggregateNode : public SelectionNode {
   std::unique_ptr<AggregateState> start() const { return argument_ ? start_(argument_->type()) : start_count(); }
   Status add(const RowInput& row, BytesView position, SelectionState& state) const;
   Result<TermValue> value(const RowInput& row, const SelectionState& state) const override;
+
+  NodeRef percent;  // of percentile()
 
  private:
   size_t index_;
@@ -81,6 +97,7 @@ struct ElementKey {
 
 NodeRef key_node(const Column& column);                // partition key or clustering
 NodeRef cell_node(const Column& column, size_t slot);  // static or regular
+NodeRef kept_node(TypeRef type, size_t index);         // of FinishedGroup::kept
 NodeRef term_node(TermRef term);
 NodeRef call_node(FunctionRef function, std::vector<NodeRef> arguments);
 NodeRef field_node(NodeRef of, size_t field);

@@ -107,7 +107,7 @@ Result<NodeRef> SelectionBuilder::prepare_cell(const CellSelector& selector) {
     }
   }
   column_node(*column);  // it is looked at
-  return cell_time_node(selector.what, *column, shape_.slot_of(*column), std::move(choice));
+  return keep(*column, cell_time_node(selector.what, *column, shape_.slot_of(*column), std::move(choice)));
 }
 
 // --- put together ----------------------------------------------------------------------------------------------------

@@ -12,7 +12,18 @@ struct SelectItem {
 struct Ordering {
   std::string column;
   bool descending = false;
-  std::optional<Term> near;  // ORDER BY column ANN OF term
+  std::optional<Term> near;                 // ORDER BY column ANN OF term
+  std::optional<Selector> expression = {};  // instead of a column
+};
+struct GroupCondition {  // of HAVING
+  Selector left;
+  RelationOperator op = RelationOperator::equal;
+  std::optional<Selector> right = {};  // none: IS NULL for `equal`, and IS NOT NULL for `not_equal`
+};
+struct Fill {
+  enum class Kind : uint8_t { none, null, constant, previous, linear };
+  Kind kind = Kind::none;
+  std::optional<Term> constant;
 };
 struct Select {
   TableName table;
@@ -21,6 +32,8 @@ struct Select {
   std::vector<SelectItem> items;  // none: *
   std::vector<Relation> where;
   std::vector<Selector> group_by;
+  std::optional<Fill> fill;
+  std::vector<std::vector<GroupCondition>> having;  // alternatives (OR) of conditions that must all hold (AND)
   std::vector<Ordering> order_by;
   std::optional<Term> per_partition_limit;
   std::optional<Term> limit;

@@ -62,9 +62,37 @@ bool accept_modifier(Cursor& c, Keyword keyword) {
   }
 }
 
-Ordering parse_ordering(Cursor& c) {
-  Ordering ordering{c.identifier(), false, std::nullopt};
-  if (c.accept(K_ANN, K_OF)) ordering.near = parse_term(c);
+// FILL may follow GROUP BY or any later clause, once.
+void parse_fill(Cursor& c, Select& select) {
+  if (select.fill || !c.accept(K_FILL)) return;
+  constexpr std::pair<std::string_view, Fill::Kind> kWords[] = {{"none", Fill::Kind::none},
+                                                                {"null", Fill::Kind::null},
+                                                                {"previous", Fill::Kind::previous},
+                                                                {"linear", Fill::Kind::linear}};
+  const bool has_parens = c.accept(TokenKind::open_paren);
+  Fill& fill = select.fill.emplace();
+  fill.kind = Fill::Kind::constant;
+  for (const auto& [word, kind] : kWords)
+    if (c.is(TokenKind::word) && identifier_of(c.token()) == word) fill.kind = kind;
+  if (fill.kind != Fill::Kind::constant)
+    c.advance();
+  else if (at_marker(c))
+    fill.constant = Term{c.marker()};
+  else if (at_literal(c))
+    fill.constant = Term{parse_literal(c)};
+  else
+    c.fail_expecting("NULL, PREVIOUS, LINEAR, NONE or a constant");
+  if (has_parens) c.expect(TokenKind::close_paren);
+}
+
+Ordering parse_ordering(Cursor& c, bool has_groups) {
+  Ordering ordering;
+  Selector selector = has_groups ? parse_selector(c) : Selector{ColumnSelector{c.identifier()}};
+  if (const auto* named = std::get_if<ColumnSelector>(&selector.node))
+    ordering.column = named->column;
+  else
+    ordering.expression = std::move(selector);
+  if (!ordering.expression && c.accept(K_ANN, K_OF)) ordering.near = parse_term(c);
   if (!c.accept(K_ASC)) ordering.descending = c.accept(K_DESC);
   return ordering;
 }
@@ -75,9 +103,12 @@ void parse_order_and_groups(Cursor& c, Select& select) {
     do select.group_by.push_back(parse_selector(c));
     while (c.accept(TokenKind::comma));
   }
+  parse_fill(c, select);
+  if (c.accept(K_HAVING)) select.having = parse_having(c);
+  parse_fill(c, select);
   if (c.accept(K_ORDER)) {
     c.expect(K_BY);
-    do select.order_by.push_back(parse_ordering(c));
+    do select.order_by.push_back(parse_ordering(c, !select.group_by.empty()));
     while (c.accept(TokenKind::comma));
   }
 }
@@ -127,11 +158,14 @@ Select parse_select(Cursor& c) {
   select.table = parse_qualified_name(c);
   if (c.accept(K_WHERE)) select.where = parse_where(c);
   parse_order_and_groups(c, select);
+  parse_fill(c, select);
   parse_limits(c, select);
+  parse_fill(c, select);
   if (c.accept(K_ALLOW)) {
     c.expect(K_FILTERING);
     select.allow_filtering = true;
   }
+  parse_fill(c, select);
   select.bypass_cache = c.accept(K_BYPASS, K_CACHE);
   select.usings = parse_usings(c, kTimeout);
   return select;

@@ -29,7 +29,8 @@ Selector parse_selector(Cursor&);
 std::vector<SelectItem> parse_select_items(Cursor&);  // none for *
 
 // --- parse_relations.cc ------------------------------------------------------------------------------------------------
-std::vector<Relation> parse_where(Cursor&);  // after WHERE
+std::vector<Relation> parse_where(Cursor&);                      // after WHERE
+std::vector<std::vector<GroupCondition>> parse_having(Cursor&);  // after HAVING
 std::vector<Condition> parse_conditions(Cursor&);
 Assignment parse_assignment(Cursor&);
 ColumnTarget parse_column_target(Cursor&);

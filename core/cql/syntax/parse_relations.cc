@@ -181,7 +181,32 @@ Assignment parse_plain_assignment(Cursor& c, ColumnTarget target) {
   return {std::move(target), Assignment::Operation::prepend, std::move(value)};
 }
 
+GroupCondition parse_group_condition(Cursor& c) {
+  GroupCondition condition{parse_selector(c)};
+  if (c.accept(K_IS)) {
+    if (c.accept(K_NOT)) condition.op = RelationOperator::not_equal;
+    c.expect(K_NULL);
+  } else if (const auto op = comparison(c.token().kind)) {
+    c.advance();
+    condition.op = *op;
+    condition.right = parse_selector(c);
+  } else {
+    c.fail_expecting("=, !=, <, <=, >, >= or IS");
+  }
+  return condition;
+}
+
 }  // namespace
+
+std::vector<std::vector<GroupCondition>> parse_having(Cursor& c) {
+  std::vector<std::vector<GroupCondition>> alternatives;
+  do {
+    alternatives.emplace_back();
+    do alternatives.back().push_back(parse_group_condition(c));
+    while (c.accept(K_AND));
+  } while (c.accept(K_OR));
+  return alternatives;
+}
 
 std::vector<std::string> parse_identifiers(Cursor& c) {
   std::vector<std::string> names;

@@ -33,7 +33,8 @@ Result<KeyFilter> KeyFilter::make(const Table& table, const std::string& where,
   if (where.empty()) return filter;
   TRY(const cql::ParsedStatement parsed, cql::parse_statement("SELECT * FROM t WHERE " + where));
   const auto* select = std::get_if<cql::Select>(&parsed.statement);
-  if (select == nullptr || select->limit || !select->order_by.empty()) return misunderstood(where);
+  if (select == nullptr || select->limit || !select->order_by.empty() || !select->having.empty() || select->fill)
+    return misunderstood(where);
   for (const cql::Relation& each : select->where) {
     const cql::ColumnRelation* relation = answerable(each);
     if (relation == nullptr) return misunderstood(where);

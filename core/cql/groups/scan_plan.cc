@@ -1,0 +1,156 @@
+// Anything that is not recognized here is read as rows, which is always correct.
+#include "core/cql/groups/scan_plan.h"
+
+#include <algorithm>
+
+#include "core/cql/groups/group_plan.h"
+#include "core/cql/plan/fold_plan.h"
+#include "core/data/value.h"
+
+namespace ringlet::cql {
+namespace {
+
+using Wants = series::Scan::Wants;
+
+bool begins_with_timestamp(const Table& table) { return table.clustering[0].type->kind == TypeKind::timestamp; }
+
+// `is_flipped`: the scan's first and last are by time, and the table sorts newest first.
+series::Needs needs_of(AggregateKind kind, bool is_flipped) {
+  if (is_at_end(kind)) return (kind == AggregateKind::last) != is_flipped ? series::kNeedsLast : series::kNeedsFirst;
+  if (kind == AggregateKind::min) return series::kNeedsMin;
+  if (kind == AggregateKind::max) return series::kNeedsMax;
+  if (kind == AggregateKind::sum) return series::kNeedsSum;
+  return kind == AggregateKind::deviation ? series::kNeedsMoments : series::kNeedsCount;
+}
+
+const Column* scanned_column(const SelectPlan& plan, const SelectionNode& argument) {
+  const auto [source, at] = argument.source();
+  if (source == SelectionNode::Source::computed) return nullptr;
+  if (source == SelectionNode::Source::simple_cell) return plan.shape().columns()[at];
+  return &(source == SelectionNode::Source::clustering ? plan.table()->clustering : plan.table()->partition_key)[at];
+}
+
+// Every floor() that the statement shows must be the one that it groups by, because only the window's first time is known.
+bool plan_scan_windows(const SelectionState& state, ScanPlan& out) {
+  const FoldPlan& fold = out.plan->selection().fold_plan();
+  const NodeRef& window = out.plan->group_plan() != nullptr ? out.plan->group_plan()->window : fold.floor;
+  if (!window) return fold.time_floors.empty();
+  if (std::ranges::find(fold.time_floors, window) == fold.time_floors.end()) return false;
+  out.floor = bind_floor(*window, state);
+  const auto rule = out.floor ? out.floor->rule() : std::nullopt;
+  if (!rule || !out.floor->at(out.floor->start)) return false;
+  out.scan.windows = *rule;
+  return std::ranges::all_of(fold.time_floors, [&](const NodeRef& node) {
+    const auto floor = bind_floor(*node, state);
+    const auto own = floor ? floor->rule() : std::nullopt;
+    return own && own->length == rule->length && own->months == rule->months && own->offset == rule->offset &&
+           own->zone == rule->zone;
+  });
+}
+
+bool plan_scan_input(const AggregateNode& call, bool merges_series, ScanPlan& out) {
+  ScanPlan::Input& input = out.inputs.emplace_back();
+  if (!call.argument()) {
+    out.scan.counts_rows = true;
+    return true;
+  }
+  const Table& table = *out.plan->table();
+  const Column* column = scanned_column(*out.plan, *call.argument());
+  const bool at_end = is_at_end(call.kind()), is_flipped = out.scan.axis && table.clustering[0].descending;
+  if (column == nullptr || (is_tag(*column) && !at_end)) return false;
+  input.is_tag = is_tag(*column);
+  if (input.is_tag) column = table.clustering.data();
+  const series::Kind kind = series::kind_of(*column->type);
+  if (kind == series::Kind::bytes && !at_end && call.kind() != AggregateKind::count) return false;
+  // The bits of a sum depend on the order of its additions, and later clustering columns decide among rows of one time.
+  const bool must_be_serial = merges_series && out.plan->group_plan() == nullptr;
+  if (must_be_serial && call.kind() == AggregateKind::sum && kind == series::Kind::real) return false;
+  if (at_end && table.clustering.size() > 1 && (must_be_serial || is_flipped)) return false;
+  if (takes_steps(call.kind()) && !std::ranges::all_of(std::span(table.clustering).subspan(1), is_nanos)) return false;
+  auto& fields = out.scan.fields;
+  input.field = static_cast<size_t>(std::ranges::find(fields, column->id, &series::ScanField::column) - fields.begin());
+  if (input.field == fields.size()) {
+    fields.push_back({column->id});
+    out.kinds.push_back(kind);
+  }
+  input.needs = needs_of(call.kind(), is_flipped);
+  fields[input.field].needs |= input.needs;
+  return true;
+}
+
+}  // namespace
+
+std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState& state) {
+  constexpr size_t kCallsMax = 64;  // keeps the summaries of one window small
+  const SelectPlan& plan = *bound.plan;
+  const Table& table = *plan.table();
+  const Selection& selection = plan.selection();
+  const BoundRestrictions& where = bound.where;
+  if (table.is_virtual || table.is_compact || table.clustering.empty() || bound.merge_partitions || where.nothing ||
+      where.full_rows || !where.values.empty() || !where.filter.tests_only_tags() ||
+      plan.distinct() == (selection.aggregates() || selection.groups()))
+    return std::nullopt;
+  ScanPlan out{&plan};
+  out.scan.windows.tick = series::Tick::millisecond;
+  if (plan.distinct()) return out;
+  if (selection.fold_plan().shows_rows || selection.calls().size() > kCallsMax || !plan_scan_windows(state, out))
+    return std::nullopt;
+  const bool is_per_partition = plan.group_plan() != nullptr ? plan.group_plan()->is_per_partition : selection.groups();
+  const bool merges_series = !is_per_partition && where.partitions.size() != 1;
+  bool needs_points = false, needs_times = out.floor.has_value();
+  for (const auto& call : selection.calls()) {
+    needs_points |= takes_points(call->kind());
+    needs_times |= needs_points || (merges_series && is_at_end(call->kind()));
+  }
+  // A condition on tags reads each partition by itself, which pays only for series.
+  if ((needs_times || !where.filter.empty()) && !begins_with_timestamp(table)) return std::nullopt;
+  if (needs_times) out.scan.axis = series::TimeAxis{table.clustering[0].id};
+  out.scan.wants = needs_points ? Wants::points : Wants::summaries;
+  for (const auto& call : selection.calls())
+    if (!plan_scan_input(*call, merges_series, out)) return std::nullopt;
+  return out;
+}
+
+Bytes position_of_time(const Table& table, series::Time time) {
+  char value[8];
+  store_big(value, time);
+  Bytes position;
+  append_ordered(*table.clustering[0].type, {value, sizeof value}, table.clustering[0].descending, position);
+  return position;
+}
+
+Status ScanPlan::add(size_t call, const series::Piece& piece, const series::Summary* summaries, uint64_t rows,
+                     const RowInput& row, const SelectionState& selection, AggregateState& state) const {
+  const AggregateNode& node = *plan->selection().calls()[call];
+  const Input& input = inputs[call];
+  if (node.kind() == AggregateKind::count) {
+    state.add_count(node.argument() ? summaries[input.field].count : rows);
+    return {};
+  }
+  const series::Summary& summary = summaries[input.field];
+  if (summary.count == 0) return {};
+  if (input.needs == series::kNeedsSum || input.needs == series::kNeedsMoments) {
+    state.has_value = true;
+    state.merge(summary);
+    return {};
+  }
+  const series::Sample sample = input.needs == series::kNeedsMin     ? summary.min
+                                : input.needs == series::kNeedsMax   ? summary.max
+                                : input.needs == series::kNeedsFirst ? summary.first
+                                                                     : summary.last;
+  TermValue value = TermValue::null();
+  if (input.is_tag) {
+    TRY(value, node.argument()->value(row, selection));
+  } else if (kinds[input.field] == series::Kind::bytes) {
+    value = TermValue::borrow(piece.bytes[static_cast<size_t>(sample.value)]);
+  } else {
+    TRY(Bytes number, from_word(*node.type(), sample.value));
+    value = TermValue::own(std::move(number));
+  }
+  if (value.is_null()) return {};
+  state.has_value = true;
+  Bytes position = scan.axis && is_at_end(node.kind()) ? position_of_time(*plan->table(), sample.time) : Bytes{};
+  return state.add_at(position, value.bytes());
+}
+
+}  // namespace ringlet::cql

@@ -1,0 +1,189 @@
+// One page of a SELECT with a GroupPlan: passes over the data fill the table of groups, which then go through FILL, HAVING and ORDER BY.
+//
+// Always holds
+//   - result rows have distinct keys: the values of ORDER BY and then the group's key. A page has the lowest keys above its paging state's
+//   - groups hold at most a third of the request memory, and sorted rows an eighth, apart from what one piece or row adds
+#include <algorithm>
+
+#include "core/base/answer_too_large.h"
+#include "core/cql/groups/group_filler.h"
+#include "core/cql/groups/group_table.h"
+#include "core/data/keys.h"
+#include "core/query/groups/select_reader.h"
+#include "core/query/read_limits.h"
+
+namespace ringlet {
+namespace {
+
+class GroupedSelect final : public SelectReader {
+ public:
+  using SelectReader::SelectReader;
+
+  Task<Result<RowsResult>> run() override {
+    CO_TRY_STATUS(resume());
+    CO_TRY_STATUS(table_.bind());
+    std::optional<Bytes> from = resumed_ && groups_.order.empty() ? resumed_->position : Bytes{};
+    CO_TRY_STATUS(filler_.bind(request_.evaluation, *from));
+    if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
+    const bool shows_all = !fills_ && groups_.order.empty() && groups_.having.empty();
+    while (from && rows_wanted() != 0) {
+      // One more for the last group of the previous page.
+      table_.begin_pass(*from,
+                        static_cast<size_t>(std::min<uint64_t>(shows_all ? rows_wanted() : INT32_MAX, INT32_MAX)) + 1);
+      CO_TRY_STATUS(co_await read(ranges_from(*from)));
+      if (!plan_.selection().groups()) CO_TRY_STATUS(table_.add_empty_group());
+      from = table_.ceiling();
+      CO_TRY_STATUS(co_await drain());
+    }
+    memory_.set(0);
+    for (; !sorted_.empty() && rows_wanted() != 0; sorted_.erase(sorted_.begin())) {
+      state_.position = sorted_.begin()->first;
+      cells_ += sorted_.begin()->second;
+      CO_TRY_STATUS(count_result_row());
+    }
+    if (sorted_ceiling_) rows_left_in_page_ = 0;
+    co_return take_page();
+  }
+
+ private:
+  // In token order and oldest first, without the partitions and times that cannot have a group from `key` on.
+  std::vector<ReadRange> ranges_from(BytesView key) const {
+    const Table& table = *plan_.table();
+    const Bytes prefix(key.substr(0, groups_.is_per_partition ? partition_prefix_bytes(key) : 0));
+    const bool has_one_line = groups_.is_per_partition ? groups_.has_only_tags : groups_.keys.empty();
+    const bool skips_times =
+        has_one_line && !fills_ && !groups_.has_steps && key.size() >= prefix.size() + cql::kWindowBytes &&
+        groups_.window && groups_.window_column == table.clustering.data() &&
+        groups_.window_column->type->kind == TypeKind::timestamp && cql::window_of_key(key) != INT64_MIN;
+    std::vector<ReadRange> ranges;
+    for (size_t i = 0; i < request_.bound.range_count() && !request_.bound.where.nothing; ++i) {
+      ReadRange range = request_.bound.read_range(i);
+      if (range.one_partition ? range.first_prefix < prefix : !range.last_prefix.empty() && range.last_prefix <= prefix)
+        continue;
+      range.first_prefix = std::max(range.first_prefix, prefix);
+      range.reversed = groups_.time != nullptr && groups_.time->descending && (groups_.window || groups_.has_steps);
+      if (range.reversed)
+        range.values.clear();  // an index is read only forwards, and the filter has the same conditions
+      if (skips_times && (prefix.empty() || prefix == range.first_prefix)) {
+        resume_after(range, {range.first_prefix, cql::position_of_time(table, cql::window_of_key(key) - 1)});
+        if (prefix.empty() && range.slices_of_first) range.slices = *std::exchange(range.slices_of_first, {});
+      }
+      ranges.push_back(std::move(range));
+    }
+    std::ranges::sort(ranges, {}, &ReadRange::first_prefix);
+    return ranges;
+  }
+
+  Status begin_partition() override {
+    stops_ = table_.is_complete_before(counts_.prefix);
+    return stops_ ? Status{} : after(table_.begin_partition(counts_.prefix, input_));
+  }
+  Status take_piece(const series::Piece& piece) override { return after(table_.add_piece(*scan_, piece, input_)); }
+  Status take_row(BytesView position) override { return after(table_.add_row(input_, position)); }
+
+  // Takes memory for what was added, or leaves the last groups to the next pass.
+  Status after(Status added) {
+    if (!added) return added;
+    skips_partition_ = !table_.wants_more_of_partition();
+    const size_t bytes_max = request_bytes_ / 3;
+    while (!holds(memory_, table_.bytes() + filler_.bytes(), bytes_max) || filler_.bytes() > bytes_max / 4 * 3) {
+      if (table_.size() > 1) {
+        table_.drop_last();
+        continue;
+      }
+      if (table_.bytes() + filler_.bytes() <= bytes_max / 2) return no_answer_memory();
+      return answer_too_large(
+          "a group exceeds the limit \"group memory\" of " + std::to_string(bytes_max >> 10) +
+          " KiB, because percentile() and median() hold all its values and FILL(linear) all windows of a gap: "
+          "select a shorter range of time or fewer series, or raise --memory");
+    }
+    return {};
+  }
+
+  static bool holds(MemoryShare& share, size_t bytes, size_t bytes_max) {
+    return bytes <= kAnswerBytesFree || (bytes <= bytes_max && share.grow_to(bytes));
+  }
+
+  Task<Status> drain() {
+    for (WorkPace pace; rows_wanted() != 0;) {
+      request_.evaluation.context.begin_work();
+      CO_TRY(const bool has_more, drain_one());
+      if (!has_more) break;
+      if (!pace.is_time_to_look(request_.evaluation.context.worked())) continue;
+      memory_.set(table_.bytes() + filler_.bytes());
+      CO_TRY_STATUS(context_.check());
+      co_await Executor::current()->yield_if_due();
+    }
+    memory_.set(filler_.bytes());
+    co_return context_.check();
+  }
+
+  Result<bool> drain_one() {
+    cql::FinishedGroup& group = run_.state().group;
+    if (table_.size() == 0 && !table_.ceiling()) filler_.end();
+    TRY(const bool is_filled, filler_.next(group));
+    if (!is_filled) {
+      if (table_.size() == 0) return false;
+      TRY(group, table_.take_first());
+    }
+    if (fills_ && !is_filled)
+      filler_.push(std::move(group));
+    else
+      TRY_STATUS(show_group());
+    return true;
+  }
+
+  Status show_group() {
+    const cql::SelectionState& state = run_.state();
+    TRY(const bool passes, groups_.passes(state));
+    if (!passes) return {};
+    key_.clear();
+    TRY_STATUS(groups_.append_order(state, key_));
+    key_ += state.group.key;
+    if ((resumed_ && key_ <= resumed_->position) || (sorted_ceiling_ && key_ >= *sorted_ceiling_)) return {};
+    if (!groups_.order.empty()) return sort_group();
+    state_.position = key_;
+    TRY_STATUS(run_.append_row(state.first.row, cells_));
+    return count_result_row();
+  }
+
+  Status sort_group() {
+    constexpr size_t kEntryBytes = 128;
+    Bytes& cells = sorted_[key_];
+    TRY_STATUS(run_.append_row(run_.state().first.row, cells));
+    sorted_bytes_ += kEntryBytes + key_.size() + cells.size();
+    const size_t bytes_max = request_bytes_ / 8;
+    while (sorted_.size() > rows_wanted() || (!holds(sorted_memory_, sorted_bytes_, bytes_max) && sorted_.size() > 1)) {
+      if (!is_paged_ && sorted_.size() <= rows_wanted()) {
+        if (sorted_bytes_ <= bytes_max) return no_answer_memory();
+        return answer_too_large("ORDER BY exceeds the limit \"sort memory\" of " + std::to_string(bytes_max >> 10) +
+                                " KiB: use paging, or a LIMIT");
+      }
+      const auto last = std::prev(sorted_.end());
+      sorted_bytes_ -= kEntryBytes + last->first.size() + last->second.size();
+      sorted_ceiling_ = last->first;
+      sorted_.erase(last);
+    }
+    return {};
+  }
+
+  const cql::GroupPlan& groups_ = *plan_.group_plan();
+  const bool fills_ = groups_.fill != cql::Fill::Kind::none;
+  const size_t request_bytes_ = context_.memory != nullptr ? context_.memory->bytes() : kUnpagedResultBytesMax;
+  cql::GroupTable table_{plan_, run_.state()};
+  cql::GroupFiller filler_{plan_, table_.floor()};
+  MemoryShare memory_{context_.memory}, sorted_memory_{context_.memory};
+  Bytes key_;
+  std::map<Bytes, Bytes> sorted_;        // the cells of result rows by their keys
+  std::optional<Bytes> sorted_ceiling_;  // rows from this key on are left to later pages
+  size_t sorted_bytes_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<SelectReader> make_grouped_select(const SelectRequest& request, ReadSource& source,
+                                                  const RequestContext& context, const cql::ScanPlan* scan) {
+  return std::make_unique<GroupedSelect>(request, source, context, scan);
+}
+
+}  // namespace ringlet
