@@ -25,6 +25,8 @@ constexpr const char* kRefused = "User ann does not have sufficient privileges t
 const std::vector<Rule> kRules = {
     {"SELECT * FROM t",
      {{"SELECT", "test.t", "User ann has no SELECT permission on <table test.t> or any of its parents"}}},
+    {"SELECT count(*) FROM t GROUP BY v HAVING median(k) > 0 ORDER BY max(k) ALLOW FILTERING",
+     {{"SELECT", "test.t", "no SELECT permission on <table test.t>"}}},
     {"SELECT count(*), max(v), token(k), ttl(v) FROM t",
      {{"SELECT", "KEYSPACE test", "no SELECT permission on <table test.t>"}}},
     {"INSERT INTO t (k, v) VALUES (1, 1)", {{"MODIFY", "test.t", "no MODIFY permission on <table test.t>"}}},

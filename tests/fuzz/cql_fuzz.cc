@@ -81,6 +81,10 @@ void visit(const Select& select) {
   for (const SelectItem& item : select.items) round_trip(item.selector);
   round_trip_all(select.where);
   round_trip_all(select.group_by);
+  for (const auto& conditions : select.having)
+    for (const GroupCondition& condition : conditions) round_trip(condition.left);
+  for (const Ordering& ordering : select.order_by)
+    if (ordering.expression) round_trip(*ordering.expression);
 }
 void visit(const Insert& insert) { round_trip_all(insert.values); }
 void visit(const Update& update) {

@@ -18,7 +18,7 @@ Bytes with_valid_header(BytesView body, const TableId& table) {
   return bytes;
 }
 
-// An accepted state names a partition, positions a read, and survives another round trip.
+// An accepted state names a partition or a group, positions a read, and survives another round trip.
 void check(BytesView bytes, const TableId& table) {
   const auto state = decode_paging_state(bytes, table);
   if (!state) {

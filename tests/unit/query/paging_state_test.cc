@@ -47,6 +47,15 @@ TEST_SUITE("paging_state") {
     CHECK((bytes.substr(21) == "\x0B" + kPartition + Bytes("\x02\x00\x01\x03\x0B\x00", 6)));
   }
 
+  TEST_CASE("a state of groups has a key and no partition") {
+    PagingState state = sample();
+    state.of_groups = true;
+    CHECK_FALSE(decode_paging_state(encode_paging_state(state), kTable).has_value());
+    state.prefix.clear();
+    CHECK((encode_paging_state(state).substr(21) == Bytes("\x00\x02\x00\x01\x07\x0B\x00", 7)));
+    CHECK(decode_paging_state(encode_paging_state(state), kTable).value().of_groups);
+  }
+
   TEST_CASE("another table's, a cut, lengthened or changed one is a protocol error, as clients know it") {
     const Bytes bytes = encode_paging_state(sample());
     const auto refused = [](const Bytes& what, const TableId& table) {
