@@ -28,7 +28,7 @@ Status RunFolder::check() const { return cursor_.bad() ? Status(columns::corrupt
 
 Result<uint32_t> RunFolder::rows_in_group() {
   if (!selection_.group_is_open()) return 0;
-  if (plan_.group_columns == 0 && !plan_.interval) return end_ - begin_;
+  if (plan_.group_columns == 0 && !plan_.floor) return end_ - begin_;
   if (!selection_.group_edge(reversed_, edge_)) return 0;
   const uint32_t edge = std::clamp(cursor_.find_position(edge_), begin_, end_);
   TRY_STATUS(check());

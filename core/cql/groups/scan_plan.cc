@@ -92,6 +92,7 @@ std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState
     return std::nullopt;
   ScanPlan out{&plan};
   out.scan.windows.tick = series::Tick::millisecond;
+  out.scan.checks_rows = !plan.distinct() || !plan.static_only_rows();
   if (plan.distinct()) return out;
   if (selection.fold_plan().shows_rows || selection.calls().size() > kCallsMax || !plan_scan_windows(state, out))
     return std::nullopt;

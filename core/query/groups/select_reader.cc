@@ -80,6 +80,7 @@ Task<Status> SelectReader::read_matching(ReadRange range) {
   matching_max_ = static_cast<size_t>(std::min<uint64_t>(rows_wanted(), batch_max));
   series::Scan listing, scan = scan_->scan;
   listing.now = scan.now;
+  listing.checks_rows = false;
   for (;; matching_max_ = std::min(4 * matching_max_, batch_max)) {
     std::vector<Bytes> matching;
     listing.ranges = {range};
