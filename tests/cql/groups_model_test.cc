@@ -7,6 +7,7 @@
 #include <numeric>
 #include <random>
 
+#include "core/env/run_on.h"
 #include "tests/cql/with_node.h"
 #include "tests/sim/sim_cluster.h"
 
@@ -159,7 +160,8 @@ std::vector<Cells> model_answer(const Question& q, const std::vector<Reading>& r
       if (!q.above || row[a0] > static_cast<double>(*q.above) + 0.123) rows.push_back(row);
     }
   }
-  if (q.sorts) std::ranges::stable_sort(rows, [a0](const Cells& a, const Cells& b) { return a[a0] > b[a0]; });
+  if (q.sorts)
+    std::ranges::sort(rows, [a0](const Cells& a, const Cells& b) { return a[a0] != b[a0] ? a[a0] > b[a0] : a < b; });
   if (q.limit != 0 && rows.size() > q.limit) rows.resize(q.limit);
   return rows;
 }
@@ -194,7 +196,8 @@ Task<Result<std::vector<Cells>>> ask(Node& node, std::string text, int32_t page_
   options.page_size = page_size;
   std::vector<Cells> rows;
   for (Bytes state;; options.paging_state = state) {
-    CO_TRY(const QueryResult result, co_await node.processor(ShardId{0}).query(text, options, client, context));
+    const auto query = [&] { return node.processor(ShardId{0}).query(text, options, client, context); };
+    CO_TRY(const QueryResult result, co_await run_on(node.shards()[ShardId{0}].executor, query));
     const auto* page = std::get_if<RowsResult>(&result.body);
     if (page == nullptr) co_return rows;
     CHECK_LE(page->row_count, static_cast<uint32_t>(page_size));
@@ -301,20 +304,23 @@ TEST_SUITE("groups model") {
   }
 
   TEST_CASE("generated statements agree with the model at QUORUM through a replica that missed writes") {
-    for (uint64_t seed = 1; seed <= seeds() / 2; ++seed)
-      sim::run_cluster(seed, {.shards = 2}, [seed](sim::SimCluster& cluster) -> Task<void> {
-        Trial trial(100 + seed);
-        co_await cluster.start({});
+    for (uint64_t seed = 1; seed <= seeds() / 2; ++seed) {
+      Trial trial(100 + seed);
+      std::vector<Table> tables;
+      cqltest::with_node({.setup = {table_text(trial.descends)}}, [&](cqltest::NodeScene& scene) -> Task<void> {
+        tables.push_back(*scene.node.catalog().schema()->table("test", "t"));
+        co_return;
+      });
+      sim::run_cluster(seed, {.shards = 2}, [&](sim::SimCluster& cluster) -> Task<void> {
+        co_await cluster.start(tables);
         Node& first = cluster.node(0).node();
-        co_await tell(first,
-                      "CREATE KEYSPACE test WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
-        co_await tell(first, table_text(trial.descends));
         co_await write(first, std::span(trial.shuffled).subspan(20));
         co_await cluster.shut_down(2);
         co_await write(first, std::span(trial.shuffled).first(20));
         co_await cluster.heal();
         co_await trial.compare(cluster.node(2).node(), 30);
       });
+    }
   }
 
   TEST_CASE("more groups than fit in memory are ranked, and what cannot fit names its limit") {

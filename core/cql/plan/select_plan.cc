@@ -66,7 +66,8 @@ Result<SelectPlan> SelectPlan::prepare(const Select& select, size_t marker_count
     const Status planned = plan.prepare_clauses(select, marker_count, context);
     if (std::ranges::none_of(plan.selection_.calls(), needs_group_plan, &AggregateNode::kind)) {
       if (planned) return plan;
-      if (select.group_by.empty() || select.distinct || !(select.allow_filtering || orders_by_alias(select)))
+      if (select.group_by.empty() || select.distinct || select.per_partition_limit ||
+          !(select.allow_filtering || orders_by_alias(select)))
         return fail(planned.error());
     }
   }
