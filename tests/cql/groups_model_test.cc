@@ -340,8 +340,8 @@ TEST_SUITE("groups model") {
         CHECK((!all && all.error().detail.contains("\"sort memory\"")));
       }
       std::string ranks = "SELECT median(v)";
-      for (int percent = 0; percent < 8; ++percent) ranks += ", percentile(v, " + to_string(percent) + ")";
-      const auto all = co_await ask(scene.node, ranks + " FROM test.t", -1, kMemory);
+      for (int percent = 0; percent < 40; ++percent) ranks += ", percentile(v, " + to_string(percent) + ")";
+      const auto all = co_await ask(scene.node, ranks + " FROM test.t", -1, 4 * kMemory);
       CHECK((!all && all.error().detail.contains("\"group memory\"")));
     });
   }
