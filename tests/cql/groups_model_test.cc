@@ -328,14 +328,15 @@ TEST_SUITE("groups model") {
       constexpr size_t kMemory = 256u << 10;
       std::vector<Reading> readings(2000);
       for (int64_t k = 0; Reading & reading : readings) {
-        reading = {k, kDay, k, k * 7 % 2000};
+        reading = {k, kDay, k * 7 % 2000 / 2, k * 7 % 2000};
         ++k;
       }
       co_await write(scene.node, readings);
-      for (const std::string key : {"k", "mode"}) {
+      for (const std::string key : {"k", "mode", "mode HAVING count(*) = 2"}) {
         const std::string ranked = "SELECT max(v) FROM test.t GROUP BY " + key + " ORDER BY max(v) DESC";
+        const int step = key == "k" ? 1 : 2;
         const auto top = co_await ask(scene.node, ranked + " LIMIT 3 ALLOW FILTERING", -1, kMemory);
-        CHECK((top && *top == std::vector<Cells>{{1999}, {1998}, {1997}}));
+        CHECK((top && *top == std::vector<Cells>{{1999}, {1999 - step}, {1999 - 2 * step}}));
         const auto all = co_await ask(scene.node, ranked + " ALLOW FILTERING", -1, kMemory);
         CHECK((!all && all.error().detail.contains("\"sort memory\"")));
       }

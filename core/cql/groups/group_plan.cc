@@ -30,7 +30,7 @@ Status append_sorted(const SelectionNode& node, bool descending, const RowInput&
 }
 
 // In GROUP BY, a column hides an alias of its name.
-const Selector& without_alias(const Selector& key, const Select& select, const Table& table) {
+Selector without_alias(const Selector& key, const Select& select, const Table& table) {
   const auto* named = std::get_if<ColumnSelector>(&key.node);
   if (named == nullptr || table.find(named->column) != nullptr) return key;
   for (const SelectItem& item : select.items)

@@ -25,6 +25,7 @@ class GroupedSelect final : public SelectReader {
     std::optional<Bytes> from = resumed_ && groups_.order.empty() ? resumed_->position : Bytes{};
     CO_TRY_STATUS(filler_.bind(request_.evaluation, *from));
     if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
+    ranks_parts_ = can_rank_parts();
     const bool shows_all = !fills_ && groups_.order.empty() && groups_.having.empty();
     while (from && rows_wanted() != 0) {
       // One more for the last group of the previous page.
@@ -38,7 +39,7 @@ class GroupedSelect final : public SelectReader {
     memory_.set(0);
     for (; !sorted_.empty() && rows_wanted() != 0; sorted_.erase(sorted_.begin())) {
       state_.position = sorted_.begin()->first;
-      cells_ += sorted_.begin()->second;
+      cells_ += sorted_.begin()->second.cells;
       CO_TRY_STATUS(count_result_row());
     }
     if (sorted_ceiling_) rows_left_in_page_ = 0;
@@ -46,6 +47,25 @@ class GroupedSelect final : public SelectReader {
   }
 
  private:
+  struct SortedRow {
+    Bytes group_key, cells;
+  };
+
+  // A group has the highest maximum of its parts, so the top few by maximum or minimum need no table of all groups, and only one pass.
+  bool can_rank_parts() const {
+    constexpr uint64_t kRowsMax = 100;  // they are searched one by one
+    const auto& calls = plan_.selection().calls();
+    if (resumed_ || fills_ || rows_wanted() > kRowsMax || calls.size() != 1 || groups_.order.empty() ||
+        !groups_.having.empty())
+      return false;
+    const auto is_key = [this](const cql::ColumnUse& use) {
+      return std::ranges::count(groups_.key_columns, use.column) != 0;
+    };
+    const auto& [value, descending] = groups_.order[0];
+    return value == calls[0] && calls[0]->kind() == (descending ? cql::AggregateKind::max : cql::AggregateKind::min) &&
+           std::ranges::all_of(groups_.kept, is_key);
+  }
+
   // In token order and oldest first, without the partitions and times that cannot have a group from `key` on.
   std::vector<ReadRange> ranges_from(BytesView key) const {
     const Table& table = *plan_.table();
@@ -85,6 +105,11 @@ class GroupedSelect final : public SelectReader {
   Status after(Status added) {
     if (!added) return added;
     skips_partition_ = !table_.wants_more_of_partition();
+    while (ranks_parts_ && table_.bytes() > kAnswerBytesFree) {
+      request_.evaluation.context.begin_work();
+      TRY(run_.state().group, table_.take_first());
+      TRY_STATUS(show_group());
+    }
     const size_t bytes_max = request_bytes_ / 3;
     while (!holds(memory_, table_.bytes() + filler_.bytes(), bytes_max) || filler_.bytes() > bytes_max / 4 * 3) {
       if (table_.size() > 1) {
@@ -147,11 +172,24 @@ class GroupedSelect final : public SelectReader {
     return count_result_row();
   }
 
+  static size_t bytes_of(BytesView key, const SortedRow& row) {
+    constexpr size_t kEntryBytes = 160;
+    return kEntryBytes + key.size() + row.group_key.size() + row.cells.size();
+  }
+
   Status sort_group() {
-    constexpr size_t kEntryBytes = 128;
-    Bytes& cells = sorted_[key_];
-    TRY_STATUS(run_.append_row(run_.state().first.row, cells));
-    sorted_bytes_ += kEntryBytes + key_.size() + cells.size();
+    const Bytes& group_key = run_.state().group.key;
+    const auto is_same_group = [&](const auto& entry) { return entry.second.group_key == group_key; };
+    if (const auto part = ranks_parts_ ? std::ranges::find_if(sorted_, is_same_group) : sorted_.end();
+        part != sorted_.end()) {
+      if (part->first <= key_) return {};
+      sorted_bytes_ -= bytes_of(part->first, part->second);
+      sorted_.erase(part);
+    }
+    SortedRow& row = sorted_[key_];
+    if (ranks_parts_) row.group_key = group_key;
+    TRY_STATUS(run_.append_row(run_.state().first.row, row.cells));
+    sorted_bytes_ += bytes_of(key_, row);
     const size_t bytes_max = request_bytes_ / 8;
     while (sorted_.size() > rows_wanted() || (!holds(sorted_memory_, sorted_bytes_, bytes_max) && sorted_.size() > 1)) {
       if (!is_paged_ && sorted_.size() <= rows_wanted()) {
@@ -160,7 +198,7 @@ class GroupedSelect final : public SelectReader {
                                 " KiB: use paging, or a LIMIT");
       }
       const auto last = std::prev(sorted_.end());
-      sorted_bytes_ -= kEntryBytes + last->first.size() + last->second.size();
+      sorted_bytes_ -= bytes_of(last->first, last->second);
       sorted_ceiling_ = last->first;
       sorted_.erase(last);
     }
@@ -174,7 +212,8 @@ class GroupedSelect final : public SelectReader {
   cql::GroupFiller filler_{plan_, table_.floor()};
   MemoryShare memory_{context_.memory}, sorted_memory_{context_.memory};
   Bytes key_;
-  std::map<Bytes, Bytes> sorted_;        // the cells of result rows by their keys
+  bool ranks_parts_ = false;
+  std::map<Bytes, SortedRow> sorted_;    // by their keys
   std::optional<Bytes> sorted_ceiling_;  // rows from this key on are left to later pages
   size_t sorted_bytes_ = 0;
 };
