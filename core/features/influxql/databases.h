@@ -1,0 +1,15 @@
+// Keyspaces as InfluxDB's databases and retention policies. Pure.
+#pragma once
+
+#include "core/catalog/access.h"
+
+namespace ringlet::influxql {
+
+// Whether the role has any use for the resource. Clients list databases before they write, so MODIFY is enough.
+bool has_permission(const Schema& schema, const Identity& who, const std::string& resource);
+bool is_visible(const Schema& schema, const Identity& who, const std::string& keyspace);
+
+std::string database_name(const Keyspace& keyspace);  // the name under which clients reach the keyspace
+std::string default_policy(const Keyspace& keyspace);
+
+}  // namespace ringlet::influxql
