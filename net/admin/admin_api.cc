@@ -8,6 +8,7 @@
 #include "net/admin/firmware_requests.h"
 #include "net/admin/health_requests.h"
 #include "net/admin/influx_startup_requests.h"
+#include "net/admin/influxql/influxql_requests.h"
 #include "net/admin/job_requests.h"
 #include "net/admin/log_requests.h"
 #include "net/admin/mqtt_preview_requests.h"
@@ -50,6 +51,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Line protocol and MQTT");
   add_mqtt_listener_requests(routes_, mqtt);
   add_write_requests(routes_, node);
+  add_influxql_requests(routes_, node);
   add_influx_startup_requests(routes_, node);
   add_mqtt_preview_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());
@@ -92,6 +94,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
     routes_.limit_changes(std::move(without_rows),
                           "this node is a witness and stores no rows: send the request to a data node");
   } else if (node.info().is_export_only) {
+    without_rows.emplace_back("/query");
     routes_.limit_changes(std::move(without_rows), "this node runs with --export-only and accepts no changes");
   }
 

@@ -5,20 +5,22 @@
 #include "core/base/xxh64.h"
 #include "core/catalog/catalog.h"
 #include "core/data/original_names.h"
-#include "core/features/ingest/influxql.h"
+#include "core/features/influxql/databases.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
 #include "net/admin/influx_answers.h"
 #include "net/admin/json_body.h"
+#include "net/http/limits.h"
 #include "net/transport/peer_host.h"
 
 namespace ringlet::http {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using Kind = ingest::InfluxStatement::Kind;
+using Kind = influxql::Statement::Kind;
+using influxql::database_name, influxql::default_policy, influxql::has_permission, influxql::is_visible;
 
 constexpr std::string_view kBucketPath = "/api/v2/buckets/";
 constexpr const char* kOrganizationId = "0000000000000001";
@@ -33,30 +35,6 @@ Response json_response(std::string json) { return {.body = std::move(json) + '\n
 
 void append_item(std::string& list, const std::string& item) { list += (list.empty() ? "" : ",") + item; }
 
-bool has_permission(const Schema& schema, const Identity& who, const std::string& resource) {
-  return std::ranges::any_of(std::array{Permission::modify, Permission::select, Permission::create, Permission::alter},
-                             [&](Permission permission) { return may(schema, who.role, permission, resource); });
-}
-
-bool is_visible(const Schema& schema, const Identity& who, const std::string& name) {
-  const auto keyspace = schema.keyspace(name);
-  if (!keyspace || is_system_keyspace(name)) return false;
-  return has_permission(schema, who, all_tables_resource(name)) ||
-         std::ranges::any_of(keyspace->tables, [&](const auto& table) {
-           return has_permission(schema, who, table_resource(name, table.first));
-         });
-}
-
-// The name under which clients reach the keyspace.
-std::string database_name(const Keyspace& keyspace) {
-  std::string original = original_name(keyspace);
-  return ingest::keyspace_name(original) == keyspace.name ? original : keyspace.name;
-}
-
-std::string default_policy(const Keyspace& keyspace) {
-  return keyspace.options.policy.empty() ? std::string(ingest::kDefaultPolicy) : keyspace.options.policy;
-}
-
 // nullopt: the database's keyspace exists now, and has the options.
 Task<std::optional<Response>> create(Node& node, const Request& request, const Identity& who, std::string database,
                                      ingest::InfluxOptions options) {
@@ -69,52 +47,13 @@ Task<std::optional<Response>> create(Node& node, const Request& request, const I
 
 // --- version 1 ------------------------------------------------------------------------------------------------------------
 
-Response result_with(const std::string& members) {
-  return json_response(R"({"results":[{"statement_id":0)" + members + "}]}");
-}
-
-Response show_databases(const Schema& schema, const Identity& who) {
-  std::string rows;
-  for (const auto& [name, keyspace] : schema.keyspaces) {
-    if (!is_visible(schema, who, name)) continue;
-    const std::string database = database_name(*keyspace);
-    const size_t slash = database.rfind('/');
-    const bool is_policy =
-        slash != database.npos && is_visible(schema, who, ingest::keyspace_name(database.substr(0, slash)));
-    if (!is_policy) append_item(rows, '[' + json_text(database) + ']');
-  }
-  return result_with(R"(,"series":[{"name":"databases","columns":["name"],"values":[)" + rows + "]}]");
-}
-
-std::string policy_row(const std::string& name, const Keyspace& keyspace, bool is_default) {
-  const uint64_t age = keyspace.options.max_age_seconds;
-  const std::string duration = (age >= 3600 ? std::to_string(age / 3600) + 'h' : "") +
-                               (age >= 60 ? std::to_string(age / 60 % 60) + 'm' : "") + std::to_string(age % 60) + 's';
-  return '[' + json_text(name) + ',' + json_text(duration) + R"(,"168h0m0s",1,)" + (is_default ? "true]" : "false]");
-}
-
-Response show_policies(const Schema& schema, const Identity& who, const std::string& database) {
-  if (database.empty()) return refuse(400, "database is required: add ON \"name\"");
-  if (!is_visible(schema, who, ingest::keyspace_name(database)))
-    return result_with(R"(,"error":)" + json_text("database not found: " + ingest::excerpt(database)));
-  const Keyspace& main = *schema.keyspace(ingest::keyspace_name(database));
-  std::string rows = policy_row(default_policy(main), main, true);
-  for (const auto& [name, keyspace] : schema.keyspaces)
-    if (const std::string bucket = database_name(*keyspace);
-        bucket.starts_with(database + '/') && is_visible(schema, who, name))
-      append_item(rows, policy_row(bucket.substr(database.size() + 1), *keyspace, false));
-  return result_with(R"(,"series":[{"columns":["name","duration","shardGroupDuration","replicaN","default"],)"
-                     R"("values":[)" +
-                     rows + "]}]");
-}
-
 struct PolicyChange {
   std::string database;  // or the bucket of a policy that has its own keyspace
   ingest::InfluxOptions options;
 };
 
 // The default policy is the database's keyspace, whatever its name. Any other is a keyspace of its own.
-Result<PolicyChange> plan_policy(const Schema& schema, const ingest::InfluxStatement& statement) {
+Result<PolicyChange> plan_policy(const Schema& schema, const influxql::Statement& statement) {
   const std::string &database = statement.database, &policy = statement.policy;
   TRY(const std::string existing, database_of_policy(schema, database, policy));
   const bool is_database = statement.kind == Kind::create_database;
@@ -137,33 +76,6 @@ Result<PolicyChange> plan_policy(const Schema& schema, const ingest::InfluxState
   else if (existing == database)
     change.options.policy = policy == ingest::kDefaultPolicy ? "" : policy;
   return change;
-}
-
-std::string query_input(const Request& request, const char* name) {
-  return request.parameter(name).value_or(form_value(request.body, name).value_or(""));
-}
-
-Task<Response> query(Node& node, const Request& request, const Identity& who) {
-  const SchemaRef schema = node.catalog().schema();
-  const auto statement = ingest::parse_influxql(query_input(request, "q"));
-  if (!statement)
-    co_return refuse(400,
-                     "the only InfluxQL statements are SHOW DATABASES, SHOW RETENTION POLICIES, CREATE DATABASE, and "
-                     "CREATE or ALTER RETENTION POLICY, one at a time and with a duration such as 30d or INF: read "
-                     "with CQL, for example at /api/v1/query");
-  if (statement->kind == Kind::show_databases) co_return show_databases(*schema, who);
-  if (statement->kind == Kind::show_policies)
-    co_return show_policies(*schema, who,
-                            statement->database.empty() ? query_input(request, "db") : statement->database);
-  const auto change = plan_policy(*schema, *statement);
-  if (!change) co_return refuse(change.error());
-  if (request.method == "POST")
-    co_return (co_await create(node, request, who, change->database, change->options)).value_or(result_with(""));
-  if (!statement->has_options && is_visible(*schema, who, ingest::keyspace_name(change->database)))
-    co_return result_with("");
-  Response refusal = refuse(405, "a GET changes nothing: send this statement with POST, or set retention with CQL");
-  refusal.headers.emplace_back("Allow", "POST");
-  co_return refusal;
 }
 
 Response ping(const Schema&, const Request& request, const Identity&) {
@@ -283,7 +195,9 @@ Response flux(const Schema& schema, const Request& request, const Identity& who)
   const std::string text = flux_text(request);
   const auto of_tags = bucket_of_call(text, "schema.tagKeys(");
   const auto name = of_tags ? of_tags : bucket_of_call(text, "schema.fieldKeys(");
-  if (!name) return refuse(400, "Flux is not supported: read with CQL, for example at /api/v1/query");
+  if (!name)
+    return refuse(400,
+                  "Flux is not supported: choose InfluxQL as the query language, which uses /query, or read with CQL");
   const std::string keyspace = keyspace_of_bucket(schema, *name).value_or("");
   if (!is_visible(schema, who, keyspace)) return refuse(404, "bucket not found: " + ingest::excerpt(*name));
   std::set<std::string> keys;
@@ -301,16 +215,6 @@ Response flux(const Schema& schema, const Request& request, const Identity& who)
 }
 
 // --- what a device token may ask: it lists names, and creates only what a write would create ---------------------------------
-
-constexpr size_t kProbeBytesMax = 4096;
-
-bool is_influxql_probe(const Request& request) {
-  if (request.body.size() > kProbeBytesMax) return false;
-  const auto statement = ingest::parse_influxql(query_input(request, "q"));
-  return statement && (statement->kind == Kind::show_databases || statement->kind == Kind::show_policies ||
-                       (statement->kind == Kind::create_database && !statement->has_options &&
-                        (statement->policy.empty() || statement->policy == ingest::kDefaultPolicy)));
-}
 
 bool is_bucket_probe(const Request& request) {
   if (request.body.size() > kProbeBytesMax) return false;
@@ -332,6 +236,22 @@ Task<Response> read_schema(Node& node, Reader reader, const Request& request, co
 
 }  // namespace
 
+Task<std::optional<Response>> change_database(Node& node, const Request& request, const Identity& who,
+                                              const influxql::Statement& statement) {
+  const SchemaRef schema = node.catalog().schema();
+  const auto change = plan_policy(*schema, statement);
+  if (!change) co_return refuse(change.error());
+  if (request.method == "POST") {
+    if (node.info().is_export_only) co_return refuse(409, "this node runs with --export-only and accepts no changes");
+    co_return co_await create(node, request, who, change->database, change->options);
+  }
+  if (!statement.has_options && is_visible(*schema, who, ingest::keyspace_name(change->database)))
+    co_return std::nullopt;
+  Response refusal = refuse(405, "a GET changes nothing: send this statement with POST, or set retention with CQL");
+  refusal.headers.emplace_back("Allow", "POST");
+  co_return refusal;
+}
+
 void add_influx_startup_requests(Routes& routes, Node& node) {
   const auto add = [&](RouteSpec spec, Reader reader) {
     spec.adapted_by(spec.path.starts_with("/api/v2/") ? as_version_2 : as_version_1);
@@ -339,22 +259,6 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
       return read_schema(node, reader, request, who);
     });
   };
-  const auto queries = [&node](const Request& request, const Identity& who) { return query(node, request, who); };
-  routes.add_for_caller(RouteSpec("GET", "/query", Need::login, "Lists keyspaces for a client of InfluxDB 1.")
-                            .parameter("q", "string", "`SHOW DATABASES` or `SHOW RETENTION POLICIES ON \"name\"`.")
-                            .returns("`results`, with one entry.")
-                            .adapted_by(as_version_1)
-                            .for_devices(is_influxql_probe),
-                        queries);
-  routes.add_for_caller(
-      RouteSpec("POST", "/query", Need::login, "The same, and creates keyspaces or sets their retention.")
-          .parameter("q", "string",
-                     "Also `CREATE DATABASE`, and `CREATE` or `ALTER RETENTION POLICY`. It may be a field of a form in "
-                     "the body.")
-          .returns("`results`, with one entry.")
-          .adapted_by(as_version_1)
-          .for_devices(is_influxql_probe),
-      queries);
   add(RouteSpec("GET", "/ping", Need::nothing, "Tells a client of InfluxDB that the node is up.")
           .parameter("verbose", "boolean", "Asks for status 200 and `version`.")
           .returns("Status 204.")

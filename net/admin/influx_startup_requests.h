@@ -7,9 +7,14 @@
 //     every refusal says what to do instead
 #pragma once
 
+#include "core/influxql/parser.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
+
+// Creates a database, or creates or alters a retention policy. Returns the refusal, if any.
+Task<std::optional<Response>> change_database(Node& node, const Request& request, const Identity& who,
+                                              const influxql::Statement& statement);
 
 void add_influx_startup_requests(Routes& routes, Node& node);  // which outlives every request
 

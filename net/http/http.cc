@@ -85,7 +85,7 @@ std::string_view reason_phrase(int status) {
   }
 }
 
-Bytes encode_response(const Response& response, bool keep_alive, bool head_only) {
+Bytes encode_head(const Response& response, bool keep_alive, Framing framing) {
   Bytes out = "HTTP/1.1 " + std::to_string(response.status) + " ";
   out.append(reason_phrase(response.status)).append(kLineEnd);
   const auto header = [&out](std::string_view name, std::string_view value) {
@@ -93,7 +93,8 @@ Bytes encode_response(const Response& response, bool keep_alive, bool head_only)
   };
   if (response.status != 204) {
     header("Content-Type", response.content_type);
-    header("Content-Length", std::to_string(response.body.size()));
+    if (framing == Framing::chunks) header("Transfer-Encoding", "chunked");
+    if (framing == Framing::length) header("Content-Length", std::to_string(response.body.size()));
   }
   header("Connection", keep_alive ? "keep-alive" : "close");
   const auto caches = [](const auto& header) { return header.first == "Cache-Control"; };
@@ -101,6 +102,11 @@ Bytes encode_response(const Response& response, bool keep_alive, bool head_only)
   header("X-Content-Type-Options", "nosniff");
   for (const auto& [name, value] : response.headers) header(name, value);
   out.append(kLineEnd);
+  return out;
+}
+
+Bytes encode_response(const Response& response, bool keep_alive, bool head_only) {
+  Bytes out = encode_head(response, keep_alive, Framing::length);
   if (!head_only) out.append(response.body);
   return out;
 }

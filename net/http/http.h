@@ -29,6 +29,8 @@ class BodyReader {
   ~BodyReader() = default;
 };
 
+class Responder;  // responder.h
+
 // The value of `name` in a query string or a form, decoded; the first of that name.
 std::optional<std::string> form_value(std::string_view form, std::string_view name);
 
@@ -44,6 +46,8 @@ struct Request {
   bool secure = false;             // it came under TLS
   BodyReader* streamed = nullptr;  // set instead of `body` where the server was asked to stream it
   bool is_plain_device = false;    // it came from the device subnet without TLS, so only a device token may log in
+  bool accepts_chunks = true;      // false for HTTP/1.0
+  Responder* responder = nullptr;  // null for a request that another node relays
 
   std::optional<std::string_view> header(std::string_view lower_case_name) const;
   std::optional<std::string> parameter(std::string_view name) const { return form_value(query, name); }
@@ -63,6 +67,8 @@ using IsStreamed = std::function<bool(const Request&)>;  // decides by the head 
 inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 std::string_view reason_phrase(int status);
+enum class Framing : uint8_t { length, chunks, until_close };
+Bytes encode_head(const Response& response, bool keep_alive, Framing framing);
 // `head_only`: the answer to HEAD. With `keep_alive` false it says that the connection ends here.
 Bytes encode_response(const Response& response, bool keep_alive, bool head_only);
 

@@ -2,9 +2,11 @@
 #include "net/http/http_server.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "core/base/limits.h"
 #include "net/http/limits.h"
+#include "net/http/responder.h"
 
 namespace ringlet::http {
 namespace {
@@ -68,6 +70,77 @@ class HttpServer::StreamedBody final : public BodyReader {
   Duration waited_{};  // for the current piece
 };
 
+class HttpServer::Reply final : public Responder {
+ public:
+  Reply(HttpServer& server, Connection& connection, RequestParser& parser)
+      : server_(server), connection_(connection), parser_(parser) {}
+
+  Task<Status> send(const Response& piece) override { return write(piece, false); }
+  Task<Status> finish(const Response& last) { return write(last, last.status == 200); }
+  bool has_begun() const { return has_begun_; }
+  bool keeps_alive() const { return keeps_alive_; }
+
+  const std::atomic<bool>& watch_client() override {
+    MUST(connection_.watched == nullptr && !parser_.in_body());
+    connection_.watched = this;
+    ++server_.watched_;
+    server_.place_freed_.notify_all();
+    if (server_.stopping_) cancel();
+    return is_cancelled_;
+  }
+
+  void check_client() override {
+    if (!parser_.between_requests()) return;  // it has sent its next request
+    char next = 0;
+    const auto got = connection_.stream->try_read({&next, 1});
+    if (!got || *got == size_t{0}) return cancel();
+    if (*got) parser_.feed({&next, 1});
+  }
+
+  void cancel() {
+    is_cancelled_ = true;
+    if (has_begun_) connection_.stream->stop();
+  }
+
+ private:
+  Task<Status> write(const Response& piece, bool is_complete) {
+    const Request& request = parser_.request();
+    bytes_.clear();
+    if (!std::exchange(has_begun_, true)) {
+      keeps_alive_ = request.accepts_chunks && server_.keeps_alive(parser_);
+      bytes_ = encode_head(piece, keeps_alive_, request.accepts_chunks ? Framing::chunks : Framing::until_close);
+    }
+    if (request.method != "HEAD") append_body(piece.body, is_complete);
+    if (bytes_.empty()) co_return Status{};
+    connection_.wait_for_peer(server_.loop_.clock().now(), kHttpRequestSecondsMax);
+    const Status sent = co_await connection_.stream->write_all(bytes_);
+    connection_.deadline = kNever;
+    if (sent && is_complete && !keeps_alive_) connection_.stream->end_write();
+    if (sent) co_return sent;
+    cancel();
+    co_return fail(Errc::cancelled, "the client left, or stopped reading the response");
+  }
+
+  void append_body(BytesView body, bool is_complete) {
+    if (!parser_.request().accepts_chunks) {
+      bytes_ += body;
+      return;
+    }
+    char size[16];
+    char* const end = std::to_chars(size, std::end(size), body.size(), 16).ptr;
+    bytes_.reserve(bytes_.size() + body.size() + 2 * sizeof size);
+    if (!body.empty()) bytes_.append(size, end).append("\r\n").append(body).append("\r\n");
+    if (is_complete) bytes_ += "0\r\n\r\n";
+  }
+
+  HttpServer& server_;
+  Connection& connection_;
+  RequestParser& parser_;
+  Bytes bytes_;
+  std::atomic<bool> is_cancelled_{false};
+  bool has_begun_ = false, keeps_alive_ = false;
+};
+
 Result<std::unique_ptr<HttpServer>> HttpServer::open(LoopExecutor& loop, const std::string& host, uint16_t port,
                                                      Handler handler, TlsServer* tls) {
   TRY(auto listener, TcpListener::open(loop, host, port));
@@ -85,8 +158,10 @@ void HttpServer::stop() {
   stopping_ = true;
   listener_->stop();
   stopped_.notify_all();
-  for (Connection& connection : connections_)
+  for (Connection& connection : connections_) {
     if (connection.idle) connection.stream->stop();
+    if (connection.watched != nullptr) connection.watched->cancel();
+  }
 }
 
 Task<void> HttpServer::accept_loop() {
@@ -104,7 +179,7 @@ Task<void> HttpServer::accept_loop() {
 Task<bool> HttpServer::wait_for_place() {
   const Instant last = loop_.clock().now() + seconds(kPlaceWaitSecondsMax);
   while (!stopping_ && loop_.clock().now() < last) {
-    if (connections_.size() < kHttpConnectionsMax) {
+    if (places_taken() < kHttpConnectionsMax) {
       evict_from_ = kNever;
       co_return true;
     }
@@ -133,6 +208,7 @@ Task<void> HttpServer::close_late() {
     co_await stopped_.wait_until(loop_.clock().now() + seconds(1));
     const Instant now = loop_.clock().now();
     for (Connection& connection : connections_) {
+      if (connection.watched != nullptr) connection.watched->check_client();
       if (now <= connection.deadline) continue;
       std::exchange(connection.awaits_body, false) ? connection.stream->end_read() : connection.stream->stop();
     }
@@ -176,7 +252,8 @@ Task<void> HttpServer::converse(Connection& connection) {
       }
       case RequestParser::Next::refused: {
         const Response refused = refusal_response(parser.refusal());
-        if (co_await answer(connection, refused, false, false) && parser.refusal().status == 413)
+        if (co_await answer(connection, refused, false, false) &&
+            (parser.refusal().status == 413 || parser.refusal().status == 431))
           co_await discard_input(connection);
         co_return;
       }
@@ -193,6 +270,8 @@ Task<bool> HttpServer::handle(Connection& connection, RequestParser& parser, boo
   connection.deadline = kNever;
   StreamedBody body(loop_.clock(), connection, parser);
   Request& request = parser.request();
+  Reply reply(*this, connection, parser);
+  request.responder = &reply;
   request.peer = connection.stream->peer();
   request.secure = connection.stream->tls() != nullptr;
   request.streamed = is_streamed ? &body : nullptr;
@@ -201,10 +280,16 @@ Task<bool> HttpServer::handle(Connection& connection, RequestParser& parser, boo
       refused && tls_->is_plain_device(*connection.stream) && is_for_devices_ && is_for_devices_(request);
   const Response response = refused && !request.is_plain_device ? ask_for_tls(request) : co_await handler_(request);
   give_room_back(connection);
-  const bool keep_alive = request.keep_alive && !stopping_ && connections_.size() <= kKeptAliveMax && !parser.in_body();
+  if (std::exchange(connection.watched, nullptr) != nullptr) --watched_;
+  if (reply.has_begun()) co_return co_await reply.finish(response) && response.status == 200 && reply.keeps_alive();
+  const bool keep_alive = keeps_alive(parser);
   const Status sent = co_await answer(connection, response, keep_alive, request.method == "HEAD");
   if (sent && parser.in_body()) co_await discard_input(connection);
   co_return sent&& keep_alive;
+}
+
+bool HttpServer::keeps_alive(RequestParser& parser) const {
+  return parser.request().keep_alive && !stopping_ && places_taken() <= kKeptAliveMax && !parser.in_body();
 }
 
 // Closing a socket with unread bytes resets it, and a client that is still sending would never see the response. The deadline of that

@@ -4,6 +4,7 @@
 //   - at most kHttpConnectionsMax connections; a request, a pause and an answer each have their time. Further ones wait in the
 //     listener's backlog. Only if that queue stalls do they take the places of the slowest clients. So a burst of writers is served in
 //     turn, and clients that say nothing, or little by little, lock nobody out
+//   - a connection whose handler watches its client (responder.h) does not count against that limit
 //   - a handler's answer is sent whole or the connection ends; a handler is never cut off in its work
 // stop() accepts nothing more and lets idle connections go; join() waits for the handlers that still work. Between the two the
 // node may be stopped, which ends long work.
@@ -34,6 +35,7 @@ class HttpServer {
   uint64_t requests() const { return requests_; }
 
  private:
+  class Reply;
   struct Connection {
     std::unique_ptr<Stream> stream;
     Instant deadline = kNever;  // for what the peer has to do next; kNever while we work
@@ -41,6 +43,7 @@ class HttpServer {
     bool idle = true;           // no request has begun to arrive
     bool large = false;         // one of kLargeBodiesMax
     bool awaits_body = false;   // a client that stalls now gets a response
+    Reply* watched = nullptr;   // its handler wants to know when the client leaves
 
     void wait_for_peer(Instant since, int64_t seconds_max) {
       waiting_since = since;
@@ -52,6 +55,8 @@ class HttpServer {
       : loop_(loop), listener_(std::move(listener)), handler_(std::move(handler)) {}
   Task<void> accept_loop();
   Task<bool> wait_for_place();
+  size_t places_taken() const { return connections_.size() - watched_; }
+  bool keeps_alive(RequestParser& parser) const;
   bool let_the_slowest_go();
   Task<void> close_late();
   Task<void> serve(Socket socket);
@@ -71,7 +76,7 @@ class HttpServer {
   std::function<bool(const Request&)> is_for_devices_;
   std::list<Connection> connections_;
   uint64_t requests_ = 0;
-  size_t large_bodies_ = 0;
+  size_t large_bodies_ = 0, watched_ = 0;
   bool stopping_ = false;
   Instant evict_from_ = kNever;  // kNever if the last connection got a free place
   Event stopped_, place_freed_;

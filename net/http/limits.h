@@ -11,6 +11,8 @@ inline constexpr size_t kKeptAliveMax = 48;          // with more connections, e
 inline constexpr int64_t kStalledSeconds = 3;        // without a free place for so long, slow clients lose theirs
 inline constexpr int64_t kSlowClientMillis = 250;    // a client that has kept the node waiting so long is slow
 inline constexpr int64_t kPlaceWaitSecondsMax = 30;  // if none is slow either, the first in line is closed
+// --- heads: the query string does not count against kHttpHeadBytesMax ------------------------------------------------------
+inline constexpr size_t kQueryStringBytesMax = 64U << 10;  // 431, closed
 // --- bodies: up to kHttpBodyBytesMax at any time; larger ones, as a pasted statement is, only so many at once -----------
 inline constexpr size_t kLargeBodyBytesMax = 1u << 20;  // 413, closed
 inline constexpr size_t kLargeBodiesMax = 4;            // 503, closed
@@ -24,6 +26,11 @@ inline constexpr size_t kQueriesMax = 2;         // at the same time; further on
 inline constexpr size_t kQueryBytes = 2u << 20;  // of each for its answer: a page ends earlier
 inline constexpr uint64_t kQueryRowsMax = 1000;  // of a page
 inline constexpr int64_t kQuerySecondsMax = 10;
+// --- InfluxQL (influxql_requests.h) ----------------------------------------------------------------------------------------
+inline constexpr size_t kInfluxqlRunningMax = 2;                                      // further requests wait
+inline constexpr size_t kInfluxqlQueuedMax = 64, kInfluxqlQueuedBytesMax = 2U << 20;  // with the running ones: 503
+inline constexpr int64_t kInfluxqlSecondsMax = 60;                                    // for a request, with its wait
+inline constexpr size_t kProbeBytesMax = 4096;  // of a request that is parsed before the login
 // --- sessions (sessions.h) -----------------------------------------------------------------------------------------------
 inline constexpr size_t kSessionsMax = 256;  // the one that has been idle longest goes
 inline constexpr int64_t kSessionIdleSeconds = 3600, kSessionSecondsMax = 12 * 3600;

@@ -52,6 +52,11 @@ bool can_begin_head(std::string_view text) {
   return is_token(method) && std::string_view(" /").starts_with(text.substr(method.size(), 2));
 }
 
+size_t query_string_bytes(std::string_view head) {
+  const std::string_view line = head.substr(0, head.find('\r'));
+  return line.size() - std::min(line.size(), line.find('?'));
+}
+
 ptrdiff_t count_of(const Request& request, std::string_view name) {
   return std::ranges::count(request.headers, name, &std::pair<std::string, std::string>::first);
 }
@@ -148,7 +153,11 @@ RequestParser::Next RequestParser::next() {
   if (refusal_) return Next::refused;
   if (in_body_) return take_body(request_.body);
   const size_t end = buffer_.find(kHeadEnd);
-  if (std::min(end, buffer_.size()) > kHttpHeadBytesMax) return refuse({431, "the request headers are too large"});
+  const size_t query_bytes = query_string_bytes(buffer_);
+  if (query_bytes > kQueryStringBytesMax)
+    return refuse({431, "the URL is longer than " + byte_size(kQueryStringBytesMax) + ": send the query with POST"});
+  if (std::min(end, buffer_.size()) - query_bytes > kHttpHeadBytesMax)
+    return refuse({431, "the request headers are too large"});
   if (!can_begin_head(BytesView(buffer_).substr(0, end))) return refuse(malformed());
   if (end == Bytes::npos) return Next::more_bytes;
   request_ = {};
@@ -193,6 +202,7 @@ std::optional<Refusal> RequestParser::read_head(std::string_view head) {
   if (question != std::string_view::npos) request_.query = message.target.substr(question + 1);
   const std::string connection = lower_case(request_.header("connection").value_or(""));
   request_.keep_alive = is_version_1_0 ? connection == "keep-alive" : !connection.contains("close");
+  request_.accepts_chunks = !is_version_1_0;
   expects_continue_ = request_.header("expect") && !is_version_1_0;
   streams_ = is_streamed_ && is_streamed_(request_);
   return announce(std::exchange(message.announced, 0));

@@ -2,8 +2,8 @@
 //
 // Always holds
 //   - bytes may arrive cut anywhere, and several requests may follow each other
-//   - a head has at most kHttpHeadBytesMax and a body kLargeBodyBytesMax, which is checked before the body is buffered. A streamed body is
-//     handed on in pieces, and has at most kStreamedBodyBytesMax
+//   - a head has at most kHttpHeadBytesMax beside its query string, and a body kLargeBodyBytesMax, which is checked before the body is
+//     buffered. A streamed body is handed on in pieces, and has at most kStreamedBodyBytesMax
 //   - a request that two parsers could read differently is refused: bare line feeds, folded lines, spaces before a colon, two lengths,
 //     two hosts, a length together with chunks, and other transfer codings
 //   - after a refusal nothing more comes out: respond, and then close the connection

@@ -1,0 +1,295 @@
+// Reads the parameters, waits for a turn, runs the statements in order and sends their results in pieces.
+#include "net/admin/influxql/influxql_requests.h"
+
+#include <charconv>
+
+#include "core/base/ascii.h"
+#include "core/base/json.h"
+#include "core/base/utf8.h"
+#include "core/features/ingest/line_protocol.h"
+#include "core/features/ingest/schema/names.h"
+#include "core/node/memory_plan.h"
+#include "core/node/node.h"
+#include "core/query/trouble_log.h"
+#include "core/replication/rules/node_info.h"
+#include "core/storage/log/commit_log.h"
+#include "core/storage/shard/statement_run.h"
+#include "net/admin/answers.h"
+#include "net/admin/influx_answers.h"
+#include "net/admin/influx_startup_requests.h"
+#include "net/admin/influxql/read_pace.h"
+#include "net/admin/influxql/result_encoder.h"
+#include "net/admin/influxql/value_text.h"
+#include "net/http/limits.h"
+#include "net/http/multipart.h"
+#include "net/http/responder.h"
+#include "net/transport/peer_host.h"
+
+namespace ringlet::http {
+namespace {
+
+using influxql::Statement;
+using Kind = Statement::Kind;
+
+constexpr size_t kChunkRows = 10'000, kErrorHeaderBytesMax = 1024;
+
+// A parameter of the URL, or else a field of the body.
+std::string input(const Request& request, std::string_view name) {
+  if (auto value = request.parameter(name)) return *std::move(value);
+  const std::string_view type = request.header("content-type").value_or("");
+  if (!equal_ignoring_case(type.substr(0, type.find(';')), "multipart/form-data"))
+    return form_value(request.body, name).value_or("");
+  return std::string(multipart_value(type, request.body, name).value_or(""));
+}
+
+// What a writer sends when it starts.
+std::optional<Statement> startup_statement(const Request& request) {
+  if (request.body.size() > kProbeBytesMax || request.query.size() > kProbeBytesMax) return std::nullopt;
+  return influxql::parse_database_statement(input(request, "q"));
+}
+
+// A device token may list names, and create only what a write would create.
+bool is_device_probe(const Request& request) {
+  const auto statement = startup_statement(request);
+  return statement && (statement->kind == Kind::show_databases || statement->kind == Kind::show_policies ||
+                       (statement->kind == Kind::create_database && !statement->has_options &&
+                        (statement->policy.empty() || statement->policy == ingest::kDefaultPolicy)));
+}
+
+// As in InfluxDB, an unknown epoch means nanoseconds, and a bad chunk_size the default.
+ResultStyle style_of(const Request& request) {
+  const std::string_view accepted = request.header("accept").value_or("");
+  ResultStyle style{.is_csv = accepted.find("/csv") < accepted.find("/json"),
+                    .is_pretty = input(request, "pretty") == "true"};
+  if (const std::string epoch = input(request, "epoch"); !epoch.empty() && epoch != "rfc3339")
+    style.epoch_ns = epoch == "us" ? 1 : ingest::time_unit_ns(epoch).value_or(1);
+  if (input(request, "chunked") != "true") return style;
+  const std::string size = input(request, "chunk_size");
+  std::from_chars(size.data(), size.data() + size.size(), style.chunk_rows);
+  if (style.chunk_rows == 0) style.chunk_rows = kChunkRows;
+  return style;
+}
+
+Result<std::optional<Consistency>> level_of(const Request& request) {
+  const std::string name = input(request, "consistency");
+  if (name.empty()) return std::nullopt;
+  for (const Consistency level : {Consistency::one, Consistency::local_one, Consistency::two, Consistency::three,
+                                  Consistency::quorum, Consistency::local_quorum, Consistency::all})
+    if (equal_ignoring_case(name, to_string(level))) return level;
+  return fail(Errc::invalid, "invalid consistency " + ingest::excerpt(name) + ": use one, quorum, local_quorum or all");
+}
+
+std::string message_of(const Response& refusal) { return parse_json(refusal.body).value("error", ""); }
+
+// The requests of one node.
+struct Queue {
+  Semaphore places{kInfluxqlRunningMax};
+  size_t requests = 0, bytes = 0;
+  ReadPace pace;
+};
+
+class QueryRequest final : influxql::ResultSink {
+ public:
+  QueryRequest(Node& node, Queue& queue, const Request& request, const Identity& who)
+      : node_(node),
+        clock_(node.env().clock),
+        queue_(queue),
+        request_(request),
+        style_(style_of(request)),
+        encoder_(style_),
+        options_{.who = who, .database = input(request, "db"), .policy = input(request, "rp")},
+        memory_(node.memory_plan().request_bytes * node.info().shards / kInfluxqlRunningMax),
+        context_{.clock = clock_, .deadline = clock_.now() + seconds(kInfluxqlSecondsMax), .memory = &memory_} {
+    MUST(request.responder != nullptr);
+    if (style_.is_csv) response_.content_type = "text/csv";
+  }
+
+  Task<Response> respond() {
+    if (startup_statement(request_)) co_return co_await run_all();
+    const size_t bytes = request_.query.size() + request_.body.size();
+    if (queue_.requests == kInfluxqlQueuedMax || queue_.bytes + bytes > kInfluxqlQueuedBytesMax)
+      co_return reject({Errc::overloaded, "the queue of InfluxQL queries is full: refresh fewer panels at once"});
+    context_.cancelled = &request_.responder->watch_client();
+    queue_.bytes += bytes;
+    const bool waits = ++queue_.requests > kInfluxqlRunningMax;
+    co_await queue_.places.acquire();
+    co_await pause_for_writes();
+    if (waits) request_.responder->check_client();
+    Response response = co_await run_all();
+    queue_.pace.charge(working_since_, clock_.now());
+    co_await Executor::current()->yield_if_due();
+    queue_.places.release();
+    --queue_.requests;
+    queue_.bytes -= bytes;
+    co_return response;
+  }
+
+ private:
+  Task<void> pause_for_writes() {
+    const Instant last = clock_.now() + ReadPace::kPauseMax;
+    while (true) {
+      working_since_ = clock_.now();
+      const Instant until = std::min(last, queue_.pace.pause_until(working_since_, node_.log().counts().records));
+      if (until <= working_since_ || !context_.check()) co_return;
+      co_await Executor::current()->sleep_until(until);
+    }
+  }
+
+  // Runs after the wait, so that waiting requests hold no syntax trees.
+  Result<std::vector<Statement>> parse() {
+    text_ = input(request_, "q");
+    if (text_.find_first_not_of(" \t\r\n") == text_.npos)
+      return fail(Errc::invalid, R"(missing required parameter "q")");
+    TRY(level_, level_of(request_));
+    TRY(auto statements, influxql::parse(text_, input(request_, "params")));
+    for (const Statement& statement : statements) {
+      if (statement.kind == Kind::unsupported) return fail(Errc::invalid, statement.advice);
+      if (statement.kind == Kind::read && node_.info().is_witness)
+        return fail(Errc::invalid, "this node is a witness and stores no rows: send the query to a data node");
+    }
+    return statements;
+  }
+
+  Task<Response> run_all() {
+    const auto statements = parse();
+    if (!statements) co_return reject(statements.error());
+    Status done;
+    for (const Statement& statement : *statements) {
+      if (!done) {
+        if (!style_.is_csv) encoder_.end_statement("not executed");
+        continue;
+      }
+      warning_.clear();
+      if (!statement.changes_schema()) {
+        done = co_await read(statement);
+      } else if (auto refusal = co_await change_database(node_, request_, options_.who, statement)) {
+        if (!has_sent_) co_return styled(*std::move(refusal));
+        done = fail(Errc::invalid, message_of(*refusal));
+      }
+      if (!done && !has_sent_ && (style_.is_csv || done.error().code == Errc::unauthorized))
+        co_return styled(refuse(done.error()));
+      encoder_.end_statement(done ? "" : done.error().detail, warning_);
+      co_await Executor::current()->yield_if_due();
+    }
+    encoder_.end_response();
+    encoder_.take(response_.body);
+    // Readers of CSV, and some readers of chunks, do not look for an error. The transfer has to fail for them.
+    if (!done && has_sent_ && (style_.is_csv || style_.chunk_rows != 0)) response_.status = 500;
+    co_return std::move(response_);
+  }
+
+  // A write is acknowledged by any one replica, so the default is to ask all of them, and fewer only while some are down.
+  Task<Status> read(const Statement& statement) {
+    StatementRun counted(&counts(), clock_, text_);
+    counted.is(StatementKind::select);
+    options_.level = level_.value_or(Consistency::all);
+    Status done = context_.check();
+    while (done) {
+      done = co_await influxql::run(node_, statement, options_, *this, context_);
+      if (done || !may_ask_fewer(done.error()) || !encoder_.discard_statement()) break;
+      options_.level = options_.level == Consistency::all ? Consistency::quorum : Consistency::one;
+      warning_ = "some replicas did not respond, so points that only they have are missing";
+      done = context_.check();
+    }
+    if (!done && done.error().code == Errc::timeout && clock_.now() >= context_.deadline)
+      done.error().detail = "query-timeout limit exceeded (" + std::to_string(kInfluxqlSecondsMax) +
+                            " seconds): select a shorter time range, or query a roll-up";
+    const std::string address = host_of(request_.peer);
+    node_.troubles().ended(counted.begun(), {text_, options_.who.name, address, 0, options_.database.substr(0, 64)},
+                           done ? nullptr : &done.error());
+    co_return counted.ended(std::move(done));
+  }
+
+  bool may_ask_fewer(const Error& error) const {
+    return !level_ && options_.level != Consistency::one && !node_.is_alone() &&
+           (error.code == Errc::unavailable || error.code == Errc::timeout);
+  }
+
+  Task<Status> write(const influxql::SeriesHead& head, bool begins_series, ResultEncoder::Rows rows) override {
+    if (begins_series) encoder_.begin_series(head);
+    while (true) {
+      rows = encoder_.add_rows(head, rows);
+      if (!encoder_.is_full()) co_return Status{};
+      if (!std::exchange(has_sent_, true)) as_version_1(response_);
+      encoder_.take(response_.body);
+      queue_.pace.charge(working_since_, clock_.now());
+      CO_TRY_STATUS(co_await request_.responder->send(response_));
+      co_await pause_for_writes();
+      co_await Executor::current()->yield_if_due();
+      CO_TRY_STATUS(context_.check());
+    }
+  }
+
+  RequestCounts& counts() const { return node_.shards()[options_.shard].requests; }
+
+  Response reject(const Error& error) const {
+    counts().statements.add_failure(StatementKind::other, error.code);
+    return styled(refuse(error));
+  }
+
+  Response styled(Response refusal) const {
+    const std::string message = message_of(refusal);
+    refusal.headers.emplace_back("X-Influxdb-Error", printable(message.substr(0, kErrorHeaderBytesMax)));
+    refusal.content_type = response_.content_type;
+    refusal.body = style_.is_csv ? "error\n" : R"({"error":)";
+    (style_.is_csv ? append_csv_text : append_json_text)(refusal.body, message);
+    refusal.body += style_.is_csv ? "\n" : "}\n";
+    return refusal;
+  }
+
+  Node& node_;
+  const Clock& clock_;
+  Queue& queue_;
+  const Request& request_;
+  const ResultStyle style_;
+  ResultEncoder encoder_;
+  influxql::RunOptions options_;
+  MemoryBudget memory_;
+  RequestContext context_;
+  std::string text_, warning_;
+  std::optional<Consistency> level_;  // that the client asked for
+  Response response_;
+  Instant working_since_ = clock_.now();
+  bool has_sent_ = false;
+};
+
+Task<Response> query(Node& node, Queue& queue, const Request& request, const Identity& who) {
+  QueryRequest running(node, queue, request, who);
+  co_return co_await running.respond();
+}
+
+}  // namespace
+
+void add_influxql_requests(Routes& routes, Node& node) {
+  const auto queries = [&node, queue = std::make_shared<Queue>()](const Request& request, const Identity& who) {
+    return query(node, *queue, request, who);
+  };
+  routes.add_for_caller(
+      RouteSpec("GET", "/query", Need::login, "Reads with [InfluxQL](influxql.md), as InfluxDB 1 does.")
+          .parameter("q", "string", "Statements, separated by `;`.")
+          .parameter("db", "string", "The keyspace.")
+          .parameter("rp", "string", "A retention policy.")
+          .parameter("params", "string", "A JSON object with a value for each `$name`.")
+          .parameter("epoch", "string", "Times as numbers: `ns`, `u`, `ms`, `s`, `m` or `h`.")
+          .parameter("pretty", "boolean", "Indents the JSON.")
+          .parameter("chunked", "boolean", "One JSON document for each series or chunk.")
+          .parameter("chunk_size", "integer", "Rows per chunk. Default: 10,000.")
+          .parameter("consistency", "string",
+                     "Default: `all`. While replicas are down, `quorum` or `one`, with a warning in `messages`.")
+          .returns("`results`, or CSV with `Accept: text/csv`. Check each result for `error`, which can follow rows. "
+                   "Such a late error also breaks off a chunked or CSV transfer.")
+          .adapted_by(as_version_1)
+          .for_devices(is_device_probe),
+      queries);
+  routes.add_for_caller(
+      RouteSpec("POST", "/query", Need::login, "The same, and creates keyspaces or sets their retention.")
+          .parameter("q", "string",
+                     "Also `CREATE DATABASE`, and `CREATE` or `ALTER RETENTION POLICY`. Parameters may be fields of a "
+                     "form in the body.")
+          .returns("`results`.")
+          .adapted_by(as_version_1)
+          .for_devices(is_device_probe),
+      queries);
+}
+
+}  // namespace ringlet::http
