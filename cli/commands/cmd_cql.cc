@@ -19,6 +19,7 @@
 #include "cli/shell/statement_splitter.h"
 #include "cli/shell/terminal/line_editor.h"
 #include "cli/shell/terminal/terminal.h"
+#include "core/base/utf8.h"
 #include "core/data/identifier.h"
 #include "net/client/interrupt.h"
 #include "net/client/whole_file.h"
@@ -33,19 +34,33 @@ struct CqlCommand {
   CqlFlags flags;
   std::string address, port, statement, file, keyspace, format = "table";
   Encoding encoding = Encoding::utf8;
-  bool json = false;
+  bool json = false, is_influxql = false;
+  InfluxqlTarget influxql;
 };
 
-bool is_whole(const std::string& text) {
+void configure(Shell& shell, const CqlCommand& command) {
+  shell.script_encoding = command.encoding;
+  shell.language = command.is_influxql ? Language::influxql : Language::cql;
+  shell.influxql = command.influxql;
+}
+
+// The previous statement may have changed the language.
+std::optional<std::string> next_statement(StatementSplitter& splitter, const Shell& shell) {
+  splitter.language = shell.language;
+  return splitter.next();
+}
+
+bool is_whole(const Shell& shell, const std::string& text) {
   if (text.starts_with('\\') || text.starts_with('?')) return true;  // of another shell: told at once
   StatementSplitter splitter;
   splitter.feed(text + "\n");
-  while (splitter.next()) {
+  while (next_statement(splitter, shell)) {
   }
   return !splitter.in_statement();
 }
 
 int report(Shell& shell, const Error& error, const std::string& statement) {
+  if (shell.language == Language::influxql) return fail_with(error);
   Error shown = error;
   shown.detail = readable_error(error.detail);
   if (complains_of_name(error.detail)) shown.detail += name_meant(error.detail, names_of_schema(shell.session()));
@@ -61,7 +76,7 @@ int report(Shell& shell, const Error& error, const std::string& statement) {
 int run_script(Shell& shell, Result<Script> script) {
   if (!script) return fail_with(script.error());
   while (!shell.has_ended()) {
-    const auto more = script->next();
+    const auto more = script->next(shell.language);
     if (!more) return fail_with(more.error());
     if (!*more) break;
     if (const Status done = shell.run(*script); !done) return report(shell, done.error(), script->statement());
@@ -73,7 +88,7 @@ int run_statements(Shell& shell, const std::string& text) {
   StatementSplitter splitter;
   splitter.feed(text);
   while (!shell.has_ended()) {
-    auto statement = splitter.next();
+    auto statement = next_statement(splitter, shell);
     if (!statement) statement = splitter.rest();
     if (statement->empty()) break;
     if (const Status done = shell.run(*statement); !done) return report(shell, done.error(), *statement);
@@ -120,7 +135,7 @@ class Completer {
 void run_typed(Shell& shell, const std::string& text) {
   StatementSplitter splitter;
   splitter.feed(text + "\n");
-  while (const auto statement = splitter.next()) {
+  while (const auto statement = next_statement(splitter, shell)) {
     const InterruptWatch watch;
     const Status done = shell.run(*statement);
     std::fflush(stdout);
@@ -136,8 +151,9 @@ int run_interactive(CqlSession session, const CqlCommand& command) {
   std::fflush(stdout);
   std::unique_ptr<Shell> shell;
   Completer completer;
-  LineEditor editor(History(history_path()), is_whole,
-                    [&](const std::string& text, size_t cursor) { return completer(*shell, text, cursor); });
+  LineEditor editor(
+      History(history_path()), [&](const std::string& text) { return is_whole(*shell, text); },
+      [&](const std::string& text, size_t cursor) { return completer(*shell, text, cursor); });
   ShellTerminal terminal;
   terminal.more = [&editor] {
     std::fflush(stdout);
@@ -149,10 +165,11 @@ int run_interactive(CqlSession session, const CqlCommand& command) {
   terminal.width = terminal_width;
   terminal.lend = [&editor](bool lent) { lent ? editor.lend_terminal() : editor.take_terminal_back(); };
   shell = std::make_unique<Shell>(std::move(session), *result_format_named(command.format), std::move(terminal));
-  shell->script_encoding = command.encoding;
+  configure(*shell, command);
   while (!shell->has_ended()) {
-    const std::string& keyspace = shell->session().keyspace();
-    const auto text = editor.read("ringlet" + (keyspace.empty() ? "" : ":" + keyspace) + "> ");
+    const std::string keyspace = printable(shell->database());
+    const char* const prompt = shell->language == Language::cql ? "ringlet" : "influxql";
+    const auto text = editor.read(prompt + (keyspace.empty() ? "" : ":" + keyspace) + "> ");
     if (!text) return kDone;
     run_typed(*shell, *text);
   }
@@ -191,7 +208,7 @@ int run_cql(CqlCommand command) {
     if (const Status used = use_keyspace(*session, command.keyspace); !used) return fail_with(used.error());
   if (interactive) return run_interactive(*std::move(session), command);
   Shell shell(*std::move(session), *format, {});
-  shell.script_encoding = command.encoding;
+  configure(shell, command);
   const int code = command.statement.empty()
                        ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file, command.encoding))
                        : run_statements(shell, command.statement);
@@ -214,6 +231,12 @@ void add_cql(CommandLine& line) {
   command->add_option("-k,--keyspace", &work->keyspace, "keyspace to USE at the start")->type_name("KEYSPACE");
   command->add_option("--format", &work->format, "output format for rows")->type_name("table|csv|json");
   command->add_flag("--json", work->json, "print each row as a JSON object on its own line (same as --format json)");
+  command->add_flag("--influxql", work->is_influxql, "take InfluxQL instead of CQL");
+  command->add_option("--database", &work->influxql.database, "database for InfluxQL")->type_name("NAME");
+  command
+      ->add_option("--http-port", &work->influxql.http_port,
+                   "HTTP port for InfluxQL; 0 asks the node, or else uses 8080")
+      ->type_name("PORT");
   add_cql_flags(*command, work->flags);
   command->add_examples(
       {{"ringlet cql", "connect to the node on this machine"},

@@ -8,7 +8,8 @@ Result<Script> Script::open(const std::string& path, Encoding encoding) {
   return Script(path == "-" ? "" : path, std::move(input));
 }
 
-Result<bool> Script::next() {
+Result<bool> Script::next(Language language) {
+  splitter_.language = language;
   while (true) {
     auto statement = splitter_.next();
     if (!statement && ended_) statement = splitter_.rest();

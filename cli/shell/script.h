@@ -15,7 +15,8 @@ class Script {
   static Result<Script> open(const std::string& path,
                              Encoding encoding = Encoding::utf8);  // "-": stdin, or what is typed
 
-  Result<bool> next();  // to the next statement; false behind the last one, whose `;` may be left out
+  Result<bool> next(Language language =
+                        Language::cql);  // to the next statement; false behind the last one, whose `;` may be left out
   const std::string& statement() const { return statement_; }
   size_t line() const { return splitter_.line(); }   // where it begins
   const std::string& name() const { return name_; }  // of the file; "" of stdin

@@ -40,7 +40,8 @@ Status Shell::run(const std::string& statement) {
                 "'" + statement +
                     "' is not a command of this shell: HELP lists the commands, and DESCRIBE TABLES lists the tables");
   TRY(const bool own, run_own(statement));
-  return own ? Status{} : run_query(statement);
+  if (own) return {};
+  return language == Language::cql ? run_query(statement) : run_influxql(statement);
 }
 
 Status Shell::run(Script& script) {
@@ -65,9 +66,14 @@ Status Shell::run_query(const std::string& statement) {
   return answer.trace ? print_trace(*answer.trace) : Status{};
 }
 
-Status Shell::print(const std::string& statement, CqlRows rows) {
+bool Shell::fit_printer() {
   const bool on_terminal = terminal_.more && printer_.out == stdout;
   printer_.width_max = on_terminal && terminal_.width ? terminal_.width() : 0;
+  return on_terminal;
+}
+
+Status Shell::print(const std::string& statement, CqlRows rows) {
+  const bool on_terminal = fit_printer();
   printer_.begin();
   while (true) {
     printer_.print(rows);

@@ -1,4 +1,4 @@
-// Shell: runs CQL statements, and the commands that cqlsh has beside them, over one session, and prints what they answer.
+// Shell: runs CQL and InfluxQL statements, and the commands that cqlsh has beside them, over one session, and prints what they answer.
 #pragma once
 
 #include <functional>
@@ -24,6 +24,11 @@ struct ShellTerminal {
   std::function<void(bool)> lend;  // true: lines can be read from stdin, and are shown; false: no more
 };
 
+struct InfluxqlTarget {
+  std::string database;    // empty: the session's keyspace
+  uint16_t http_port = 0;  // 0: ask the node
+};
+
 class Shell {
  public:
   Shell(CqlSession session, ResultFormat format, ShellTerminal terminal);
@@ -38,6 +43,11 @@ class Shell {
   CqlSession& session() { return session_; }
   bool take_schema_changed() { return std::exchange(schema_changed_, false); }
   Encoding script_encoding = Encoding::utf8;  // of the files of SOURCE
+  Language language = Language::cql;
+  InfluxqlTarget influxql;
+  const std::string& database() const {  // of statements that name none
+    return language == Language::cql || influxql.database.empty() ? session_.keyspace() : influxql.database;
+  }
 
  private:
   using Words = std::span<const CqlWord>;  // of a command, after its name
@@ -46,6 +56,10 @@ class Shell {
 
   Result<bool> run_own(const std::string& statement);  // false: it is none of kCommands
   Status run_query(const std::string& statement);
+  Status run_influxql(const std::string& statement);
+  Status use_database(const std::string& statement);
+  uint16_t find_http_port();
+  bool fit_printer();  // to the terminal's width; false: results go elsewhere
   Status print(const std::string& statement, CqlRows rows);
   Status print_trace(const Uuid& id);
   Result<CqlRows> ask(const std::string& query);
@@ -56,6 +70,7 @@ class Shell {
   Status set_expand(Words words);
   Status set_paging(Words words);
   Status set_format(Words words);
+  Status set_language(Words words);
   Status show(Words words);
   Status show_replicas(Words words);
   Status unicode(Words words);
@@ -76,7 +91,7 @@ class Shell {
   const ShellTerminal terminal_;
   CqlOptions options_;
   int32_t page_rows_;
-  bool pages_ = true, ended_ = false, schema_changed_ = false, left_rows_out_ = false;
+  bool pages_ = true, ended_ = false, schema_changed_ = false, left_rows_out_ = false, has_chosen_level_ = false;
   std::string captured_in_;
   int sources_ = 0;           // files that are being run by one another
   Script* script_ = nullptr;  // whose statement is being run

@@ -122,6 +122,8 @@ const std::span<const Shell::Command> Shell::kCommands = [] {
       {"FORMAT", "FORMAT [TABLE | CSV | JSON]", "show or set the output format", &Shell::set_format},
       {"HELP", "HELP [COMMAND]", "list the commands, or show help for a command or a CQL statement", &Shell::help},
       {"HISTORY", "HISTORY [N]", "show recent statements", &Shell::history},
+      {"LANGUAGE", "LANGUAGE [CQL | INFLUXQL]", "show or set the query language: CQL or InfluxQL",
+       &Shell::set_language},
       {"LOGIN", "LOGIN USER [PASSWORD]", "log in as another role", &Shell::log_in},
       {"PAGING", "PAGING [ON | OFF | ROWS]", "show or set the number of rows per page", &Shell::set_paging},
       {"QUIT", "QUIT", "exit the shell", &Shell::exit},
@@ -140,7 +142,7 @@ const std::span<const Shell::Command> Shell::kCommands = [] {
 Result<bool> Shell::run_own(const std::string& statement) {
   const std::string name = first_word(statement);
   const auto command = std::ranges::find(kCommands, name, &Command::name);
-  if (command == kCommands.end()) return false;
+  if (command == kCommands.end() || (language == Language::influxql && name == "SHOW")) return false;
   const std::vector<CqlWord> words = cql_words(statement);
   TRY_STATUS((this->*command->run)(Words(words).subspan(1)));
   return true;
@@ -150,6 +152,7 @@ Status Shell::set_consistency(Words words) {
   std::optional<uint16_t> level = options_.consistency;
   TRY_STATUS(set_level(words, "consistency", level, options_.consistency, notices_of(printer_)));
   options_.consistency = *level;
+  has_chosen_level_ |= !words.empty();
   return {};
 }
 
@@ -186,6 +189,15 @@ Status Shell::set_format(Words words) {
   const auto format = result_format_named(words[0].text);
   if (!format) return fail(Errc::invalid, "FORMAT must be TABLE, CSV or JSON, not '" + words[0].text + "'");
   printer_.format = *format;
+  return {};
+}
+
+Status Shell::set_language(Words words) {
+  if (words.size() == 1 && (words[0].is("CQL") || words[0].is("INFLUXQL")))
+    language = words[0].is("CQL") ? Language::cql : Language::influxql;
+  else if (!words.empty())
+    return fail(Errc::invalid, "usage: LANGUAGE CQL or LANGUAGE INFLUXQL");
+  std::fprintf(notices_of(printer_), "The query language is %s.\n", language == Language::cql ? "CQL" : "InfluxQL");
   return {};
 }
 
@@ -259,7 +271,7 @@ Status Shell::source(Words words) {
   ++sources_;
   Status done;
   while (done && !ended_) {
-    const auto more = script.next();
+    const auto more = script.next(language);
     if (more && !*more) break;
     done = more ? run(script) : fail(more.error());
   }

@@ -64,12 +64,21 @@ bool has_double_quoted_value(Failed s) {
          s.has({"LIKE", "\""}) || (s.has({"VALUES"}) && s.says("[\"]"));
 }
 
+bool is_influxql(Failed s) {
+  const auto shows = [&](std::string_view what) { return s.begins({"SHOW", what}); };
+  if (std::ranges::any_of(FailedStatement::Pattern{"MEASUREMENTS", "SERIES", "TAG", "FIELD", "RETENTION"}, shows))
+    return true;
+  return (s.is_syntax_error() || s.says("(error 0x2200)")) &&
+         (s.has({"BY", "TIME", "("}) || s.has({"=", "~"}) || s.calls("TZ") || s.calls("MEAN"));
+}
+
 struct SqlHabit {
   bool (*fits)(Failed);
   std::string_view hint;
 };
 
 constexpr SqlHabit kSqlHabits[] = {
+    {is_influxql, "this looks like InfluxQL: type LANGUAGE INFLUXQL first, or start the shell with --influxql"},
     {[](Failed s) { return s.is_syntax_error() && s.begins({"CREATE", "DATABASE"}); },
      "a database is a keyspace: CREATE KEYSPACE name WITH replication = {'class': 'SimpleStrategy', "
      "'replication_factor': 1}"},

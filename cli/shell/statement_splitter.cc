@@ -31,6 +31,32 @@ size_t end_of_special(std::string_view text, size_t at) {
   return at;
 }
 
+// A slash after an operand divides.
+bool expects_operand(std::string_view before) {
+  before = without_blanks(before);
+  size_t begin = before.size();
+  while (begin > 0 && is_word_char(before[begin - 1])) --begin;
+  const std::string word = upper_case(before.substr(begin));
+  return word == "SELECT" || word == "FROM" || word == "BY" ||
+         (!before.empty() && std::string_view("~=,(.").contains(before.back()));
+}
+
+size_t end_of_influxql_special(std::string_view text, size_t at) {
+  const std::string_view here = text.substr(at);
+  if (here.starts_with("--") || here.starts_with("/*")) return end_of_special(text, at);
+  const char mark = here[0];
+  if (mark != '\'' && mark != '"' && (mark != '/' || !expects_operand(text.substr(0, at)))) return at;
+  for (++at; at < text.size(); at += text[at] == '\\' ? 2 : 1)
+    if (text[at] == mark) return at + 1;
+  return std::string_view::npos;
+}
+
+bool ends_with_its_line(std::string_view first_word, Language language) {
+  if (language == Language::cql) return is_line_command(first_word);
+  return equal_ignoring_case(first_word, "USE") ||
+         (is_line_command(first_word) && !equal_ignoring_case(first_word, "SHOW"));
+}
+
 bool is_lone_carriage_return(std::string_view text, size_t at) {
   return text[at] == '\r' && at + 1 < text.size() && text[at + 1] != '\n';
 }
@@ -53,9 +79,9 @@ bool is_nothing(std::string_view text) {
 }  // namespace
 
 bool is_line_command(std::string_view first_word) {
-  constexpr std::string_view kCommands[] = {"CAPTURE", "CLEAR",  "CLS",    "CONSISTENCY", "DESC",    "DESCRIBE",
-                                            "EXIT",    "EXPAND", "FORMAT", "HELP",        "HISTORY", "LOGIN",
-                                            "PAGING",  "QUIT",   "SERIAL", "SHOW",        "SOURCE",  "TRACING"};
+  constexpr std::string_view kCommands[] = {
+      "CAPTURE", "CLEAR",    "CLS",   "CONSISTENCY", "DESC", "DESCRIBE", "EXIT", "EXPAND", "FORMAT", "HELP",
+      "HISTORY", "LANGUAGE", "LOGIN", "PAGING",      "QUIT", "SERIAL",   "SHOW", "SOURCE", "TRACING"};
   return std::ranges::any_of(kCommands,
                              [&](std::string_view command) { return equal_ignoring_case(first_word, command); });
 }
@@ -70,7 +96,8 @@ void StatementSplitter::feed(std::string_view text) {
 size_t StatementSplitter::end_of_statement() const {
   bool first_word = true, in_batch = false, after_apply = false, ends_with_line = false;
   for (size_t at = begin_; at < text_.size();) {
-    const size_t end = end_of_special(text_, at);
+    const size_t end =
+        (language == Language::cql || ends_with_line ? end_of_special : end_of_influxql_special)(text_, at);
     if (end == std::string::npos) return end;
     if (end != at) {
       at = end;
@@ -81,7 +108,7 @@ size_t StatementSplitter::end_of_statement() const {
       while (stop < text_.size() && is_word_char(text_[stop])) ++stop;
       const std::string_view word = std::string_view(text_).substr(at, stop - at);
       if (first_word && equal_ignoring_case(word, "BEGIN")) in_batch = true;
-      if (first_word && is_line_command(word)) ends_with_line = true;
+      if (first_word && ends_with_its_line(word, language)) ends_with_line = true;
       if (after_apply && equal_ignoring_case(word, "BATCH")) in_batch = false;
       after_apply = equal_ignoring_case(word, "APPLY");
       first_word = false;

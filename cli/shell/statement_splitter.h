@@ -2,14 +2,19 @@
 // pieces; BEGIN BATCH ... APPLY BATCH stays one statement. Commands of the shell itself, as cqlsh has them, end with their line.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace ringlet::cli {
 
+enum class Language : uint8_t { cql, influxql };  // InfluxQL has backslash escapes and /regular expressions/
+
 class StatementSplitter {
  public:
+  Language language = Language::cql;  // of the next statement
+
   void feed(std::string_view text);
   std::optional<std::string> next();  // a whole statement, without its `;` and the blanks around it
   std::string rest();  // what has no end yet, and forget it; "" when there is nothing but blanks and comments
