@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "net/http/limits.h"
+#include "net/http/multipart.h"
 #include "net/http/request_parser.h"
 
 using namespace ringlet;
@@ -32,6 +33,7 @@ std::string outcome(BytesView bytes, size_t piece) {
         seen +=
             request.method + " " + request.path + "?" + request.query + (request.keep_alive ? " keep\n" : " close\n");
         for (const auto& [name, value] : request.headers) seen += name + ":" + value + "\n";
+        seen += multipart_value(request.header("content-type").value_or(""), request.body, "q").value_or("");
         seen += request.body + "\n";
         break;
       }

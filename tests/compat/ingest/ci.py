@@ -10,10 +10,11 @@ import kills
 import line_protocol
 import mqtt
 import mqtt_setup
+import query_route
 import ring
 from suite import run_all
 
 # Importing them registers their tests.
-MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, home_assistant, device_access, ring, kills)
+MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, home_assistant, device_access, ring, query_route, kills)
 
 run_all()

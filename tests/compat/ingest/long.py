@@ -10,13 +10,14 @@ import time
 import urllib.parse
 
 import node_clients
+import reading_clients
 from free_port import free_port
 from kills import SECOND, kill_repeatedly, repeating, stored
 from kit import ADMIN, Bridge, Publisher, Server, listens, running, until
 from suite import done, run_all, test
 
-# Importing it registers its tests.
-MODULES = (node_clients,)
+# Importing them registers their tests.
+MODULES = (node_clients, reading_clients)
 
 TELEGRAF = """
 [agent]

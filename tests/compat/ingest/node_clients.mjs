@@ -37,6 +37,12 @@ async function influx() {
   await client.createRetentionPolicy("month", { duration: "30d", replication: 1, isDefault: true });
   assert.equal((await client.showRetentionPolicies()).find((policy) => policy.default).duration, "720h0m0s");
   await client.writeMeasurement("boiler", readings.map(({ temp, time }) => ({ tags: { site: "north" }, fields: { temp }, timestamp: time })));
+  const rows = await client.query("SELECT temp FROM boiler WHERE site = $site", { placeholders: { site: "north" } });
+  assert.deepEqual(rows.map(({ temp, time }) => ({ temp, time: new Date(time) })), readings);
+  const [means, none] = await client.query(["SELECT mean(temp) FROM month.boiler GROUP BY site", "SELECT * FROM missing"]);
+  assert.deepEqual([means.group({ site: "north" })[0].mean, none.length], [21.75, 0]);
+  assert.deepEqual([await client.getMeasurements(), await client.getSeries()], [["boiler"], ["boiler,site=north"]]);
+  await assert.rejects(client.query("SELECT nothing(temp) FROM boiler"), /undefined function/);
 }
 
 /** @returns {Promise<void>} */

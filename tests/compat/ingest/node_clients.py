@@ -6,7 +6,7 @@ import time
 from typing import Any
 
 from keyspace_retention import limits
-from kit import PATIENCE, Server, running, until
+from kit import ADMIN, PATIENCE, Server, running, until
 from suite import done, test
 
 START = (int(time.time()) // 60 - 10) * 60_000
@@ -22,7 +22,7 @@ NODE_RED_SETTINGS = {
 
 
 def new_token(node: Server, *options: str) -> str:
-    grants = "".join(f"GRANT {permission} ON ALL KEYSPACES TO writer;" for permission in ("CREATE", "ALTER", "MODIFY"))
+    grants = "".join(f"GRANT {permission} ON ALL KEYSPACES TO writer;" for permission in ("CREATE", "ALTER", "MODIFY", "SELECT"))
     node.rows("CREATE ROLE writer WITH LOGIN = true;" + grants)
     return done(node.command("token", "create", "writer", "--role", "writer", *options)).out.strip()
 
@@ -47,7 +47,7 @@ def with_mqtt_js() -> None:
 
 @test
 def with_influx_js() -> None:
-    """The Node.js clients of InfluxDB 1 and 2 check the server, create their database with a retention of 30 days, and write."""
+    """The Node.js clients of InfluxDB 1 and 2 check the server, create their database with a retention of 30 days, and write. The first reads back."""
     for name in ("influx", "influxdb-client"):
         with Server(passwords=True) as node:
             run_client(name, f"http://{node.host}:{node.http_port}", new_token(node))  # a device token cannot change retention
@@ -56,7 +56,7 @@ def with_influx_js() -> None:
 
 
 def flow(node: Server) -> list[dict[str, Any]]:
-    """Once MQTT is connected, the readings go to it and to an InfluxDB output in each of its three modes."""
+    """Once MQTT is connected, the readings go to it and to an InfluxDB output in each of its three modes. A query logs their sum."""
     readings = [{"temp": temp, "time": START + index * 30_000} for index, temp in enumerate(TEMPERATURES)]
     modes = {"one": "1.x", "flux": "1.8-flux", "two": "2.0"}
     servers = [{"id": "broker", "type": "mqtt-broker", "broker": node.host, "port": node.mqtt_port, "protocolVersion": 4, "keepalive": 60,
@@ -73,17 +73,24 @@ def flow(node: Server) -> list[dict[str, Any]]:
                         "protocol": "http", "url": f"http://{node.host}:{node.http_port}", "database": name, "timeout": PATIENCE})
         steps.append({"id": name, "type": "influxdb out", "influxdb": f"{name}-server", "measurement": "boiler", "database": name,
                       "org": "home", "bucket": name, "precision": "ms", "precisionV18FluxV20": "ms", "retentionPolicyV18Flux": ""})
+    servers.append({**servers[1], "id": "reader"})
+    steps += [
+        {"id": "written", "type": "complete", "scope": ["one"], "wires": [["query"]]},
+        {"id": "query", "type": "influxdb in", "influxdb": "reader", "query": "SELECT sum(temp) FROM boiler", "wires": [["log"]]},
+        {"id": "log", "type": "function", "func": "node.log(`the sum is ${msg.payload[0].sum}`);"},
+    ]
     return [{"id": "tab", "type": "tab"}, *servers, *({"z": "tab", "x": 0, "y": 0, "wires": [], **step} for step in steps)]
 
 
 @test
 def with_node_red() -> None:
-    """A Node-RED flow subscribes and publishes with MQTT, and writes in each mode of node-red-contrib-influxdb, without an error."""
+    """A Node-RED flow subscribes and publishes with MQTT, and writes in each mode of node-red-contrib-influxdb, and reads back in mode 1.x."""
     with Server(passwords=True) as node:
         token, folder, log = new_token(node, "--device"), node.folder / "node-red", node.folder / "node-red.log"
         node.mqtt(*RULE)
         login = {"username": "writer", "password": token}
         logins = {"broker": {"user": "writer", "password": token}, "one-server": login, "flux-server": login, "two-server": {"token": token}}
+        logins["reader"] = {"username": ADMIN[0], "password": ADMIN[1]}
         folder.mkdir()
         for name, content in (("settings", NODE_RED_SETTINGS), ("flows", flow(node)), ("flows_cred", logins)):
             (folder / f"{name}.json").write_text(json.dumps(content))
@@ -95,6 +102,7 @@ def with_node_red() -> None:
         with running("node_modules/.bin/node-red", "--no-telemetry", "--userDir", folder, "--settings", folder / "settings.json", log=log) as process:
             until("Node-RED starts", lambda: process.poll() is not None or "Started flows" in log.read_text())
             until("the readings arrive", has_stored_all)
+            until("the flow reads them", lambda: f"the sum is {sum(TEMPERATURES):g}" in log.read_text())
             assert node.chart("plant.readings", "temp", sensor="red") == AVERAGES
             for keyspace in ("one", "flux", "two"):
                 assert node.chart(f"{keyspace}.boiler", "temp", series="-") == AVERAGES, keyspace

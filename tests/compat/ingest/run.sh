@@ -31,6 +31,11 @@ if runs '_js|node_red'; then
   cp "$here/node_clients.mjs" .
 fi
 if runs influxdb; then unpack influxdb usr/bin/influxd; fi
+if runs influx_shell; then unpack influxdb-client usr/bin/influx; fi
+if runs influx_python; then
+  (python_with "$here/influxdb1-requirements.txt" influxdb1)
+  export INFLUXDB1_PYTHON=$root/build/cache/influxdb1/venv/bin/python
+fi
 if runs move_from_influxdb && [ ! -x influx_inspect ]; then
   need go golang-go ca-certificates
   say "building influx_inspect"
