@@ -27,6 +27,7 @@ ringlet_folder(core/os LINKS core/env)
 ringlet_folder(core/data LINKS core/base)
 embed_tzdata(ringlet_core_data)
 ringlet_folder(core/series LINKS core/data)
+ringlet_folder(core/influxql LINKS core/series thirdparty::re2)
 ringlet_folder(core/cql LINKS core/data core/series thirdparty::mbedtls)
 ringlet_folder(core/time LINKS core/env core/data)
 
@@ -55,13 +56,14 @@ ringlet_folder(core/features/retention LINKS core/node)
 ringlet_folder(core/features/uplink LINKS core/formats/cassandra core/features/retention)
 ringlet_folder(core/features/rollup LINKS core/features/retention)
 ringlet_folder(core/features/ingest LINKS core/node)
+ringlet_folder(core/features/influxql LINKS core/influxql core/features/ingest core/features/rollup)
 ringlet_folder(core/features/jobs LINKS core/node)
 ringlet_folder(core/features/backup LINKS core/features/jobs core/features/stores thirdparty::sodium)
 ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/stores)
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
 ringlet_folder(core/features/health LINKS core/features/uplink)
 ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/rollup core/features/ingest core/features/backup core/features/dataset
-                                              core/features/health)
+                                              core/features/health core/features/influxql)
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
 ringlet_folder(net/loop LINKS core/env)

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "core/features/ingest/influxql.h"
 #include "core/features/ingest/point_source.h"
 #include "core/features/ingest/schema/names.h"
 

@@ -4,9 +4,10 @@
 #include <algorithm>
 
 #include "core/base/numbers.h"
-#include "core/features/ingest/influxql.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/point_source.h"
+#include "core/features/ingest/schema/names.h"
+#include "core/influxql/parser.h"
 
 namespace ringlet::cli {
 namespace {
@@ -58,7 +59,8 @@ Result<bool> LineProtocolReader::take_remark(std::string_view line) {
     TRY_STATUS(add_origin(origin_));
   }
   if (line.empty() || line.starts_with('#')) return true;
-  const auto statement = line.front() == 'C' || line.front() == 'c' ? ingest::parse_influxql(line) : std::nullopt;
+  const auto statement =
+      line.front() == 'C' || line.front() == 'c' ? influxql::parse_database_statement(line) : std::nullopt;
   if (!statement) return false;
   const InfluxOrigin declared{statement->database, policy_or_default(statement->policy)};
   TRY_STATUS(add_origin(declared));

@@ -2,7 +2,6 @@
 #include "net/admin/influx_answers.h"
 
 #include "core/base/json.h"
-#include "core/features/ingest/influxql.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
 #include "net/admin/answers.h"

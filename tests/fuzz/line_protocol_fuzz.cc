@@ -6,7 +6,6 @@
 #include "cli/transfer/influx_keyspaces.h"
 #include "core/base/must.h"
 #include "core/data/original_names.h"
-#include "core/features/ingest/influxql.h"
 #include "core/features/ingest/point_source.h"
 #include "tests/fuzz/ingest_tables.h"
 
@@ -60,7 +59,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const BytesView bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
   MUST(lines_of(bytes, bytes.size()) == lines_of(bytes, data[0] % 32 + size_t{1}));
   MUST(points_of_export(bytes, bytes.size()) == points_of_export(bytes, data[0] % 32 + size_t{1}));
-  std::ignore = parse_influxql(bytes);
   Table table = *standard_table("k", "m");
   table.options.extensions[kOriginalNamesExtension] = bytes;
   if (const TableRef named = with_original_names(table, {"a b", "c d"})) MUST(!with_original_names(*named, {"e", "f"}));

@@ -27,4 +27,8 @@ std::string plain_name(std::string_view name, size_t chars_max) {
 std::string keyspace_name(std::string_view database) { return plain_name(database, kKeyspaceNameCharsMax); }
 std::string table_name(std::string_view measurement) { return plain_name(measurement, kTableNameCharsMax); }
 
+std::string bucket_name(std::string_view database, std::string_view policy) {
+  return std::string(database) + '/' + std::string(policy);
+}
+
 }  // namespace ringlet::ingest

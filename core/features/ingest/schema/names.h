@@ -11,4 +11,8 @@ namespace ringlet::ingest {
 std::string keyspace_name(std::string_view database);
 std::string table_name(std::string_view measurement);
 
+inline constexpr std::string_view kDefaultPolicy = "autogen";
+// The name of a retention policy that has its own keyspace, as InfluxDB 2 names its bucket. keyspace_name() maps it.
+std::string bucket_name(std::string_view database, std::string_view policy);
+
 }  // namespace ringlet::ingest

@@ -1,0 +1,34 @@
+// A policy that has its own keyspace has the original name DATABASE/POLICY.
+#include "core/features/influxql/databases.h"
+
+#include <algorithm>
+
+#include "core/data/original_names.h"
+#include "core/features/ingest/schema/names.h"
+
+namespace ringlet::influxql {
+
+bool has_permission(const Schema& schema, const Identity& who, const std::string& resource) {
+  return std::ranges::any_of(std::array{Permission::modify, Permission::select, Permission::create, Permission::alter},
+                             [&](Permission permission) { return may(schema, who.role, permission, resource); });
+}
+
+bool is_visible(const Schema& schema, const Identity& who, const std::string& name) {
+  const auto keyspace = schema.keyspace(name);
+  if (!keyspace || is_system_keyspace(name)) return false;
+  return has_permission(schema, who, all_tables_resource(name)) ||
+         std::ranges::any_of(keyspace->tables, [&](const auto& table) {
+           return has_permission(schema, who, table_resource(name, table.first));
+         });
+}
+
+std::string database_name(const Keyspace& keyspace) {
+  std::string original = original_name(keyspace);
+  return ingest::keyspace_name(original) == keyspace.name ? original : keyspace.name;
+}
+
+std::string default_policy(const Keyspace& keyspace) {
+  return keyspace.options.policy.empty() ? std::string(ingest::kDefaultPolicy) : keyspace.options.policy;
+}
+
+}  // namespace ringlet::influxql

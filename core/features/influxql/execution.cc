@@ -1,0 +1,28 @@
+// A statement keeps the most memory that it has needed until it ends.
+#include "core/features/influxql/execution.h"
+
+#include "core/base/numbers.h"
+
+namespace ringlet::influxql {
+
+size_t Execution::bytes_max() const {
+  constexpr size_t kWithoutBudget = 64 << 20;
+  return context.memory == nullptr ? kWithoutBudget : context.memory->bytes() / 4 * 3;
+}
+
+Status Charge::set(size_t bytes) {
+  execution_.bytes += bytes - std::exchange(bytes_, bytes);
+  if (execution_.bytes > execution_.bytes_max())
+    return invalid("the limit of " + byte_size(execution_.bytes_max()) +
+                   " of query memory is exceeded: select fewer series or a shorter time range, or raise --memory");
+  if (execution_.memory.grow_to(execution_.bytes)) return {};
+  return fail(Errc::overloaded, "the query memory is used up: try again, select less, or raise --memory");
+}
+
+size_t series_bytes(const Series& series) {
+  size_t bytes = 2 * sizeof(Series) + series.prefix.size() + series.position.size();
+  for (const std::string& part : series.key) bytes += sizeof(std::string) + part.size();
+  return bytes;
+}
+
+}  // namespace ringlet::influxql

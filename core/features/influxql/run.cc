@@ -1,0 +1,28 @@
+// A statement sees one schema and one now() from its beginning to its end.
+#include "core/features/influxql/run.h"
+
+#include "core/features/influxql/measurements.h"
+#include "core/features/influxql/select.h"
+#include "core/features/influxql/show.h"
+#include "core/node/node.h"
+
+namespace ringlet::influxql {
+
+Task<Status> run(Node& node, const Statement& statement, const RunOptions& options, ResultSink& sink,
+                 const RequestContext& context) {
+  using Kind = Statement::Kind;
+  MUST(!statement.changes_schema());
+  if (statement.kind == Kind::unsupported) co_return invalid(statement.advice);
+  const Time now = std::clamp<int64_t>(context.clock.wall().raw, INT64_MIN / 1000, INT64_MAX / 1000) * 1000;
+  Execution execution{node, node.shards()[options.shard].schema, options, context, now};
+  const std::string& database = statement.database.empty() ? options.database : statement.database;
+  if (statement.kind == Kind::show_databases) co_return co_await show_databases(execution, sink);
+  if (statement.kind == Kind::show_policies) co_return co_await show_policies(execution, database, sink);
+  const Query& query = *statement.query;
+  const bool is_show = query.kind != Query::Kind::select;
+  SchemaMeasurements measurements(*execution.schema, options.who, database, options.policy, is_show);
+  CO_TRY(const Plan plan, plan_query(query, measurements, now));
+  co_return co_await (is_show ? show_contents(execution, query, plan, sink) : run_select(execution, plan, sink));
+}
+
+}  // namespace ringlet::influxql

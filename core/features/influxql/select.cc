@@ -1,0 +1,314 @@
+// Rows are pushed from the scans through subqueries to the sink. They are collected only where several sources have to be ordered by time.
+#include "core/features/influxql/select.h"
+
+#include "core/features/influxql/table_source.h"
+#include "core/influxql/limits.h"
+#include "core/influxql/operators/evaluate.h"
+#include "core/influxql/time_range.h"
+
+namespace ringlet::influxql {
+namespace {
+
+using GroupKey = std::span<const std::string>;
+
+class Collector final : public RowConsumer {
+ public:
+  explicit Collector(Execution& execution) : memory_(execution) {}
+  Task<Result<bool>> take(Values more) override {
+    rows.append(more);
+    CO_TRY_STATUS(memory_.set(3 * rows.bytes()));  // sorting copies them
+    co_return true;
+  }
+  Rows rows;
+
+ private:
+  Charge memory_;
+};
+
+class Selection final : RowConsumer {
+ public:
+  Selection(Execution& execution, const Plan& plan)
+      : execution_(execution), plan_(plan), sources_memory_(execution), memory_(execution) {}
+
+  Task<Status> open(Window outer_times);
+  size_t groups() const { return groups_.size(); }
+  GroupKey key(size_t group) const { return key_of(groups_[group].front()); }
+  Task<Status> run(size_t group, Window outer_times, RowConsumer& output);
+  Task<void> close() {
+    for (const auto& source : sources_) co_await source->close();
+  }
+  series::Windows& windows() { return *windows_; }
+
+ private:
+  struct Member {  // the series of one source in one group
+    size_t source, begin, end;
+  };
+
+  GroupKey key_of(const Member& member) const {
+    return GroupKey(sources_[member.source]->series[member.begin].key).first(plan_.tags.size() + 1);
+  }
+  Window times_within(Window outer) const;
+  void form_groups();
+  Status check_windows(Window times) const;
+  bool wants_one_end() const;
+  Task<Status> read(std::span<const Member> members, Window times);
+  Task<Result<bool>> take(Values rows) override;
+
+  Execution& execution_;
+  const Plan& plan_;
+  Charge sources_memory_, memory_;
+  std::optional<series::Windows> windows_;
+  std::vector<std::unique_ptr<Source>> sources_;
+  std::vector<Member> members_;
+  std::vector<std::span<const Member>> groups_;
+  Source* last_read_ = nullptr;
+
+  std::optional<Evaluation> evaluation_;
+  RowConsumer* output_ = nullptr;  // null: the group needs no more rows
+  Rows batch_;
+};
+
+class SubquerySource final : public Source, RowConsumer {
+ public:
+  SubquerySource(Execution& execution, const Plan& outer, const Plan& inner)
+      : outer_(outer),
+        inner_(inner),
+        selection_(execution, inner),
+        series_memory_(execution),
+        row_(outer.input_width()),
+        is_known_(row_.size()),
+        columns_(row_.size()) {
+    for (size_t slot = 1; slot < row_.size(); ++slot) {
+      const Input& input = outer.inputs[slot - 1];
+      const auto column = std::ranges::find_if(
+          inner.columns, [&](const Key& key) { return key.name == input.name && key.is_tag == input.is_tag; });
+      is_known_[slot] = column == inner.columns.end();
+      columns_[slot] = static_cast<size_t>(column - inner.columns.begin()) + 1;
+    }
+  }
+
+  Task<Status> open(Window times) override {
+    CO_TRY_STATUS(co_await selection_.open(times));
+    for (size_t group = 0; group < selection_.groups(); ++group) {
+      co_await Executor::current()->yield_if_due();
+      if (enter(group); condition_.is_false()) continue;
+      const GroupKey key = selection_.key(group).first(outer_.tags.size() + 1);
+      series.push_back({.key = {key.begin(), key.end()}, .group = group});
+      CO_TRY_STATUS(series_memory_.add(series_bytes(series.back())));
+    }
+    co_return Status{};
+  }
+  bool can_merge() const override { return false; }
+  Task<Status> read(SourceRead read, RowConsumer& consumer) override {
+    consumer_ = &consumer;
+    for (size_t index = read.begin; index < read.end; ++index) {
+      enter(series[index].group);
+      CO_TRY_STATUS(co_await selection_.run(series[index].group, read.times, *this));
+    }
+    co_return Status{};
+  }
+  Task<void> close() override { return selection_.close(); }
+
+ private:
+  void enter(size_t group) {
+    for (size_t slot = 1; slot < row_.size(); ++slot)
+      for (size_t i = 0; i < inner_.tags.size() && outer_.inputs[slot - 1].is_tag; ++i)
+        if (inner_.tags[i] == outer_.inputs[slot - 1].name) row_[slot] = Value::of_text(selection_.key(group)[i + 1]);
+    condition_ = residual(outer_.condition, row_.data(), is_known_);
+  }
+
+  void map_row(Values inner) {
+    bool has_value = false;
+    row_[0] = inner[0];
+    for (size_t slot = 1; slot < row_.size(); ++slot) {
+      if (is_known_[slot] == 0) row_[slot] = cast(inner[columns_[slot]], outer_.inputs[slot - 1].type);
+      has_value |= !row_[slot].is_null();
+    }
+    if (has_value && evaluate(condition_, row_.data()).is_true())
+      mapped_.insert(mapped_.end(), row_.begin(), row_.end());
+  }
+
+  Task<Result<bool>> take(Values rows) override {
+    bool wants_more = true;
+    while (wants_more && !rows.empty()) {
+      mapped_.clear();
+      for (; !rows.empty() && mapped_.size() * sizeof(Value) < kBatchBytes;
+           rows = rows.subspan(inner_.columns.size() + 1))
+        map_row(rows);
+      CO_TRY(wants_more, co_await consumer_->take(mapped_));
+    }
+    co_return wants_more;
+  }
+
+  const Plan &outer_, &inner_;
+  Selection selection_;
+  Charge series_memory_;
+  std::vector<Value> row_, mapped_;
+  std::vector<uint8_t> is_known_;  // for each slot: the group decides its value
+  std::vector<size_t> columns_;    // for each other slot: its place in the subquery's rows
+  Expr condition_;
+  RowConsumer* consumer_ = nullptr;
+};
+
+Window Selection::times_within(Window outer) const {
+  Window times = overlap(plan_.times, outer);
+  if (times.last == INT64_MAX && !plan_.windows.is_whole()) times.last = execution_.now;
+  return times;
+}
+
+// SLIMIT and SOFFSET count the groups of each measurement in ascending order.
+void Selection::form_groups() {
+  const auto is_same = [this](const Member& a, const Member& b) { return std::ranges::equal(key_of(a), key_of(b)); };
+  for (size_t source = 0; source < sources_.size(); ++source)
+    for (size_t index = 0; index < sources_[source]->series.size(); ++index) {
+      if (const Member member{source, index, index}; index == 0 || !is_same(members_.back(), member))
+        members_.push_back(member);
+      ++members_.back().end;
+    }
+  std::ranges::sort(members_, [&](const Member& a, const Member& b) {
+    return is_same(a, b) ? a.source < b.source : std::ranges::lexicographical_compare(key_of(a), key_of(b));
+  });
+  for (size_t begin = 0, end = 0, number = 0; begin < members_.size(); begin = end) {
+    while (end < members_.size() && is_same(members_[begin], members_[end])) ++end;
+    if (begin != 0 && key_of(members_[begin])[0] != key_of(members_[begin - 1])[0]) number = 0;
+    if (plan_.series.contains(number++)) groups_.emplace_back(&members_[begin], end - begin);
+  }
+  if (plan_.is_descending) std::ranges::reverse(groups_);
+}
+
+Status Selection::check_windows(Window times) const {
+  const auto filling = std::ranges::count_if(
+      plan_.calls, [this](const Call& call) { return fill_of(plan_, call) != series::FillKind::none; });
+  if (filling == 0 || times.first == INT64_MIN) return {};
+  const double each = std::min(windows_in(plan_.windows, times), static_cast<double>(plan_.rows.end()));
+  return each * static_cast<double>(filling) * static_cast<double>(groups()) > kFilledWindows.most
+             ? exceeded(kFilledWindows)
+             : Status{};
+}
+
+Task<Status> Selection::open(Window outer_times) {
+  constexpr size_t kSourceBytes = 1024, kSlotBytes = 64;
+  CO_TRY(windows_, series::Windows::make(plan_.windows));
+  Window times = times_within(outer_times);
+  if (times.first > times.last || plan_.results.empty()) co_return Status{};
+  const size_t tables = plan_.measurements.size(), slots = plan_.input_width() + plan_.calls.size() + plan_.tags.size();
+  for (size_t i = 0; i < tables + plan_.subqueries.size(); ++i) {
+    CO_TRY_STATUS(sources_memory_.add(kSourceBytes + slots * kSlotBytes));
+    co_await Executor::current()->yield_if_due();
+    sources_.push_back(i < tables ? table_source(execution_, plan_, *plan_.measurements[i], plan_.tags, false)
+                                  : std::make_unique<SubquerySource>(execution_, plan_, plan_.subqueries[i - tables]));
+    CO_TRY_STATUS(co_await sources_.back()->open(times_to_read(plan_, *windows_, times)));
+  }
+  form_groups();
+  co_return check_windows(times);
+}
+
+// Whether each series is read from one end, up to its first value.
+bool Selection::wants_one_end() const {
+  return plan_.is_selector && plan_.windows.is_whole() && plan_.subqueries.empty() &&
+         (plan_.calls[0].aggregate == Aggregate::first || plan_.calls[0].aggregate == Aggregate::last);
+}
+
+Task<Result<bool>> Selection::take(Values rows) {
+  bool wants_more = output_ != nullptr && evaluation_->add(rows);
+  if (wants_one_end())
+    for (size_t at = plan_.calls[0].slot; at < rows.size(); at += plan_.input_width()) wants_more &= rows[at].is_null();
+  while (output_ != nullptr) {
+    batch_.clear();
+    evaluation_->drain(batch_, kBatchBytes);
+    if (execution_.filled_windows > kFilledWindows.most) co_return exceeded(kFilledWindows);
+    CO_TRY_STATUS(memory_.set(evaluation_->bytes() + batch_.bytes()));
+    if (Executor::current()->yield_due()) {
+      co_await Executor::current()->yield();
+      CO_TRY_STATUS(execution_.context.check());
+    }
+    if (batch_.values.empty()) break;
+    CO_TRY(const bool is_wanted, co_await output_->take(batch_.values));
+    if (!is_wanted || evaluation_->is_complete()) output_ = nullptr;
+  }
+  co_return wants_more&& output_ != nullptr;
+}
+
+Task<Status> Selection::read(std::span<const Member> members, Window times) {
+  const Member& first = members.front();
+  const bool sorts = needs_order(plan_) &&
+                     (members.size() > 1 || (first.end - first.begin > 1 && !sources_[first.source]->can_merge()));
+  SourceRead read{0, 0, times, plan_.is_descending, needs_order(plan_) && !sorts, UINT32_MAX, &*evaluation_};
+  if (plan_.calls.empty()) read.rows_hint = std::min(read.rows_hint, plan_.rows.end());
+  if (wants_one_end()) {
+    read.is_descending = plan_.calls[0].aggregate == Aggregate::last;
+    read.rows_hint = 1;
+  }
+  Collector collector(execution_);
+  for (const Member& member : members) {
+    Source* const source = sources_[member.source].get();
+    if (Source* const before = std::exchange(last_read_, source); before != nullptr && before != source)
+      co_await before->close();
+    read.begin = member.begin;
+    read.end = member.end;
+    CO_TRY_STATUS(co_await source->read(read, sorts ? static_cast<RowConsumer&>(collector) : *this));
+  }
+  const size_t width = plan_.input_width(), step = (kBatchBytes / sizeof(Value) / width + 1) * width;
+  collector.rows.sort_by_time(width, plan_.is_descending);
+  const Values sorted = collector.rows.values;
+  for (size_t at = 0; at < sorted.size(); at += step) {
+    CO_TRY(std::ignore, co_await take(sorted.subspan(at, std::min(step, sorted.size() - at))));
+  }
+  co_return Status{};
+}
+
+Task<Status> Selection::run(size_t group, Window outer_times, RowConsumer& output) {
+  const Window times = times_within(outer_times);
+  if (times.first > times.last) co_return Status{};
+  evaluation_.emplace(plan_, *windows_, times, execution_.buffer_bytes(), execution_.filled_windows);
+  output_ = &output;
+  for (;;) {
+    const std::optional<Window> next = evaluation_->next_read();
+    CO_TRY(const bool wants_more, co_await take({}));
+    if (!next || !wants_more) break;
+    CO_TRY_STATUS(co_await read(groups_[group], *next));
+  }
+  evaluation_.reset();
+  co_return memory_.set(0);
+}
+
+class SeriesWriter final : public RowConsumer {
+ public:
+  SeriesWriter(const Plan& plan, ResultSink& sink) : plan_(plan), sink_(sink) {
+    head_.columns.push_back(plan.time_name);
+    for (const Key& column : plan.columns) head_.columns.push_back(column.name);
+    for (const std::string& tag : plan.tags) head_.tags.emplace_back(tag, "");
+  }
+  void begin(GroupKey key, series::Windows& windows) {
+    head_.name = key[0];
+    for (size_t i = 0; i < head_.tags.size(); ++i) head_.tags[i].second = key[i + 1];
+    head_.zone = plan_.windows.zone.empty() ? nullptr : &windows;
+    is_new_ = true;
+  }
+  Task<Result<bool>> take(Values rows) override {
+    CO_TRY_STATUS(co_await sink_.write(head_, std::exchange(is_new_, false), rows));
+    co_return true;
+  }
+
+ private:
+  const Plan& plan_;
+  ResultSink& sink_;
+  SeriesHead head_;
+  bool is_new_ = false;
+};
+
+}  // namespace
+
+Task<Status> run_select(Execution& execution, const Plan& plan, ResultSink& sink) {
+  Selection selection(execution, plan);
+  SeriesWriter writer(plan, sink);
+  Status status = co_await selection.open({});
+  for (size_t group = 0; status && group < selection.groups(); ++group) {
+    writer.begin(selection.key(group), selection.windows());
+    status = co_await selection.run(group, {}, writer);
+  }
+  co_await selection.close();
+  co_return status;
+}
+
+}  // namespace ringlet::influxql

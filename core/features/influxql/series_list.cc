@@ -1,0 +1,235 @@
+// If the condition names every tag of the partition key, only those partitions are read. Otherwise all keys and static rows are.
+#include "core/features/influxql/series_list.h"
+
+#include "core/base/murmur3.h"
+#include "core/data/keys.h"
+#include "core/data/row.h"
+#include "core/data/text_value.h"
+#include "core/features/ingest/line_protocol.h"
+#include "core/influxql/operators/evaluate.h"
+
+namespace ringlet::influxql {
+namespace {
+
+constexpr size_t kNamedPartitionsMax = 256, kNamedBytesMax = 1024;
+
+Result<Bytes> clustering_value(const Type& type, const series::Piece& piece, size_t field, size_t row) {
+  if (!piece.columns[field].has(row)) return Bytes();
+  if (series::kind_of(type) == series::Kind::bytes) return piece.bytes[piece.columns[field].values[row]];
+  return parse_text(type.kind, text_of(type, piece, field, row));
+}
+
+Result<Bytes> partition_key_of(const Measurement& measurement, std::vector<ingest::Tag> tags) {
+  if (measurement.has_series_key) {
+    std::erase_if(tags, [](const ingest::Tag& tag) { return tag.value.empty(); });
+    Bytes key;
+    ingest::append_series_key(tags, key);
+    return make_partition_key(*measurement.table, {key});
+  }
+  std::vector<Bytes> parts;
+  for (const Column& column : measurement.table->partition_key) {
+    TRY(parts.emplace_back(), parse_text(column.type->kind, tags[column.position].value));
+  }
+  return make_partition_key(*measurement.table, {parts.begin(), parts.end()});
+}
+
+// The tags that make up the partition key, in its order. Empty if the key cannot be made from tags.
+std::vector<const Key*> tags_of_key(const Measurement& measurement) {
+  const Table& table = *measurement.table;
+  const ColumnKind kind = measurement.has_series_key ? ColumnKind::static_ : ColumnKind::partition_key;
+  std::vector<const Key*> tags;
+  for (const Key& key : measurement.keys) {
+    if (key.column->kind != kind) continue;
+    const TypeKind type = key.column->type->kind;
+    if (measurement.has_series_key ? type != TypeKind::text : type >= TypeKind::list) return {};
+    tags.insert(measurement.has_series_key ? std::ranges::upper_bound(tags, key.name, {}, &Key::name) : tags.end(),
+                &key);
+  }
+  const bool is_whole = measurement.has_series_key ? std::ranges::count(table.dropped, kind, &DroppedColumn::kind) == 0
+                                                   : tags.size() == table.partition_key.size();
+  if (!is_whole) tags.clear();
+  return tags;
+}
+
+}  // namespace
+
+SeriesList::SeriesList(Execution& execution, const Plan& plan, const Measurement& measurement,
+                       std::span<const std::string> tags)
+    : labels(1),
+      row(plan.input_width()),
+      is_known(row.size()),
+      plan_(plan),
+      measurement_(measurement),
+      table_(execution, measurement),
+      memory_(execution),
+      label_of_slot_(row.size()),
+      is_of_partition_(row.size()) {
+  for (const std::string& tag : tags) {
+    const Key* key = key_for(tag, true);
+    labels.push_back(key == nullptr ? nullptr : key->column);
+  }
+  for (const Column& column : measurement.table->clustering)
+    if (precedes_time(column)) label_of(column);
+  for (size_t slot = 1; slot < row.size(); ++slot) {
+    const Input& input = plan.inputs[slot - 1];
+    const Key* key = key_for(input.name, input.is_tag);
+    if (key != nullptr && input.is_tag && (!is_in_rows(key->column) || std::ranges::count(labels, key->column) != 0))
+      label_of_slot_[slot] = label_of(*key->column);
+    is_known[slot] = key == nullptr || label_of_slot_[slot] != 0;
+    is_of_partition_[slot] = key == nullptr || !is_in_rows(key->column);
+  }
+  for (const Column* label : labels)
+    if (is_in_rows(label)) table_.add_field(*label);
+  splits_partitions = !table_.scan.fields.empty();
+}
+
+// A write to a user's own table may have put a tag into a regular column.
+const Key* SeriesList::key_for(std::string_view name, bool is_tag) const {
+  const Key* key = measurement_.find(name, is_tag);
+  if (key != nullptr || !is_tag || measurement_.has_series_key) return key;
+  key = measurement_.find(name, false);
+  return key != nullptr && key->type == ValueType::text ? key : nullptr;
+}
+
+bool SeriesList::precedes_time(const Column& column) const {
+  const Column& time = *measurement_.time;
+  return column.kind == ColumnKind::clustering &&
+         (time.kind != ColumnKind::clustering || column.position < time.position);
+}
+
+size_t SeriesList::label_of(const Column& column) {
+  const auto index = static_cast<size_t>(std::ranges::find(labels, &column) - labels.begin());
+  if (index == labels.size()) labels.push_back(&column);
+  return index;
+}
+
+Expr SeriesList::enter(const Series& series) {
+  for (size_t slot = 1; slot < row.size(); ++slot)
+    if (label_of_slot_[slot] != 0) row[slot] = tag_value(series.key[label_of_slot_[slot]]);
+  return residual(plan_.condition, row.data(), is_known);
+}
+
+// The values that the condition allows in the column; empty if it does not list them.
+std::vector<std::string> SeriesList::choices_for(const Expr& condition, const Column& column) const {
+  std::vector<std::string> choices;
+  if (condition.op <= Op::all) {
+    for (const Expr& part : condition.args) {
+      std::vector<std::string> more = choices_for(part, column);
+      if (more.empty() == (condition.op == Op::any)) return more;
+      choices.insert(choices.end(), more.begin(), more.end());
+      if (choices.size() > kNamedPartitionsMax) return {};
+    }
+  } else if (is_comparison(condition.op) && condition.args[0].op == Op::tag_column &&
+             labels[label_of_slot_[condition.args[0].slot]] == &column) {
+    const Expr& other = condition.args[1];
+    if (condition.op == Op::equal && other.op == Op::string) choices.push_back(other.text);
+    if (condition.op == Op::matches) choices.assign(other.regex->choices().begin(), other.regex->choices().end());
+  }
+  return choices;
+}
+
+std::vector<ReadRange> SeriesList::named_partitions() const {
+  const std::vector<const Key*> keys = tags_of_key(measurement_);
+  std::vector<std::vector<std::string>> choices;
+  size_t count = keys.empty() ? 0 : 1;
+  for (const Key* key : keys) {
+    count *= choices.emplace_back(choices_for(plan_.condition, *key->column)).size();
+    if (count == 0 || count > kNamedPartitionsMax) return {};
+  }
+  std::vector<ReadRange> ranges;
+  for (size_t combination = 0; combination < count; ++combination) {
+    std::vector<ingest::Tag> tags;
+    for (size_t i = 0, rest = combination; i < keys.size(); rest /= choices[i++].size())
+      tags.push_back({keys[i]->name, choices[i][rest % choices[i].size()]});
+    const Result<Bytes> key = partition_key_of(measurement_, std::move(tags));
+    if (!key || key->size() > kNamedBytesMax) return {};
+    ReadRange range{.one_partition = true};
+    append_partition_prefix(token_of(*key), *key, range.first_prefix);
+    if (std::ranges::count(ranges, range.first_prefix, &ReadRange::first_prefix) == 0)
+      ranges.push_back(std::move(range));
+  }
+  return ranges;
+}
+
+Status SeriesList::begin_partition(const series::Piece& piece) {
+  const Table& table = *measurement_.table;
+  seen_.clear();
+  current_.prefix = piece.prefix;
+  current_.key.assign(labels.size(), {});
+  current_.key[0] = measurement_.name;
+  for (size_t i = 1; i < labels.size(); ++i) {
+    const Column* label = labels[i];
+    if (label != nullptr && label->kind == ColumnKind::partition_key) {
+      TRY(const PartitionPrefix partition, read_partition_prefix(piece.prefix));
+      current_.key[i] = text_of(*label->type, split_partition_key(table, partition.partition_key)[label->position]);
+    } else if (label != nullptr && !piece.static_row.empty()) {
+      RowReader cells(piece.static_row);
+      for (CellView cell; cells.next(cell);)
+        if (cell.column == label->id && cell.live_at(table_.scan.now) && cell.at > table.dropped_at(cell.column))
+          current_.key[i] = text_of(*label->type, cell.value);
+    }
+  }
+  return {};
+}
+
+Status SeriesList::add_current(std::vector<Series>& found) {
+  const Expr rest = enter(current_);
+  if (rest.is_false()) return {};
+  current_.meets_condition = rest.is_true();
+  is_decided &= rest.is_true();
+  if (splits_partitions) seen_.insert(current_.key);
+  found.push_back(current_);
+  return memory_.add(series_bytes(current_) * (splits_partitions ? 2 : 1));
+}
+
+Status SeriesList::add_rows(const series::Piece& piece, std::vector<Series>& found) {
+  for (size_t at = 0; at < piece.times.size(); ++at) {
+    for (size_t i = 1; i < labels.size(); ++i)
+      if (is_in_rows(labels[i])) current_.key[i] = text_of(*labels[i]->type, piece, table_.add_field(*labels[i]), at);
+    if (seen_.contains(current_.key) || enter(current_).is_false()) continue;
+    std::vector<Bytes> parts;
+    for (const Column& column : measurement_.table->clustering) {
+      if (!precedes_time(column)) break;
+      TRY(parts.emplace_back(), clustering_value(*column.type, piece, table_.add_field(column), at));
+    }
+    current_.position = make_position(*measurement_.table, {parts.begin(), parts.end()});
+    TRY_STATUS(add_current(found));
+  }
+  return {};
+}
+
+Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found) {
+  for (;;) {
+    CO_TRY(const series::Piece* piece, co_await table_.next());
+    if (piece == nullptr) co_return Status{};
+    if (piece->begins_partition) CO_TRY_STATUS(begin_partition(*piece));
+    if (!splits_partitions) {
+      if (piece->has_rows || !needs_rows) CO_TRY_STATUS(add_current(found));
+    } else if (enter(current_); residual(plan_.condition, row.data(), is_of_partition_).is_false()) {
+      table_.skip_partition();
+    } else {
+      CO_TRY_STATUS(add_rows(*piece, found));
+    }
+  }
+}
+
+Task<Status> SeriesList::find(Window times, bool needs_rows, std::vector<Series>& found) {
+  series::Scan& scan = table_.scan;
+  scan.wants = splits_partitions ? series::Scan::Wants::points : series::Scan::Wants::partitions;
+  scan.times = times;
+  scan.ranges = named_partitions();
+  Status status;
+  if (!scan.ranges.empty()) status = co_await scan_ranges(needs_rows, found);
+  // CQL may have filled a table of the standard layout with other keys than the sorted tags.
+  if (status && (scan.ranges.empty() || (found.empty() && measurement_.has_series_key))) {
+    scan.ranges = {ReadRange{}};
+    status = co_await scan_ranges(needs_rows, found);
+  }
+  co_await table_.close();
+  scan.ranges = {};
+  std::ranges::sort(found, {}, &Series::key);
+  if (plan_.is_descending) std::ranges::reverse(found);
+  co_return status;
+}
+
+}  // namespace ringlet::influxql

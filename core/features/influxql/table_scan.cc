@@ -1,0 +1,76 @@
+// Types that InfluxDB lacks appear as CQL casts them to text, or as JSON.
+#include "core/features/influxql/table_scan.h"
+
+#include <charconv>
+
+#include "core/data/json_value.h"
+#include "core/data/text_value.h"
+#include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
+
+namespace ringlet::influxql {
+
+TableScan::TableScan(Execution& execution, const Measurement& measurement)
+    : execution_(execution), measurement_(measurement) {
+  scan.axis = measurement.axis;
+  scan.now = to_seconds(Timestamp{execution.now / 1000});
+}
+
+size_t TableScan::add_field(const Column& column, std::optional<ColumnId> fallback) {
+  const auto index =
+      static_cast<size_t>(std::ranges::find(scan.fields, column.id, &series::ScanField::column) - scan.fields.begin());
+  if (index == scan.fields.size()) scan.fields.push_back({column.id, fallback});
+  return index;
+}
+
+Task<Result<series::Piece*>> TableScan::next() {
+  co_await Executor::current()->yield_if_due();
+  CO_TRY_STATUS(execution_.context.check());
+  if (!read_) {
+    const Node& node = execution_.node;
+    const TableRef& table = measurement_.table;
+    const SeriesReadOptions options{replication_factor(execution_.schema->keyspace(table->keyspace)->replication),
+                                    execution_.options.level, node.info().tombstones.fail};
+    CO_TRY(read_,
+           co_await read_series(node.coordinator(execution_.options.shard), table, scan, options, execution_.context));
+  }
+  CO_TRY(series::Piece* const piece, co_await read_->next());
+  if (piece == nullptr) co_await close();
+  co_return piece;
+}
+
+Task<void> TableScan::close() {
+  if (!read_) co_return;
+  const SeriesReadCounts counts = read_->counts();
+  execution_.node.shards()[execution_.options.shard]
+      .requests.of(measurement_.table->id)
+      .add_read(counts.rows, counts.tombstones);
+  co_await read_->close();
+  read_.reset();
+}
+
+std::string text_of(const Type& type, BytesView bytes) {
+  return type.kind < TypeKind::list ? show_text(type.kind, bytes) : to_json(type, bytes);
+}
+
+std::string text_of(const Type& type, const series::Piece& piece, size_t field, size_t row) {
+  if (!piece.columns[field].has(row)) return {};
+  const series::Word word = piece.columns[field].values[row];
+  const series::Kind kind = series::kind_of(type);
+  if (kind == series::Kind::bytes) return text_of(type, piece.bytes[word]);
+  if (type.kind == TypeKind::float_) return floating_text(static_cast<float>(real_of(kind, word)));
+  return kind == series::Kind::real ? floating_text(real_of(kind, word)) : std::to_string(series::integer_of(word));
+}
+
+Value value_of(const Type& type, BytesView bytes, Rows& texts) {
+  if (type.kind == TypeKind::text || type.kind == TypeKind::ascii) return Value::of_text(bytes);
+  if (bytes.empty()) return {};
+  if (type.kind == TypeKind::boolean) return Value::of_boolean(bytes[0] != 0);
+  const std::string text = text_of(type, bytes);
+  if (type.kind != TypeKind::decimal && type.kind != TypeKind::varint) return texts.keep_text(text);
+  double real = 0;
+  return std::from_chars(text.data(), text.data() + text.size(), real).ec == std::errc() ? Value::of_real(real)
+                                                                                         : Value{};
+}
+
+}  // namespace ringlet::influxql
