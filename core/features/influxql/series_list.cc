@@ -217,6 +217,7 @@ Task<Status> SeriesList::find(Window times, bool needs_rows, std::vector<Series>
   series::Scan& scan = table_.scan;
   scan.wants = splits_partitions ? series::Scan::Wants::points : series::Scan::Wants::partitions;
   scan.times = times;
+  scan.checks_rows = needs_rows;
   scan.ranges = named_partitions();
   Status status;
   if (!scan.ranges.empty()) status = co_await scan_ranges(needs_rows, found);
