@@ -118,7 +118,7 @@ Status Binder::bind_transform(const Expr& expr, TransformKind kind, Call& call) 
   } else {
     TRY_STATUS(bind_field(expr, call));
   }
-  if (!windows.is_whole() && kind != TransformKind::cumulative_sum) call.lead += is_average ? rule.argument - 1 : 1;
+  if (!windows.is_whole() && kind != TransformKind::cumulative_sum) ++call.lead;
   rule.input = kind_of(call.type);
   if (call.type != ValueType::null)
     call.type = rule.output() == series::Kind::real ? ValueType::real : ValueType::integer;

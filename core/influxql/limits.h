@@ -15,6 +15,7 @@ inline constexpr Limit kQueryBytes{256 << 10, "query bytes", "send a shorter que
 inline constexpr Limit kTokens{20'000, "tokens", "send a shorter query"};
 inline constexpr Limit kNesting{100, "levels of nesting", "simplify the expression"};
 inline constexpr Limit kSubqueries{32, "subqueries", "split the statement"};
+inline constexpr Limit kPasses{256, "passes over the data", "nest fewer transforms and look-backs"};
 inline constexpr Limit kRegexes{32, "regular expressions", "combine them"};
 inline constexpr Limit kRegexBytes{4096, "regular expression bytes", "shorten it, or use the form /^(a|b)$/"};
 inline constexpr Limit kTerms{10'000, "terms", "name the fields instead of using wildcards"};

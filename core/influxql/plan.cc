@@ -48,6 +48,15 @@ void inherit_tags(Plan& plan) {
   }
 }
 
+// Calls with different leads read their sources separately, and subqueries multiply that.
+double passes_of(const Plan& plan) {
+  std::set<int64_t> leads;
+  for (const Call& call : plan.calls) leads.insert(call.lead);
+  double inner = plan.subqueries.empty() ? 1 : 0;
+  for (const Plan& subquery : plan.subqueries) inner += passes_of(subquery);
+  return inner * static_cast<double>(std::max<size_t>(leads.size(), 1)) * (plan.fill.look_back == 0 ? 1 : 2);
+}
+
 struct Planning {  // what a statement shares with its subqueries
   Measurements& measurements;
   Time now;
@@ -227,6 +236,7 @@ Result<Plan> plan_query(const Query& query, Measurements& measurements, Time now
   Planning shared{measurements, now};
   Plan plan;
   TRY_STATUS(Planner(query, shared, plan).run(nullptr));
+  if (passes_of(plan) > kPasses.most) return exceeded(kPasses);
   inherit_tags(plan);
   return plan;
 }

@@ -52,7 +52,7 @@ struct Call {
   double argument = 0;        // a percentage, a number of points, or the unit of an integral
   std::vector<uint32_t> per;  // top() and bottom() take one point for each combination of the values in these slots
   std::vector<series::TransformRule> transforms;
-  int64_t lead = 0;  // the windows that the transforms consume before their first result
+  int64_t lead = 0;  // as in InfluxDB, each transform but a sum begins one window early
 };
 
 struct Plan {

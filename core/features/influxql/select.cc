@@ -118,14 +118,11 @@ class SubquerySource final : public Source, RowConsumer {
   }
 
   void map_row(Values inner) {
-    bool has_value = false;
     row_[0] = inner[0];
     for (size_t slot = 1; slot < row_.size(); ++slot) {
       if (is_known_[slot] == 0) row_[slot] = cast(inner[columns_[slot]], outer_.inputs[slot - 1].type);
-      has_value |= !row_[slot].is_null();
     }
-    if (has_value && evaluate(condition_, row_.data()).is_true())
-      mapped_.insert(mapped_.end(), row_.begin(), row_.end());
+    if (evaluate(condition_, row_.data()).is_true()) mapped_.insert(mapped_.end(), row_.begin(), row_.end());
   }
 
   Task<Result<bool>> take(Values rows) override {

@@ -16,6 +16,21 @@ from suite import BINARY, Folder, done, ringlet
 
 ADMIN = ("admin", "correct horse battery")
 PATIENCE = 60
+INFLUXDB = """
+reporting-enabled = false
+reporting-disabled = true
+bind-address = "127.0.0.1:{rpc_port}"
+[meta]
+  dir = "{folder}/meta"
+[data]
+  dir = "{folder}/data"
+  wal-dir = "{folder}/wal"
+[monitor]
+  store-enabled = false
+[http]
+  bind-address = "127.0.0.1:{port}"
+  log-enabled = false
+"""
 
 
 def until(what, check, seconds=PATIENCE):

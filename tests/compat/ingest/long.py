@@ -13,7 +13,7 @@ import node_clients
 import reading_clients
 from free_port import free_port
 from kills import SECOND, kill_repeatedly, repeating, stored
-from kit import ADMIN, Bridge, Publisher, Server, listens, running, until
+from kit import ADMIN, INFLUXDB, Bridge, Publisher, Server, listens, running, until
 from suite import done, run_all, test
 
 # Importing them registers their tests.
@@ -89,21 +89,6 @@ def forwarders_through_kills():
         print(f"{len(given)} points arrived through each of three ways, with {kills} kills", flush=True)
 
 
-INFLUXDB = """
-reporting-enabled = false
-reporting-disabled = true
-bind-address = "127.0.0.1:{rpc_port}"
-[meta]
-  dir = "{folder}/meta"
-[data]
-  dir = "{folder}/data"
-  wal-dir = "{folder}/wal"
-[monitor]
-  store-enabled = false
-[http]
-  bind-address = "127.0.0.1:{port}"
-  log-enabled = false
-"""
 
 # A field's name says its type, because InfluxDB checks types per shard and in no fixed order.
 VALUES = {

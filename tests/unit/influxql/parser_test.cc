@@ -1,20 +1,78 @@
 // The statements of InfluxDB's clients and exports.
-#include "core/features/ingest/influxql.h"
+#include "core/influxql/parser.h"
 
 #include <doctest/doctest.h>
 
-namespace ringlet::ingest {
+#include "core/influxql/syntax.h"
+
+namespace ringlet::influxql {
 namespace {
 
 std::string parsed(std::string_view text) {
-  const auto statement = parse_influxql(text);
+  const auto statement = parse_database_statement(text);
   if (!statement) return "none";
   constexpr const char* kKinds[] = {"databases", "policies", "database", "policy"};
-  return kKinds[static_cast<size_t>(statement->kind)] + (" " + bucket_name(statement->database, statement->policy)) +
+  return kKinds[static_cast<size_t>(statement->kind)] + (" " + statement->database + "/" + statement->policy) +
          (statement->has_options ? " with options" : "");
 }
 
-TEST_SUITE("ingest") {
+std::string problem_with(const std::string& text, std::string_view parameters = {}) {
+  const auto all = parse(text, parameters);
+  return !all ? all.error().detail : all->back().advice != nullptr ? all->back().advice : "";
+}
+
+std::string copies(std::string_view text, int count) {
+  std::string all;
+  while (count-- > 0) all += text;
+  return all;
+}
+
+TEST_SUITE("influxql") {
+  TEST_CASE("InfluxQL: a syntax error has InfluxDB's form") {
+    CHECK_EQ(problem_with("SELECT v -- why\n  FORM m"),
+             "error parsing query: found FORM, expected FROM at line 2, char 3");
+    CHECK(problem_with("SELECT v FROM /(/").contains("error parsing regexp"));
+    CHECK(problem_with("SELECT v FROM m WHERE h = 'a").contains("closing quote"));
+    CHECK(problem_with("SELECT v FROM m tz('Mars')").contains("time zone Mars"));
+  }
+
+  TEST_CASE("InfluxQL: a parameter is one value, whatever it contains") {
+    const auto all =
+        parse("SELECT v FROM $m WHERE h = $h LIMIT $n", R"({"m": {"identifier": "a,b"}, "h": "' OR 1=1", "n": 3})");
+    REQUIRE(all);
+    const Query& query = *all->front().query;
+    CHECK_EQ(query.from[0].name, "a,b");
+    CHECK_EQ(query.where.args[1].text, "' OR 1=1");
+    CHECK_EQ(query.rows.limit, 3);
+    CHECK(problem_with("SELECT v FROM m WHERE h = $h").contains("missing parameter: h"));
+    CHECK(problem_with("SHOW SERIES", "[]").contains("JSON object"));
+  }
+
+  TEST_CASE("InfluxQL: what is not supported names Ringlet's way") {
+    CHECK(problem_with("SELECT v INTO b FROM a").contains("ringlet rollup"));
+    CHECK(problem_with("SHOW SERIES; DROP CONTINUOUS QUERY q ON d").contains("ringlet rollup"));
+    CHECK(problem_with("DELETE FROM m WHERE h =~ /';$/").contains("CQL's DELETE"));
+    CHECK(problem_with("CREATE USER u WITH PASSWORD 'p'").contains("ringlet role"));
+    CHECK(problem_with("from(bucket: \"b\")").contains("Flux"));
+  }
+
+  TEST_CASE("InfluxQL: oversized queries name their limit, and long lists of choices pass") {
+    for (const char* part : {"(", "- ", "abs(", "v + "})
+      CHECK(problem_with("SELECT " + copies(part, 5000)).contains("nesting"));
+    CHECK(problem_with(copies("SELECT v FROM (", 5000)).contains("subqueries"));
+    CHECK(problem_with("SELECT " + copies("v,", 11'000)).contains("tokens"));
+    CHECK(problem_with(std::string(300'000, ' ')).contains("query bytes"));
+    CHECK(problem_with("SELECT v FROM /" + copies(".{999}", 50) + "/").contains("too large"));
+    CHECK_EQ(problem_with("SELECT v FROM m WHERE " + copies("h = 'a' OR ", 1000) + "h =~ /^(" + copies("a\\.b|", 2000) +
+                          "c)$/"),
+             "");
+  }
+
+  TEST_CASE("InfluxQL: an export need not quote a database's name") {
+    CHECK_EQ(parsed("CREATE DATABASE 1my-db.x WITH NAME select"), "database 1my-db.x/select");
+    CHECK_EQ(parsed("CREATE DATABASE=1"), "none");
+  }
+
   TEST_CASE("InfluxQL: names may be quoted, and keywords have any case") {
     CHECK_EQ(parsed(" show\tDatabases ;\n"), "databases /");
     CHECK_EQ(parsed("SHOW RETENTION POLICIES"), "policies /");
@@ -27,8 +85,8 @@ TEST_SUITE("ingest") {
 
   TEST_CASE("InfluxQL: a duration is never read as shorter than it is") {
     const auto duration = [](const char* text) {
-      return parse_influxql(std::string("ALTER RETENTION POLICY p ON d SHARD DURATION 1h DURATION ") + text)
-          .value_or(InfluxStatement{})
+      return parse_database_statement(std::string("ALTER RETENTION POLICY p ON d SHARD DURATION 1h DURATION ") + text)
+          .value_or(Statement{})
           .duration_seconds;
     };
     CHECK(duration("1w1d1h1m1s") == 694861u);
@@ -47,4 +105,4 @@ TEST_SUITE("ingest") {
 }
 
 }  // namespace
-}  // namespace ringlet::ingest
+}  // namespace ringlet::influxql

@@ -1,0 +1,210 @@
+// InfluxQL on a whole node, for what InfluxDB cannot be the oracle of: roles, limits, users' own tables, roll-ups and extensions.
+#include <doctest/doctest.h>
+
+#include "core/data/text_value.h"
+#include "core/features/influxql/run.h"
+#include "core/features/ingest/service/ingest.h"
+#include "core/features/rollup/rollups.h"
+#include "tests/sim/row_help.h"
+
+namespace ringlet::sim {
+namespace {
+
+using Answers = std::initializer_list<std::pair<const char*, const char*>>;
+
+class InfluxqlNode final : influxql::ResultSink {
+ public:
+  explicit InfluxqlNode(SimWorld& world) : driver(world), world_(world) { driver.enable_services(); }
+
+  Task<void> start(std::initializer_list<const char*> statements, std::string lines) {
+    require_ok(co_await driver.start(world_.shards.size()));
+    auto& points = driver.node().service<ingest::Ingest>();
+    const ingest::Writer writer{.identity = who};
+    require_ok(co_await points.create_keyspace("k", writer));
+    for (const char* statement : statements) co_await cql(statement);
+    ingest::LineSource source("k", 1'000'000'000, points.arrival_ns());
+    source.feed(lines, true);
+    require_ok(co_await points.store(source, writer));
+    CHECK_EQ(source.rejected(), 0);
+  }
+  Task<void> cql(const char* text) {
+    ClientState client{.identity = {kNodeItself}};
+    const auto done = co_await driver.node().processor(ShardId{0}).query(text, {}, client, {world_.clock});
+    require_ok(done ? Status{} : fail(done.error()));
+  }
+
+  // Such as "[m a] 60,1.5 120,-": the name and the tags, then rows with times in seconds. Or the error.
+  Task<std::string> ask(const char* text) {
+    MemoryBudget memory(memory_bytes);
+    const RequestContext context{.clock = world_.clock, .memory = &memory};
+    const auto statements = influxql::parse(text);
+    if (!statements) co_return statements.error().detail;
+    shown_.clear();
+    const Status done = co_await influxql::run(driver.node(), statements->front(), {who, "k"}, *this, context);
+    CHECK_FALSE(memory.short_of(memory_bytes));
+    co_return done ? shown_ : done.error().detail;
+  }
+  // Of an error, a part is enough.
+  Task<void> expect(Answers answers) {
+    for (const auto& [text, expected] : answers) {
+      const std::string found = co_await ask(text);
+      const bool is_error = *expected != '[' && *expected != '\0';
+      CHECK_MESSAGE((is_error ? found.contains(expected) : found == expected),
+                    (text + (" gave " + found.substr(0, 300))));
+    }
+  }
+
+  NodeDriver driver;
+  Identity who{kNodeItself};
+  size_t memory_bytes = 64 << 20;
+
+ private:
+  Task<Status> write(const influxql::SeriesHead& head, bool begins_series,
+                     std::span<const influxql::Value> rows) override {
+    using enum influxql::ValueType;
+    if (begins_series) {
+      shown_ += "[" + head.name;
+      for (const auto& tag : head.tags) shown_ += " " + tag.second;
+      shown_ += "]";
+    }
+    for (size_t i = 0; i < rows.size(); ++i) {
+      const influxql::Value value = rows[i];
+      shown_ += i % head.columns.size() == 0 ? ' ' : ',';
+      shown_ += value.is_null()      ? "-"
+                : value.type == text ? std::string(value.text())
+                : value.type == real ? floating_text(value.real())
+                                     : std::to_string(value.integer() / (value.type == time ? 1'000'000'000 : 1));
+    }
+    co_await Executor::current()->yield();
+    co_return Status{};
+  }
+
+  SimWorld& world_;
+  std::string shown_;
+};
+
+TEST_SUITE("influxql") {
+  TEST_CASE("sim: InfluxQL reads users' own tables, with their key columns as tags") {
+    run_sim(2, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      std::string lines;
+      for (const char* table : {"days", "before", "after", "loose"})
+        for (const char* rest :
+             {",site=x,n=1 v=1.5 10\n", ",site=x,n=2 v=2 20\n", ",site=y,n=1 v=3 30\n", ",site=x,n=1 v=4 90000\n"})
+          lines.append(table).append(rest);
+      co_await node.start(
+          {"CREATE TABLE k.days (site text, n int, day date, at timestamp, v float, PRIMARY KEY ((site, n, day), at)) "
+           "WITH CLUSTERING ORDER BY (at DESC)",
+           "CREATE TABLE k.before (site text, n int, at timeuuid, v decimal, PRIMARY KEY (site, n, at)) WITH "
+           "CLUSTERING ORDER BY (n DESC, at ASC)",
+           "CREATE TABLE k.after (site text, at timestamp, n int, v double, l list<int>, PRIMARY KEY (site, at, n))",
+           "CREATE TABLE k.loose (site text, at timestamp, n text, v double, PRIMARY KEY (site, at))",
+           "CREATE TABLE k.latest (id int PRIMARY KEY, time timestamp, ip inet)",
+           "CREATE TABLE k.timeless (id int PRIMARY KEY)",
+           "INSERT INTO k.latest (id, time, ip) VALUES (7, 5000, '10.0.0.1')"},
+          lines);
+      for (const std::string table : {"days", "before", "after", "loose"}) {
+        const auto from = [&](const char* fields, const char* rest) {
+          return "SELECT " + (fields + (" FROM " + table)) + rest;
+        };
+        const std::string head = "[" + table;
+        const std::pair<std::string, std::string> answers[] = {
+            {from("*", ""), head + "] 10,1,x,1.5 20,2,x,2.0 30,1,y,3.0 90000,1,x,4.0"},
+            {from("v", " WHERE n = '1' AND site = 'x' ORDER BY time DESC"), head + "] 90000,4.0 10,1.5"},
+            {from("sum(v)", " WHERE time > 10s AND time < 2d GROUP BY time(1d), n"),
+             head + " 1] 0,3.0 86400,4.0" + head + " 2] 0,2.0 86400,-"},
+            {from("last(v)", " GROUP BY site"), head + " x] 90000,4.0" + head + " y] 30,3.0"}};
+        for (const auto& [text, expected] : answers) co_await node.expect({{text.c_str(), expected.c_str()}});
+      }
+      co_await node.expect({{"SHOW MEASUREMENTS", "[measurements] after before days latest loose"},
+                            {"SHOW SERIES FROM days", "[] days,n=1,site=x days,n=1,site=y days,n=2,site=x"},
+                            {"SHOW TAG VALUES FROM after WITH KEY = site WHERE n = '2'", "[after] site,x"},
+                            {"SHOW TAG VALUES FROM days WITH KEY = site WHERE time > 1d", "[days] site,x"},
+                            {"SELECT * FROM latest", "[latest] 5,7,10.0.0.1"},
+                            {"SELECT * FROM timeless", "read it with CQL"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL shows the names that were written, roll-ups, months and a look-back") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start(
+          {}, "a.b,nanos=t v=1i,series=7u 1\na.b,nanos=t v=2.5 2\nm,h=a v=1 10\nm,h=a v=3 20\nm,h=b v=5 2678400\n");
+      require_ok(co_await node.driver.node().service<Rollups>().add({"k", "m", 60, {"avg"}}));
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(120));
+      co_await node.expect(
+          {{"SHOW FIELD KEYS", "[a.b] series,float v,float[m] v,float[m_60s] samples,integer v_avg,float"},
+           {"SELECT * FROM /a[.]b/ GROUP BY nanos", "[a.b t] 1,7.0,1.0 2,-,2.5"},
+           {"SELECT sum(v) FROM \"a.b\" WHERE nanos = 't'", "[a.b] 0,3.5"},
+           {"SELECT * FROM m_60s GROUP BY *", "[m_60s a] 0,2,2.0[m_60s b] 2678400,1,5.0"},
+           {"SELECT sum(v) FROM m WHERE time < '1970-04-01' GROUP BY time(1mo) tz('Europe/Berlin')",
+            "[m] -3600,4.0 2674800,5.0 5094000,-"},
+           {"SELECT last(v) FROM m WHERE time >= 1m AND time < 3m GROUP BY time(1m) fill(previous, 45s)",
+            "[m] 60,3.0 120,3.0"},
+           {"SELECT last(v) FROM m WHERE time >= 1m AND time < 3m GROUP BY time(1m) fill(previous, 30s)", ""},
+           {"SELECT last(v) FROM m WHERE time >= 0 AND time < 40d GROUP BY time(20d), h fill(previous)",
+            "[m a] 0,3.0 1728000,3.0[m b] 0,- 1728000,5.0"},
+           {"SELECT integral(v) FROM m WHERE h = 'a' GROUP BY time(15s) ORDER BY time DESC", "[m] 15,12.5 0,7.5"},
+           {"SELECT mean(v), v FROM m", "mixing aggregate and non-aggregate"},
+           {"SELECT v FROM nowhere..m", "database not found"},
+           {"SELECT holt_winters(mean(v), 1, 1) FROM m", "forecasting"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL reads and lists only what the role may select") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      node.driver.options().admin_password = "correct horse battery";
+      co_await node.start({"CREATE ROLE reader", "GRANT MODIFY ON KEYSPACE k TO reader"},
+                          "open,h=a v=1 1\nsecret,h=b w=2 1\n");
+      co_await node.cql("GRANT SELECT ON k.open TO reader");
+      node.who = {node.driver.node().catalog().schema()->access->find("reader")->id, "reader"};
+      co_await node.expect({{"SELECT * FROM /./", "[open] 1,a,1.0"},
+                            {"SHOW MEASUREMENTS", "[measurements] open"},
+                            {"SHOW SERIES", "[] open,h=a"},
+                            {"SHOW FIELD KEYS FROM secret", ""},
+                            {"SHOW TAG VALUES WITH KEY = h", "[open] h,a"},
+                            {"SELECT * FROM (SELECT w FROM secret)", "no SELECT permission"},
+                            {"SELECT * FROM absent", "no SELECT permission"},
+                            {"SELECT * FROM system_traces..events", "database not found"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: with little memory InfluxQL gives the same answer or names its limit") {
+    run_sim(2, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      std::string lines;
+      for (int i = 0; i < 6000; ++i)
+        lines += "m,h=" + std::to_string(i % 7 % 4) + " v=" + std::to_string(i * 37 % 101) + "i,s=\"" +
+                 std::to_string(i) + "\" " + std::to_string(i) + "\n";
+      co_await node.start({}, lines);
+      for (const char* text :
+           {"SELECT * FROM m", "SELECT difference(v) FROM m ORDER BY time DESC",
+            "SELECT sum(v), last(s) FROM m WHERE time < 2h GROUP BY time(3s) fill(previous)",
+            "SELECT median(v) FROM m WHERE time < 2h GROUP BY time(2s), h fill(none) ORDER BY time DESC"}) {
+        node.memory_bytes = 64 << 20;
+        const std::string whole = co_await node.ask(text);
+        CHECK(whole.size() > 20'000);
+        node.memory_bytes = 1 << 20;
+        co_await node.expect({{text, whole.c_str()}});
+      }
+      std::string doubling = "SELECT v FROM m";
+      for (int i = 0; i < 20; ++i)
+        doubling.insert(0, "SELECT sum(v) + difference(sum(v)) AS v FROM (").append(") GROUP BY time(1h)");
+      co_await node.expect(
+          {{doubling.c_str(), "passes over the data"},
+           {"SELECT count(s), sum(v) FROM (SELECT * FROM m)", "[m] 0,6000,300010"},
+           {"SELECT count(distinct(s)) FROM m", "query memory"},
+           {"SELECT mean(v) FROM m WHERE time > 0 GROUP BY time(1s)", "filled windows"},
+           {"SELECT mean(v) FROM m GROUP BY time(1ns)", "filled windows"},
+           {"SELECT count(v) FROM m WHERE time >= 0 GROUP BY time(500ms) LIMIT 3", "[m] 0,1 0,0 1,1"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::sim
