@@ -23,7 +23,7 @@ from suite import Folder, done, run_all, test
 
 QUERIES = int(os.environ.get("RINGLET_QUERIES", "600"))
 SEED = int(os.environ.get("RINGLET_SEED", "1"))
-PER_REQUEST, SHOWN_MAX = 10, 45
+PER_REQUEST, SHOWN_MAX = 10, 20
 NETWORK = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"  # this run's own
 
 

@@ -16,25 +16,28 @@ FIELD_CONDITIONS = ["f > 0", "f <= 20.5", "i != 3", "i >= 0", "i % 2 = 0", "b = 
 TRANSFORMS = ["derivative({})", "derivative({}, 1m)", "non_negative_derivative({}, 1h)", "difference({})", "non_negative_difference({})",
               "cumulative_sum({})", "moving_average({}, 2)", "moving_average({}, 3)", "elapsed({}, 1s)"]
 ARITHMETIC = ["{} * 2", "{} / 4", "100 - {}", "-{}", "({} + 1.5) * -3", "abs({} * 1.0)", "{} / 0", "sqrt(abs({} * 1.0) + 1)", "pow({}, 2)"]
+CURVES = ["sin({})", "cos({})", "tan({})", "atan({})", "atan2({}, k)", "asin({} / 100)", "acos({} / 100)", "exp({} / 10)", "ln({} + 101)",
+          "log({} + 101, 3)", "log2({} + 101)", "log10({} + 101)"]
 STEPS = ["round({})", "floor({})", "ceil({})", "{} % 7"]  # these would magnify a difference in the last digit of a computed number
 
 
 @dataclass
 class Scene:
-    """Two measurements around one change of the clocks. No two points of a measurement have the same time or the same `f`."""
+    """Two measurements around one change of the clocks. No two points of a measurement have the same `f`."""
 
     name: str
     zone: str
     middle: int
     reach: int
     intervals: list[str]
+    shares_times: bool  # among its series, which leaves the order of raw points open
 
 
 def scene(number: int) -> Scene:
     zone, change = CHANGES[number // 2 % len(CHANGES)]
     if number % 2:
-        return Scene(f"m.{number}", zone, change * SECOND, 60 * HOUR, ["6h", "12h", "1d", "1d", "2d", "1w"])
-    return Scene(f"m{number}", zone, change * SECOND, 3 * HOUR, ["20m", "30m", "1h", "1h", "1d"])
+        return Scene(f"m.{number}", zone, change * SECOND, 60 * HOUR, ["6h", "12h", "1d", "1d", "2d", "1w"], number % 7 == 3)
+    return Scene(f"m{number}", zone, change * SECOND, 3 * HOUR, ["20m", "30m", "1h", "1h", "1d"], number % 7 == 3)
 
 
 def points(rng: random.Random, where: Scene) -> list[str]:
@@ -42,7 +45,9 @@ def points(rng: random.Random, where: Scene) -> list[str]:
     for name, count in ((where.name, 40), (where.name + "_b", 8)):
         for number, (step, eighths) in enumerate(zip(rng.sample(range(-72, 72), count), rng.sample(range(-800, 800), count), strict=True)):
             time = where.middle + step * where.reach // 72 + rng.choice([0, 0, 1, 999_999, rng.randrange(60 * SECOND)])
-            fields = [f"f={eighths / 8}", f"i={rng.randrange(-5, 12)}i", f"b={rng.choice('tf')}",
+            if where.shares_times:
+                time = where.middle + (number // len(SERIES) - 4) * where.reach // 5
+            fields = [f"f={eighths / 8}", f"i={rng.randrange(-5, 12)}i", f"b={time % 11 < 5}",
                       f's="{rng.choice(["on", "off", "idle", "é, è"])}"', f"k={rng.choice([20, 21 + number, 19 - number])}i"]
             kept = [field for field in fields if number == 0 or rng.random() < 0.75] or fields[:1]
             lines.append(f"{name},{SERIES[number % len(SERIES)]} {','.join(kept)} {time}")
@@ -116,7 +121,7 @@ class Queries:
         return self.maybe(0.7, " fill(null)", " fill(none)", " fill(0)", " fill(-1.5)", " fill(linear)", *[" fill(previous)"] * 2 * is_one_series)
 
     def raw(self) -> str:
-        first = self.pick([self.computed(self.pick("fi"), "k"), self.pick(STEPS).format(self.pick("fi")), "s", "b", "i & 6", "f / i"])
+        first = self.pick([self.computed(self.pick("fi"), "k"), self.pick(STEPS * 2 + CURVES).format(self.pick("fi")), "s", "b", "i & 6", "f / i"])
         fields = self.maybe(0.25, "*", "*::field", "/^[fh]/", "time, f /* note */", "f, *") or self.listed(
             [first, *self.rng.sample(["f", "i", "s", "b", "host", "room::tag", "absent", "f::integer"], 2)])
         return (f"SELECT {fields} FROM {self.source()}{self.where(self.maybe(0.8, self.times()))}{self.group_by(self.tags())}"
@@ -177,5 +182,7 @@ class Queries:
                           f"SHOW MEASUREMENTS WITH MEASUREMENT =~ /(?i){self.scene.name.upper()}/{self.page()}"])
 
     def next(self) -> str:
+        if self.scene.shares_times:
+            return self.windowed()
         kinds = (self.raw, self.whole, self.windowed, self.transformed, self.selected, self.integral, self.nested, self.show)
         return self.rng.choices(kinds, (14, 12, 30, 16, 9, 4, 12, 3))[0]()
