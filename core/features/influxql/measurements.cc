@@ -42,15 +42,16 @@ Measurement measurement_of(const TableRef& table, std::string name) {
   const bool is_rollup = table->options.extensions.contains(kRollupExtension);
   Measurement measurement{std::move(name), table, {layout.time->id}, layout.time, layout.is_standard};
   std::vector<Key>& keys = measurement.keys;
-  std::set<const Column*> used{layout.time, is_rollup ? table->find(kRollupTally) : nullptr};
+  std::vector<const Column*> used{layout.time, is_rollup ? table->find(kRollupTally) : nullptr};
   for (const auto* columns : {&table->statics, &table->regulars})
     for (const Column& column : *columns) {  // a sibling sorts after its integer
-      if (used.contains(&column) || column.type->is_multi_cell() || (table->is_counter && columns == &table->statics))
+      if (std::ranges::count(used, &column) != 0 || column.type->is_multi_cell() ||
+          (table->is_counter && columns == &table->statics))
         continue;
       Key& key = keys.emplace_back(key_of(column));
       if (const Column* sibling = layout.sibling_of(column)) {
         key = {key.name, ValueType::real, false, false, sibling, &column};
-        used.insert(sibling);
+        used.push_back(sibling);
       }
     }
   bool follows_time = false;
@@ -89,7 +90,7 @@ Result<std::vector<const Keyspace*>> policies_of(const Schema& schema, const Ide
 
 void SchemaMeasurements::add(const TableRef& table, std::string name, std::vector<const Measurement*>& found) {
   if (is_change_log(table->id) || is_set_aside(table->name) || table->is_virtual) return;
-  const auto [known, is_new] = known_.try_emplace(table.get());
+  const auto [known, is_new] = known_.try_emplace(table->id);
   if (is_new) known->second = measurement_of(table, std::move(name));
   if (known->second.table) found.push_back(&known->second);
 }

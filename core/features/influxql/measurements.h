@@ -24,7 +24,7 @@ class SchemaMeasurements final : public Measurements {
   const Identity& who_;
   const std::string database_, policy_;
   const bool is_show_;
-  std::map<const Table*, Measurement> known_;
+  std::map<TableId, Measurement> known_;
   size_t searched_ = 0;
 };
 

@@ -181,7 +181,9 @@ bool Evaluation::add(Time window_first, std::span<const Partial> partials, Value
 
 void Evaluation::set(size_t slot, Value value, ValueType type) {
   if (plan_.fill.kind != series::FillKind::previous) {
-    row_[slot] = !value.is_null() ? value : type <= ValueType::integer ? fill_value(plan_.fill, type) : plan_.fill.constant;
+    row_[slot] = !value.is_null()             ? value
+                 : type <= ValueType::integer ? fill_value(plan_.fill, type)
+                                              : plan_.fill.constant;
   } else if (!value.is_null()) {
     held_[slot] = Point::of(0, value);
     row_[slot] = held_[slot].value;
