@@ -20,6 +20,7 @@ class ReadPace {
   void charge(Instant since, Instant now) {
     since = std::max(since, charged_until_);
     charged_until_ = now;
+    if (since < quiet_from_) quiet_from_ = now + kQuiet;  // the query may have held up the next write
     resume_ = std::min(std::max(resume_, since - kCreditMax) + Duration{3 * (now - since).nanos}, now + kPauseMax);
   }
 
@@ -27,7 +28,7 @@ class ReadPace {
   Instant pause_until(Instant now, uint64_t writes) {
     if (writes != writes_) quiet_from_ = now + kQuiet;
     writes_ = writes;
-    if (now >= quiet_from_) resume_ = std::min(resume_, now);
+    if (now >= quiet_from_) resume_ = std::min(resume_, now + kCreditMax);
     return std::min(resume_, quiet_from_);
   }
 

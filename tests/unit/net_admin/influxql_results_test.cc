@@ -93,6 +93,14 @@ TEST_SUITE("influxql_results") {
     CHECK_EQ(failure_after_a_row({.is_csv = true}, true), "name,tags,v\nm,,7\n\nerror\nlimit\n");
   }
 
+  TEST_CASE("a writer that a long query held up gets its turn afterwards") {
+    ReadPace pace;
+    const Instant begin = Instant{} + seconds(10), end = begin + seconds(1);
+    CHECK(pace.pause_until(begin, 1) <= begin);
+    pace.charge(begin, end);
+    CHECK(pace.pause_until(end, 1) == end + ReadPace::kQuiet);
+  }
+
   TEST_CASE("queries leave a busy writer two thirds of the time, and hardly wait for an occasional one") {
     CHECK_EQ(queries_in_a_minute(millis(5)), doctest::Approx(2000).epsilon(0.01));
     CHECK_GT(queries_in_a_minute(seconds(1)), 5600);
