@@ -50,8 +50,9 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_trace_requests(routes_, node);
   routes_.begin_section("Line protocol and MQTT");
   add_mqtt_listener_requests(routes_, mqtt);
-  add_write_requests(routes_, node);
-  add_influxql_requests(routes_, node);
+  const auto pace = std::make_shared<ReadPace>();
+  add_write_requests(routes_, pace, node);
+  add_influxql_requests(routes_, pace, node);
   add_influx_startup_requests(routes_, node);
   add_mqtt_preview_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());

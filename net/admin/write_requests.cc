@@ -117,7 +117,7 @@ Response broken_body(const Refusal& refusal, uint64_t stored) {
                                : refuse(refusal.status, why);
 }
 
-Task<Response> write(const Request& request, const Identity& who, Node& node) {
+Task<Response> write(const Request& request, const Identity& who, Node& node, ReadPace& pace) {
   MUST(request.streamed != nullptr);
   auto& ingest = node.service<ingest::Ingest>();
   const auto parameters = parameters_of(*node.catalog().schema(), request);
@@ -152,8 +152,10 @@ Task<Response> write(const Request& request, const Identity& who, Node& node) {
     may_wait &= is_last && text.size() <= kUnchargedBytes;
     co_await ingest.shared_syncs().take_turn(writer.protocol, may_wait);
     lines.feed(text, is_last);
-    if (const Status stored = co_await ingest.store(source, writer); !stored)
-      co_return retry_later(stored.error().detail);
+    pace.begin_write();
+    const Status stored = co_await ingest.store(source, writer);
+    pace.end_write();
+    if (!stored) co_return retry_later(stored.error().detail);
     text.erase(0, text.size() - lines.rest().size());
   }
   if (shares_syncs) ingest.http_pace().answered(writer.address, clock.now());
@@ -178,8 +180,10 @@ RouteSpec write_spec(std::string_view path, std::string_view help, std::string_v
 
 }  // namespace
 
-void add_write_requests(Routes& routes, Node& node) {
-  const auto writes = [&node](const Request& request, const Identity& who) { return write(request, who, node); };
+void add_write_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, Node& node) {
+  const auto writes = [&node, pace](const Request& request, const Identity& who) {
+    return write(request, who, node, *pace);
+  };
   routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
                             .parameter("rp", "string", "A retention policy. It counts only if it was created.")
                             .parameter("u", "string", "A role, instead of the `Authorization` header.")

@@ -7,10 +7,12 @@
 //   - a body is stored in slices as it arrives, so its size does not matter for memory. A line that is cut short is never stored
 #pragma once
 
+#include "net/admin/influxql/read_pace.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
 
-void add_write_requests(Routes& routes, Node& node);  // which outlives every request
+void add_write_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace,
+                        Node& node);  // which outlives every request
 
 }  // namespace ringlet::http

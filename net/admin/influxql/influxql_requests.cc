@@ -83,9 +83,9 @@ std::string message_of(const Response& refusal) { return parse_json(refusal.body
 
 // The requests of one node.
 struct Queue {
+  std::shared_ptr<ReadPace> pace;
   Semaphore places{kInfluxqlRunningMax};
   size_t requests = 0, bytes = 0;
-  ReadPace pace;
 };
 
 class QueryRequest final : influxql::ResultSink {
@@ -116,7 +116,7 @@ class QueryRequest final : influxql::ResultSink {
     co_await pause_for_writes();
     if (waits) request_.responder->check_client();
     Response response = co_await run_all();
-    queue_.pace.charge(working_since_, clock_.now());
+    queue_.pace->charge(working_since_, clock_.now());
     co_await Executor::current()->yield_if_due();
     queue_.places.release();
     --queue_.requests;
@@ -129,7 +129,7 @@ class QueryRequest final : influxql::ResultSink {
     const Instant last = clock_.now() + ReadPace::kPauseMax;
     while (true) {
       working_since_ = clock_.now();
-      const Instant until = std::min(last, queue_.pace.pause_until(working_since_, node_.log().counts().records));
+      const Instant until = std::min(last, queue_.pace->pause_until(working_since_, node_.log().counts().records));
       if (until <= working_since_ || !context_.check()) co_return;
       co_await Executor::current()->sleep_until(until);
     }
@@ -212,7 +212,7 @@ class QueryRequest final : influxql::ResultSink {
       if (!encoder_.is_full()) co_return Status{};
       if (!std::exchange(has_sent_, true)) as_version_1(response_);
       encoder_.take(response_.body);
-      queue_.pace.charge(working_since_, clock_.now());
+      queue_.pace->charge(working_since_, clock_.now());
       CO_TRY_STATUS(co_await request_.responder->send(response_));
       co_await pause_for_writes();
       co_await Executor::current()->yield_if_due();
@@ -260,10 +260,9 @@ Task<Response> query(Node& node, Queue& queue, const Request& request, const Ide
 
 }  // namespace
 
-void add_influxql_requests(Routes& routes, Node& node) {
-  const auto queries = [&node, queue = std::make_shared<Queue>()](const Request& request, const Identity& who) {
-    return query(node, *queue, request, who);
-  };
+void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, Node& node) {
+  const auto queries = [&node, queue = std::make_shared<Queue>(Queue{pace})](
+                           const Request& request, const Identity& who) { return query(node, *queue, request, who); };
   routes.add_for_caller(
       RouteSpec("GET", "/query", Need::login, "Reads with [InfluxQL](influxql.md), as InfluxDB 1 does.")
           .parameter("q", "string", "Statements, separated by `;`.")

@@ -6,10 +6,12 @@
 //   - a response that lacks rows has an error, and a client that leaves or stalls cancels its query
 #pragma once
 
+#include "net/admin/influxql/read_pace.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
 
-void add_influxql_requests(Routes& routes, Node& node);  // which outlives every request
+void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace,
+                           Node& node);  // which outlives every request
 
 }  // namespace ringlet::http

@@ -16,6 +16,10 @@ class ReadPace {
   static constexpr Duration kQuiet = millis(50);  // a gap between writes that ends a pause
   static constexpr Duration kCreditMax = seconds(1), kPauseMax = seconds(5);
 
+  // A large batch on a slow machine takes longer than kQuiet.
+  void begin_write() { ++running_writes_; }
+  void end_write() { --running_writes_; }
+
   // A query has worked from `since` until `now`. Time in which several worked counts once.
   void charge(Instant since, Instant now) {
     since = std::max(since, charged_until_);
@@ -26,7 +30,7 @@ class ReadPace {
 
   // `writes` is a counter that each write raises. Ask again at the time returned, unless it has come already.
   Instant pause_until(Instant now, uint64_t writes) {
-    if (writes != writes_) quiet_from_ = now + kQuiet;
+    if (writes != writes_ || running_writes_ > 0) quiet_from_ = now + kQuiet;
     writes_ = writes;
     if (now >= quiet_from_) resume_ = std::min(resume_, now + kCreditMax);
     return std::min(resume_, quiet_from_);
@@ -34,7 +38,7 @@ class ReadPace {
 
  private:
   Instant resume_{}, charged_until_{}, quiet_from_{};
-  uint64_t writes_ = 0;
+  uint64_t writes_ = 0, running_writes_ = 0;
 };
 
 }  // namespace ringlet::http

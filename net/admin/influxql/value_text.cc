@@ -85,7 +85,7 @@ void append_json_text(std::string& out, std::string_view text) {
   out += '"';
   while (true) {
     const auto plain = static_cast<size_t>(std::ranges::find_if(text, is_special) - text.begin());
-    out.append(text.data(), plain);
+    out += text.substr(0, plain);
     text.remove_prefix(plain);
     if (text.empty()) break;
     const auto length = static_cast<size_t>(std::max(1, std::countl_one(static_cast<uint8_t>(text[0]))));

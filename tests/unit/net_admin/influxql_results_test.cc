@@ -99,6 +99,10 @@ TEST_SUITE("influxql_results") {
     CHECK(pace.pause_until(begin, 1) <= begin);
     pace.charge(begin, end);
     CHECK(pace.pause_until(end, 1) == end + ReadPace::kQuiet);
+    pace.begin_write();
+    CHECK(pace.pause_until(end + millis(200), 1) > end + millis(200));
+    pace.end_write();
+    CHECK(pace.pause_until(end + millis(400), 1) <= end + millis(400));
   }
 
   TEST_CASE("queries leave a busy writer two thirds of the time, and hardly wait for an occasional one") {
