@@ -3,15 +3,18 @@ import { chromium } from "playwright-core";
 import { execFileSync } from "node:child_process";
 
 export const base = `http://${process.env.RINGLET_HOST || "127.0.0.1"}:${process.env.RINGLET_HTTP_PORT || 8080}`;
-const found = execFileSync("bash", ["-c", "command -v chromium"]).toString().trim();
+// The headless shell has Chromium's engine without its windows, which cost more than the pages in them.
+const found = execFileSync("bash", ["-c", "command -v chromium-headless-shell"]).toString().trim();
 
 // Without these a browser looks for its maker's hosts at every start.
 const quiet = ["--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
-export const browser = await chromium.launch({ executablePath: found, args: quiet });
+// An emulated GPU and the optimising compilers do not pay off for pages that live a few seconds.
+const cheap = ["--disable-gpu", "--disable-software-rasterizer", "--js-flags=--no-turbofan --no-maglev"];
+export const browser = await chromium.launch({ executablePath: found, args: [...quiet, ...cheap] });
 
 export const complaints = []; // errors of the console, and requests that would leave the node
-export async function open(path = "/", { width = 1280, height = 800, scheme = "light", context, before } = {}) {
-  const page = await (context || browser).newPage(context ? {} : { viewport: { width, height }, colorScheme: scheme });
+export async function open(path = "/", { width = 1280, height = 800, scheme = "light", zone, context, before } = {}) {
+  const page = await (context || browser).newPage(context ? {} : { viewport: { width, height }, colorScheme: scheme, timezoneId: zone });
   page.setDefaultTimeout(15000);
   const own = new URL(path, base).origin;
   const refused = /status of 40[013]/; // a wrong statement, a wrong login, a right that is missing: an error to the browser, shown by the page

@@ -4,7 +4,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 need npm nodejs npm
-need chromium chromium
+need chromium-headless-shell chromium-headless-shell
 if stale installed "$here/package-lock.json"; then
   cp "$here/package.json" "$here/package-lock.json" .
   npm ci --no-audit --no-fund --loglevel=error
