@@ -1,31 +1,35 @@
 // CQL as text: its words, where one statement ends, and what a statement is about to do to a node. Pure.
 import { quoted } from "./words.js";
 
-export const keywords = (
+const keywords = (
   "SELECT FROM WHERE AND ORDER BY LIMIT ALLOW FILTERING INSERT INTO VALUES UPDATE SET DELETE IF NOT EXISTS USING TTL TIMESTAMP CREATE TABLE " +
   "KEYSPACE TYPE INDEX ROLE USER ALTER DROP ADD RENAME TRUNCATE PRIMARY KEY WITH CLUSTERING GRANT REVOKE LIST DESCRIBE BATCH BEGIN UNLOGGED " +
   "COUNTER APPLY ASC DESC IN CONTAINS TOKEN AS DISTINCT JSON PER PARTITION GROUP USE ON TO OF ALL PERMISSIONS ROLES PASSWORD LOGIN SUPERUSER " +
   "NULL TRUE FALSE COUNT MIN MAX AVG SUM WRITETIME CAST STATIC FROZEN REPLICATION TEXT INT BIGINT BOOLEAN DOUBLE FLOAT UUID TIMEUUID BLOB " +
-  "DATE TIME DECIMAL VARINT INET MAP TUPLE VECTOR"
+  "DATE TIME DECIMAL VARINT INET MAP TUPLE VECTOR HAVING FILL PREVIOUS LINEAR FLOOR FIRST LAST MEDIAN PERCENTILE STDDEV INCREASE TIME_WEIGHTED_AVG"
 ).split(" ");
-const known = new Set(keywords);
 // Comments, strings, dollar-quoted strings, quoted names, numbers, words, anything else.
 const lexer =
   /(--[^\n]*|\/\/[^\n]*|\/\*[^]*?(?:\*\/|$))|('(?:[^']|'')*'?|\$\$[^]*?(?:\$\$|$))|("(?:[^"]|"")*"?)|(\b\d[\w.]*)|([A-Za-z_]\w*)|([^])/g;
 const kinds = ["comment", "text", "name", "digit", "word", "sign"];
+export const cql = { name: "CQL", keywords: new Set(keywords), lexer };
+
+/** A value as a constant of its type. Whatever is not a single word or number is quoted. @type {(text: string, type?: string) => string} */
+export const literal = (text, type = "text") =>
+  /^(ascii|text|date|time|timestamp|inet)$/.test(type) || !/^-?\w+([.+-]\w+)*$/.test(text) ? `'${String(text).replaceAll("'", "''")}'` : text;
 
 // [{ kind, text, at }, ...]: put together again, they are the text.
-export function tokens(text) {
+export function tokens(text, language = cql) {
   const found = [];
-  for (const match of text.matchAll(lexer)) {
+  for (const match of text.matchAll(language.lexer)) {
     const kind = kinds[match.slice(1).findIndex((part) => part !== undefined)];
-    found.push({ kind: kind === "word" && known.has(match[0].toUpperCase()) ? "keyword" : kind, text: match[0], at: match.index });
+    found.push({ kind: kind === "word" && language.keywords.has(match[0].toUpperCase()) ? "keyword" : kind, text: match[0], at: match.index });
   }
   return found;
 }
 
 // [{ text, at }, ...]: a batch is one statement, whatever semicolons it has inside.
-export function statements(text) {
+export function statements(text, language = cql) {
   const found = [];
   let from = 0,
     inBatch = false,
@@ -37,7 +41,7 @@ export function statements(text) {
     words = [];
     inBatch = false;
   };
-  for (const token of tokens(text)) {
+  for (const token of tokens(text, language)) {
     if (token.kind === "comment" || /^\s$/.test(token.text)) continue;
     const word = token.text.toUpperCase();
     if (token.text === ";" && !inBatch) {
@@ -63,7 +67,7 @@ export function weight(statement) {
   if (words[0] === "DROP" && ["TABLE", "COLUMNFAMILY", "KEYSPACE"].includes(words[1]))
     return { does: "Drop", table: named(text, `DROP\\s+${words[1]}`), keyspace: words[1] === "KEYSPACE", loses: true };
   if (words[0] !== "SELECT" || has("LIMIT")) return null;
-  const folds = /\b(count|min|max|avg|sum)\s*\(/i.test(text);
+  const folds = /\b(count|min|max|avg|sum|median|percentile|stddev|increase|time_weighted_avg)\s*\(/i.test(text);
   if (has("FILTERING") || (folds && !has("WHERE"))) return { does: "Scan", table: named(text, "FROM"), loses: false };
   return null;
 }

@@ -1,13 +1,13 @@
 // The editor: a textarea with its colours painted behind it, so that undo, input methods and screen readers are the browser's; and
 // completion.
 import { h, say } from "./elements.js";
-import { keywords, tokens } from "./cql.js";
+import { cql, tokens } from "./cql.js";
 
 const offeredMost = 7;
 
-function paint(text, wrong) {
+function paint(text, wrong, language) {
   return [
-    ...tokens(text).map((token) => {
+    ...tokens(text, language).map((token) => {
       const hit = wrong !== null && token.at <= wrong && wrong < token.at + token.text.length;
       const kind = { comment: "comment", text: "text", digit: "digit", keyword: "keyword" }[token.kind] || "";
       return kind || hit ? h("span", { class: `${kind}${hit ? " wrong" : ""}` }, token.text) : token.text;
@@ -30,10 +30,11 @@ export function editor(text, names, run, changed) {
     "aria-controls": "completions",
   });
   let wrong = null, // where the statement is wrong
+    language = cql,
     offered = [],
     chosen = 0;
   area.value = text;
-  const refresh = () => behind.replaceChildren(...paint(area.value, wrong));
+  const refresh = () => behind.replaceChildren(...paint(area.value, wrong, language));
   const wordBefore = () => /(?:"[^"\n]*|[\w.]*)$/.exec(area.value.slice(0, area.selectionStart))[0];
   const hide = () => {
     offered = [];
@@ -53,7 +54,7 @@ export function editor(text, names, run, changed) {
     const word = wordBefore(),
       before = area.value.slice(0, area.selectionStart - word.length);
     const fits = (name) => name.toLowerCase().startsWith(word.toLowerCase()) && name !== word;
-    offered = word.length > 1 || word.endsWith(".") || all ? [...names(before, word), ...keywords].filter(fits) : [];
+    offered = word.length > 1 || word.endsWith(".") || all ? [...names(before, word), ...language.keywords].filter(fits) : [];
     offered = [...new Set(offered)].slice(0, offeredMost);
     if (offered.length === 0) return hide();
     chosen = 0;
@@ -121,6 +122,14 @@ export function editor(text, names, run, changed) {
   return {
     element: h("div", { class: "editor" }, behind, area, list),
     text: () => area.value,
+    // A text replaces the present one without taking the focus.
+    setLanguage: (next, text = area.value) => {
+      language = next;
+      wrong = null;
+      if (text !== area.value) area.value = text;
+      area.setAttribute("aria-label", language.name);
+      refresh();
+    },
     // What is selected, or everything: { text, at }.
     chosen: () => {
       const { selectionStart: from, selectionEnd: to, value } = area;

@@ -1,6 +1,6 @@
 // Rows as files. A cell is null or the node's text for it; that of a collection, a tuple or a user's type is a CQL literal. Pure.
 
-export const isNumber = (type) => /^(tinyint|smallint|int|bigint|varint|counter|float|double|decimal)$/.test(type);
+export const isNumber = (type) => /^(tinyint|smallint|int|bigint|varint|counter|float|double|decimal|number)$/.test(type); // "number" is for InfluxQL
 const isSimple = (type) => /^(ascii|text|varchar|blob|date|time|timestamp|timeuuid|uuid|inet|duration)$/.test(type);
 const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
 

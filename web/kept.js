@@ -7,21 +7,23 @@ const draftMost = 1e6, // characters: as many as the node takes
   pastMost = 50,
   pastTextMost = 20000; // a longer text is not kept: half a statement would be another one
 
-// The tab's own draft, undefined where it has none; `text` replaces it.
-function ownDraft(text) {
+// The tab's own value, undefined where it has none; `value` replaces it.
+function own(name, value) {
   try {
-    if (text === null) sessionStorage.removeItem("ringlet.draft");
-    else if (text !== undefined) sessionStorage.setItem("ringlet.draft", JSON.stringify([remember("reader"), text]));
-    const [reader, kept] = JSON.parse(sessionStorage.getItem("ringlet.draft")) || [];
+    if (value === null) sessionStorage.removeItem("ringlet." + name);
+    else if (value !== undefined) sessionStorage.setItem("ringlet." + name, JSON.stringify([remember("reader"), value]));
+    const [reader, kept] = JSON.parse(sessionStorage.getItem("ringlet." + name)) || [];
     return reader === remember("reader") ? kept : undefined;
   } catch {
     return undefined;
   }
 }
+const ownDraft = (text) => own("draft", text);
 
 export function forgetReader() {
   ownDraft(null);
-  forget("draft", "history", "keyspace", "reader");
+  own("influxql", null);
+  forget("draft", "history", "keyspace", "database", "influxql", "reader");
 }
 export function keepFor(reader) {
   if (remember("reader") !== reader) forgetReader();
@@ -30,17 +32,20 @@ export function keepFor(reader) {
 }
 
 export const draft = () => ownDraft() ?? remember("draft");
-export function keepDraft(text) {
+export const isDraftInfluxql = () => own("influxql") ?? remember("influxql") === true;
+export function keepDraft(text, isInfluxql) {
+  own("influxql", isInfluxql);
+  remember("influxql", isInfluxql);
   const kept = isSecret(text) || text.length > draftMost ? "" : text;
   ownDraft(kept);
   if (kept) remember("draft", kept);
   else forget("draft");
 }
 
-// [{ text, at, told }, ...], newest first.
+// [{ text, at, told, database? }, ...], newest first. Only InfluxQL has a database.
 export const past = () => remember("history") || [];
-export function keepPast(text, told) {
+export function keepPast(text, told, database) {
   if (isSecret(text) || text.length > pastTextMost) return;
-  remember("history", [{ text, at: Date.now(), told }, ...past().filter((e) => e.text !== text)].slice(0, pastMost));
+  remember("history", [{ text, at: Date.now(), told, database }, ...past().filter((e) => e.text !== text)].slice(0, pastMost));
 }
 export const tellPastAnew = (text, told) => remember("history", past().map((e) => (e.text === text ? { ...e, told } : e)));

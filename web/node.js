@@ -34,9 +34,11 @@ const tell = (what) => document.dispatchEvent(new Event(what));
 // Between a claim and its answer the node rejects requests, because the session's cookie has not arrived yet.
 let claims = 0;
 
-export async function ask(path, body, method = body === undefined ? "GET" : "POST") {
+// Returns the response of a request that succeeded, with its body unread.
+export async function send(path, body, method = body === undefined ? "GET" : "POST") {
   const headers = { "X-Ringlet-Token": live.me.token || "" };
-  const waits = method === "GET" || path === "/api/v1/query";
+  const isQuery = path === "/api/v1/query" || path.startsWith("/query?"),
+    waits = method === "GET" || isQuery;
   const claim = Number(path === "/api/v1/claim");
   let answer;
   claims += claim;
@@ -44,26 +46,30 @@ export async function ask(path, body, method = body === undefined ? "GET" : "POS
     answer = await fetch(path, {
       method,
       headers,
-      body: body === undefined || body instanceof Blob ? body : JSON.stringify(body),
+      body: body === undefined || body instanceof Blob || body instanceof URLSearchParams ? body : JSON.stringify(body),
       cache: "no-store",
-      signal: waits ? AbortSignal.timeout(path === "/api/v1/query" ? 30000 : 10000) : undefined,
+      signal: waits ? AbortSignal.timeout(isQuery ? 30000 : 10000) : undefined,
     });
   } catch {
     throw new Error("The node is not responding.");
   } finally {
     claims -= claim;
   }
-  const text = await answer.text();
-  let json;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    json = { error: text.trim().slice(0, 300) };
-  }
   if (answer.status === 401 && claims === 0 && !/session|claim/.test(path)) tell("logged-out");
-  if (!answer.ok) throw new Refused(answer.status, json);
-  return json;
+  if (!answer.ok) throw new Refused(answer.status, await jsonOf(answer));
+  return answer;
 }
+
+async function jsonOf(answer) {
+  const text = await answer.text();
+  try {
+    return JSON.parse(text);
+  } catch {
+    return { error: text.trim().slice(0, 300) };
+  }
+}
+
+export const ask = async (path, body, method) => jsonOf(await send(path, body, method));
 
 // So many points there are between the end of what is known and that of the news; all, where the node's clock was set back.
 function newPoints(known, news) {

@@ -18,9 +18,9 @@ const files = [
 const sizeOf = (rows) => rows.flat().reduce((sum, value) => sum + (value?.length || 0), 0);
 
 // `known`: the rows that are here already; `state`: where the next ones begin, null where these are all.
-function save(columns, known, state, page) {
+function save({ columns, isCut }, known, state, page) {
   const choices = files.map((_, i) => h("input", { type: "radio", name: "file", checked: i === 0 })),
-    told = h("p", { class: "quiet", role: "status" }, state ? `All rows, ${number(savedRowsMost)} at most.` : many(known.length, "row"));
+    told = h("p", { class: "quiet", role: "status" }, isCut ? "Only the rows before the cut." : state ? `All rows, ${number(savedRowsMost)} at most.` : many(known.length, "row"));
   const made = dialog(
     "Save the rows",
     [h("fieldset", { class: "cards" }, h("legend", { class: "hidden" }, "Format"), files.map(([, name, words], i) => card(choices[i], name, h("small", {}, words)))), told],
@@ -41,7 +41,7 @@ function save(columns, known, state, page) {
             told.textContent = `${many(rows.length, "row")} so far`;
           }
           download(`rows.${ending}`, write(columns, rows));
-          notice(next ? `Saved the first ${many(rows.length, "row")}. Use \`ringlet export\` for more.` : `${many(rows.length, "row")} saved.`);
+          notice(next || isCut ? `Saved the first ${many(rows.length, "row")}. Use \`ringlet export\` for more.` : `${many(rows.length, "row")} saved.`);
         },
         "main",
       ],
@@ -56,7 +56,7 @@ export function pages(answer, question, label) {
     none = h("p", { class: "nothing" }, "No rows."),
     wrong = h("p", { class: "failed", role: "alert", hidden: true }),
     told = h("b", {});
-  const page = (page_state, page_size) => ask("/api/v1/query", { ...question, page_state, page_size, trace: false });
+  const page = answer.page ?? ((page_state, page_size) => ask("/api/v1/query", { ...question, page_state, page_size, trace: false }));
   let state = null;
   const next = button("More rows", async () => {
     next.disabled = true;
@@ -69,13 +69,13 @@ export function pages(answer, question, label) {
     }
     next.disabled = false;
   });
-  const keep = button("Save…", () => save(answer.columns, rows.rows, state, page));
+  const keep = button("Save…", () => save(answer, rows.rows, state, page));
   function tell() {
     next.hidden = !state;
     keep.hidden = !state && rows.rows.length === 0;
     none.hidden = rows.rows.length > 0;
     rows.element.hidden = !none.hidden;
-    told.textContent = `${state ? "The first " : ""}${many(rows.rows.length, "row")}`;
+    told.textContent = `${state || answer.isCut ? "The first " : ""}${many(rows.rows.length, "row")}`;
   }
   // A page that ends where the rows end looks like any other: whether one row more is there tells them apart. Where finding it may
   // mean to read a whole table, the reader decides.

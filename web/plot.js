@@ -3,10 +3,11 @@
 // Everything that a mouse can do has a button or a key too. A gap in the data is a gap in the line.
 import { h, icon, s, say } from "./elements.js";
 import { timeText, timeTicks, valueText, valueTicks } from "./scales.js";
+import { runsOf } from "./silence.js";
 
 /**
- * @typedef {{ at: number, value: number, low: number, high: number, count: number, isState?: boolean }} Point one reading, or the mean of a bucket
- * @typedef {{ name: string, points: Point[] }} Line its points are in the order of time
+ * @typedef {{ at: number, value: number, low: number, high: number, count: number, isState?: boolean, followsGap?: boolean }} Point a reading or a bucket
+ * @typedef {{ name: string, points: Point[], silence?: string, pace?: number, interval?: number }} Line its points are in the order of time
  * @typedef {{ from: number, to: number }} Range
  */
 
@@ -16,19 +17,6 @@ const margin = { top: 10, right: 8, bottom: 26 },
   dragLeast = 8, // pixels
   spanLeast = 10, // ms
   timeMost = 8e15; // what a Date can hold
-
-/**
- * Splits the points where they are much further apart than usual.
- * @param {Point[]} points
- */
-export function runsOf(points) {
-  const gaps = points.slice(1).map((point, i) => point.at - points[i].at),
-    usual = gaps.toSorted((a, b) => a - b)[Math.floor(gaps.length * 0.75)];
-  /** @type {Point[][]} */
-  const runs = [];
-  points.forEach((point, i) => (i === 0 || (usual > 0 && gaps[i - 1] > usual * 8) ? runs.push([point]) : runs[runs.length - 1].push(point)));
-  return runs;
-}
 
 /**
  * @param {Point[]} points
@@ -46,14 +34,15 @@ const within = (points, { from, to }) => points.filter((point) => point.at >= fr
  * @param {Point[]} points
  * @param {(at: number) => number} x
  * @param {(value: number) => number} y
+ * @param {Line} [line]
  */
-function shapesOf(points, x, y) {
+function shapesOf(points, x, y, line) {
   /** @param {Point[]} run @param {"value" | "low" | "high"} which */
   const path = (run, which) => run.map((point) => `${x(point.at).toFixed(1)} ${y(point[which]).toFixed(1)}`).join("L");
   // A state lasts until the next reading, however late that comes.
   const isState = points[0]?.isState,
     trace = (/** @type {Point[]} */ run) => (isState ? path(run, "value").replace(/L(\S+)/g, "H$1L$1") : path(run, "value"));
-  const runs = isState ? [points] : runsOf(points),
+  const runs = isState ? [points] : runsOf(points, line),
     bands = runs.filter((run) => run.some((point) => point.low < point.high));
   return [
     s("path", { class: "band", d: bands.map((run) => `M${path(run, "high")}L${path(run.toReversed(), "low")}Z`).join("") }),
@@ -65,14 +54,16 @@ function shapesOf(points, x, y) {
 /**
  * A line without axes, for a table cell.
  * @param {Point[]} points
+ * @param {number} now where it ends; silence takes at most half its width
  */
-export function sparkline(points) {
+export function sparkline(points, now) {
   const values = points.map((point) => point.value),
     low = Math.min(...values),
     height = Math.max(...values) - low,
-    last = points[points.length - 1];
+    last = points[points.length - 1],
+    length = last?.at - points[0]?.at || 1;
   /** @param {number} at */
-  const x = (at) => 157 - ((last.at - at) / (last.at - points[0].at || 1)) * 154;
+  const x = (at) => 3 + (1 - (last.at - at) / length) * 154 * Math.max(0.5, length / (length + Math.max(0, now - last.at)));
   /** @param {number} value */
   const y = (value) => (height > 0 ? 27 - ((value - low) / height) * 24 : 15);
   const end = last && s("path", { class: "lone", d: `M${x(last.at)} ${y(last.value)}h0` });
@@ -101,7 +92,8 @@ export function plot(label, move) {
   let dragFrom = null;
   let range = { from: 0, to: 1 },
     box = { left: 0, right: 1, bottom: 1, low: 0, high: 1 },
-    emptyText = "";
+    emptyText = "",
+    isLoading = false;
 
   /** @param {number} at */
   const x = (at) => box.left + ((at - range.from) / (range.to - range.from)) * (box.right - box.left);
@@ -131,7 +123,7 @@ export function plot(label, move) {
       s("path", { class: "axis", d: `M${left} ${box.bottom + 0.5}H${box.right}` + times.map((tick) => `M${Math.round(x(tick.at)) + 0.5} ${box.bottom}v5`).join("") }),
       s("g", { class: "values" }, values.map((tick) => s("text", { x: left - 8, y: y(tick.at) + 4 }, tick.label))),
       s("g", { class: "times" }, times.map((tick) => s("text", { x: Math.min(x(tick.at), width - (tick.label.length * characterWidth) / 2), y: height - 6 }, tick.label))),
-      ...shown.map((points, i) => s("g", { class: `colour-${i}` }, shapesOf(points, x, y))),
+      ...shown.map((points, i) => s("g", { class: `colour-${i}` }, shapesOf(points, x, y, lines[i]))),
       s("text", { class: "empty", x: width / 2, y: height / 2 }, all.length === 0 && emptyText),
       overlay,
     );
@@ -144,9 +136,9 @@ export function plot(label, move) {
       span = range.to - range.from,
       at = cursor;
     const closest = at === null ? undefined : nearest(shown.flat(), at);
-    const points = shown.map((all) => {
+    const points = shown.map((all, i) => {
       const point = closest ? nearest(all, closest.at) : all.at(-1);
-      return closest && point && Math.abs(point.at - closest.at) > span / 20 ? undefined : point;
+      return closest && point && Math.abs(point.at - closest.at) > Math.min(span / 20, Math.max((lines[i].interval ?? 0) / 2, lines[i].pace || Infinity)) ? undefined : point;
     });
     overlay.replaceChildren(
       ...(at !== null && dragFrom !== null ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })] : []),
@@ -156,7 +148,8 @@ export function plot(label, move) {
     time.textContent = closest ? timeText(closest.at, 1) : `${timeText(range.from, span / 10)} to ${timeText(range.to, span / 10)}`;
     points.forEach((point, i) => {
       const spread = closest && point && point.low < point.high ? `${valueText(point.low)} to ${valueText(point.high)}` : "";
-      figures[i].replaceChildren(h("b", {}, point ? valueText(point.value, point.count > 1 ? 4 : 6) : ""), h("small", {}, spread));
+      const remark = lines[i].silence || (shown[i].length === 0 && !hidden.has(lines[i].name) && !isLoading ? "no data" : "");
+      figures[i].replaceChildren(h("b", {}, point ? valueText(point.value, point.count > 1 ? 4 : 6) : ""), h("small", {}, spread), h("small", { class: "silence" }, remark));
     });
   }
 
@@ -233,13 +226,14 @@ export function plot(label, move) {
     /**
      * @param {Line[]} newLines
      * @param {Range} newRange
-     * @param {string} whenEmpty
+     * @param {string} [activity] why the lines may be incomplete
      */
-    show(newLines, { from, to }, whenEmpty = "No values in this range.") {
-      const isSame = String(newLines.map((line) => line.name)) === String(lines.map((line) => line.name));
+    show(newLines, { from, to }, activity) {
+      const isSame = newLines.length === lines.length && newLines.every((line, i) => line.name === lines[i].name);
       lines = newLines;
       range = to > from ? { from, to } : { from: from - 30000, to: from + 30000 };
-      emptyText = whenEmpty;
+      emptyText = activity ?? "No readings in this range.";
+      isLoading = activity !== undefined;
       if (!isSame) drawLegend();
       draw();
     },

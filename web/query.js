@@ -1,14 +1,16 @@
 // The query editor: statements in, what came of each out, and what was run before.
 //
 // An address may bring a text into the editor, and no more: any page and any letter can hold a link. Only what the reader starts is run.
-import { button, h, prose, remember, say, tabbed } from "./elements.js";
+import { button, choice, h, prose, remember, say, tabbed } from "./elements.js";
 import { ask } from "./node.js";
 import { dialog } from "./dialog.js";
-import { draft, keepDraft, keepPast, past, tellPastAnew } from "./kept.js";
+import { draft, isDraftInfluxql, keepDraft, keepPast, past, tellPastAnew } from "./kept.js";
 import { editor } from "./editor.js";
 import { forgetSchema, namesFor, schema } from "./schema.js";
+import { influxql, placeOfError } from "./influxql.js";
+import { completionFor, listDatabases, runInfluxql } from "./influxql_client.js";
 import { pageRows, pages } from "./pages.js";
-import { placeOf, statements, weight } from "./cql.js";
+import { cql, placeOf, statements, weight } from "./cql.js";
 import { resultChart } from "./result_chart.js";
 import { bytes, many, millis, quoted, short, when } from "./words.js";
 import { waterfall } from "./waterfall.js";
@@ -16,7 +18,10 @@ import { waterfall } from "./waterfall.js";
 const heavyRows = 100000, // fewer are read without a question
   openMost = 10; // answers, of all those to several statements
 const levels = ["LOCAL_QUORUM", "LOCAL_ONE", "ONE", "TWO", "THREE", "QUORUM", "EACH_QUORUM", "ALL", "ANY", "SERIAL", "LOCAL_SERIAL"];
-const start = "-- The latest metrics of this machine\nSELECT * FROM telemetry.latest;";
+const starts = {
+  CQL: "-- The latest metrics of this machine\nSELECT * FROM telemetry.latest;",
+  InfluxQL: "-- The measurements of this database, and their fields\nSHOW FIELD KEYS;",
+};
 
 // A table to begin with, under a name that is free, in the reader's own keyspace if there is one.
 function firstTable(tables, nodes) {
@@ -62,7 +67,7 @@ const failure = (words) => h("p", { class: "failed", role: "alert" }, prose(word
 
 // What came of a statement that was done: { told, body }.
 function outcome(answer, question) {
-  const rows = answer.columns.length > 0 ? pages(answer, question, "Result rows") : null;
+  const rows = answer.columns.length > 0 || answer.all ? pages(answer, question, "Result rows") : null;
   const chart = resultChart(answer, question);
   const tabs = {
     ...(chart?.isSeries && { Chart: chart.open }),
@@ -91,11 +96,15 @@ export function openQuery(text) {
 export async function queryView(path) {
   const foreign = path && path !== "first";
   let tables = new Map(),
-    keyspace = remember("keyspace") || "";
+    keyspace = remember("keyspace") || "",
+    language = !path && !handed && isDraftInfluxql() ? influxql : cql,
+    database = remember("database") || "",
+    listing = null, // of the databases
+    influxqlNames = () => [];
   const learn = () => schema().then((known) => (tables = known), () => {});
   if (path === "first") await learn();
   else learn();
-  const text = path === "first" ? firstTable(tables, (await ask("/api/v1/ring")).nodes) : path || handed || draft() || start;
+  const text = path === "first" ? firstTable(tables, (await ask("/api/v1/ring")).nodes) : path || handed || draft() || starts[language.name];
   handed = null;
   if (path) history.replaceState(null, "", "#/query"); // whoever comes back finds what they wrote
 
@@ -112,13 +121,48 @@ export async function queryView(path) {
   trace.addEventListener("change", () => remember("trace", trace.checked));
   const level = h("select", { "aria-label": "Consistency" }, levels.map((name) => h("option", {}, name)));
   const space = h("span", { class: "quiet" });
-  const pad = editor(text, (before) => namesFor(tables, pad.text(), before), () => run(), keepDraft);
+  const keep = (text) => keepDraft(text, language === influxql);
+  const pad = editor(text, (before) => (language === cql ? namesFor(tables, pad.text(), before) : influxqlNames(pad.text(), before)), () => run(), keep);
+  const databases = h("select", { "aria-label": "Database", onchange: () => useDatabase(databases.value) }),
+    tracing = h("label", {}, trace, " Trace");
+  const languages = choice("language", "Language", [cql, influxql].map((one) => [one, one.name]), language, (next) => {
+    useLanguage(next);
+    if (!foreign || pad.text() !== path) keep(pad.text());
+  });
+
+  function useDatabase(name) {
+    remember("database", (database = name));
+    influxqlNames = () => [];
+    if (name) completionFor(name).then((names) => name === database && (influxqlNames = names), () => {});
+  }
+
+  // A database that is gone stays chosen, so that a statement fails instead of reading another one.
+  async function offerDatabases() {
+    const names = await listDatabases().catch(() => []); // running a statement shows the error
+    useDatabase(database || (names.find((name) => name !== "telemetry") ?? names[0] ?? ""));
+    databases.replaceChildren(...[...new Set([...names, database])].map((name) => h("option", { value: name, selected: name === database }, say(name || "No database").textContent)));
+  }
+
+  function useLanguage(next) {
+    pad.setLanguage(next, pad.text() === starts[language.name] ? starts[next.name] : undefined);
+    language = next;
+    languages.elements[next === cql ? 0 : 1].checked = true;
+    level.hidden = tracing.hidden = space.hidden = next !== cql;
+    databases.hidden = next === cql;
+    if (next === influxql) listing = offerDatabases();
+  }
+
+  function recall(entry) {
+    database = entry.database ?? database;
+    useLanguage(entry.database === undefined ? cql : influxql);
+    pad.set(entry.text);
+  }
 
   function tell() {
     space.replaceChildren(...(keyspace ? ["in ", say(keyspace)] : []));
     aside.hidden = past().length === 0;
-    const entry = ({ text, at, told }) =>
-      h("li", {}, button([h("code", {}, say(inOneLine(text))), h("small", {}, `${when(at)}, ${told}`)], () => pad.set(text)));
+    const details = ({ at, told, database }) => say(`${when(at)}, ${database === undefined ? "" : `InfluxQL${database && " in "}${database}, `}${told}`);
+    const entry = (one) => h("li", {}, button([h("code", {}, say(inOneLine(one.text))), h("small", {}, details(one))], () => recall(one)));
     list.replaceChildren(...past().map(entry));
   }
 
@@ -138,7 +182,8 @@ export async function queryView(path) {
   async function run() {
     const whole = pad.text(),
       chosen = pad.chosen(),
-      all = statements(chosen.text);
+      isCql = language === cql,
+      all = statements(chosen.text, language);
     if (running || all.length === 0) return;
     running = true;
     pad.mark(null);
@@ -148,10 +193,12 @@ export async function queryView(path) {
     let done = 0,
       told = "not run";
     result.replaceChildren(several ? sum : "");
+    if (!isCql) await listing;
+    const source = isCql ? undefined : database;
     for (const statement of all) {
       try {
-        if (!(await agreed(statement))) break;
-        const came = await carryOut(statement);
+        if (isCql && !(await agreed(statement))) break;
+        const came = isCql ? await carryOut(statement) : outcome(await runInfluxql(statement.text, source, pageRows), statement);
         done++;
         result.append(...(several ? [amongOthers(statement.text, came, Boolean(came.tools) && done <= openMost)] : alone(came)));
         told = toldOf(came);
@@ -161,7 +208,7 @@ export async function queryView(path) {
             tell();
           });
       } catch (error) {
-        const place = placeOf(whole, { text: statement.text, at: chosen.at + statement.at }, error.message);
+        const place = (isCql ? placeOf : placeOfError)(whole, { text: statement.text, at: chosen.at + statement.at }, error.message);
         if (place) pad.mark(place.at);
         const came = { told: h("b", {}, "Failed"), body: failure(place?.message || error.message) };
         result.append(several ? amongOthers(statement.text, came, true) : came.body);
@@ -175,10 +222,11 @@ export async function queryView(path) {
     if (!several && left > 0) result.append(h("p", { class: "nothing" }, "The statement was not run."));
     running = false;
     result.removeAttribute("aria-busy");
-    keepPast(chosen.text, told);
+    keepPast(chosen.text, told, source);
     tell();
   }
 
+  useLanguage(language);
   tell();
   return {
     element: h(
@@ -189,7 +237,7 @@ export async function queryView(path) {
         "div",
         {},
         pad.element,
-        h("div", { class: "tools" }, button(["Run", h("kbd", {}, "Ctrl Enter")], run, "main"), level, h("label", {}, trace, " Trace"), space),
+        h("div", { class: "tools" }, button(["Run", h("kbd", {}, "Ctrl Enter")], run, "main"), languages, databases, level, tracing, space),
         result,
       ),
       aside,

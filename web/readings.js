@@ -6,6 +6,7 @@ import { isNumber } from "./formats.js";
 import { ask } from "./node.js";
 import { day, intervalFor } from "./scales.js";
 import { tablesNamed } from "./schema.js";
+import { paceOf } from "./silence.js";
 import { quoted } from "./words.js";
 
 /**
@@ -15,6 +16,7 @@ import { quoted } from "./words.js";
  * @typedef {{ keyspace: string, table: string, columns: Column[] }} Table
  * @typedef {{ table: Table, names: Column[], day: Column | undefined, time: Column, fields: Column[] }} Layout
  * @typedef {{ key: string[], days: string[] }} Series `key` has a value for each of `names`; `days` begins with the newest
+ * @typedef {{ first: number, last: number, newest: number, recent: number, pace: number }} Extent
  * @typedef {{ table: string, window: number }} Rollup `window` is in milliseconds
  * @typedef {{ points: Point[][], interval: number, rollup?: string }} Loaded points for each field; interval 0 means single readings
  */
@@ -27,7 +29,7 @@ const bucketsMost = 600,
   rowsPerRequest = 200000,
   requestMicros = 300000,
   rollupLag = 3 * 60000;
-const isPlain = (/** @type {Column} */ column) =>
+export const isPlain = (/** @type {Column} */ column) =>
   isNumber(column.type) || /^(ascii|text|blob|boolean|date|time|timestamp|timeuuid|uuid|inet)$/.test(column.type);
 
 /**
@@ -62,22 +64,15 @@ export function layoutOf(table) {
 /** @param {Series} series */
 export const nameOf = (series) => series.key.join(" / ") || "all rows";
 
-/**
- * Whether a series has missed three of its usual readings, and was quiet for at least five minutes.
- * @param {number} newest the time of its last reading
- * @param {number} pace the mean time between its last readings
- */
-export const isSilent = (newest, pace) => Date.now() - newest > Math.max(3 * pace, 5 * 60000);
-
-/** @param {number[]} times ascending */
-export const paceOf = (times) => (times.length > 1 ? (times[times.length - 1] - times[0]) / (times.length - 1) : 0);
+/** A time UUID holds the years 1582 to 5236. @type {(range: Range, timeType: string) => number[]} */
+export const timeBounds = ({ from, to }, timeType) => (timeType === "timeuuid" ? [Math.max(from, -12e12), Math.min(to, 100e12)] : [from, to]);
 
 /** @param {Column[]} columns */
 const list = (columns) => columns.map((column) => quoted(column.name)).join(", ");
 /** @param {Column[]} columns */
 const equalities = (columns) => columns.map((column) => `${quoted(column.name)} = ?`).join(" AND ");
 /** @param {Layout} layout */
-const tableOf = (layout, name = layout.table.table) => `${quoted(layout.table.keyspace)}.${quoted(name)}`;
+export const tableOf = (layout, name = layout.table.table) => `${quoted(layout.table.keyspace)}.${quoted(name)}`;
 
 /**
  * @param {string} text
@@ -85,7 +80,7 @@ const tableOf = (layout, name = layout.table.table) => `${quoted(layout.table.ke
  * @param {number} most
  * @returns {Promise<string[][]>}
  */
-async function rowsOf(text, values, most) {
+export async function rowsOf(text, values, most) {
   const rows = [];
   let page_state = null;
   do {
@@ -148,12 +143,11 @@ export async function listSeries(layout, most = partitionsMost, left = probesMos
  * @param {Series} series
  * @param {Range} range
  */
-function slicesOf(layout, series, { from, to }, timeType = layout.time.type) {
+export function slicesOf(layout, series, { from, to }, timeType = layout.time.type) {
   const time = quoted(layout.time.name),
     bound = timeType === "timeuuid" ? "minTimeuuid((timestamp) ?)" : "?";
   const where = `${equalities([...layout.names, ...(layout.day ? [layout.day] : [])])} AND ${time} >= ${bound} AND ${time} < ${bound}`;
-  // A time UUID holds the years 1582 to 5236.
-  const times = timeType === "timeuuid" ? [Math.max(from, -12e12), Math.min(to, 100e12)] : [from, to];
+  const times = timeBounds({ from, to }, timeType);
   if (!layout.day) return { where, slices: [[...series.key, ...times]] };
   const today = [Date.now(), Date.now() - new Date().getTimezoneOffset() * 60000].map((at) => new Date(at).toISOString().slice(0, 10));
   series.days = [...new Set([...series.days, ...today])].sort().reverse();
@@ -212,6 +206,18 @@ export async function readingsOf(layout, series, fields, range, most, order = "D
 }
 
 /**
+ * The times of the first and the last reading, and of the newest one that is plausible: a reading from a wrong clock must not pull a live
+ * chart into the future. `recent` is the time that the newest readings cover.
+ * @type {(layout: Layout, series: Series) => Promise<Extent>}
+ */
+export async function extentOf(layout, series) {
+  const timesOf = async (/** @type {Range} */ range, most = 1, order = "DESC") => (await readingsOf(layout, series, [], range, most, order)).times;
+  const times = await timesOf({ ...always, to: Date.now() + day }, readingsMost),
+    newest = Math.max(...times);
+  return { first: Math.min(...(await timesOf(always, 1, "ASC"))), last: Math.max(...(await timesOf(always))), newest, recent: newest - times[0] || 0, pace: paceOf(times) };
+}
+
+/**
  * Sorts buckets by time, and joins the parts of one that lie in several partitions.
  * @param {Point[]} points
  */
@@ -228,6 +234,20 @@ function joined(points) {
 }
 
 /**
+ * An aggregate of a column in CQL. CQL's mean and sum have their column's type, so integers would be rounded or wrap around. A cast is easy
+ * to read, but keeps the node off its column blocks. The truncated mean and its remainder do not, and are exact even if the sum wraps.
+ * @type {(aggregate: string, column: { name: string, type: string }, isForReading?: boolean) => string}
+ */
+export function callOf(aggregate, { name, type }, isForReading = false) {
+  const value = type === "boolean" ? `blob_as_tinyint(boolean_as_blob(${quoted(name)}))` : quoted(name);
+  if (!/^(avg|sum)$/.test(aggregate) || /^(float|double)$/.test(type)) return `${aggregate}(${value}${aggregate === "percentile" ? ", 95" : ""})`;
+  if (isForReading || !/^(big)?int$/.test(type)) return `${aggregate}(cast(${value} AS double))`;
+  const count = `cast(count(${value}) AS double)`,
+    remainder = `(sum(${value}) - avg(${value}) * cast(count(${value}) AS ${type}))`;
+  return aggregate === "avg" ? `avg(${value}) + ${remainder} / ${count}` : `avg(${value}) * ${count} + ${remainder}`;
+}
+
+/**
  * Yields pages of rows: the bucket's time, then four figures for each column. The page size follows the time that the last page took.
  * @param {Layout} layout
  * @param {Series} series
@@ -240,9 +260,8 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
   const { where, slices } = slicesOf(layout, series, range, rollup && "timestamp"),
     bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`;
   const figures = fields.flatMap(columnsOf).map(({ name, type }) => {
-    const number = type === "boolean" ? `blob_as_tinyint(boolean_as_blob(${quoted(name)}))` : quoted(name);
-    const [mean, low, high] = ["_avg", "_min", "_max"].map((suffix) => (rollup ? quoted(name + suffix) : number));
-    return `avg(${rollup || /^(float|double)$/.test(type) ? mean : `cast(${mean} AS double)`}), min(${low}), max(${high}), count(${mean})`;
+    const calls = ["avg", "min", "max"].map((aggregate) => callOf(aggregate, rollup ? { name: `${name}_${aggregate}`, type: "double" } : { name, type }));
+    return `${calls.join(", ")}, count(${quoted(rollup ? `${name}_avg` : name)})`;
   });
   const key = layout.table.columns.slice(0, layout.table.columns.indexOf(layout.time));
   const text = `SELECT ${bucket}, ${figures.join(", ")} FROM ${tableOf(layout, rollup?.table)} WHERE ${where} GROUP BY ${list(key)}, ${bucket}`;

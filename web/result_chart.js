@@ -8,7 +8,8 @@ import { many } from "./words.js";
 
 /**
  * @typedef {import("./plot.js").Line} Line
- * @typedef {{ columns: { name: string, type: string }[], rows: string[][], page_state: string | null }} Result
+ * @typedef {{ columns: { name: string, type: string }[], rows: string[][], page_state: string | null, all?: string[][], labels?: number, isCut?: boolean }} Result
+ *   A result of InfluxQL has `all` its rows, whose first `labels` columns name the series.
  */
 
 const rowsPerStep = 10000,
@@ -24,9 +25,10 @@ function timeOfUuid(uuid) {
 /**
  * @param {Result["columns"]} columns
  * @param {string[][]} rows
- * @returns {Line[]} none without a time and a number
+ * @param {{ labels?: number, hasWindows?: boolean }} known among windows, a null is a gap
+ * @returns {(Line & import("./plot.js").Range)[]} none without a time and a number
  */
-export function linesOf(columns, rows) {
+export function linesOf(columns, rows, known = {}) {
   const indexes = columns.map((_, i) => i),
     time = ["timestamp", "timeuuid", "date"].map((type) => columns.findIndex((column) => column.type === type)).find((i) => i >= 0);
   if (time === undefined) return [];
@@ -34,9 +36,8 @@ export function linesOf(columns, rows) {
   const nameOf = (/** @type {string[]} */ row, /** @type {number[]} */ some) => some.map((i) => row[i]).join(" / ");
   const distinct = (/** @type {number[]} */ some) => new Set(rows.map((row) => nameOf(row, some))).size;
   // A column names a series only if it tells rows of the same time apart, or repeats like a name and precedes the time.
-  /** @type {number[]} */
-  const labels = [];
-  for (const i of indexes) {
+  const labels = indexes.slice(0, known.labels ?? 0);
+  for (const i of indexes.slice(labels.length)) {
     const isKey = i < time && (!isNumber(columns[i].type) || /int$/.test(columns[i].type)) && distinct([i]) * 2 <= rows.length;
     const canName = /^(ascii|text|uuid|inet|boolean)$/.test(columns[i].type) || (isKey && i === 0 && columns.filter(({ type }) => isNumber(type)).length > 1);
     if (canName && ((isKey && distinct([...labels, i]) > distinct(labels)) || (isKey && labels.length === 0) || distinct([time, ...labels, i]) > distinct([time, ...labels]))) labels.push(i);
@@ -48,11 +49,15 @@ export function linesOf(columns, rows) {
   const lines = new Map();
   for (const row of rows)
     for (const i of numbers) {
-      const name = [nameOf(row, labels), numbers.length > 1 || labels.length === 0 ? columns[i].name : ""].filter(Boolean).join(": ");
-      for (const point of pointOf(timeOf(row), row[i])) (lines.get(name) ?? lines.set(name, { name, points: [] }).get(name))?.points.push(point);
+      const name = [nameOf(row, labels), numbers.length > 1 ? columns[i].name : ""].filter(Boolean).join(": ") || columns[i].name;
+      const gap = known.hasWindows && row[i] === null ? pointOf(timeOf(row), "0").map((point) => ({ ...point, count: 0 })) : [];
+      for (const point of [...gap, ...pointOf(timeOf(row), row[i])]) (lines.get(name) ?? lines.set(name, { name, points: [] }).get(name))?.points.push(point);
     }
-  for (const line of lines.values()) line.points.sort((a, b) => a.at - b.at);
-  return [...lines.values()];
+  return [...lines.values()].map(({ name, points }) => {
+    points.sort((a, b) => a.at - b.at);
+    const filled = points.flatMap((point, i) => (point.count === 0 ? [] : [{ ...point, followsGap: points[i - 1]?.count === 0 }]));
+    return { name, points: filled, from: points[0].at, to: points[points.length - 1].at };
+  });
 }
 
 /**
@@ -61,9 +66,10 @@ export function linesOf(columns, rows) {
  * @returns {{ isSeries: boolean, open: () => HTMLElement } | null} `isSeries`: the chart says more than the rows
  */
 export function resultChart(result, request) {
-  const rows = [...result.rows];
-  let lines = linesOf(result.columns, rows),
-    state = result.page_state,
+  const rows = [...(result.all ?? result.rows)],
+    known = { labels: result.labels, hasWindows: /\bgroup\s+by\b[^]*\b(time|floor)\s*\(/i.test(request.text) };
+  let lines = linesOf(result.columns, rows, known),
+    state = result.all ? null : result.page_state,
     isOpened = false;
   if (lines.length === 0) return null;
   const chart = plot("Chart of the result", show),
@@ -73,10 +79,10 @@ export function resultChart(result, request) {
   /** @param {import("./plot.js").Range | null} zoom */
   function show(zoom) {
     const shown = lines.slice(0, linesMost);
-    chart.show(shown, zoom ?? { from: Math.min(...shown.map(({ points }) => points[0].at)), to: Math.max(...shown.map(({ points }) => points[points.length - 1].at)) });
+    chart.show(shown, zoom ?? { from: Math.min(...shown.map(({ from }) => from)), to: Math.max(...shown.map(({ to }) => to)) });
     const omitted = lines.length > linesMost ? ` Of their ${lines.length} lines, the first ${linesMost} are shown.` : "";
     const advice = state ? " For a long range, select averages with `GROUP BY` and `floor`." : "";
-    note.replaceChildren(...prose(`The chart has ${state ? "the first" : "all"} ${many(rows.length, "row")}.${omitted}${advice}`));
+    note.replaceChildren(...prose(`The chart has ${state || result.isCut ? "the first" : "all"} ${many(rows.length, "row")}.${omitted}${advice}`));
     more.hidden = !state || rows.length >= rowsMost;
   }
 
@@ -92,14 +98,14 @@ export function resultChart(result, request) {
       }
     } finally {
       more.disabled = false;
-      lines = linesOf(result.columns, rows);
+      lines = linesOf(result.columns, rows, known);
       show(null);
     }
   }
 
   const element = h("div", {}, chart.element, h("div", { class: "tools" }, note, more));
   return {
-    isSeries: lines[0].points.length >= seriesPointsLeast,
+    isSeries: lines.slice(0, linesMost).some(({ points }) => points.length >= seriesPointsLeast),
     open() {
       if (isOpened) return element;
       isOpened = true;

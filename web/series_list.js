@@ -1,8 +1,9 @@
 // The series of a table of readings, each with its latest value and a sparkline. Only the series on the page are read, a few each second.
 import { button, h, link, prose, say } from "./elements.js";
 import { linesMost, sparkline } from "./plot.js";
-import { always, isSilent, listSeries, nameOf, paceOf, readingsOf } from "./readings.js";
+import { always, listSeries, nameOf, readingsOf } from "./readings.js";
 import { day, timeText, valueText } from "./scales.js";
+import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { ago, many, number } from "./words.js";
 
 /**
@@ -11,7 +12,7 @@ import { ago, many, number } from "./words.js";
  */
 
 const pageSize = 25,
-  sparkReadings = 60,
+  sparkReadings = paceReadings,
   rowsPerTick = 3,
   listEvery = 10, // seconds, while the list is short
   listShort = 1000;
@@ -23,9 +24,10 @@ export const breakable = (name) => name.split(/(?<=,)/).map((tag, i) => [i > 0 &
  * @param {Layout} layout
  * @param {Series[]} chosen
  * @param {string[]} fields
+ * @param {Partial<import("./chart_options.js").Options>} options
  */
-export const chartPath = ({ table }, chosen, fields) =>
-  "chart/" + encodeURIComponent(JSON.stringify([table.keyspace, table.table, chosen.map((series) => series.key), fields]));
+export const chartPath = ({ table }, chosen, fields, options = {}) =>
+  "chart/" + encodeURIComponent(JSON.stringify([table.keyspace, table.table, chosen.map((series) => series.key), fields, options]));
 
 /** @param {Layout} layout */
 export async function seriesList(layout) {
@@ -44,6 +46,7 @@ export async function seriesList(layout) {
     search = h("input", { type: "search", id: "search", placeholder: "Find a series", "aria-label": "Find a series", oninput: () => show(0) }),
     fields = h("select", { "aria-label": "Column", hidden: layout.fields.length === 1 }, layout.fields.map(({ name }) => h("option", {}, name))),
     compare = button("", () => (location.hash = "#/" + chartPath(layout, [...chosen.values()], [field.name])), "main"),
+    grouped = button("Chart by tag", () => (location.hash = "#/" + chartPath(layout, [], [field.name]))),
     previous = button("Previous", () => show(first - pageSize)),
     next = button("Next", () => show(first + pageSize));
   fields.addEventListener("change", () => {
@@ -71,12 +74,18 @@ export async function seriesList(layout) {
       showChosen();
     });
     async function fill() {
-      const [points] = (await readingsOf(layout, series, [field], always, sparkReadings)).points,
+      const { times: all, points: [points] } = await readingsOf(layout, series, [field], always, sparkReadings);
+      const times = points.length > 1 ? points.map(({ at }) => at) : all,
+        silence = silenceOf({ newest: Math.max(...times), pace: paceOf(times) }, Date.now()),
         last = points.at(-1),
         isRecent = last && Date.now() - last.at < day && Date.now() - last.at > -5000;
-      spark.classList.toggle("silent", last !== undefined && isSilent(last.at, paceOf(points.map(({ at }) => at))));
-      spark.replaceChildren(sparkline(points));
-      latest.replaceChildren(h("b", {}, last ? textOf(last.value) : "none"), h("small", {}, last && (isRecent ? ago(last.at) : timeText(last.at, day))));
+      spark.classList.toggle("silent", silence !== "");
+      spark.replaceChildren(sparkline(points, silence ? Date.now() : -Infinity));
+      latest.replaceChildren(
+        h("b", { class: silence && "quiet" }, last ? textOf(last.value) : "none"),
+        h("small", {}, last && (isRecent ? !silence && ago(last.at) : timeText(last.at, day))),
+        h("small", { class: "silence" }, silence),
+      );
     }
     const name = h("th", { scope: "row" }, link(path, {}, breakable(nameOf(series))));
     return { element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest), fill };
@@ -105,6 +114,7 @@ export async function seriesList(layout) {
     body.replaceChildren(...(made.length > 0 ? made.map((row) => row.element) : [h("tr", {}, h("td", { colspan: 4, class: "nothing" }, say(nothing)))]));
     const page = found.length > pageSize ? `${number(from + 1)} to ${number(from + made.length)} of ` : "";
     count.textContent = page + many(found.length, "series", "series") + (known.isComplete ? "" : ". The table has more: type a full name to find one.");
+    grouped.hidden = known.all.length < 2;
     previous.hidden = from === 0;
     next.hidden = from + pageSize >= found.length;
     fill(made);
@@ -134,7 +144,7 @@ export async function seriesList(layout) {
   const element = h(
     "div",
     {},
-    h("div", { class: "tools" }, search, fields, count, compare),
+    h("div", { class: "tools" }, search, fields, grouped, count, compare),
     failure,
     h("table", { class: "list series" }, h("caption", { class: "hidden" }, "Series"), h("thead", {}, head), body),
     h("div", { class: "actions below" }, previous, next),

@@ -1,18 +1,23 @@
-// The live chart of some series of a table. Its address names the table, the series and the columns.
+// The live chart of some series of a table, or of its groups. Its address names the table, the series, the columns and the options.
 //
-// A preset range ends at the present, or at the newest reading if that is older than the range, and follows new readings. Zooming stops that.
+// A preset range ends at the present, so that silence shows, and follows new readings. Zooming stops that.
+import { aggregates, aggregateStatement, extentOfGroup, filtersOf, listGroups, loadWindows, tagsOf, windowFor } from "./aggregates.js";
+import { chartOptions } from "./chart_options.js";
+import { literal } from "./cql.js";
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { ask } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
-import { always, columnsOf, isSilent, layoutOf, listSeries, load, nameOf, paceOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
+import { always, columnsOf, extentOf, layoutOf, listSeries, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
 import { tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
+import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { quoted, span as spanText } from "./words.js";
 
 /**
  * @typedef {import("./plot.js").Range} Range
+ * @typedef {import("./readings.js").Extent} Extent
  * @typedef {import("./readings.js").Layout} Layout
  * @typedef {import("./readings.js").Loaded} Loaded
  * @typedef {import("./readings.js").Series} Series
@@ -28,34 +33,22 @@ const presets = [
   [365 * day, "1 y"],
   [Infinity, "All"],
 ];
+const archiveAge = 30 * day; // readings that stopped longer ago open at their end
 
-/**
- * The times of the first and the last reading, and of the newest one that is plausible: a reading from a wrong clock must not pull a live
- * chart into the future. `recent` is the time that the newest readings cover.
- * @param {Layout} layout
- * @param {Series[]} chosen
- */
-async function extentOf(layout, chosen) {
-  const extent = { first: Infinity, last: -Infinity, newest: -Infinity, recent: 0, pace: 0 };
-  for (const series of chosen) {
-    const timesOf = async (/** @type {Range} */ range, most = 1, order = "DESC") => (await readingsOf(layout, series, [], range, most, order)).times;
-    const recent = await timesOf({ ...always, to: Date.now() + day }, readingsMost);
-    extent.first = Math.min(extent.first, ...(await timesOf(always, 1, "ASC")));
-    extent.last = Math.max(extent.last, ...(await timesOf(always)));
-    extent.newest = Math.max(extent.newest, ...recent);
-    extent.pace = Math.max(extent.pace, paceOf(recent));
-    if (recent.length > 0) extent.recent = Math.max(extent.recent, recent[recent.length - 1] - recent[0]);
-  }
-  return extent;
+/** @type {(extents: Extent[]) => Extent} */
+function unionOf(extents) {
+  const most = (/** @type {keyof Extent} */ name, least = -Infinity) => Math.max(least, ...extents.map((extent) => extent[name]));
+  return { first: Math.min(...extents.map(({ first }) => first)), last: most("last"), newest: most("newest"), recent: most("recent", 0), pace: most("pace", 0) };
 }
 
 /**
  * The shortest preset that has the newest readings, or all readings if they would not fill it.
- * @param {{ first: number, last: number, recent: number }} extent
+ * @param {Extent} extent
+ * @param {number} end
  */
-function firstSpan({ first, last, recent }) {
-  const [span] = presets.find(([length]) => length >= recent) ?? presets[0];
-  return span > presets[0][0] && last - first < span ? Infinity : span;
+function firstSpan({ first, last, newest, recent }, end) {
+  const [span] = presets.find(([length]) => length >= recent + end - newest) ?? presets[0];
+  return span > presets[0][0] && Math.max(last, end) - first < span ? Infinity : span;
 }
 
 /**
@@ -65,7 +58,6 @@ function firstSpan({ first, last, recent }) {
  * @param {Range} range
  */
 function statementFor({ table, names, day: dayColumn, time }, series, fields, { from, to }) {
-  const literal = (/** @type {string} */ text, type = "text") => (/^(ascii|text|date|time|timestamp|inet)$/.test(type) ? `'${text.replaceAll("'", "''")}'` : text);
   const bound = (/** @type {number} */ at) => (time.type === "timeuuid" ? "minTimeuuid(%)" : "%").replace("%", literal(new Date(at).toISOString()));
   const conditions = [
     ...names.map(({ name, type }, i) => `${quoted(name)} = ${literal(series.key[i], type)}`),
@@ -89,8 +81,8 @@ async function originalNames(keyspace, name) {
 
 /** @param {string} path */
 export async function seriesView(path) {
-  /** @type {[string, string, string[][], string[]]} */
-  const [keyspace, name, keys, fieldNames] = JSON.parse(path);
+  /** @type {[string, string, string[][], string[], object?]} */
+  const [keyspace, name, keys, fieldNames, wanted] = JSON.parse(path);
   const tables = await tablesNamed(keyspace, [name]),
     table = tables.get(`${quoted(keyspace)}.${quoted(name)}`),
     found = table && layoutOf(table);
@@ -98,16 +90,26 @@ export async function seriesView(path) {
   /** @type {Layout} */
   const layout = found;
   const original = await originalNames(keyspace, name);
-  const listed = layout.day ? (await listSeries(layout)).all : [];
+  const listed = layout.day && keys.length > 0 ? (await listSeries(layout)).all : [];
   const chosen = keys.slice(0, linesMost).map((key) => listed.find((series) => JSON.stringify(series.key) === JSON.stringify(key)) ?? { key, days: [] });
-  const fieldsMost = Math.floor(linesMost / chosen.length),
-    named = layout.fields.filter((field) => fieldNames.includes(field.name)),
-    extent = await extentOf(layout, chosen);
-  let fields = (named.length > 0 ? named : layout.fields).slice(0, named.length > 0 ? fieldsMost : 1),
-    span = firstSpan(extent),
+  const controls = chartOptions(layout, chosen.length > 0, wanted ?? {}, restart),
+    { options } = controls,
+    zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const isGrouped = () => options.by !== null,
+    isAggregated = () => isGrouped() || options.aggregate !== "avg" || options.window > 0,
+    tagOf = () => tagsOf(layout).find((column) => column.name === options.by),
+    fieldsMost = () => (isGrouped() ? 1 : Math.floor(linesMost / chosen.length)),
+    named = layout.fields.filter((field) => fieldNames.includes(field.name));
+  let fields = named.length > 0 ? named.slice(0, fieldsMost()) : [layout.fields[0]],
+    span = 0, // until the extent is known
     turn = 0, // of loading: an earlier one stops
     isBusy = false,
-    updatedAt = 0;
+    updatedAt = 0,
+    checkedAt = 0, // for new readings
+    took = 0,
+    groupCount = 0;
+  /** @type {{ name: string, value: string | null, extent: Extent }[]} the chosen series, or the groups on this page */
+  let subjects = [];
   /** @type {Range | null} */
   let zoomed = null;
   /** @type {Loaded[]} */
@@ -115,37 +117,68 @@ export async function seriesView(path) {
 
   const chart = plot(`Chart of ${keyspace}.${name}`, (range) => show(span, range)),
     state = h("p", { class: "chart-state", role: "status" }),
-    plotted = h("span", {}),
+    headline = h("h1", {}),
+    atLast = h("input", { type: "checkbox", onchange: () => void show(firstSpan(extent(), end()), null) }),
+    ending = h("label", { hidden: true }, atLast, " End at the last reading"),
     note = h("p", { class: "quiet chart-note" }),
     failure = h("p", { class: "failed", role: "alert", hidden: true }),
     ranges = choice("range", "Time range", presets, span, (length) => show(length, null));
 
+  const extent = () => unionOf(subjects.map((subject) => subject.extent));
+  /** @returns {number} */
+  function end() {
+    const { newest } = extent();
+    return atLast.checked && Number.isFinite(newest) ? newest : Math.max(Date.now(), newest);
+  }
+
   /** @returns {Range} */
   function range() {
-    const now = Date.now(),
-      newest = Number.isFinite(extent.newest) ? extent.newest : Number.isFinite(extent.last) ? extent.last : now;
-    if (zoomed) return zoomed;
-    if (span === Infinity) return { from: Math.min(extent.first, newest), to: Math.max(extent.last, newest) };
-    const to = now - newest < span / 2 ? Math.max(now, newest) : newest;
-    return { from: to - span, to };
+    const { first, last } = extent(),
+      to = end();
+    return zoomed ?? (span === Infinity ? { from: Math.min(first, to), to: Math.max(last, to) } : { from: to - span, to });
+  }
+
+  function title() {
+    if (isGrouped()) return `${fields[0].name} ${options.by ? `by ${options.by}` : "of all series"}`;
+    if (chosen.length === 1) return nameOf(chosen[0]);
+    return `${chosen.length} series of ${layout.fields.length > 1 ? `${original[1]}: ` : ""}${fields.map((field) => field.name).join(", ")}`;
+  }
+
+  function explanation() {
+    const { interval, rollup } = loaded.find((one) => one?.interval > 0) ?? { interval: 0 };
+    const each = `the ${aggregates.get(options.aggregate)?.toLowerCase()} of ${interval < second ? `${interval} ms` : spanText(interval)}`;
+    const sentences = [
+      loaded.length > 0 && `Each point is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
+      options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
+      isGrouped() && `A line covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
+      options.aggregate === "increase" && `A drop counts as a reset to zero${layout.day ? `, and the step from one ${layout.day.name} to the next is left out` : ""}.`,
+      fields.some(({ type }) => type === "boolean") && "True is 1 and false is 0.",
+      rollup && `Older points come from the roll-up ${rollup}.`,
+      `Times are in ${zone}.`,
+    ];
+    return sentences.filter(Boolean).join(" ");
   }
 
   /** @param {string} [activity] */
   function draw(activity) {
-    const nameFor = (/** @type {Series} */ series, /** @type {string} */ field) =>
-      chosen.length === 1 ? field : fields.length === 1 ? nameOf(series) : `${nameOf(series)}: ${field}`;
-    const lines = chosen.flatMap((series, i) => fields.map((field, k) => ({ name: nameFor(series, field.name), points: loaded[i]?.points[k] ?? [] })));
-    chart.show(lines, range(), activity ?? "No readings in this range.");
-    const last = Number.isFinite(extent.newest) ? `Last reading ${timeText(extent.newest, day)}` : "No current readings";
-    const text = activity ?? (zoomed ? "Zoomed" : isSilent(extent.newest, extent.pace) ? last : "Live");
-    plotted.replaceChildren(say(chosen.length > 1 && layout.fields.length > 1 ? `: ${fields.map((field) => field.name).join(", ")}` : ""));
+    const nameFor = (/** @type {string} */ subject, /** @type {string} */ field) =>
+      chosen.length === 1 && !isGrouped() ? field : fields.length === 1 ? subject : `${subject}: ${field}`;
+    // While requests fail, the page does not know whether a series is silent.
+    const silences = subjects.map((subject) => (failure.hidden ? silenceOf(subject.extent, checkedAt) : "")),
+      silent = silences.filter(Boolean).length;
+    const lines = subjects.flatMap((subject, i) =>
+      fields.map((field, k) => ({ name: nameFor(subject.name, field.name), points: loaded[i]?.points[k] ?? [], silence: silences[i], pace: subject.extent.pace, interval: loaded[i]?.interval })),
+    );
+    const { from, to } = range(),
+      { newest } = extent();
+    const starts = isAggregated() && !activity ? lines.map(({ points }) => points[0]?.at ?? from) : []; // the first window begins before the range
+    chart.show(lines, { from: Math.min(from, ...starts), to }, activity);
+    const health = silent === subjects.length ? `Last reading ${timeText(newest, day)}` : silent > 0 ? `Live, ${silent} silent` : "Live";
+    const text = activity ?? (zoomed ? "Zoomed" : Number.isFinite(newest) ? health : "No current readings");
     if (state.textContent !== text) state.textContent = text;
-    state.classList.toggle("is-live", text === "Live");
-    const { interval, rollup } = loaded.find((one) => one?.interval > 0) ?? { interval: 0 };
-    const each = interval < second ? `${interval} ms` : spanText(interval);
-    const detail = interval > 0 ? `Each point is the mean of ${each}, and the band spans its minimum and maximum.` : "Each point is one reading.";
-    const states = fields.some(({ type }) => type === "boolean") ? " True is 1 and false is 0." : "";
-    note.replaceChildren(say(`${detail}${states}${rollup ? ` Older points come from the roll-up ${rollup}.` : ""} Times are in ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`));
+    state.classList.toggle("is-live", text.startsWith("Live"));
+    ending.hidden = !atLast.checked && (silent === 0 || silent < subjects.length);
+    note.replaceChildren(say(explanation()));
   }
 
   /**
@@ -153,19 +186,75 @@ export async function seriesView(path) {
    * @param {(isWanted: () => boolean) => Promise<void>} work
    */
   async function run(work) {
-    const mine = ++turn;
+    const mine = ++turn,
+      started = Date.now();
     isBusy = true;
     const error = await work(() => mine === turn && element.isConnected).then(() => "", (/** @type {Error} */ thrown) => thrown.message);
     if (mine !== turn) return;
     isBusy = false;
     updatedAt = Date.now();
+    took = updatedAt - started;
     failure.hidden = !error;
     failure.replaceChildren(...prose(error));
     draw(error ? "Not updating" : undefined);
   }
 
+  /**
+   * Finds the lines, and when each had its last reading.
+   * @param {() => boolean} isWanted
+   */
+  async function loadSubjects(isWanted) {
+    const now = Date.now(),
+      groups = isGrouped() ? await listGroups(layout, tagOf()) : [],
+      fresh = [];
+    if (!isWanted()) return;
+    for (const group of controls.pageOf(groups))
+      fresh.push({ ...group, extent: await extentOfGroup(layout, group, subjects.find(({ value }) => value === group.value)?.extent) });
+    for (const [i, series] of isGrouped() ? [] : chosen.entries()) {
+      const known = subjects[i]?.extent ?? (await extentOf(layout, series)),
+        { times } = await readingsOf(layout, series, [], { ...always, to: now + day }, paceReadings);
+      fresh.push({ name: nameOf(series), value: null, extent: { ...known, first: Math.min(known.first, ...times), newest: Math.max(...times), pace: paceOf(times) } });
+    }
+    if (!isWanted()) return;
+    if (fresh.some(({ value }, i) => value !== subjects[i]?.value)) loaded = [];
+    subjects = fresh;
+    groupCount = groups.length;
+    if (checkedAt === 0) atLast.checked = Number.isFinite(extent().newest) && now - extent().newest > archiveAge;
+    checkedAt = now;
+    span ||= firstSpan(extent(), end());
+    markRange();
+  }
+
+  /**
+   * One question for each series, or one for all groups. They reach beyond the range, so that the outer windows are whole and an increase
+   * has the reading before.
+   * @returns {import("./aggregates.js").Question[]}
+   */
+  function questions() {
+    const { from, to } = range(),
+      { pace } = extent(),
+      interval = windowFor({ from, to }, options.window, pace),
+      tag = tagOf();
+    const common = { fields, aggregate: options.aggregate, interval, zone, range: { from: from - 2 * interval - Math.min(3 * pace, to - from), to: to + 2 * interval } };
+    if (!isGrouped()) return chosen.map((series) => ({ ...common, filters: filtersOf(layout, series, common.range) }));
+    const values = subjects.flatMap(({ value }) => value ?? []); // no condition selects a missing tag
+    return [{ ...common, tag, filters: tag && groupCount > linesMost && values.length === subjects.length ? [[tag, values]] : [] }];
+  }
+
+  /** @param {() => boolean} isWanted */
+  async function loadAggregates(isWanted) {
+    const shown = range(),
+      values = isGrouped() ? subjects.map(({ value }) => value) : [null],
+      fresh = [];
+    for (const question of questions()) if (isWanted()) fresh.push(...(await loadWindows(layout, question, values, shown)));
+    if (isWanted()) loaded = fresh;
+  }
+
   /** @param {() => boolean} isWanted */
   async function loadAll(isWanted) {
+    await loadSubjects(isWanted);
+    if (!isWanted()) return;
+    if (isAggregated()) return loadAggregates(isWanted);
     const { from, to } = range(),
       rollups = await rollupsOf(layout, fields);
     for (const [i, series] of chosen.entries())
@@ -181,21 +270,21 @@ export async function seriesView(path) {
    * @param {() => boolean} isWanted
    */
   async function loadNews(isWanted) {
+    await loadSubjects(isWanted);
     for (const [i, series] of chosen.entries()) {
-      const { times } = await readingsOf(layout, series, [], { ...always, to: Date.now() + day }, 1);
-      if (!isWanted() || times.length === 0) continue;
-      extent.newest = Math.max(extent.newest, times[0]);
-      extent.first = Math.min(extent.first, times[0]);
+      if (!isWanted() || !Number.isFinite(subjects[i].extent.newest)) continue;
       const known = loaded[i],
         { from } = range(),
         since = Math.max(from, ...known.points.map((points) => points.at(-1)?.at ?? from));
       let news = known;
-      for await (news of load(layout, series, fields, { from: since, to: Math.max(since, times[0]) + 1 }, { interval: known.interval })) if (!isWanted()) return;
+      for await (news of load(layout, series, fields, { from: since, to: Math.max(since, subjects[i].extent.newest) + 1 }, { interval: known.interval })) if (!isWanted()) return;
       if (news.interval !== known.interval || known.points.some((points) => points.length > 2 * readingsMost)) return loadAll(isWanted);
       if (news === known) continue;
       known.points = known.points.map((points, k) => [...points.filter(({ at }) => at >= from && at < (news.points[k][0]?.at ?? Infinity)), ...news.points[k]]);
     }
   }
+
+  const markRange = () => ranges.querySelectorAll("input").forEach((input, i) => (input.checked = !zoomed && presets[i][0] === span));
 
   /**
    * @param {number} length
@@ -204,46 +293,64 @@ export async function seriesView(path) {
   function show(length, zoom) {
     span = length;
     zoomed = zoom;
-    ranges.querySelectorAll("input").forEach((input, i) => (input.checked = !zoom && presets[i][0] === span));
+    markRange();
+    headline.replaceChildren(h("span", {}, breakable(title())));
     draw("Loading…");
     return run(loadAll);
   }
 
-  const marks = layout.fields.map((field) => h("input", { type: "checkbox", checked: fields.includes(field), onchange: chooseFields }));
-  const limitMarks = () => marks.forEach((mark) => (mark.disabled = !mark.checked && fields.length >= fieldsMost && fieldsMost > 1));
-  /** @param {Event} event */
-  function chooseFields({ target }) {
-    if (fieldsMost === 1 || !marks.some((mark) => mark.checked)) for (const mark of marks) mark.checked = mark === target;
+  const marks = layout.fields.map((_, i) => h("input", { type: "checkbox", onchange: () => chooseField(i) }));
+  function markFields() {
+    marks.forEach((mark, i) => {
+      mark.checked = fields.includes(layout.fields[i]);
+      mark.disabled = !mark.checked && fields.length >= fieldsMost() && fieldsMost() > 1;
+    });
+  }
+  /** @param {number} changed */
+  function chooseField(changed) {
     fields = layout.fields.filter((_, i) => marks[i].checked);
+    if (fieldsMost() === 1 || fields.length === 0) fields = [layout.fields[changed]];
+    restart();
+  }
+  function restart() {
+    fields = fields.slice(0, fieldsMost());
+    subjects = [];
     loaded = [];
-    limitMarks();
-    history.replaceState(null, "", "#/" + chartPath(layout, chosen, fields.map((field) => field.name)));
+    markFields();
+    history.replaceState(null, "", "#/" + chartPath(layout, chosen, fields.map((field) => field.name), options));
     show(span, zoomed);
   }
-  limitMarks();
+  markFields();
 
-  const toQuery = () => openQuery(chosen.map((series) => statementFor(layout, series, fields.flatMap(columnsOf).map((column) => column.name), range())).join("\n"));
-  const title = chosen.length === 1 ? nameOf(chosen[0]) : `${chosen.length} series of ${layout.fields.length === 1 ? fields[0].name : original[1]}`;
+  function toQuery() {
+    const names = fields.flatMap(columnsOf).map((column) => column.name),
+      { from, to } = range();
+    const start = Math.min(from, ...loaded.flatMap(({ points }) => points.map((line) => line[0]?.at ?? from)));
+    const aggregated = () => questions().map((question) => aggregateStatement(layout, { ...question, range: { from: start, to: to + 1 } }));
+    openQuery((isAggregated() ? aggregated() : chosen.map((series) => statementFor(layout, series, names, { from, to }))).join("\n"));
+  }
   const columns = h("fieldset", { class: "columns" }, h("legend", { class: "hidden" }, "Columns"), layout.fields.map((field, i) => h("label", {}, marks[i], say(field.name))));
   const element = h(
     "div",
     {},
     link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(original.join("."))),
-    h("header", { class: "chart-heading" }, h("h1", {}, breakable(title), plotted), state, button("Query", toQuery)),
-    h("div", { class: "tools" }, ranges),
+    h("header", { class: "chart-heading" }, headline, state, button("Query", toQuery)),
+    h("div", { class: "tools" }, ranges, ending),
     failure,
     chart.element,
+    controls.element,
     layout.fields.length > 1 && columns,
     note,
   );
   return {
     element,
-    title,
+    title: title(),
     arrived: () => show(span, null),
     tick() {
-      const pause = Math.min(minute, Math.max(second, ...loaded.map(({ interval }) => interval / 20)));
+      // Aggregates are read whole each time, so they rest in proportion to their cost.
+      const pause = Math.max(Math.min(minute, Math.max(second, ...loaded.map(({ interval }) => interval / 20))), isAggregated() ? 10 * took : 0);
       if (isBusy || zoomed || Date.now() - updatedAt < pause * (failure.hidden ? 1 : 5)) return;
-      run(failure.hidden && loaded.length === chosen.length ? loadNews : loadAll);
+      run(failure.hidden && !isAggregated() && loaded.length === chosen.length ? loadNews : loadAll);
     },
   };
 }

@@ -6,6 +6,8 @@ import "./words.mjs";
 import "./api.mjs";
 import "./scripts.mjs";
 import "./charts.mjs";
+import "./aggregates.mjs";
+import "./influxql.mjs";
 import "./forms.mjs";
 import "./imports.mjs";
 import "./inputs.mjs";
