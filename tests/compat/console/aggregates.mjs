@@ -50,7 +50,7 @@ test("A silent series says so in the list and the legend, on an axis that runs t
   await page.getByRole("row", { name: /freezer.*silent for 2 h/ }).getByRole("link").click();
   same(await legend(page, ".silence"), ["silent for 2 h"]);
   const trace = page.locator(".canvas .trace"),
-    width = async () => (await trace.boundingBox()).width;
+    width = () => page.evaluate(() => document.querySelector(".canvas .trace").getBBox().width);
   same([(await trace.getAttribute("d")).match(/M/g).length, (await width()) < 180], [2, true]);
   await inspect(page, "silent-phone");
   await page.getByLabel("End at the last reading").press("Space");

@@ -1,7 +1,7 @@
 // InfluxQL in the Query view.
 import { readFileSync } from "node:fs";
 import { base, must, open, same, test } from "./browser.mjs";
-import { inspect } from "./nodes.mjs";
+import { inspect, until } from "./nodes.mjs";
 import { statements, tokens } from "./web/cql.js";
 import { identifier, influxql } from "./web/influxql.js";
 import { readResult } from "./web/influxql_client.js";
@@ -52,8 +52,7 @@ test("The Query view runs InfluxQL in a chosen database, with a chart, a file, e
   await page.getByText("4 statements: 2 done, 1 failed, 1 not run").waitFor();
   same([await page.getByRole("gridcell").allTextContents(), await page.locator(".editor .wrong").textContent()], [["air quality", "room"], "FORM"]);
   await page.getByRole("alert").filter({ hasText: "line 2, char 12" }).waitFor();
-  await pad.fill('SELECT * FROM "ai');
-  await page.getByRole("option", { name: '"air quality"' }).waitFor();
+  await until("the measurement is offered", () => pad.fill('SELECT * FROM "ai').then(() => page.getByRole("option", { name: '"air quality"' }).count()));
 
   await page.reload();
   await pad.waitFor();

@@ -61,6 +61,8 @@ test("A new node is claimed with its code; then its page wants a login, and tell
 
     await page.goto(node + "/#/query");
     await page.getByRole("textbox", { name: "CQL" }).fill("SELECT adas_draft");
+    await page.getByRole("radio", { name: "InfluxQL" }).check();
+    await page.getByLabel("Database").selectOption("telemetry"); // so the session counts at /query
     await page.getByRole("button", { name: "Account" }).click();
     await page.getByRole("button", { name: "Log out" }).click();
     await page.getByRole("heading", { name: "Log in" }).waitFor();
