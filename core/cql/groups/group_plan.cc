@@ -177,10 +177,13 @@ Status GroupPlan::complete(const Select& select, const Restrictions& restriction
   const auto is_key = [&](const Column& column) {
     return std::ranges::find(key_columns, &column) != key_columns.end() || restrictions.is_equal(column);
   };
-  is_per_partition = !select.group_by.empty() && std::ranges::all_of(table.partition_key, is_key);
+  const bool names_partition = !select.group_by.empty() && std::ranges::all_of(table.partition_key, is_key);
+  for (const Column& column : table.partition_key)
+    if (has_steps && column.type->kind == TypeKind::date && !restrictions.is_equal(column)) day = &column;
+  is_per_partition = names_partition && day == nullptr;
   if (fill == Fill::Kind::none) return {};
   for (const ColumnUse& use : kept)
-    if (use.column != window_column && !is_key(*use.column) && !(is_per_partition && is_tag(*use.column)))
+    if (use.column != window_column && !is_key(*use.column) && !(names_partition && is_tag(*use.column)))
       return invalid("FILL has no value for the column " + use.column->name +
                      ": add it to GROUP BY, or put it in an aggregate such as last()");
   if (const auto& constant = select.fill->constant) {

@@ -44,6 +44,8 @@ struct GroupPlan {
   const Column* window_column = nullptr;
   const Column* time = nullptr;  // the first clustering column that is a time, or null
   std::vector<ColumnUse> kept;   // what is shown outside the aggregates, from the group's first row
+  const Column* day =
+      nullptr;  // a date in the partition key, if steps have to cross from one of its partitions to the next
   bool is_per_partition = false;
   bool has_only_tags = true;  // as `keys`, so a partition has one line
   bool has_steps = false,

@@ -7,6 +7,7 @@ namespace ringlet::cql {
 namespace {
 
 constexpr size_t kGroupEntryBytes = 160, kAggregateStateBytes = 96;  // with the allocator's share
+constexpr size_t kDateBytes = 4;
 
 }  // namespace
 
@@ -42,12 +43,15 @@ bool GroupTable::is_complete_before(BytesView prefix) {
 }
 
 Status GroupTable::begin_partition(BytesView prefix, const RowInput& tags) {
-  series_.clear();
-  series_bytes_ = 0;
+  if (plan_.day == nullptr) {
+    series_.clear();
+    series_bytes_ = 0;
+  }
   key_ = plan_.is_per_partition ? prefix : BytesView{};
   if (plan_.has_only_tags) TRY_STATUS(plan_.append_line(tags, state_, key_));
   partition_key_bytes_ = key_.size();
   wants_more_ = (key_ >= first_key_ || first_key_.starts_with(key_)) && (!ceiling_ || key_ < *ceiling_);
+  wants_more_ |= plan_.day != nullptr;
   return {};
 }
 
@@ -67,7 +71,7 @@ Status GroupTable::find_group(const RowInput& row) {
   if (ceiling_ && key_ >= *ceiling_) {
     const bool keys_ascend =
         plan_.has_only_tags && (!plan_.window || plan_.window_column == select_.table()->clustering.data());
-    wants_more_ = !keys_ascend || plan_.has_time_weights;
+    wants_more_ = !keys_ascend || plan_.has_time_weights || plan_.day != nullptr;
     return {};
   }
   const auto [entry, is_new] = groups_.try_emplace(key_);
@@ -88,17 +92,45 @@ Status GroupTable::find_group(const RowInput& row) {
   return {};
 }
 
-// A series is the rows that agree in the primary key apart from the time.
+// A series is the rows that agree in the primary key apart from the time and the day.
 void GroupTable::find_series(const RowInput& row) {
   Bytes name;
   for (size_t i = 0; i < row.clustering().size(); ++i) {
     const Column& column = select_.table()->clustering[i];
     if (&column != plan_.time && !is_nanos(column)) ByteWriter(name).sized_bytes(row.clustering()[i]);
   }
+  if (plan_.day != nullptr) {
+    for (size_t i = 0; i < row.partition_key().size(); ++i)
+      if (i != plan_.day->position) ByteWriter(name).sized_bytes(row.partition_key()[i]);
+    const BytesView day = row.partition_key()[plan_.day->position];
+    name += day.size() == kDateBytes ? Bytes(day) : Bytes(kDateBytes, '\0');
+  }
   const auto [entry, is_new] = series_.try_emplace(std::move(name), calls_.size());
   if (is_new)
-    series_bytes_ += kGroupEntryBytes + entry->first.size() + calls_.size() * (sizeof(LastReading) + key_.size());
-  last_readings_ = &entry->second;
+    series_bytes_ += kGroupEntryBytes + entry->first.size() + calls_.size() * (sizeof(Ends) + 2 * key_.size());
+  ends_ = &entry->second;
+}
+
+// Partitions come in token order, so the steps from one day of a series to its next are added last.
+void GroupTable::end_pass() {
+  std::vector<const Reading*> before(calls_.size());
+  BytesView previous_name;
+  for (const auto& [key, all_ends] : series_) {
+    if (plan_.day == nullptr) break;
+    const BytesView name = BytesView(key).substr(0, key.size() - kDateBytes);
+    if (std::exchange(previous_name, name) != name) std::ranges::fill(before, nullptr);
+    for (size_t call = 0; call < calls_.size(); ++call) {
+      const Ends& ends = all_ends[call];
+      const Reading* const last = ends.exist ? std::exchange(before[call], &ends.last) : nullptr;
+      if (last == nullptr || last->sample.time >= ends.first.sample.time) continue;
+      key_ = ends.first.key;
+      const auto group = groups_.find(key_);
+      group_ = group != groups_.end() ? &*group : nullptr;
+      add_first_step(call, *last, ends.first.sample, ends.first.window_edge);
+    }
+  }
+  series_.clear();
+  series_bytes_ = 0;
 }
 
 Status GroupTable::add_row(const RowInput& row, BytesView position) {
@@ -137,13 +169,13 @@ Status GroupTable::add_row(const RowInput& row, BytesView position) {
 
 // An increase belongs to the group of the later reading. A value that holds belongs to its own group until its window ends, and to the
 // next reading's window from where that begins.
-void GroupTable::add_first_step(size_t call, const LastReading& last, series::Sample next) {
-  series::Sample from = *last.sample;
+void GroupTable::add_first_step(size_t call, const Reading& last, series::Sample next, series::Time window_first) {
+  series::Sample from = last.sample;
   if (calls_[call]->kind() == AggregateKind::time_weighted && last.key != key_) {
     if (const auto own = groups_.find(last.key); own != groups_.end())
-      own->second.states[call]->add_step(from, {next.time > last.window_last ? last.window_last + 1 : next.time});
+      own->second.states[call]->add_step(from, {next.time > last.window_edge ? last.window_edge + 1 : next.time});
     if (!plan_.window || line_of_key(last.key) != line_of_key(key_)) return;
-    from.time = window_.first;
+    from.time = window_first;
   }
   if (group_ != nullptr) group_->second.states[call]->add_step(from, next);
 }
@@ -152,11 +184,14 @@ void GroupTable::add_readings(size_t call, std::span<const series::Time> times, 
   if (values.empty()) return;
   const bool has_steps = takes_steps(calls_[call]->kind());
   if (has_steps) {
-    LastReading& last = (*last_readings_)[call];
-    if (last.sample) add_first_step(call, last, {times[0], values[0]});
-    last.sample = series::Sample{times.back(), values.back()};
-    last.window_last = window_.last;
-    last.key = key_;
+    Ends& ends = (*ends_)[call];
+    if (std::exchange(ends.exist, true))
+      add_first_step(call, ends.last, {times[0], values[0]}, window_.first);
+    else
+      ends.first = {{times[0], values[0]}, window_.first, key_};
+    ends.last.sample = {times.back(), values.back()};
+    ends.last.window_edge = window_.last;
+    ends.last.key = key_;
   }
   if (group_ == nullptr) return;
   AggregateState& state = *group_->second.states[call];

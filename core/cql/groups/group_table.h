@@ -28,9 +28,9 @@ class GroupTable {
   bool wants_more_of_partition() const { return wants_more_; }
   Status add_row(const RowInput& row, BytesView position);
   Status add_piece(const ScanPlan& scan, const series::Piece& piece, RowInput& tags);
-  Status add_empty_group() {
-    return find_group(state_.first.row);
-  }  // aggregates without GROUP BY give a row for no data too
+  void end_pass();
+  // Aggregates without GROUP BY give a row for no data too.
+  Status add_empty_group() { return find_group(state_.first.row); }
 
   size_t size() const { return groups_.size(); }
   size_t bytes() const { return bytes_ + series_bytes_; }
@@ -44,10 +44,14 @@ class GroupTable {
     std::vector<std::unique_ptr<AggregateState>> states;
   };
   using Groups = std::map<Bytes, Group>;
-  struct LastReading {
-    std::optional<series::Sample> sample;
-    series::Time window_last = 0;
+  struct Reading {
+    series::Sample sample;
+    series::Time window_edge = 0;  // the first time of its window for a first reading, and the last time for a last one
     Bytes key;
+  };
+  struct Ends {  // of a series within a partition
+    bool exist = false;
+    Reading first, last;
   };
 
   static size_t bytes_of(const Groups::value_type& entry);
@@ -60,7 +64,7 @@ class GroupTable {
                        uint64_t rows, const RowInput& tags);
   Status add_points(const ScanPlan& scan, const series::Piece& piece, size_t begin, size_t end, const RowInput& tags);
   void add_readings(size_t call, std::span<const series::Time> times, std::span<const series::Word> values);
-  void add_first_step(size_t call, const LastReading& last, series::Sample next);
+  void add_first_step(size_t call, const Reading& last, series::Sample next, series::Time window_first);
 
   const SelectPlan& select_;
   const GroupPlan& plan_;
@@ -79,8 +83,9 @@ class GroupTable {
   series::Window window_;
   Groups::value_type* group_ = nullptr;  // of `key_`; null if that is outside the pass
   bool wants_more_ = true;
-  std::map<Bytes, std::vector<LastReading>> series_;  // of the partition; a reading for each aggregate
-  std::vector<LastReading>* last_readings_ = nullptr;
+  // For each aggregate. It holds the series of one partition, or with GroupPlan::day those of all, whose keys then end with the date.
+  std::map<Bytes, std::vector<Ends>> series_;
+  std::vector<Ends>* ends_ = nullptr;
   std::vector<series::Time> times_;
   std::vector<series::Word> values_;
   std::vector<series::Summary> summaries_;

@@ -32,6 +32,7 @@ class GroupedSelect final : public SelectReader {
       table_.begin_pass(*from,
                         static_cast<size_t>(std::min<uint64_t>(shows_all ? rows_wanted() : INT32_MAX, INT32_MAX)) + 1);
       CO_TRY_STATUS(co_await read(ranges_from(*from)));
+      table_.end_pass();
       if (!plan_.selection().groups()) CO_TRY_STATUS(table_.add_empty_group());
       from = table_.ceiling();
       CO_TRY_STATUS(co_await drain());
@@ -119,7 +120,8 @@ class GroupedSelect final : public SelectReader {
       if (table_.bytes() + filler_.bytes() <= bytes_max / 2) return no_answer_memory();
       return answer_too_large(
           "a group exceeds the limit \"group memory\" of " + std::to_string(bytes_max >> 10) +
-          " KiB, because percentile() and median() hold all its values and FILL(linear) all windows of a gap: "
+          " KiB, because percentile() and median() hold all its values, FILL(linear) all windows of a gap, and "
+          "increase() and time_weighted_avg() the ends of each day's partition: "
           "select a shorter range of time or fewer series, or raise --memory");
     }
     return {};
