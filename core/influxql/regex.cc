@@ -18,12 +18,12 @@ std::set<std::string, std::less<>> choices_in(std::string_view pattern) {
   std::set<std::string, std::less<>> choices;
   std::string choice;
   for (size_t i = 0; i < pattern.size(); ++i) {
-    if (pattern[i] == '|' && is_list && choices.size() < kTokens.most)
+    const bool is_escaped = pattern[i] == '\\' && i + 1 < pattern.size();
+    if (is_escaped) ++i;
+    if (is_escaped == kSpecial.contains(pattern[i]) || pattern[i] == '-')
+      choice += pattern[i];
+    else if (pattern[i] == '|' && is_list && choices.size() < kTokens.most)
       choices.insert(std::exchange(choice, {}));
-    else if (!kSpecial.contains(pattern[i]))
-      choice += pattern[i];
-    else if (pattern[i] == '\\' && ++i < pattern.size() && (kSpecial.contains(pattern[i]) || pattern[i] == '-'))
-      choice += pattern[i];
     else
       return {};
   }
