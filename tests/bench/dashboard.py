@@ -3,7 +3,7 @@
 Both servers get the same readings, one every ten seconds from each of 100 fields, and write them to data files. Ringlet has one shard and
 --memory 64M. The panels use each construct about as often as public Grafana dashboards do. Each runs once to compare the answers, and then
 --rounds times alone. CPU time is the whole process's, as a mean; the response time is a median. Finally one client writes for --seconds,
-first alone and then while twenty connections repeat the panels without a pause. Different answers and failed requests fail the run.
+both alone and while twenty connections repeat the panels without a pause. Different answers and failed requests fail the run.
 """
 
 import argparse
@@ -142,13 +142,14 @@ def compare_writes(server: Server, seconds: float) -> None:
     server.connect()
     times = iter(range(END + 1, 2 * END))
     for lines in (20, 1000):
-        alone = write_rate(server, lines, seconds, times)
+        alone = write_rate(server, lines, seconds / 2, times) / 2
         with multiprocessing.Pool(1) as pool:  # so that the readers do not take the writer's interpreter lock
-            panels = pool.apply_async(refresh, (server.port, time.monotonic() + SETTLING_SECONDS + seconds))
+            readers = pool.apply_async(refresh, (server.port, time.monotonic() + SETTLING_SECONDS + seconds))
             write_rate(server, lines, SETTLING_SECONDS, times)
-            beside = write_rate(server, lines, seconds, times)
-            print(f"{server.name:9} {lines:13} {alone:14,.0f} {beside:17,.0f} {beside / alone:5.0%} {panels.get():7} "
-                  f"{server.proc('status', 'VmHWM') / 1024:9.0f}", flush=True)
+            beside, panels = write_rate(server, lines, seconds, times), readers.get()
+        alone += write_rate(server, lines, seconds / 2, times) / 2  # before and after, because the machine's speed drifts
+        print(f"{server.name:9} {lines:13} {alone:14,.0f} {beside:17,.0f} {beside / alone:5.0%} {panels:7} "
+              f"{server.proc('status', 'VmHWM') / 1024:9.0f}", flush=True)
 
 
 def main() -> None:
