@@ -14,6 +14,7 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "compat"))
+from answers import until  # noqa: E402
 from cassandra import ConsistencyLevel  # noqa: E402
 from members import Ring, replicated  # noqa: E402
 from suite import done  # noqa: E402
@@ -58,8 +59,15 @@ def cpu_seconds(ring: Ring) -> float:
     return sum(time.clock_gettime((~member.process.pid << 3) | 2) for member in ring.members)
 
 
+def is_idle(ring: Ring) -> bool:
+    before = cpu_seconds(ring)
+    time.sleep(2)
+    return cpu_seconds(ring) - before < 0.05
+
+
 def measure(ring: Ring, level: int = ConsistencyLevel.ONE) -> Costs:
     """The median milliseconds of each query, over up to 41 runs or two CPU-seconds."""
+    until("compactions have ended", lambda: is_idle(ring), 600)
     session, costs = ring.connect(ring.members[0], level=level, only=True), {}
     for name, query in QUERIES.items():
         runs: list[float] = []
@@ -96,7 +104,6 @@ def growth(millions: int) -> None:
     for readings in (millions * 100_000, millions * 1_000_000):
         with Ring(1) as ring:
             load(ring, 1000, readings)
-            time.sleep(10)  # for compactions that have begun
             columns[f"{readings:,}"] = measure(ring)
     show(columns)
 

@@ -377,7 +377,7 @@ TEST_CASE("sim: the latest values of all series need no blocks of older files") 
       co_await scene.check(0, scan, Consistency::one);
       looks.push_back(scene.cluster.node(0).counts().cache.hits - before);
     }
-    CHECK(looks[2] - looks[1] <= kSeries + 1);  // the file's first blocks, and a cached head for each other series
+    CHECK(looks[2] - looks[1] <= 3);  // the file's first blocks, and its list of series
   });
 }
 

@@ -275,21 +275,26 @@ void RowBatch::key_column(const Source& source, Words& out) {
   for (size_t i = 0; i < rows; ++i) out[i] = from_ordered(out[i], source.width, source.column->descending);
 }
 
+// The baseline vector instructions cannot multiply 64 bits, so vectors would slow these loops down.
 void RowBatch::hash_keys() {
   const columns::Head& head = head_of(block_);
   const size_t bytes = head.key_bytes - head.prefix_bytes - 2u;
-  Words buffer;
+  Words buffer, other_buffer;
   key_hashes_.fill(bytes);
   for (size_t offset = 0; offset < bytes; offset += 8) {
     key_bytes(offset, buffer);
+#pragma clang loop vectorize(disable)
     for (size_t i = 0; i < rows; ++i) key_hashes_[i] = mix(key_hashes_[i], buffer[i]);
   }
   const Word* const first_field = key_fields_.empty() ? sequence(0, buffer) : &key_fields_[0][begin_ % kGroupRows];
   const Word* const time = sequence(head.time, buffer);
   const uint64_t base = head.time_base, factor = head.clock_factor;
-  for (size_t i = 0; i < rows; ++i) timestamps_[i] = base + time[i] + factor * first_field[i];
-  const Word* const later = sequence(columns::slots_of(block_).front().timestamp, buffer);
-  for (size_t i = 0; i < rows; ++i) hashes[i] = finish(key_hashes_[i], timestamps_[i] + later[i]);
+  const Word* const later = sequence(columns::slots_of(block_).front().timestamp, other_buffer);
+#pragma clang loop vectorize(disable)
+  for (size_t i = 0; i < rows; ++i) {
+    timestamps_[i] = base + time[i] + factor * first_field[i];
+    hashes[i] = finish(key_hashes_[i], timestamps_[i] + later[i]);
+  }
 }
 
 void RowBatch::read_words(const columns::Slot& slot, Words& out) {
@@ -304,7 +309,13 @@ void RowBatch::read_words(const columns::Slot& slot, Words& out) {
     }
   } else {
     const Word* const corrections = sequence(slot.corrections, other_buffer);
-    for (size_t i = 0, count = rows; i < count; ++i) out[i] = coding.predict(digits[i]) + corrections[i];
+    if (coding.kind == columns::ValueKind::floating && coding.width == 8) {  // the usual case, without branches
+      const double scale = columns::kPowersOfTen[coding.exponent];
+      for (size_t i = 0; i < rows; ++i)
+        out[i] = word_of(static_cast<double>(integer_of(digits[i])) / scale) + corrections[i];
+    } else {
+      for (size_t i = 0; i < rows; ++i) out[i] = coding.predict(digits[i]) + corrections[i];
+    }
   }
   if (coding.kind == columns::ValueKind::floating && coding.width == 4)
     for (size_t i = 0; i < rows; ++i) out[i] = widened_float(out[i]);

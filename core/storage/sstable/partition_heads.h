@@ -1,7 +1,7 @@
-// Caches what follows a wide partition in an sstable: the next partition's key, deletion and static row. A scan that needs few rows of
-// each partition then passes through a file without its index and data blocks.
+// PartitionHeads: caches the keys, deletions and static rows of consecutive partitions of an sstable. A scan that needs few rows of each
+// partition then passes through the file without its index and data blocks. Each stream has its own, on the cache's thread.
 //
-// The entries live in the block cache, under offsets that no block has. They share its budget and leave with their file.
+// Lists of heads live in the block cache, under offsets that no block has. They share its budget and leave with their file.
 #pragma once
 
 #include "core/storage/sstable/block_cache.h"
@@ -15,8 +15,26 @@ struct PartitionHead {
   BytesView static_row;  // empty: none
 };
 
-// The views of `head` are valid while the handle lives. It is empty if nothing is cached.
-BlockCache::Handle find_head_after(BlockCache& cache, FileId file, BytesView previous, PartitionHead& head);
-void cache_head_after(BlockCache& cache, FileId file, BytesView previous, const PartitionHead& head);
+class PartitionHeads {
+ public:
+  PartitionHeads(BlockCache& cache, FileId file) : cache_(cache), file_(file) {}
+  PartitionHeads(const PartitionHeads&) = delete;
+  ~PartitionHeads() { store(); }
+
+  // The views of `head` are valid until the next call. REQUIRES: `previous` ascends from call to call.
+  bool find_after(BytesView previous, PartitionHead& head);
+  void add(BytesView previous, const PartitionHead& head);  // REQUIRES: the file has no partition between the two
+  bool is_adding() const { return !added_.empty(); }
+
+ private:
+  void store();
+
+  BlockCache& cache_;
+  const FileId file_;
+  BlockCache::Handle list_;
+  ByteReader unread_{BytesView()};  // of list_
+  BytesView last_read_;
+  Bytes added_, last_added_;
+};
 
 }  // namespace ringlet

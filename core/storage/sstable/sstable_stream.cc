@@ -327,7 +327,7 @@ class SstableStream final : public FragmentStream {
     const bool has_static = step != Step::end && in_partition() && tag() == KeyTag::static_row;
     if (!previous_.empty()) {
       if (has_static) head_.static_row = cursor_.value();
-      cache_head_after(*file_.cache, file_.footer.id, previous_, head_);
+      heads_->add(previous_, head_);
     }
     if (!has_static) return Turn::go_on;
     if (!range_.static_row) {
@@ -456,13 +456,15 @@ class SstableStream final : public FragmentStream {
     previous_.clear();
     const bool beyond =
         !is_away_ && !range_.reversed && cursor_.settled() && !cursor_.key().starts_with(prefix_.view());
+    if (beyond && heads_ && heads_->is_adding()) previous_ = prefix_.view();
     if (beyond) return to(Phase::partition);
     const bool caches_heads =
         file_.access == SstableAccess::shard && statistics_.rows >= kWideRows * statistics_.partitions;
     if (caches_heads) {
       if (prefix_.view() == statistics_.last_prefix) return to(Phase::done);
-      cached_head_ = find_head_after(*file_.cache, file_.footer.id, prefix_.view(), head_);
-      if (cached_head_) return past_range(head_.prefix) ? to(Phase::done) : yield_head(out);
+      if (!heads_) heads_ = std::make_unique<PartitionHeads>(*file_.cache, file_.footer.id);
+      if (heads_->find_after(prefix_.view(), head_))
+        return past_range(head_.prefix) ? to(Phase::done) : yield_head(out);
       previous_ = prefix_.view();
     }
     cursor_.target().assign(prefix_.view(), kPastPartition);
@@ -488,7 +490,7 @@ class SstableStream final : public FragmentStream {
   bool defers_rows_ = false, has_deferred_ = false;
   Bytes edge_;
   PartitionHead head_;
-  BlockCache::Handle cached_head_;
+  std::unique_ptr<PartitionHeads> heads_;
   Bytes previous_;  // the partition under which head_ is to be cached; empty: none
 };
 
