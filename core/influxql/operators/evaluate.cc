@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "core/influxql/operators/angles.h"
-
 namespace ringlet::influxql {
 namespace {
 
@@ -20,13 +18,13 @@ constexpr MathFunction kMath[] = {{"abs", std::fabs, nullptr, true},
                                   {"ln", std::log},
                                   {"log2", std::log2},
                                   {"log10", std::log10},
-                                  {"sin", sine},
-                                  {"cos", cosine},
-                                  {"tan", tangent},
-                                  {"asin", arc_sine},
-                                  {"acos", arc_cosine},
-                                  {"atan", arc_tangent},
-                                  {"atan2", nullptr, angle_of},
+                                  {"sin", std::sin},
+                                  {"cos", std::cos},
+                                  {"tan", std::tan},
+                                  {"asin", std::asin},
+                                  {"acos", std::acos},
+                                  {"atan", std::atan},
+                                  {"atan2", nullptr, std::atan2},
                                   {"pow", nullptr, std::pow},
                                   {"log", nullptr, logarithm}};
 

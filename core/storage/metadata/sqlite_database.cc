@@ -3,37 +3,7 @@
 
 #include <sqlite3.h>
 
-#include <cstdlib>
-
 #include "core/base/must.h"
-
-// Extensions that Debian's SQLite registers for every connection and Ringlet never uses. With their entry points defined
-// here the linker leaves them in their archive: 300 KB of full-text search and R-trees less in the binary.
-extern "C" {
-int sqlite3Fts3Init(sqlite3*) { return SQLITE_OK; }
-int sqlite3Fts5Init(sqlite3*) { return SQLITE_OK; }
-int sqlite3RtreeInit(sqlite3*) { return SQLITE_OK; }
-int sqlite3DbstatRegister(sqlite3*) { return SQLITE_OK; }
-int sqlite3StmtVtabInit(sqlite3*) { return SQLITE_OK; }
-}
-
-// And the C library's angles: SQLite has SQL functions of them, four versions of each for as many kinds of processors (280 KB).
-// Nothing in Ringlet computes an angle; what ever does ends the process here, and has to take these lines away.
-extern "C" {
-double acos(double) noexcept { std::abort(); }
-double acosh(double) noexcept { std::abort(); }
-double asin(double) noexcept { std::abort(); }
-double asinh(double) noexcept { std::abort(); }
-double atan(double) noexcept { std::abort(); }
-double atanh(double) noexcept { std::abort(); }
-double cos(double) noexcept { std::abort(); }
-double cosh(double) noexcept { std::abort(); }
-double sin(double) noexcept { std::abort(); }
-double sinh(double) noexcept { std::abort(); }
-double tan(double) noexcept { std::abort(); }
-double tanh(double) noexcept { std::abort(); }
-double atan2(double, double) noexcept { std::abort(); }
-}
 
 namespace ringlet {
 namespace {
