@@ -479,8 +479,8 @@ class SelectRun {
 
 std::optional<cql::ScanPlan> scan_of(const SelectRequest& request) {
   const cql::Selection& selection = request.plan.selection();
-  if (request.series.coordinator == nullptr ||
-      !(request.plan.distinct() || selection.aggregates() || selection.groups()))
+  if (request.series.coordinator == nullptr || !(request.plan.distinct() || selection.aggregates() ||
+                                                 selection.groups() || request.bound.per_partition_limit == 1))
     return std::nullopt;
   auto plan = cql::plan_scan(request.bound, cql::SelectionRun(selection, request.evaluation).state());
   if (!plan) return plan;

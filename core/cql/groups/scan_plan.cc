@@ -78,6 +78,30 @@ bool plan_scan_input(const AggregateNode& call, bool merges_series, ScanPlan& ou
   return true;
 }
 
+// PER PARTITION LIMIT 1 over series, which is how Cassandra's users ask for latest values. The fields are the clustering columns and then
+// the regular ones, in the order of a row.
+std::optional<ScanPlan> plan_first_rows(const BoundSelect& bound, ScanPlan out) {
+  const Table& table = *out.plan->table();
+  if (bound.per_partition_limit != 1 || !out.plan->selection().plain() || bound.nearest ||
+      bound.where.partitions.size() == 1 || !begins_with_timestamp(table))
+    return std::nullopt;
+  std::vector<const Column*> columns = out.plan->shape().columns();
+  std::erase_if(columns, [](const Column* column) { return is_tag(*column); });
+  std::ranges::sort(columns, {}, &Column::id);
+  for (const Column& column : table.clustering) columns.insert(columns.begin() + column.position, &column);
+  for (const Column* column : columns) {
+    const TypeKind type = column->type->kind;
+    out.kinds.push_back(series::kind_of(*column->type));
+    const bool is_reading =
+        out.kinds.back() != series::Kind::bytes || type == TypeKind::text || type == TypeKind::boolean;
+    if (!is_reading || type == TypeKind::counter) return std::nullopt;
+    out.scan.fields.push_back({column->id});
+  }
+  out.scan.wants = Wants::points;
+  out.scan.rows_hint = 1;
+  return out;
+}
+
 }  // namespace
 
 std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState& state) {
@@ -86,14 +110,15 @@ std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState
   const Table& table = *plan.table();
   const Selection& selection = plan.selection();
   const BoundRestrictions& where = bound.where;
+  const bool folds = selection.aggregates() || selection.groups();
   if (table.is_virtual || table.is_compact || table.clustering.empty() || bound.merge_partitions || where.nothing ||
-      where.full_rows || !where.values.empty() || !where.filter.tests_only_tags() ||
-      plan.distinct() == (selection.aggregates() || selection.groups()))
+      where.full_rows || !where.values.empty() || !where.filter.tests_only_tags() || (plan.distinct() && folds))
     return std::nullopt;
   ScanPlan out{&plan};
   out.scan.windows.tick = series::Tick::millisecond;
   out.scan.checks_rows = !plan.distinct() || !plan.static_only_rows();
   if (plan.distinct()) return out;
+  if (!folds) return plan_first_rows(bound, std::move(out));
   if (selection.fold_plan().shows_rows || selection.calls().size() > kCallsMax || !plan_scan_windows(state, out))
     return std::nullopt;
   const bool is_per_partition = plan.group_plan() != nullptr ? plan.group_plan()->is_per_partition : selection.groups();

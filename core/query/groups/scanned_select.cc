@@ -1,4 +1,4 @@
-// A SELECT in Cassandra's order, from the pieces of a scan: each window or partition is one result row, unless there is no GROUP BY.
+// A SELECT in Cassandra's order, from the pieces of a scan: each window or partition is one result row, except for aggregates without GROUP BY.
 #include "core/query/groups/select_reader.h"
 
 namespace ringlet {
@@ -41,8 +41,33 @@ class ScannedSelect final : public SelectReader {
 
   Status take_piece(const series::Piece& piece) override {
     if (plan_.distinct()) return piece.has_rows ? take_row({}) : Status{};
+    if (!piece.times.empty()) return take_first_point(piece);
     for (size_t i = 0; i < piece.windows.size() && !stops_ && !skips_partition_; ++i) TRY_STATUS(take_window(piece, i));
     return {};
+  }
+
+  Status take_first_point(const series::Piece& piece) {
+    const Table& table = *plan_.table();
+    std::vector<Bytes> clustering(table.clustering.size());
+    Bytes row;
+    RowBuilder builder(row);
+    for (size_t i = 0; i < piece.columns.size(); ++i) {
+      if (!piece.columns[i].has(0)) continue;
+      const Column& column = i < clustering.size() ? table.clustering[i] : *table.find(scan_->scan.fields[i].column);
+      const series::Word word = piece.columns[i].values[0];
+      TRY(Bytes value, scan_->kinds[i] == series::Kind::bytes ? Result<Bytes>(piece.bytes[static_cast<size_t>(word)])
+                                                              : cql::from_word(*column.type, word));
+      if (i < clustering.size())
+        clustering[i] = std::move(value);
+      else
+        builder.cell({.column = column.id, .at = Timestamp{0}, .value = value});
+    }
+    builder.finish();
+    const std::vector<BytesView> views(clustering.begin(), clustering.end());
+    TRY_STATUS(input_.row(views, row, request_.now));
+    Status taken = take_row({});
+    input_.no_row();
+    return taken;
   }
 
   Status take_window(const series::Piece& piece, size_t index) {
@@ -81,7 +106,7 @@ class ScannedSelect final : public SelectReader {
     return {};
   }
 
-  const bool is_one_row_ = !plan_.distinct() && !plan_.selection().groups();
+  const bool is_one_row_ = plan_.selection().aggregates() && !plan_.selection().groups();
   char time_[8] = {};
   const BytesView clustering_{time_, sizeof time_};
 };

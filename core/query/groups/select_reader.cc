@@ -19,7 +19,7 @@ SelectReader::SelectReader(const SelectRequest& request, ReadSource& source, con
       scan_(scan),
       run_(plan_.selection(), request.evaluation, answer_bytes_max(context)),
       input_(plan_.shape()),
-      is_paged_(request.page_size > 0 && (plan_.selection().groups() || plan_.distinct())),
+      is_paged_(request.page_size > 0 && (plan_.selection().groups() || !plan_.selection().aggregates())),
       rows_left_in_page_(is_paged_ ? static_cast<uint64_t>(request.page_size) : UINT64_MAX),
       source_(source),
       answer_(context.memory, MemoryShare::For::answer) {}
