@@ -84,12 +84,12 @@ struct Group {
     area += value * static_cast<double>(time);
     held += static_cast<double>(time);
   }
-  Cell result(Call call, bool fills, bool descends) {
+  Cell result(Call call, bool shows_gaps, bool descends) {
     std::ranges::sort(values);
     const size_t n = values.size();
     if (call == count) return n;
     if (call == last_time) return descends ? std::ranges::min(times) : std::ranges::max(times);
-    if (n == 0) return !fills && (call == sum || call == avg) ? Cell(0) : Cell();
+    if (n == 0) return !shows_gaps && (call == sum || call == avg) ? Cell(0) : Cell();
     const double total = std::accumulate(values.begin(), values.end(), 0.0), mean = total / static_cast<double>(n);
     double squares = 0;
     for (const double value : values) squares += (value - mean) * (value - mean);
@@ -149,7 +149,8 @@ std::vector<Cells> model_answer(const Question& q, const std::vector<Reading>& r
     std::map<Call, std::map<int64_t, double>> known;
     for (const Call call : q.calls)
       for (auto& [time, group] : groups)
-        if (const Cell cell = group.result(call, q.fill != 0, descends)) known[call][time] = *cell;
+        if (const Cell cell = group.result(call, q.fill != 0 || q.sorts || q.above, descends))
+          known[call][time] = *cell;
     const int64_t end = q.until.value_or(groups.rbegin()->first + 1);
     for (int64_t time = q.window(q.from.value_or(groups.begin()->first)); time < end; time = q.next_window(time)) {
       if (q.fill == 0 && !groups.contains(time)) continue;

@@ -50,6 +50,20 @@ void add(std::vector<FunctionRef>& out, const char* name, TypeKind kind, OneNumb
   out.push_back(std::move(function));
 }
 
+void add_coalesce(std::vector<FunctionRef>& out, TypeKind first, TypeKind second) {
+  auto function = std::make_shared<Function>();
+  function->name = "coalesce";
+  function->takes_nulls = true;
+  function->arguments = {native_type(first), native_type(second)};
+  function->result = native_type(first);
+  function->body = [first, second](FunctionArguments a, EvaluationContext&) -> Result<FunctionValue> {
+    if (a[0] && !a[0]->empty()) return Bytes(*a[0]);
+    if (!a[1] || a[1]->empty()) return FunctionValue{};
+    return first == second ? Bytes(*a[1]) : double_bytes(to_double(second, *a[1]));
+  };
+  out.push_back(std::move(function));
+}
+
 }  // namespace
 
 void add_math_functions(std::vector<FunctionRef>& out) {
@@ -62,6 +76,8 @@ void add_math_functions(std::vector<FunctionRef>& out) {
     add(out, "log", kind, transcendental<std::log, logarithm>, weight);
     add(out, "log10", kind, transcendental<std::log10, logarithm_10>, weight);
     add(out, "round", kind, rounded);
+    add_coalesce(out, kind, kind);
+    if (kind != double_) add_coalesce(out, double_, kind);
   }
 }
 

@@ -287,10 +287,10 @@ Result<FinishedGroup> GroupTable::take_first() {
     const BytesView value = in.sized_bytes();
     finished.kept.push_back(is_null ? FunctionValue{} : Bytes(value));
   }
+  // Cassandra's sum or mean of no values is 0, which these clauses would take for a reading.
+  const bool shows_gaps = plan_.fill != Fill::Kind::none || !plan_.having.empty() || !plan_.order.empty();
   for (size_t i = 0; i < calls_.size(); ++i) {
-    // FILL treats the sum or mean of no values as a gap, and not as Cassandra's 0.
-    if (plan_.fill != Fill::Kind::none && calls_[i]->kind() == AggregateKind::sum && !group.states[i]->has_value)
-      continue;
+    if (shows_gaps && calls_[i]->kind() == AggregateKind::sum && !group.states[i]->has_value) continue;
     TRY(finished.results[i], group.states[i]->result());
   }
   erase(groups_.begin());
