@@ -3,8 +3,8 @@
 set(RINGLET_COLD_FOLDERS
     cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
     core/features/dataset core/features/health core/features/jobs core/features/lake core/features/retention core/features/stores core/formats/cassandra
-    cli/serve core/features/influxql core/influxql core/node/upkeep
-    core/legacy core/membership core/node/offline core/node/startup core/query/ddl core/query/system core/snapshot core/storage/metadata)
+    cli/serve core/features/uplink/control core/features/influxql core/influxql
+    core/legacy core/membership core/node core/query/ddl core/query/system core/snapshot core/storage/metadata)
 # Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,
 # and a login hashes its password many times.
 set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_|influxql/(result|value)_)|/core/membership/peers|/core/storage/metadata/sqlite_log|/password_hash")
@@ -12,7 +12,7 @@ string(APPEND RINGLET_ENTRANCES "|/influxql/(operators/|table_source)")  # these
 string(APPEND RINGLET_ENTRANCES "|/cli/serve/small_blocks")  # the allocator
 # The tests under a sanitizer spend their time in its allocator and in the storage engine. The layers above trade run time for compile time.
 if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
-  list(APPEND RINGLET_COLD_FOLDERS cli net core/catalog core/cql core/features core/node core/query core/replication)
+  list(APPEND RINGLET_COLD_FOLDERS cli net core/catalog core/cql core/features core/query core/replication)
 endif()
 
 if(RINGLET_SANITIZE MATCHES address)
