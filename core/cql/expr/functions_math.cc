@@ -76,7 +76,7 @@ void add_math_functions(std::vector<FunctionRef>& out) {
     add(out, "log", kind, transcendental<std::log, logarithm>, weight);
     add(out, "log10", kind, transcendental<std::log10, logarithm_10>, weight);
     add(out, "round", kind, rounded);
-    add_coalesce(out, kind, kind);
+    if (kind != varint) add_coalesce(out, kind, kind);  // that would make a bigint with a literal ambiguous
     if (kind != double_) add_coalesce(out, double_, kind);
   }
 }
