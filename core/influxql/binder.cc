@@ -132,7 +132,7 @@ Status Binder::bind_ranking(const Expr& expr, Call& call) {
   call.argument = static_cast<double>(count);
   for (const Expr& key : std::span(expr.args).subspan(1, expr.args.size() - 2)) {
     if (key.op != Op::name) return invalid("only fields or tags are allowed in " + expr.text + "()");
-    call.per.push_back(slot_of(key, false));
+    if (const uint32_t slot = slot_of(key, false); std::ranges::count(call.per, slot) == 0) call.per.push_back(slot);
   }
   return bind_field(expr, call);
 }
@@ -167,6 +167,16 @@ Status Binder::bind_call(const Expr& expr, Call& call) {
   return {};
 }
 
+// Tags are strings, but one that is an integer column also equals its number.
+void Binder::quote_integer(const Expr& tag, Expr& other) const {
+  if (tag.op != Op::tag_column || other.op != Op::literal || other.value.type != ValueType::integer) return;
+  const auto found = scope_.find({tag.text, true});
+  const Column* column = found == scope_.end() ? nullptr : found->second.column;
+  if (column == nullptr || series::kind_of(*column->type) != series::Kind::integer) return;
+  other.op = Op::string;
+  other.text = std::to_string(other.value.integer());
+}
+
 Status Binder::bind(Expr& expr, bool is_condition) {
   ValueType& type = expr.value.type;
   if (expr.op == Op::name) {
@@ -197,6 +207,10 @@ Status Binder::bind(Expr& expr, bool is_condition) {
   if (expr.op < Op::add && !is_condition)
     return invalid("invalid operator in SELECT clause: comparisons belong in WHERE");
   for (Expr& argument : expr.args) TRY_STATUS(bind(argument, is_condition));
+  if (expr.op == Op::equal || expr.op == Op::unequal) {
+    quote_integer(expr.args[0], expr.args[1]);
+    quote_integer(expr.args[1], expr.args[0]);
+  }
   if (expr.op == Op::string) type = ValueType::text;
   if (math != nullptr) {
     const size_t arguments = math->of_one != nullptr ? 1 : 2;

@@ -25,6 +25,7 @@ class Binder {
   Status bind_field(const Expr& expr, Call& call);
   Status bind_transform(const Expr& expr, series::TransformKind kind, Call& call);
   Status bind_ranking(const Expr& expr, Call& call);
+  void quote_integer(const Expr& tag, Expr& other) const;
   void place_calls(Expr& expr) const;
 
   Plan& plan_;

@@ -122,6 +122,10 @@ TEST_SUITE("influxql") {
                             {"SHOW TAG VALUES FROM days WITH KEY = site WHERE time > 1d", "[days] site,x"},
                             {"SELECT * FROM latest", "[latest] 5,7,10.0.0.1"},
                             {"SELECT * FROM timeless", "read it with CQL"}});
+      co_await node.cql("UPDATE k.days SET v = 1.1 WHERE site = 'z' AND n = 3 AND day = '1970-01-01' AND at = 0");
+      co_await node.expect({{"SELECT v FROM days WHERE v = 1.1", "[days] 0,1.1"},
+                            {"SELECT min(v) FROM days WHERE n = 3", "[days] 0,1.1"},
+                            {"SHOW SERIES WHERE _name = 'latest'", "[] latest,id=7"}});
       require_ok(co_await node.driver.stop());
     });
   }
@@ -169,6 +173,43 @@ TEST_SUITE("influxql") {
                             {"SELECT * FROM (SELECT w FROM secret)", "no SELECT permission"},
                             {"SELECT * FROM absent", "no SELECT permission"},
                             {"SELECT * FROM system_traces..events", "database not found"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL shows a roll-up with the fields and tags of its source") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "f v=1i 1\nf v=2.5 60\n");
+      co_await node.cql("INSERT INTO k.f (series, time, nanos, v) VALUES ('-', 120000, 0, 3)");
+      require_ok(co_await node.driver.node().service<Rollups>().add({"k", "f", 60, {"avg", "max", "sum"}}));
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(120));
+      co_await node.expect({{"SELECT * FROM f_60s", "[f_60s] 0,1,1.0,1.0,1.0 60,1,2.5,2.5,2.5 120,1,3.0,3.0,3.0"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL answers for more series than its memory holds") {
+    run_sim(2, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      std::string lines;
+      for (int i = 0; i < 1600; ++i)
+        lines += (i % 9 == 0 ? "n,id=" : "m,id=") + std::to_string(i) + std::string(500, 'x') +
+                 ",site=" + std::to_string(i % 4 == 0 ? i % 7 : 3) + " v=" + std::to_string(i * 37 % 1601) + "i " +
+                 std::to_string(i) + "\n";
+      co_await node.start({}, lines);
+      for (const char* text : {"SELECT top(v, id, 5) FROM m", "SELECT * FROM m, n LIMIT 2 OFFSET 1",
+                               "SELECT * FROM m ORDER BY time DESC LIMIT 1", "SELECT sum(v) FROM m, n GROUP BY site",
+                               "SELECT last(v) FROM n, m GROUP BY id ORDER BY time DESC",
+                               "SELECT v FROM m, n GROUP BY * SLIMIT 300 SOFFSET 100",
+                               "SELECT sum(last) FROM (SELECT last(v) FROM m GROUP BY id)", "SHOW SERIES LIMIT 1",
+                               "SHOW SERIES OFFSET 700", "SHOW TAG VALUES WITH KEY =~ /./"}) {
+        node.memory_bytes = 64 << 20;
+        const std::string whole = co_await node.ask(text);
+        CHECK(whole.starts_with('['));
+        node.memory_bytes = 2 << 20;
+        co_await node.expect({{text, whole.c_str()}});
+      }
       require_ok(co_await node.driver.stop());
     });
   }

@@ -1,6 +1,7 @@
 // What the parts of a running statement share, and the interface of their sources.
 #pragma once
 
+#include "core/features/influxql/list_part.h"
 #include "core/features/influxql/run.h"
 #include "core/influxql/operators/evaluation.h"
 
@@ -50,6 +51,7 @@ struct Series {
   Bytes prefix = {}, position = {};  // in a table
   size_t group = 0;                  // in a subquery
   bool meets_condition = false;      // by its tags alone
+  bool is_folded = false;            // it stands for a whole group, which is listed as it is read and cannot be merged
 };
 
 struct SourceRead {
@@ -65,7 +67,7 @@ struct SourceRead {
 class Source {
  public:
   virtual ~Source() = default;
-  virtual Task<Status> open(Window times) = 0;  // finds the series
+  virtual Task<Status> open(Window times, ListPart& part) = 0;  // finds the series of one part
   virtual bool can_merge() const = 0;
   virtual Task<Status> read(SourceRead read, RowConsumer& consumer) = 0;
   virtual Task<void> close() = 0;  // must be awaited, also after an error. It can be read again afterwards

@@ -35,7 +35,27 @@ Key key_of(const Column& column) {
   return key;
 }
 
-Measurement measurement_of(const TableRef& table, std::string name) {
+bool rolls_up_standard_table(const Schema& schema, TableRef table) {
+  while (table && table->options.extensions.contains(kRollupExtension) && table->name.contains('_'))
+    table = schema.table(table->keyspace, table->name.substr(0, table->name.rfind('_')));
+  return table && ingest::Layout(table).is_standard;
+}
+
+// In a roll-up, "v::float_avg" takes the place of v_avg wherever it has a value.
+void join_float_aggregates(std::vector<Key>& keys) {
+  constexpr std::string_view kInfix = "::float_";
+  for (Key& key : keys) {
+    const size_t at = key.name.rfind(kInfix);
+    if (at == key.name.npos || key.type != ValueType::real) continue;
+    const auto whole = std::ranges::find(keys, std::string(key.name).erase(at, kInfix.size() - 1), &Key::name);
+    if (whole == keys.end() || whole->type > ValueType::integer || whole->column == nullptr) continue;
+    whole->type = ValueType::real;
+    whole->fallback = std::exchange(whole->column, std::exchange(key.column, nullptr));
+  }
+  std::erase_if(keys, [](const Key& key) { return key.column == nullptr; });
+}
+
+Measurement measurement_of(const Schema& schema, const TableRef& table, std::string name) {
   using ingest::KeySource;
   const ingest::Layout layout(table);
   if (layout.time == nullptr) return {};
@@ -54,6 +74,7 @@ Measurement measurement_of(const TableRef& table, std::string name) {
         used.push_back(sibling);
       }
     }
+  if (is_rollup) join_float_aggregates(keys);
   bool follows_time = false;
   for (const auto [column, source] : layout.keys) {
     if (source == KeySource::time) {
@@ -61,7 +82,8 @@ Measurement measurement_of(const TableRef& table, std::string name) {
     } else if (source == KeySource::nanos && follows_time) {
       measurement.axis.nanos = column->id;
     } else if (measurement.find(column->name, true) == nullptr) {
-      const bool repeats_tags = layout.is_standard || (is_rollup && !table->statics.empty());
+      const bool repeats_tags =
+          layout.is_standard || (is_rollup && (!table->statics.empty() || rolls_up_standard_table(schema, table)));
       keys.emplace_back(key_of(*column)).is_hidden =
           source == KeySource::day || (source == KeySource::series && repeats_tags);
     }
@@ -91,7 +113,7 @@ Result<std::vector<const Keyspace*>> policies_of(const Schema& schema, const Ide
 void SchemaMeasurements::add(const TableRef& table, std::string name, std::vector<const Measurement*>& found) {
   if (is_change_log(table->id) || is_set_aside(table->name) || table->is_virtual) return;
   const auto [known, is_new] = known_.try_emplace(table->id);
-  if (is_new) known->second = measurement_of(table, std::move(name));
+  if (is_new) known->second = measurement_of(schema_, table, std::move(name));
   if (known->second.table) found.push_back(&known->second);
 }
 

@@ -9,28 +9,52 @@
 namespace ringlet::influxql {
 namespace {
 
-using GroupKey = std::span<const std::string>;
-
+// Sorts the rows of several series by time, and keeps only those that LIMIT can reach.
 class Collector final : public RowConsumer {
  public:
-  explicit Collector(Execution& execution) : memory_(execution) {}
+  Collector(Execution& execution, const Plan& plan)
+      : plan_(plan), rows_max_(plan.calls.empty() ? plan.rows.end() : UINT64_MAX), memory_(execution) {}
   Task<Result<bool>> take(Values more) override {
-    rows.append(more);
-    CO_TRY_STATUS(memory_.set(3 * rows.bytes()));  // sorting copies them
-    co_return true;
+    const size_t width = plan_.input_width();
+    for (size_t at = 0; at < more.size(); at += width) {
+      if (last_ && !is_before(more[at].integer(), *last_, plan_.is_descending)) co_return false;
+      rows.append(more.subspan(at, width));
+      CO_TRY_STATUS(memory_.set(3 * rows.bytes()));  // sorting copies them
+      if (rows.values.size() / width / 2 < rows_max_) continue;
+      rows.sort_by_time(width, plan_.is_descending);
+      const Rows all = std::exchange(rows, {});
+      rows.append(Values(all.values).first(static_cast<size_t>(rows_max_) * width));
+      last_ = rows.values[rows.values.size() - width].integer();
+    }
+    co_return more.size() / width < rows_max_;
   }
   Rows rows;
 
  private:
+  const Plan& plan_;
+  const uint64_t rows_max_;
+  std::optional<Time> last_;  // enough rows up to this time are there
   Charge memory_;
 };
 
 class Selection final : RowConsumer {
  public:
-  Selection(Execution& execution, const Plan& plan)
-      : execution_(execution), plan_(plan), sources_memory_(execution), memory_(execution) {}
+  Selection(Execution& execution, const Plan& plan, bool may_cut)
+      : execution_(execution),
+        plan_(plan),
+        sources_memory_(execution),
+        memory_(execution),
+        part_{.is_descending = plan.is_descending} {
+    // SLIMIT counts in ascending order.
+    if (may_cut && (!plan.is_descending || plan.series.is_all())) part_.cut = ListPart::Cut::by_group;
+  }
 
-  Task<Status> open(Window outer_times);
+  Task<Status> open(Window outer_times);  // finds the next groups. REQUIRES: it is closed
+  bool has_more_groups() const { return !part_.last.empty(); }
+  void rewind() {
+    part_.last.clear();
+    counted_ = 0;
+  }
   size_t groups() const { return groups_.size(); }
   GroupKey key(size_t group) const { return key_of(groups_[group].front()); }
   Task<Status> run(size_t group, Window outer_times, RowConsumer& output);
@@ -57,6 +81,9 @@ class Selection final : RowConsumer {
   Execution& execution_;
   const Plan& plan_;
   Charge sources_memory_, memory_;
+  ListPart part_;
+  std::string counted_name_;  // the last measurement,
+  uint64_t counted_ = 0;      // and its groups so far
   std::optional<series::Windows> windows_;
   std::vector<std::unique_ptr<Source>> sources_;
   std::vector<Member> members_;
@@ -68,12 +95,13 @@ class Selection final : RowConsumer {
   Rows batch_;
 };
 
+// If all its groups belong to one outer group, they need not fit into memory together.
 class SubquerySource final : public Source, RowConsumer {
  public:
   SubquerySource(Execution& execution, const Plan& outer, const Plan& inner)
       : outer_(outer),
         inner_(inner),
-        selection_(execution, inner),
+        selection_(execution, inner, outer.tags.empty() && inner.measurements.size() == 1 && inner.subqueries.empty()),
         series_memory_(execution),
         row_(outer.input_width()),
         is_known_(row_.size()),
@@ -87,8 +115,13 @@ class SubquerySource final : public Source, RowConsumer {
     }
   }
 
-  Task<Status> open(Window times) override {
+  Task<Status> open(Window times, ListPart&) override {
     CO_TRY_STATUS(co_await selection_.open(times));
+    listed_times_ = times;
+    if (selection_.has_more_groups()) {
+      series.push_back({.key = {inner_.measurements[0]->name}, .is_folded = true});
+      co_return Status{};
+    }
     for (size_t group = 0; group < selection_.groups(); ++group) {
       co_await Executor::current()->yield_if_due();
       if (enter(group); condition_.is_false()) continue;
@@ -101,6 +134,7 @@ class SubquerySource final : public Source, RowConsumer {
   bool can_merge() const override { return false; }
   Task<Status> read(SourceRead read, RowConsumer& consumer) override {
     consumer_ = &consumer;
+    if (series[read.begin].is_folded) co_return co_await read_in_parts(read.times);
     for (size_t index = read.begin; index < read.end; ++index) {
       enter(series[index].group);
       CO_TRY_STATUS(co_await selection_.run(series[index].group, read.times, *this));
@@ -110,6 +144,17 @@ class SubquerySource final : public Source, RowConsumer {
   Task<void> close() override { return selection_.close(); }
 
  private:
+  Task<Status> read_in_parts(Window times) {
+    selection_.rewind();
+    do {
+      CO_TRY_STATUS(co_await selection_.open(listed_times_));
+      for (size_t group = 0; group < selection_.groups(); ++group)
+        if (enter(group); !condition_.is_false()) CO_TRY_STATUS(co_await selection_.run(group, times, *this));
+      co_await selection_.close();
+    } while (selection_.has_more_groups());
+    co_return Status{};
+  }
+
   void enter(size_t group) {
     for (size_t slot = 1; slot < row_.size(); ++slot)
       for (size_t i = 0; i < inner_.tags.size() && outer_.inputs[slot - 1].is_tag; ++i)
@@ -143,6 +188,7 @@ class SubquerySource final : public Source, RowConsumer {
   std::vector<Value> row_, mapped_;
   std::vector<uint8_t> is_known_;  // for each slot: the group decides its value
   std::vector<size_t> columns_;    // for each other slot: its place in the subquery's rows
+  Window listed_times_;
   Expr condition_;
   RowConsumer* consumer_ = nullptr;
 };
@@ -158,18 +204,22 @@ void Selection::form_groups() {
   const auto is_same = [this](const Member& a, const Member& b) { return std::ranges::equal(key_of(a), key_of(b)); };
   for (size_t source = 0; source < sources_.size(); ++source)
     for (size_t index = 0; index < sources_[source]->series.size(); ++index) {
-      if (const Member member{source, index, index}; index == 0 || !is_same(members_.back(), member))
+      const Member member{source, index, index};
+      if (!part_.contains(key_of(member))) continue;
+      if (members_.empty() || members_.back().source != source || !is_same(members_.back(), member))
         members_.push_back(member);
       ++members_.back().end;
     }
   std::ranges::sort(members_, [&](const Member& a, const Member& b) {
     return is_same(a, b) ? a.source < b.source : std::ranges::lexicographical_compare(key_of(a), key_of(b));
   });
-  for (size_t begin = 0, end = 0, number = 0; begin < members_.size(); begin = end) {
+  for (size_t begin = 0, end = 0; begin < members_.size(); begin = end) {
     while (end < members_.size() && is_same(members_[begin], members_[end])) ++end;
-    if (begin != 0 && key_of(members_[begin])[0] != key_of(members_[begin - 1])[0]) number = 0;
-    if (plan_.series.contains(number++)) groups_.emplace_back(&members_[begin], end - begin);
+    if (const std::string& name = key_of(members_[begin])[0]; std::exchange(counted_name_, name) != name) counted_ = 0;
+    if (plan_.series.contains(counted_++)) groups_.emplace_back(&members_[begin], end - begin);
   }
+  if (has_more_groups() && part_.last[0] == counted_name_ && counted_ >= plan_.series.end())
+    part_.last.resize(1);  // skips the rest of the measurement
   if (plan_.is_descending) std::ranges::reverse(groups_);
 }
 
@@ -185,6 +235,12 @@ Status Selection::check_windows(Window times) const {
 
 Task<Status> Selection::open(Window outer_times) {
   constexpr size_t kSourceBytes = 1024, kSlotBytes = 64;
+  part_.after = std::exchange(part_.last, {});
+  groups_.clear();
+  members_.clear();
+  sources_.clear();
+  last_read_ = nullptr;
+  CO_TRY_STATUS(sources_memory_.set(0));
   CO_TRY(windows_, series::Windows::make(plan_.windows));
   Window times = times_within(outer_times);
   if (times.first > times.last || plan_.results.empty()) co_return Status{};
@@ -194,7 +250,16 @@ Task<Status> Selection::open(Window outer_times) {
     co_await Executor::current()->yield_if_due();
     sources_.push_back(i < tables ? table_source(execution_, plan_, *plan_.measurements[i], plan_.tags, false)
                                   : std::make_unique<SubquerySource>(execution_, plan_, plan_.subqueries[i - tables]));
-    CO_TRY_STATUS(co_await sources_.back()->open(times_to_read(plan_, *windows_, times)));
+  }
+  const size_t bytes_max = (execution_.bytes + execution_.bytes_max()) / 2;
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    Source& source = *sources_[plan_.is_descending ? sources_.size() - 1 - i : i];
+    CO_TRY_STATUS(co_await source.open(times_to_read(plan_, *windows_, times), part_));
+    if (part_.cut == ListPart::Cut::never || execution_.bytes <= bytes_max || source.series.empty() ||
+        i + 1 == sources_.size())
+      continue;
+    const GroupKey last = GroupKey(source.series.back().key).first(plan_.tags.size() + 1);
+    if (part_.contains(last)) part_.last.assign(last.begin(), last.end());  // many short lists fill a part too
   }
   form_groups();
   co_return check_windows(times);
@@ -228,15 +293,18 @@ Task<Result<bool>> Selection::take(Values rows) {
 
 Task<Status> Selection::read(std::span<const Member> members, Window times) {
   const Member& first = members.front();
-  const bool sorts = needs_order(plan_) &&
-                     (members.size() > 1 || (first.end - first.begin > 1 && !sources_[first.source]->can_merge()));
+  constexpr size_t kSeriesPerRow = 64;  // beyond this, sorting the first rows takes less memory than merging
+  const size_t count = first.end - first.begin;
+  const bool sorts = needs_order(plan_) && (members.size() > 1 || (count > 1 && !sources_[first.source]->can_merge()) ||
+                                            sources_[first.source]->series[first.begin].is_folded ||
+                                            (plan_.calls.empty() && plan_.rows.end() <= count / kSeriesPerRow));
   SourceRead read{0, 0, times, plan_.is_descending, needs_order(plan_) && !sorts, UINT32_MAX, &*evaluation_};
   if (plan_.calls.empty()) read.rows_hint = std::min(read.rows_hint, plan_.rows.end());
   if (wants_one_end()) {
     read.is_descending = plan_.calls[0].aggregate == Aggregate::last;
     read.rows_hint = 1;
   }
-  Collector collector(execution_);
+  Collector collector(execution_, plan_);
   for (const Member& member : members) {
     Source* const source = sources_[member.source].get();
     if (Source* const before = std::exchange(last_read_, source); before != nullptr && before != source)
@@ -257,7 +325,8 @@ Task<Status> Selection::read(std::span<const Member> members, Window times) {
 Task<Status> Selection::run(size_t group, Window outer_times, RowConsumer& output) {
   const Window times = times_within(outer_times);
   if (times.first > times.last) co_return Status{};
-  evaluation_.emplace(plan_, *windows_, times, execution_.buffer_bytes(), execution_.filled_windows);
+  evaluation_.emplace(plan_, *windows_, times, execution_.buffer_bytes(), execution_.filled_windows,
+                      execution_.bytes_max());
   output_ = &output;
   for (;;) {
     const std::optional<Window> next = evaluation_->next_read();
@@ -266,6 +335,7 @@ Task<Status> Selection::run(size_t group, Window outer_times, RowConsumer& outpu
     CO_TRY_STATUS(co_await read(groups_[group], *next));
   }
   evaluation_.reset();
+  batch_.clear();
   co_return memory_.set(0);
 }
 
@@ -297,14 +367,17 @@ class SeriesWriter final : public RowConsumer {
 }  // namespace
 
 Task<Status> run_select(Execution& execution, const Plan& plan, ResultSink& sink) {
-  Selection selection(execution, plan);
+  Selection selection(execution, plan, true);
   SeriesWriter writer(plan, sink);
-  Status status = co_await selection.open({});
-  for (size_t group = 0; status && group < selection.groups(); ++group) {
-    writer.begin(selection.key(group), selection.windows());
-    status = co_await selection.run(group, {}, writer);
-  }
-  co_await selection.close();
+  Status status;
+  do {
+    status = co_await selection.open({});
+    for (size_t group = 0; status && group < selection.groups(); ++group) {
+      writer.begin(selection.key(group), selection.windows());
+      status = co_await selection.run(group, {}, writer);
+    }
+    co_await selection.close();
+  } while (status && selection.has_more_groups());
   co_return status;
 }
 

@@ -58,10 +58,12 @@ SeriesList::SeriesList(Execution& execution, const Plan& plan, const Measurement
     : labels(1),
       row(plan.input_width()),
       is_known(row.size()),
+      execution_(execution),
       plan_(plan),
       measurement_(measurement),
       table_(execution, measurement),
       memory_(execution),
+      seen_memory_(execution),
       label_of_slot_(row.size()),
       is_of_partition_(row.size()) {
   for (const std::string& tag : tags) {
@@ -75,6 +77,7 @@ SeriesList::SeriesList(Execution& execution, const Plan& plan, const Measurement
     const Key* key = key_for(input.name, input.is_tag);
     if (key != nullptr && input.is_tag && (!is_in_rows(key->column) || std::ranges::count(labels, key->column) != 0))
       label_of_slot_[slot] = label_of(*key->column);
+    if (key == nullptr && input.name == "_name" && plan.results.empty()) row[slot] = Value::of_text(measurement.name);
     is_known[slot] = key == nullptr || label_of_slot_[slot] != 0;
     is_of_partition_[slot] = key == nullptr || !is_in_rows(key->column);
   }
@@ -154,6 +157,7 @@ std::vector<ReadRange> SeriesList::named_partitions() const {
 Status SeriesList::begin_partition(const series::Piece& piece) {
   const Table& table = *measurement_.table;
   seen_.clear();
+  TRY_STATUS(seen_memory_.set(0));
   current_.prefix = piece.prefix;
   current_.key.assign(labels.size(), {});
   current_.key[0] = measurement_.name;
@@ -172,14 +176,49 @@ Status SeriesList::begin_partition(const series::Piece& piece) {
   return {};
 }
 
+void SeriesList::sort(std::vector<Series>& found) const {
+  std::ranges::sort(found, {}, &Series::key);
+  if (plan_.is_descending) std::ranges::reverse(found);
+}
+
+// Leaves the last groups to the next part. A group that fills the part alone is folded, unless its series have to be merged.
+Status SeriesList::shorten(std::vector<Series>& found) {
+  sort(found);
+  const auto group = [&](size_t index) { return group_of(found[index]); };
+  const size_t middle = found.size() * 3 / 4;
+  size_t end = middle;
+  while (end > 0 && std::ranges::equal(group(end - 1), group(middle))) --end;
+  const bool is_one_group = end == 0;
+  while (is_one_group && end < found.size() && std::ranges::equal(group(end), group(0))) ++end;
+  if (end < found.size()) part_->last.assign(group(end - 1).begin(), group(end - 1).end());
+  if (is_one_group && (!needs_order(plan_) || (plan_.calls.empty() && plan_.rows.end() < end))) {
+    folded_.emplace_back(group(0).begin(), group(0).end());
+    found[0].is_folded = true;
+    end = 1;
+  } else if (is_one_group) {
+    bytes_max_ += bytes_max_ / 4;
+  }
+  size_t freed = 0;
+  for (; found.size() > end; found.pop_back()) freed += series_bytes(found.back());
+  return memory_.set(memory_.bytes() - freed);
+}
+
 Status SeriesList::add_current(std::vector<Series>& found) {
   const Expr rest = enter(current_);
   if (rest.is_false()) return {};
+  has_match_ = true;
+  if (!part_->contains(current_.key)) return {};
   current_.meets_condition = rest.is_true();
   is_decided &= rest.is_true();
-  if (splits_partitions) seen_.insert(current_.key);
+  if (std::ranges::count_if(folded_, [&](GroupKey key) { return std::ranges::equal(key, group_of(current_)); }) != 0)
+    return {};
+  TRY_STATUS(memory_.add(series_bytes(current_)));
   found.push_back(current_);
-  return memory_.add(series_bytes(current_) * (splits_partitions ? 2 : 1));
+  if (splits_partitions) {
+    TRY_STATUS(seen_memory_.add(series_bytes(current_)));
+    seen_.insert(current_.key);
+  }
+  return part_->cut == ListPart::Cut::by_group && memory_.bytes() > bytes_max_ ? shorten(found) : Status{};
 }
 
 Status SeriesList::add_rows(const series::Piece& piece, std::vector<Series>& found) {
@@ -202,6 +241,11 @@ Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found
   for (;;) {
     CO_TRY(const series::Piece* piece, co_await table_.next());
     if (piece == nullptr) co_return Status{};
+    if (piece->begins_partition && part_->cut == ListPart::Cut::by_token && memory_.bytes() > bytes_max_ &&
+        !table_.scan.ranges[0].one_partition) {
+      part_->next_prefix = piece->prefix;
+      co_return Status{};
+    }
     if (piece->begins_partition) CO_TRY_STATUS(begin_partition(*piece));
     if (!splits_partitions) {
       if (piece->has_rows || !needs_rows) CO_TRY_STATUS(add_current(found));
@@ -213,7 +257,13 @@ Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found
   }
 }
 
-Task<Status> SeriesList::find(Window times, bool needs_rows, std::vector<Series>& found) {
+Task<Status> SeriesList::find(Window times, bool needs_rows, ListPart& part, std::vector<Series>& found) {
+  found.clear();
+  CO_TRY_STATUS(memory_.set(0));
+  const size_t shared = execution_.bytes_max() / (part.cut == ListPart::Cut::by_token ? 8 : 2);  // by all lists
+  bytes_max_ = std::max(shared - std::min(shared, execution_.bytes), execution_.bytes_max() / 32);
+  part_ = &part;
+  has_match_ = false;
   series::Scan& scan = table_.scan;
   scan.wants = splits_partitions ? series::Scan::Wants::points : series::Scan::Wants::partitions;
   scan.times = times;
@@ -222,14 +272,14 @@ Task<Status> SeriesList::find(Window times, bool needs_rows, std::vector<Series>
   Status status;
   if (!scan.ranges.empty()) status = co_await scan_ranges(needs_rows, found);
   // CQL may have filled a table of the standard layout with other keys than the sorted tags.
-  if (status && (scan.ranges.empty() || (found.empty() && measurement_.has_series_key))) {
-    scan.ranges = {ReadRange{}};
+  if (status && (scan.ranges.empty() || (!has_match_ && measurement_.has_series_key))) {
+    scan.ranges = {ReadRange{.first_prefix = std::exchange(part.next_prefix, {})}};
     status = co_await scan_ranges(needs_rows, found);
   }
   co_await table_.close();
   scan.ranges = {};
-  std::ranges::sort(found, {}, &Series::key);
-  if (plan_.is_descending) std::ranges::reverse(found);
+  if (!folded_.empty()) found.shrink_to_fit();
+  if (part.cut != ListPart::Cut::by_token) sort(found);
   co_return status;
 }
 

@@ -13,7 +13,7 @@ class SeriesList {
   SeriesList(Execution& execution, const Plan& plan, const Measurement& measurement, std::span<const std::string> tags);
 
   // With `needs_rows`, a partition counts only if it has a row in the times. Otherwise its tags may be enough.
-  Task<Status> find(Window times, bool needs_rows, std::vector<Series>& found);
+  Task<Status> find(Window times, bool needs_rows, ListPart& part, std::vector<Series>& found);
   Expr enter(const Series& series);  // puts its tags into `row`, and returns what they leave of the condition
 
   const Key* key_for(std::string_view name, bool is_tag) const;
@@ -35,13 +35,21 @@ class SeriesList {
   Status begin_partition(const series::Piece& piece);
   Status add_rows(const series::Piece& piece, std::vector<Series>& found);
   Status add_current(std::vector<Series>& found);
+  void sort(std::vector<Series>& found) const;
+  Status shorten(std::vector<Series>& found);
+  GroupKey group_of(const Series& series) const { return GroupKey(series.key).first(plan_.tags.size() + 1); }
   Task<Status> scan_ranges(bool needs_rows, std::vector<Series>& found);
 
+  const Execution& execution_;
   const Plan& plan_;
   const Measurement& measurement_;
   TableScan table_;
-  Charge memory_;
-  std::vector<size_t> label_of_slot_;  // 0: none
+  Charge memory_, seen_memory_;
+  ListPart* part_ = nullptr;
+  size_t bytes_max_ = 0;                          // of the part
+  bool has_match_ = false;                        // in any part
+  std::vector<std::vector<std::string>> folded_;  // the groups whose series are no longer collected
+  std::vector<size_t> label_of_slot_;             // 0: none
   std::vector<uint8_t> is_of_partition_;
   Series current_;
   std::set<std::vector<std::string>> seen_;  // in the current partition

@@ -37,23 +37,30 @@ class Listing final : RowConsumer {
     if (!reads) co_return add_series(std::vector(tags_.size() + 1, measurement.name));
     if (plan_.times.first > plan_.times.last || (query_.kind == tag_values && tags_.empty())) co_return Status{};
     const auto source = table_source(execution_, plan_, measurement, tags_, has_times);
-    Status status = co_await source->open(plan_.times);
-    for (size_t i = 0; status && i < source->series.size(); ++i) {
-      has_row_ = source->series[i].meets_condition;
-      if (!has_row_)
-        status = co_await source->read({.begin = i, .end = i + 1, .times = plan_.times, .rows_hint = 1}, *this);
-      if (status && has_row_) status = add_series(source->series[i].key);
-    }
-    co_await source->close();
+    ListPart part{ListPart::Cut::by_token};
+    Status status;
+    do {
+      status = co_await source->open(plan_.times, part);
+      for (size_t i = 0; status && i < source->series.size(); ++i) {
+        has_row_ = source->series[i].meets_condition;
+        if (!has_row_)
+          status = co_await source->read({.begin = i, .end = i + 1, .times = plan_.times, .rows_hint = 1}, *this);
+        if (status && has_row_) status = add_series(source->series[i].key);
+      }
+      co_await source->close();
+    } while (status && !part.next_prefix.empty());
     co_return status;
   }
+
+  bool needs_another_pass() const { return after_.has_value(); }  // over the measurements that were just written
 
   // Writes and forgets what was added for the measurements of one name.
   Task<Status> write(const std::string& name, ResultSink& sink) {
     const bool is_one_series = query_.kind == measurements || query_.kind == series;
+    const bool is_first_pass = !std::exchange(after_, std::nullopt), was_cut = std::exchange(is_cut_, false);
     if (lines_.empty()) co_return Status{};
-    if (!query_.series.contains(series_number_++)) lines_.clear();
-    if (!is_one_series) line_number_ = written_ = 0;
+    if (is_first_pass && !query_.series.contains(series_number_++)) lines_.clear();
+    if (is_first_pass && !is_one_series) line_number_ = written_ = 0;
     constexpr const char* kColumns[] = {"", "name", "fieldKey", "tagKey", "key", "key"};
     SeriesHead head{query_.kind == measurements ? "measurements"
                     : is_one_series             ? ""
@@ -67,11 +74,14 @@ class Listing final : RowConsumer {
       if (query_.rows.contains(line_number_++))
         CO_TRY_STATUS(co_await sink.write(head, written_++ == 0, {row, head.columns.size()}));
     }
+    if (was_cut && !lines_.empty() && line_number_ < query_.rows.end()) after_ = *lines_.rbegin();
     lines_.clear();
     co_return memory_.set(0);
   }
 
  private:
+  using Line = std::pair<std::string, std::string>;
+
   Task<Result<bool>> take(Values rows) override {
     has_row_ = !rows.empty();
     co_return !has_row_;
@@ -79,7 +89,16 @@ class Listing final : RowConsumer {
 
   Status add_line(const std::string& first, const std::string& second = {}) {
     constexpr size_t kNodeBytes = 112;
-    return lines_.emplace(first, second).second ? memory_.add(kNodeBytes + first.size() + second.size()) : Status{};
+    Line line(first, second);
+    if ((after_ && line <= *after_) || (is_cut_ && line > *lines_.rbegin()) || !lines_.insert(std::move(line)).second)
+      return {};
+    size_t bytes = memory_.bytes() + kNodeBytes + first.size() + second.size();
+    while (lines_.size() > 1 && (lines_.size() > query_.rows.end() || bytes > execution_.bytes_max() / 2)) {
+      bytes -= kNodeBytes + lines_.rbegin()->first.size() + lines_.rbegin()->second.size();
+      lines_.erase(std::prev(lines_.end()));
+      is_cut_ = true;
+    }
+    return memory_.set(bytes);
   }
 
   Status add_series(const std::vector<std::string>& key) {
@@ -100,7 +119,9 @@ class Listing final : RowConsumer {
   const Plan& plan_;
   Charge memory_;
   std::vector<std::string> tags_;
-  std::set<std::pair<std::string, std::string>> lines_;
+  std::set<Line> lines_;
+  std::optional<Line> after_;  // the last line of the previous pass
+  bool is_cut_ = false;        // lines beyond `lines_` were dropped
   uint64_t line_number_ = 0, series_number_ = 0, written_ = 0;
   bool has_row_ = false;
 };
@@ -147,8 +168,10 @@ Task<Status> show_contents(Execution& execution, const Query& query, const Plan&
   for (const auto& [name, of_policies] : by_name) {
     co_await Executor::current()->yield_if_due();
     CO_TRY_STATUS(execution.context.check());
-    for (const Measurement* measurement : of_policies) CO_TRY_STATUS(co_await listing.add(*measurement));
-    CO_TRY_STATUS(co_await listing.write(name, sink));
+    do {
+      for (const Measurement* measurement : of_policies) CO_TRY_STATUS(co_await listing.add(*measurement));
+      CO_TRY_STATUS(co_await listing.write(name, sink));
+    } while (listing.needs_another_pass());
   }
   co_return Status{};
 }

@@ -2,6 +2,8 @@
 // millisecond need not be stored in the order of their times.
 #include "core/features/influxql/table_source.h"
 
+#include <charconv>
+
 #include "core/features/influxql/series_list.h"
 #include "core/influxql/operators/evaluate.h"
 #include "core/influxql/time_range.h"
@@ -18,6 +20,13 @@ Window millisecond_of(Time time) {
   constexpr int64_t kLength = 1'000'000;
   const int64_t past = (time % kLength + kLength) % kLength;
   return {moved(time, -past), moved(time, kLength - 1 - past)};
+}
+
+// The double with the same shortest decimal form, so that a CQL float of 1.1 is 1.1.
+[[gnu::noinline]] Value widened(double real) {
+  char text[32];
+  std::from_chars(text, std::to_chars(text, std::end(text), static_cast<float>(real)).ptr, real);
+  return Value::of_real(real);
 }
 
 class TableSource final : public Source {
@@ -45,14 +54,18 @@ class TableSource final : public Source {
     }
   }
 
-  [[gnu::cold]] Task<Status> open(Window times) override {
+  [[gnu::cold]] Task<Status> open(Window times, ListPart& part) override {
+    const GroupKey name(&measurement_.name, 1);
+    if (part.precedes(name, part.after) || part.precedes(part.last, name)) co_return Status{};
+    listed_times_ = times;
     if (!plan_.results.empty() && plan_.series.is_all() &&
         std::ranges::count(bindings_, true, &Binding::is_selected) == 0)
       co_return Status{};
     if (can_summarize_ && list_.labels.size() == 1 && plan_.condition.is_true())
       series.push_back({{measurement_.name}});  // stands for all partitions
     else
-      CO_TRY_STATUS(co_await list_.find(plan_.series.is_all() || needs_rows_ ? times : Window{}, needs_rows_, series));
+      CO_TRY_STATUS(
+          co_await list_.find(plan_.series.is_all() || needs_rows_ ? times : Window{}, needs_rows_, part, series));
     series::Scan& scan = table_.scan;
     scan.wants = can_summarize_ && list_.is_decided ? Wants::summaries : Wants::points;
     if (scan.wants == Wants::points) co_return Status{};
@@ -66,6 +79,7 @@ class TableSource final : public Source {
 
   Task<Status> read(SourceRead read, RowConsumer& consumer) override {
     read_ = read;
+    if (series[read.begin].is_folded) return read_folded(consumer);
     if (table_.scan.wants == Wants::summaries) return read_summaries(consumer);
     return read.is_merged && read.end - read.begin > 1 ? read_merged(consumer) : read_each(consumer);
   }
@@ -84,6 +98,7 @@ class TableSource final : public Source {
     ValueType type;
     bool is_selected, is_tag;
     size_t fallback_field = kNoField;  // one that the scan cannot convert
+    bool is_float = key->column->type->kind == TypeKind::float_ && key->fallback == nullptr;
   };
   struct Cursor {
     size_t series = 0;
@@ -100,8 +115,9 @@ class TableSource final : public Source {
     const Input& input = plan_.inputs[slot - 1];
     const Key& key = *list_.key_for(input.name, input.is_tag);
     if (!input.is_tag && key.type != input.type && std::max(key.type, input.type) > ValueType::integer) return;
-    const bool scan_falls_back =
-        key.fallback != nullptr && series::kind_of(*key.fallback->type) == series::Kind::integer;
+    const bool scan_falls_back = key.fallback != nullptr &&
+                                 series::kind_of(*key.fallback->type) == series::Kind::integer &&
+                                 series::kind_of(*key.column->type) == series::Kind::real;
     const size_t field =
         table_.add_field(*key.column, scan_falls_back ? std::optional(key.fallback->id) : std::nullopt);
     bindings_.push_back(
@@ -159,8 +175,26 @@ class TableSource final : public Source {
   Value value(const Binding& binding, series::Word word) {
     const Value stored = binding.kind == series::Kind::bytes
                              ? value_of(*binding.key->column->type, piece_->bytes[word], texts_)
-                             : Value{word, 0, binding.key->type};
+                         : binding.is_float ? widened(std::bit_cast<double>(word))
+                                            : Value{word, 0, binding.key->type};
     return stored.type == binding.type ? stored : cast(stored, binding.type);
+  }
+
+  [[gnu::cold]] Task<Status> read_folded(RowConsumer& consumer) {
+    co_await close();
+    ListPart part{.cut = ListPart::Cut::by_token,
+                  .only = GroupKey(series[read_.begin].key).first(plan_.tags.size() + 1)};
+    SourceRead all = read_;
+    all.begin = 0;
+    Status status;
+    do {
+      const auto source = table_source(execution_, plan_, measurement_, plan_.tags, false);
+      status = co_await source->open(listed_times_, part);
+      all.end = source->series.size();
+      if (status && all.end != 0) status = co_await source->read(all, consumer);
+      co_await source->close();
+    } while (status && !part.next_prefix.empty());
+    co_return status;
   }
 
   // --- summaries ---
@@ -208,6 +242,8 @@ class TableSource final : public Source {
       return texts_.keep(tag_value(text_of(*binding.key->column->type, *piece_, binding.field, piece_at_)));
     const series::PointColumn& column = piece_->columns[binding.fallback_field];
     if (!column.has(piece_at_)) return {};
+    if (const series::Kind kind = series::kind_of(*binding.key->fallback->type); kind != series::Kind::bytes)
+      return cast(Value::of_real(real_of(kind, column.values[piece_at_])), binding.type);
     return cast(value_of(*binding.key->fallback->type, piece_->bytes[column.values[piece_at_]], texts_), binding.type);
   }
 
@@ -236,6 +272,7 @@ class TableSource final : public Source {
     texts_.clear();
     for (; piece_at_ < piece_->times.size(); ++piece_at_) {
       if (cursor.rows.bytes() > bytes_max || values.size() >= cursor.rows_max * width) {
+        if (cursor.rows.bytes() * 2 > execution_.bytes_max()) return false;  // refill() fails
         const Window last = millisecond_of(values[values.size() - width].integer());
         if (!last.contains(piece_->times[piece_at_])) {
           cursor.times = read_.is_descending ? Window{cursor.times.first, last.first - 1}
@@ -330,6 +367,7 @@ class TableSource final : public Source {
   std::vector<std::pair<size_t, size_t>> row_labels_;  // labels that each row must have, and their fields
   bool can_summarize_ = false;
 
+  Window listed_times_;
   SourceRead read_;
   size_t current_ = 0, scan_end_ = 0, piece_series_ = 0;  // indexes of series
   Piece* piece_ = nullptr;

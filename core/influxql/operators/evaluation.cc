@@ -41,11 +41,13 @@ Window times_to_read(const Plan& plan, series::Windows& windows, Window times) {
 
 bool needs_order(const Plan& plan) { return plan.calls.empty() || std::ranges::any_of(plan.calls, &Call::needs_order); }
 
-Evaluation::Evaluation(const Plan& plan, series::Windows& windows, Window times, size_t window_bytes, uint64_t& filled)
+Evaluation::Evaluation(const Plan& plan, series::Windows& windows, Window times, size_t window_bytes, uint64_t& filled,
+                       size_t bytes_limit)
     : plan_(plan),
       windows_(windows),
       times_(times),
       window_bytes_max_(window_bytes),
+      bytes_limit_(bytes_limit),
       is_ordered_(needs_order(plan)),
       row_(plan.input_width() + plan.calls.size()),
       held_(row_.size()) {
@@ -91,6 +93,7 @@ std::optional<Window> Evaluation::next_read() {
 
 // Null if the window was postponed.
 Reducer* Evaluation::open_window(Time first) {
+  if (has_overflowed_) return nullptr;
   if (reading_ != wanted_ && rank(first) > open_.rbegin()->first) return nullptr;
   if (recent_ != open_.end()) ++recent_;
   if (recent_ == open_.end() || recent_->first != rank(first)) recent_ = open_.try_emplace(recent_, rank(first));
@@ -123,6 +126,7 @@ void Evaluation::close_windows(size_t keep) {
       reducers[i].finish(plan_, plan_.calls[i], results_);
       for (Point& point : results_) {
         if (!plan_.calls[i].is_ranking() && !(plan_.is_selector && is_whole)) point.time = time;
+        queued_bytes_ += point.bytes();
         is_looking_back_ ? streams_[i].seed(std::move(point)) : streams_[i].push(std::move(point));
       }
     }
@@ -147,12 +151,15 @@ bool Evaluation::add(Values rows) {
       if (!is_read(i)) continue;
       if (!call.needs_order()) {
         window_bytes_ -= reducers[i].bytes();
-        reducers[i].add(plan_, call, rows.first(end));
+        reducers[i].add(plan_, call, rows.first(end), bytes_limit_);
         window_bytes_ += reducers[i].bytes();
       } else if (!is_looking_back_) {
+        const size_t before = streams_[i].bytes();
         for (size_t at = 0; at < end; at += width)
           if (!rows[at + call.slot].is_null()) streams_[i].push({rows[at].integer(), rows[at + call.slot]});
+        queued_bytes_ += streams_[i].bytes() - before;
       }
+      if (overflows()) return false;
     }
     rows = rows.subspan(end);
     is_ordered_ ? close_windows(1) : postpone_windows();
@@ -171,6 +178,7 @@ bool Evaluation::add(Time window_first, std::span<const Partial> partials, Value
       window_bytes_ -= reducers[i].bytes();
       reducers[i].offer(plan_.calls[i], partials[i].time, partials[i].selected, plan_.keeps_rows ? tags : Values{});
       window_bytes_ += reducers[i].bytes();
+      if (overflows()) return false;
     }
   }
   postpone_windows();
@@ -228,18 +236,21 @@ const Value* Evaluation::next_raw_row() {
 }
 
 void Evaluation::drain(Rows& out, size_t bytes_max) {
-  while (out.bytes() < bytes_max) {
+  queued_bytes_ = 0;
+  while (!has_overflowed_ && out.bytes() < bytes_max) {
     const Value* row = plan_.calls.empty() ? next_raw_row() : join_calls() ? row_.data() : nullptr;
     if (row == nullptr) return;
     out.values.push_back(row[0]);
     for (const Expr& result : plan_.results) {
       const Value value = evaluate(result, row);
+      if (value.type == ValueType::text && overflows(out.bytes() + value.size)) return;
       out.values.push_back(value.type == ValueType::real && !std::isfinite(value.real()) ? Value{} : out.keep(value));
     }
   }
 }
 
 size_t Evaluation::bytes() const {
+  if (has_overflowed_) return bytes_limit_ + 1;
   size_t bytes = window_bytes_ + open_.size() * 2 * sizeof(OpenWindows);
   for (const CallStream& stream : streams_) bytes += stream.bytes();
   return bytes;

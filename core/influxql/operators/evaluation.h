@@ -16,7 +16,9 @@ bool needs_order(const Plan& plan);  // of time across all series of a group; ot
 class Evaluation {
  public:
   // Windows beyond `window_bytes` wait for another read. `filled` is CallStream's.
-  Evaluation(const Plan& plan, series::Windows& windows, Window times, size_t window_bytes, uint64_t& filled);
+  // A step that outgrows `bytes_limit` is abandoned. From then on bytes() exceeds the limit, and the rows must not be used.
+  Evaluation(const Plan& plan, series::Windows& windows, Window times, size_t window_bytes, uint64_t& filled,
+             size_t bytes_limit = SIZE_MAX);
 
   std::optional<Window> next_read();  // also ends the previous one
 
@@ -39,6 +41,7 @@ class Evaluation {
 
   Time rank(Time time) const { return plan_.is_descending ? ~time : time; }
   bool is_read(size_t call) const { return plan_.calls[call].lead == lead_; }
+  bool overflows(size_t more = 0) { return has_overflowed_ |= window_bytes_ + queued_bytes_ + more > bytes_limit_; }
   Reducer* open_window(Time first);
   void postpone_windows();
   void close_windows(size_t keep);
@@ -50,7 +53,7 @@ class Evaluation {
   const Plan& plan_;
   series::Windows& windows_;
   const Window times_;
-  const size_t window_bytes_max_;
+  const size_t window_bytes_max_, bytes_limit_;
   const bool is_ordered_;
   std::vector<CallStream> streams_;
   std::vector<series::Needs> needs_;
@@ -61,6 +64,8 @@ class Evaluation {
   OpenWindows open_;
   OpenWindows::iterator recent_ = open_.end();
   size_t window_bytes_ = 0, windows_max_ = SIZE_MAX;
+  size_t queued_bytes_ = 0;  // given to the streams since the last drain()
+  bool has_overflowed_ = false;
 
   Values raw_;
   uint64_t raw_count_ = 0;

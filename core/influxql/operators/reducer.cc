@@ -97,6 +97,23 @@ void Reducer::add_point(const Plan& plan, const Call& call, Values row) {
   if (call.is_ranking() && points_.size() >= 2 * static_cast<size_t>(call.argument)) keep_best(call);
 }
 
+// A key that is dropped can only enter the result with a better point, so its earlier ones do not matter.
+void Reducer::keep_best_tallies(const Call& call) {
+  std::vector<Point> ranked;
+  for (const auto& [_, tally] : tallies_) ranked.push_back(tally.point);
+  sort_points(ranked, call.aggregate, call.aggregate == Aggregate::top);
+  auto ties = static_cast<int64_t>(call.argument);
+  const Point& worst = ranked[static_cast<size_t>(ties) - 1];
+  std::erase_if(tallies_, [&](const auto& entry) {
+    const Point& point = entry.second.point;
+    if (beats(call.aggregate, point.time, point.value, worst.time, worst.value) ||
+        (!beats(call.aggregate, worst.time, worst.value, point.time, point.value) && ties-- > 0))
+      return false;
+    point_bytes_ -= 3 * sizeof(Tally) + entry.first.size() + point.bytes() - sizeof(Point);
+    return true;
+  });
+}
+
 void Reducer::tally(const Plan& plan, const Call& call, Values row, std::string& key) {
   key.clear();
   if (call.per.empty()) append_key(row[call.slot], key);
@@ -106,9 +123,10 @@ void Reducer::tally(const Plan& plan, const Call& call, Values row, std::string&
   const Aggregate by = call.is_ranking() ? call.aggregate : plan.is_descending ? Aggregate::last : Aggregate::first;
   if (beats(by, row[0].integer(), row[call.slot], tally.point.time, tally.point.value))
     replace(tally.point, Point::of(row[0].integer(), row[call.slot], plan.keeps_rows ? row : Values{}));
+  if (call.is_ranking() && tallies_.size() > 3 * static_cast<size_t>(call.argument)) keep_best_tallies(call);
 }
 
-void Reducer::add(const Plan& plan, const Call& call, Values rows) {
+void Reducer::add(const Plan& plan, const Call& call, Values rows, size_t bytes_limit) {
   using enum Aggregate;
   const Aggregate aggregate = call.aggregate;
   const size_t width = plan.input_width();
@@ -120,7 +138,7 @@ void Reducer::add(const Plan& plan, const Call& call, Values rows) {
   }
   Values best;
   std::string key;
-  for (; !rows.empty(); rows = rows.subspan(width)) {
+  for (; !rows.empty() && point_bytes_ <= bytes_limit; rows = rows.subspan(width)) {
     const Values row = rows.first(width);
     if (row[call.slot].is_null()) continue;
     if (aggregate >= mode || !call.per.empty())

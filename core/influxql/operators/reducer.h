@@ -10,7 +10,7 @@ series::Needs needs_of(const Plan& plan, const Call& call);  // 0: a summary is 
 
 class Reducer {
  public:
-  void add(const Plan& plan, const Call& call, Values rows);
+  void add(const Plan& plan, const Call& call, Values rows, size_t bytes_limit);  // stops once bytes() exceeds it
   void add(const Call& call, series::Needs needs, const series::Summary& summary) {
     summary_.merge(kind(call), needs, summary);
   }
@@ -33,6 +33,7 @@ class Reducer {
   void tally(const Plan& plan, const Call& call, Values row, std::string& key);
   void replace(Point& kept, Point point);
   void keep_best(const Call& call);
+  void keep_best_tallies(const Call& call);
   Value number(const Call& call);
 
   series::Summary summary_;
