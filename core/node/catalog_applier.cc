@@ -2,6 +2,7 @@
 #include "core/node/catalog_applier.h"
 
 #include <algorithm>
+#include <list>
 #include <set>
 
 #include "core/catalog/schema_difference.h"
@@ -11,6 +12,7 @@
 #include "core/membership/repairs.h"
 #include "core/node/node_parts.h"
 #include "core/node/schema_events.h"
+#include "core/replication/series/table_watch.h"
 #include "core/snapshot/snapshot_folder.h"
 #include "core/snapshot/snapshot_turn.h"
 #include "core/storage/truncation.h"
@@ -212,6 +214,10 @@ Task<void> CatalogApplier::apply_schema(SchemaRef before, SchemaRef after) {
   node_.tasks.spawn(tell_backups(after));
   const SchemaDifference difference = schema_difference(*before, *after);
   co_await snapshot_dropped_columns(before, difference.changed);
+  std::list<TableReplacement> losing_columns;  // the engines hide a column before the shards have the new schema
+  for (const TableRef& table : difference.changed)
+    if (!check_no_column_dropped(*before->table(table->id), *after))
+      losing_columns.emplace_back(*node_.shards, table->id);
   auto change = [&](Shard& shard) -> Task<void> {
     for (const TableRef& table : difference.made) {
       shard.engine.create_table(table);
@@ -233,6 +239,7 @@ Task<void> CatalogApplier::apply_schema(SchemaRef before, SchemaRef after) {
     co_return;
   };
   co_await node_.shards->visit_all(show);
+  losing_columns.clear();
   if (Repairs* const shared = node_.membership->repairs()) co_await shared->tell_engines();
   co_await complete_column_snapshots(before, difference.changed);
   if (difference.dropped.empty()) co_return;

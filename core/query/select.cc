@@ -12,6 +12,7 @@
 #include "core/query/paging_state.h"
 #include "core/query/read_limits.h"
 #include "core/query/select_runs.h"
+#include "core/replication/series/table_watch.h"
 
 namespace ringlet {
 namespace {
@@ -510,7 +511,10 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
   for (auto scan = scan_of(request); scan || has_group_plan; scan.reset()) {
     const auto reader =
         (has_group_plan ? make_grouped_select : make_scanned_select)(request, source, context, scan ? &*scan : nullptr);
+    std::optional<TableWatch> watch;  // a page may take several scans
+    if (scan) watch.emplace(request.series.coordinator->shards(), request.series.table);
     auto result = co_await reader->run();
+    if (watch && (!watch->check() || (!result && result.error().code == Errc::schema_conflict))) continue;
     if (!reader->needs_rows()) co_return report(std::move(result), reader->counts());
   }
   SelectRun run(request, source, context);

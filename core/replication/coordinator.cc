@@ -18,6 +18,7 @@
 #include "core/replication/replicated_count.h"
 #include "core/replication/replicated_read.h"
 #include "core/replication/replicated_write.h"
+#include "core/replication/series/table_watch.h"
 #include "core/replication/telemetry_placement.h"
 
 namespace ringlet {
@@ -229,6 +230,7 @@ std::string Coordinator::gap_warning(const Table& table) {
 }
 
 Task<Status> Coordinator::truncate(TableId table) {
+  const TableReplacement replacement(shards_, table);
   auto clear = [table](Shard& shard) { return shard.engine.truncate(table); };
   co_return co_await shards_.run_on_all(clear);
 }

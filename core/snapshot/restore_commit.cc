@@ -1,7 +1,9 @@
 // The end of a restore: it saves what will be replaced, commits the schema and the copied files, and counts what stays hidden.
+#include <list>
 #include <set>
 
 #include "core/env/run_on.h"
+#include "core/replication/series/table_watch.h"
 #include "core/snapshot/hidden_rows.h"
 #include "core/snapshot/restore.h"
 #include "core/snapshot/snapshot_folder.h"
@@ -297,6 +299,8 @@ Task<Status> Restore::cover_timestamps() {
 
 // Makes the files visible to reads, in each shard for all tables at once.
 Task<void> Restore::show_files() {
+  std::list<TableReplacement> replacements;
+  for (const RestoreTarget& target : targets_) replacements.emplace_back(parts_.shards, target.to->id);
   Executor& home = *Executor::current();
   for (uint16_t s = 0; s < static_cast<uint16_t>(shares_.size()); ++s) {
     Shard& shard = parts_.shards[ShardId{s}];

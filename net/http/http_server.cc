@@ -97,7 +97,7 @@ class HttpServer::Reply final : public Responder {
     if (*got) parser_.feed({&next, 1});
   }
 
-  void cancel() {
+  void cancel() override {
     is_cancelled_ = true;
     if (has_begun_) connection_.stream->stop();
   }

@@ -19,6 +19,7 @@ class Responder {
   // the server's limit, so the handler must limit how many of its requests call this.
   virtual const std::atomic<bool>& watch_client() = 0;
   virtual void check_client() = 0;  // updates that flag now
+  virtual void cancel() = 0;        // sets that flag, and breaks off a response that has begun
 
  protected:
   ~Responder() = default;

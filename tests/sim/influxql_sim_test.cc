@@ -57,6 +57,7 @@ class InfluxqlNode final : influxql::ResultSink {
   NodeDriver driver;
   Identity who{kNodeItself};
   size_t memory_bytes = 64 << 20;
+  const char* after_first_rows = nullptr;  // a CQL statement
 
  private:
   Task<Status> write(const influxql::SeriesHead& head, bool begins_series,
@@ -75,6 +76,7 @@ class InfluxqlNode final : influxql::ResultSink {
                 : value.type == real ? floating_text(value.real())
                                      : std::to_string(value.integer() / (value.type == time ? 1'000'000'000 : 1));
     }
+    if (after_first_rows != nullptr) co_await cql(std::exchange(after_first_rows, nullptr));
     co_await Executor::current()->yield();
     co_return Status{};
   }
@@ -169,6 +171,37 @@ TEST_SUITE("influxql") {
                             {"SELECT * FROM (SELECT w FROM secret)", "no SELECT permission"},
                             {"SELECT * FROM absent", "no SELECT permission"},
                             {"SELECT * FROM system_traces..events", "database not found"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL fails if its table loses its rows or a column between two reads") {
+    for (const char* change : {"TRUNCATE k.m", "ALTER TABLE k.m DROP v", "DROP TABLE k.m"})
+      run_sim(2, [change](SimWorld& world) -> Task<void> {
+        InfluxqlNode node(world);
+        std::string lines = "other v=1 1\n";
+        for (int i = 0; i < 6000; ++i) lines += "m,h=" + std::to_string(i % 3) + " v=1,w=2 " + std::to_string(i) + "\n";
+        co_await node.start({}, lines);
+        const char* const text = "SELECT v, w FROM m GROUP BY h";
+        const std::string whole = co_await node.ask(text);
+        for (const char* harmless : {"TRUNCATE k.other", "ALTER TABLE k.m ADD z int"}) {
+          node.after_first_rows = harmless;
+          co_await node.expect({{text, whole.c_str()}});
+        }
+        node.after_first_rows = change;
+        co_await node.expect({{text, "during the query"}});
+        require_ok(co_await node.driver.stop());
+      });
+  }
+
+  TEST_CASE("sim: now() in InfluxQL covers points without a time when the clock is behind the data") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "m v=2\n");
+      world.clock.set_synchronized(false);
+      world.clock.jump_wall(seconds(int64_t{-400} * 86400));
+      const std::string found = co_await node.ask("SELECT sum(v) FROM m WHERE time > now() - 1h GROUP BY time(1h)");
+      CHECK(found.contains(",2.0"));
       require_ok(co_await node.driver.stop());
     });
   }

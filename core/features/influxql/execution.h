@@ -3,6 +3,7 @@
 
 #include "core/features/influxql/run.h"
 #include "core/influxql/operators/evaluation.h"
+#include "core/replication/series/table_watch.h"
 
 namespace ringlet::influxql {
 
@@ -20,6 +21,8 @@ struct Execution {
   uint64_t filled_windows = 0;
   size_t bytes = 0;
   MemoryShare memory{context.memory};
+  Seconds expiry_time = to_seconds(context.clock.wall());  // for TTLs
+  std::map<TableId, TableWatch> watches = {};              // from a table's first scan on
 };
 
 // One holder's part of the statement's memory.

@@ -4,6 +4,7 @@
 #include "core/features/influxql/measurements.h"
 #include "core/features/influxql/select.h"
 #include "core/features/influxql/show.h"
+#include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
 
 namespace ringlet::influxql {
@@ -13,7 +14,13 @@ Task<Status> run(Node& node, const Statement& statement, const RunOptions& optio
   using Kind = Statement::Kind;
   MUST(!statement.changes_schema());
   if (statement.kind == Kind::unsupported) co_return invalid(statement.advice);
-  const Time now = std::clamp<int64_t>(context.clock.wall().raw, INT64_MIN / 1000, INT64_MAX / 1000) * 1000;
+  Time now = std::clamp<int64_t>(context.clock.wall().raw, INT64_MIN / 1000, INT64_MAX / 1000) * 1000;
+  // A point without a time is ahead of a wall clock that is behind the data.
+  if (auto* const points = node.find_service<ingest::Ingest>()) {
+    if (options.shard.raw != 0) co_await node.shards()[ShardId{0}].executor.hop();
+    now = std::max(now, points->arrival_ns());
+    if (options.shard.raw != 0) co_await node.shards()[options.shard].executor.hop();
+  }
   Execution execution{node, node.shards()[options.shard].schema, options, context, now};
   const std::string& database = statement.database.empty() ? options.database : statement.database;
   if (statement.kind == Kind::show_databases) co_return co_await show_databases(execution, sink);

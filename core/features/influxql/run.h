@@ -15,7 +15,8 @@
 
 namespace ringlet {
 class Node;
-}
+struct LevelFallback;
+}  // namespace ringlet
 
 namespace ringlet::influxql {
 
@@ -41,9 +42,11 @@ struct RunOptions {
   Identity who;
   std::string database = {}, policy = {};  // for statements that name none
   Consistency level = Consistency::local_quorum;
-  ShardId shard{0};  // where the caller runs
+  ShardId shard{0};                   // where the caller runs
+  LevelFallback* fallback = nullptr;  // replaces `level`
 };
 
+// Errc::schema_conflict: a table was truncated, restored or dropped meanwhile, or lost a column.
 // Errc::invalid is the statement's fault, and Errc::unauthorized the role's. REQUIRES: !statement.changes_schema().
 Task<Status> run(Node& node, const Statement& statement, const RunOptions& options, ResultSink& sink,
                  const RequestContext& context);

@@ -7,13 +7,17 @@
 #include "core/data/text_value.h"
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
+#include "core/replication/series/level_fallback.h"
 
 namespace ringlet::influxql {
 
 TableScan::TableScan(Execution& execution, const Measurement& measurement)
-    : execution_(execution), measurement_(measurement) {
+    : execution_(execution),
+      measurement_(measurement),
+      watch_(execution.watches.try_emplace(measurement.table->id, execution.node.shards(), measurement.table)
+                 .first->second) {
   scan.axis = measurement.axis;
-  scan.now = to_seconds(Timestamp{execution.now / 1000});
+  scan.now = execution.expiry_time;
 }
 
 size_t TableScan::add_field(const Column& column, std::optional<ColumnId> fallback) {
@@ -31,11 +35,12 @@ Task<Result<series::Piece*>> TableScan::next() {
     const TableRef& table = measurement_.table;
     const SeriesReadOptions options{replication_factor(execution_.schema->keyspace(table->keyspace)->replication),
                                     execution_.options.level, node.info().tombstones.fail};
-    CO_TRY(read_,
-           co_await read_series(node.coordinator(execution_.options.shard), table, scan, options, execution_.context));
+    CO_TRY(read_, co_await read_series(node.coordinator(execution_.options.shard), table, scan, options,
+                                       execution_.options.fallback, execution_.context));
   }
-  CO_TRY(series::Piece* const piece, co_await read_->next());
-  if (piece == nullptr) co_await close();
+  auto piece = co_await read_->next();
+  CO_TRY_STATUS(watch_.check());
+  if (piece && *piece == nullptr) co_await close();
   co_return piece;
 }
 

@@ -20,6 +20,7 @@ class TableScan {
  private:
   Execution& execution_;
   const Measurement& measurement_;
+  TableWatch& watch_;
   std::unique_ptr<SeriesRead> read_;
 };
 

@@ -6,6 +6,7 @@
 #include "core/base/checksum.h"
 #include "core/base/numbers.h"
 #include "core/replication/series/piece_folder.h"
+#include "core/replication/series/table_watch.h"
 #include "core/storage/columns/column_run.h"
 
 namespace ringlet::series {
@@ -202,6 +203,7 @@ Task<Result<Bytes>> fold_here(Shard& shard, const Table& table, const FoldComman
     CO_TRY(const auto read, co_await shard.engine.read_in_turn(command.table, *range, context));
     CO_TRY_STATUS(co_await folder->fold_range(read->stream(), context));
   }
+  CO_TRY_STATUS(check_no_column_dropped(table, *shard.schema));  // the coordinator may not know yet
   co_return folder->take_page();
 }
 

@@ -2,7 +2,8 @@
 // rest of its partition takes a detour through the path of rows.
 //
 // Whatever goes wrong with a replica, the lanes are dropped and planned again from the last piece on, without that replica. When too few
-// are left, the path of rows takes over and reports the error. Only requests to peers outlive a call of next().
+// are left, the path of rows takes over and reports the error, or a LevelFallback lowers the level.
+// Only requests to peers outlive a call of next().
 #include "core/replication/series/series_read.h"
 
 #include <algorithm>
@@ -11,7 +12,9 @@
 #include "core/data/keys.h"
 #include "core/replication/replica_trace.h"
 #include "core/replication/series/lane.h"
+#include "core/replication/series/level_fallback.h"
 #include "core/replication/series/page_fold.h"
+#include "core/replication/series/table_watch.h"
 #include "core/replication/tombstone_limit.h"
 
 namespace ringlet {
@@ -22,7 +25,7 @@ constexpr size_t kSegmentsAtOnce = 1024, kLanesAtFullSize = 8;
 constexpr uint32_t kPieceSummariesMax = 1536, kWholePartitionHint = 1024, kSetbacksMax = 16, kDetoursTolerated = 64;
 constexpr uint32_t kFirstPageRows = 1u << 18, kPageRowsMax = 1u << 21;
 constexpr size_t kBytesAtStart = 64u << 10;
-constexpr Duration kMemoryWait = seconds(3), kFoldTime = millis(100);
+constexpr Duration kMemoryWait = seconds(3), kFoldTime = millis(100), kFallbackWait = millis(1500);
 
 using LaneRef = std::shared_ptr<Lane>;
 
@@ -34,18 +37,25 @@ Task<void> fetch_from_peer(Replicas& replicas, PlacementRef /*placement*/, const
   replied->notify_all();
 }
 
+bool may_fall_back(const LevelFallback* fallback, const Error& error, const RequestContext& context) {
+  return fallback != nullptr && LevelFallback::lacks_replicas(error) && context.clock.now() < context.deadline;
+}
+
 class MergedLanes final : public SeriesRead {
  public:
   MergedLanes(Coordinator& coordinator, TableRef table, FoldPlan plan, SeriesReadOptions options,
-              const RequestContext& context)
+              LevelFallback* fallback, const RequestContext& context)
       : coordinator_(coordinator),
         table_(std::move(table)),
         plan_(std::move(plan)),
         options_(options),
+        fallback_(fallback),
+        watch_(coordinator.shards(), table_),
         context_(context),
         memory_(context.memory),
         items_hint_(std::max(plan_.scan.rows_hint, 1u)),
         reads_rows_(is_trace_table(table_->id)) {
+    if (fallback != nullptr) slow_ = fallback->slow;
     const Scan& scan = plan_.scan;
     command_ = {.table = table_->id,
                 .page_bytes = kFoldPageBytes / 4,
@@ -69,7 +79,11 @@ class MergedLanes final : public SeriesRead {
     while (true) {
       CO_TRY(const Step step, advance());
       if (step == Step::end) co_return nullptr;
-      if (step == Step::blocked) CO_TRY_STATUS(co_await fetch());
+      if (step == Step::blocked) {
+        const Status fetched = co_await fetch();
+        CO_TRY_STATUS(watch_.check());
+        CO_TRY_STATUS(fetched);
+      }
       if (step == Step::blocked || work_ >= kPieceItemsMax) {
         work_ = 0;
         CO_TRY_STATUS(context_.check());
@@ -309,20 +323,25 @@ class MergedLanes final : public SeriesRead {
   }
 
   Task<Status> fetch() {
-    if (has_ring_changed()) co_return Status{};
+    if (has_ring_changed() || has_level_fallen()) co_return Status{};
     const Instant began = context_.clock.now(),
                   deadline = std::min(context_.deadline, began + seconds(kPeerSecondsMax));
     TaskGroup here;
     start_fetches(here, deadline);
     co_await here.join();
     Instant patience = patience_since(began);
+    if (fall_back_at_ == kNever && fallback_ != nullptr && fallback_->level != fallback_->lowest)
+      fall_back_at_ = began + Duration{kFallbackWait.nanos + 3 * (context_.clock.now() - began).nanos};
     while (std::ranges::any_of(active(), &Lane::is_fetching)) {  // a call ends by its deadline
-      if (co_await replied_->wait_until(std::min(patience, context_.clock.now() + seconds(1)))) continue;
+      if (co_await replied_->wait_until(std::min({patience, fall_back_at_, context_.clock.now() + seconds(1)})))
+        continue;
       CO_TRY_STATUS(context_.cancelled != nullptr && *context_.cancelled ? context_.check() : Status{});
+      if (context_.clock.now() >= fall_back_at_ && leave_silent_peers()) co_return Status{};
       if (context_.clock.now() < patience) continue;
       if (avoid_slow_peers()) co_return Status{};
       patience = kNever;
     }
+    fall_back_at_ = kNever;
     co_return has_ring_changed() ? Status{} : check_lanes();
   }
 
@@ -341,6 +360,32 @@ class MergedLanes final : public SeriesRead {
     if (slow.none()) return false;
     slow_ = (slow & ~slow_).any() ? slow_ | slow : slow;  // when all have been slow, the others get another turn
     start_over();
+    return true;
+  }
+
+  // Lowers the level, unless spare replicas are yet to be tried. False: fewer replicas would not help.
+  bool leave_silent_peers() {
+    fall_back_at_ = kNever;
+    NodeSet silent;
+    bool has_spares = true;
+    for (const LaneRef& lane : lanes_) {
+      if (!lane->is_fetching || !lane->source.wants_digests || !lane->source.node) continue;
+      silent.set(lane->source.node->raw);
+      has_spares &= lane->has_spare && !slow_[lane->source.node->raw];
+    }
+    if (silent.none()) return false;
+    fallback_->slow = slow_ |= silent;
+    if (!has_spares) fallback_->lower();
+    if (!has_level_fallen()) start_over();
+    return true;
+  }
+
+  // Another read of the request may have lowered it.
+  bool has_level_fallen() {
+    if (fallback_ == nullptr || fallback_->level == options_.level) return false;
+    options_.level = fallback_->level;
+    slow_ |= fallback_->slow;
+    drop_lanes();
     return true;
   }
 
@@ -364,6 +409,7 @@ class MergedLanes final : public SeriesRead {
       if (lane->status) continue;
       const Error& error = lane->status.error();
       const auto node = lane->source.node;
+      if (!node && may_fall_back(fallback_, error, context_) && fallback_->lower() && has_level_fallen()) return {};
       if (!node || (!placement_ && error.code != Errc::would_block)) return lane->status;
       if (const RingNode* const peer = peer_of(*lane); peer != nullptr && context_.clock.now() >= context_.deadline) {
         const uint32_t needed = replicas_needed(options_.level, options_.replication_factor);
@@ -389,7 +435,9 @@ class MergedLanes final : public SeriesRead {
   Coordinator& coordinator_;
   const TableRef table_;
   const FoldPlan plan_;
-  const SeriesReadOptions options_;
+  SeriesReadOptions options_;
+  LevelFallback* const fallback_;
+  TableWatch watch_;
   const RequestContext& context_;
   MemoryShare memory_;
   FoldCommand command_;  // what the commands of all lanes share
@@ -409,6 +457,7 @@ class MergedLanes final : public SeriesRead {
   uint32_t items_hint_, setbacks_ = 0, detours_ = 0;
   bool reads_rows_;
   NodeSet failed_, slow_;
+  Instant fall_back_at_ = kNever;            // unless a fetch completes
   std::map<NodeIndex, uint16_t> shards_of_;  // as many as this node has, until a peer corrects that
 
   PlacementRef placement_;
@@ -425,12 +474,25 @@ class MergedLanes final : public SeriesRead {
 Task<Result<std::unique_ptr<SeriesRead>>> read_series(Coordinator& coordinator, TableRef table,
                                                       const series::Scan& scan, SeriesReadOptions options,
                                                       const RequestContext& context) {
+  return read_series(coordinator, std::move(table), scan, options, nullptr, context);
+}
+
+Task<Result<std::unique_ptr<SeriesRead>>> read_series(Coordinator& coordinator, TableRef table,
+                                                      const series::Scan& scan, SeriesReadOptions options,
+                                                      LevelFallback* fallback, const RequestContext& context) {
+  if (fallback != nullptr) options.level = fallback->level;
   Replicas* const replicas = coordinator.replicas();
   CO_TRY_STATUS(check_read(options.level, options.replication_factor, replicas != nullptr ? UINT32_MAX : 1));
-  if (replicas != nullptr && coordinator.is_shared(table->id))
-    CO_TRY_STATUS(co_await replicas->view().confirm_member(options.level, context.deadline));
+  while (replicas != nullptr && coordinator.is_shared(table->id)) {
+    const Status confirmed = co_await replicas->view().confirm_member(options.level, context.deadline);
+    if (confirmed) break;
+    if (!series::may_fall_back(fallback, confirmed.error(), context) || !fallback->lower())
+      co_return fail(confirmed.error());
+    options.level = fallback->level;
+  }
   CO_TRY(series::FoldPlan plan, series::FoldPlan::make(*table, scan));
-  auto read = std::make_unique<series::MergedLanes>(coordinator, std::move(table), std::move(plan), options, context);
+  auto read =
+      std::make_unique<series::MergedLanes>(coordinator, std::move(table), std::move(plan), options, fallback, context);
   const Instant patience = std::min(context.deadline, context.clock.now() + series::kMemoryWait);
   while (!read->take_memory())
     if (!co_await context.memory->freed().wait_until(patience))

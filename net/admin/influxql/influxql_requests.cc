@@ -6,17 +6,20 @@
 #include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/base/utf8.h"
+#include "core/env/task_group.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/node/memory_plan.h"
 #include "core/node/node.h"
 #include "core/query/trouble_log.h"
 #include "core/replication/rules/node_info.h"
+#include "core/replication/series/level_fallback.h"
 #include "core/storage/log/commit_log.h"
 #include "core/storage/shard/statement_run.h"
 #include "net/admin/answers.h"
 #include "net/admin/influx_answers.h"
 #include "net/admin/influx_startup_requests.h"
+#include "net/admin/influxql/query_places.h"
 #include "net/admin/influxql/read_pace.h"
 #include "net/admin/influxql/result_encoder.h"
 #include "net/admin/influxql/value_text.h"
@@ -32,6 +35,11 @@ using influxql::Statement;
 using Kind = Statement::Kind;
 
 constexpr size_t kChunkRows = 10'000, kErrorHeaderBytesMax = 1024;
+// How long a query may wait for its client in one turn before it is parked, or ended if there is no room and new queries wait.
+constexpr Duration kParkAfter = millis(20), kEndAfter = seconds(1);
+// For a statement whose table was replaced before any of its rows were sent.
+constexpr int kRetriesMax = 20;
+constexpr Duration kRetryAfter = millis(100);
 
 // A parameter of the URL, or else a field of the body.
 std::string input(const Request& request, std::string_view name) {
@@ -84,8 +92,8 @@ std::string message_of(const Response& refusal) { return parse_json(refusal.body
 // The requests of one node.
 struct Queue {
   std::shared_ptr<ReadPace> pace;
-  Semaphore places{kInfluxqlRunningMax};
-  size_t requests = 0, bytes = 0;
+  QueryPlaces places;
+  size_t requests = 0, not_started = 0, bytes = 0;
 };
 
 class QueryRequest final : influxql::ResultSink {
@@ -98,10 +106,11 @@ class QueryRequest final : influxql::ResultSink {
         style_(style_of(request)),
         encoder_(style_),
         options_{.who = who, .database = input(request, "db"), .policy = input(request, "rp")},
-        memory_(node.memory_plan().request_bytes * node.info().shards / kInfluxqlRunningMax),
+        memory_(queue.places.place_bytes()),
         context_{.clock = clock_, .deadline = clock_.now() + seconds(kInfluxqlSecondsMax), .memory = &memory_} {
     MUST(request.responder != nullptr);
     if (style_.is_csv) response_.content_type = "text/csv";
+    if (style_.is_csv) fallback_.lowest = Consistency::quorum;
   }
 
   Task<Response> respond() {
@@ -112,7 +121,9 @@ class QueryRequest final : influxql::ResultSink {
     context_.cancelled = &request_.responder->watch_client();
     queue_.bytes += bytes;
     const bool waits = ++queue_.requests > kInfluxqlRunningMax;
+    ++queue_.not_started;
     co_await queue_.places.acquire();
+    --queue_.not_started;
     co_await pause_for_writes();
     if (waits) request_.responder->check_client();
     Response response = co_await run_all();
@@ -183,13 +194,21 @@ class QueryRequest final : influxql::ResultSink {
     StatementRun counted(&counts(), clock_, text_);
     counted.is(StatementKind::select);
     options_.level = level_.value_or(Consistency::all);
+    options_.fallback = level_ || node_.is_alone() ? nullptr : &fallback_;
     Status done = context_.check();
-    while (done) {
+    for (int retries = 0; done; ++retries) {
       done = co_await influxql::run(node_, statement, options_, *this, context_);
-      if (done || !may_ask_fewer(done.error()) || !encoder_.discard_statement()) break;
-      options_.level = options_.level == Consistency::all ? Consistency::quorum : Consistency::one;
-      warning_ = "some replicas did not respond, so points that only they have are missing";
+      if (done || done.error().code != Errc::schema_conflict || retries == kRetriesMax || !encoder_.discard_statement())
+        break;
+      co_await Executor::current()->sleep_until(clock_.now() + kRetryAfter);
       done = context_.check();
+    }
+    if (fallback_.level != Consistency::all && statement.kind == Kind::read) {
+      warning_ = std::string("some replicas did not respond, so this was read at consistency ") +
+                 to_string(fallback_.level) + ": points that only they have are missing";
+      if (!done && style_.is_csv && LevelFallback::lacks_replicas(done.error()))
+        done.error().detail +=
+            ". CSV cannot carry a warning: add consistency=one to accept a result that may lack points";
     }
     if (!done && done.error().code == Errc::timeout && clock_.now() >= context_.deadline)
       done.error().detail = "query-timeout limit exceeded (" + std::to_string(kInfluxqlSecondsMax) +
@@ -200,9 +219,44 @@ class QueryRequest final : influxql::ResultSink {
     co_return counted.ended(std::move(done));
   }
 
-  bool may_ask_fewer(const Error& error) const {
-    return !level_ && options_.level != Consistency::one && !node_.is_alone() &&
-           (error.code == Errc::unavailable || error.code == Errc::timeout);
+  // With estimates for the syntax trees and for the buffers of the encoder, the response and the connection.
+  size_t held_bytes() const {
+    constexpr size_t kSteps = 256, kTreeBytesPerByte = 32;
+    size_t taken = 0;
+    while (taken < memory_.bytes() && memory_.short_of(memory_.bytes() - taken)) taken += memory_.bytes() / kSteps;
+    return taken + kTreeBytesPerByte * text_.size() + 3 * response_.body.size();
+  }
+
+  Task<void> transmit(std::optional<Status>& sent, Event& ended) {
+    sent = co_await request_.responder->send(response_);
+    ended.notify_all();
+  }
+
+  // Other queries run while the client is slow.
+  Task<Status> send_piece() {
+    std::optional<Status> sent;
+    Event ended;
+    TaskGroup sending;
+    sending.spawn(transmit(sent, ended));
+    size_t parked_bytes = 0;
+    while (!sent && parked_bytes == 0) {
+      const Instant since = clock_.now();
+      if (const size_t bytes = held_bytes(); waited_.nanos >= kParkAfter.nanos && queue_.places.park(bytes)) {
+        parked_bytes = bytes;
+      } else if (waited_.nanos >= kEndAfter.nanos && queue_.not_started != 0) {
+        request_.responder->cancel();
+        break;
+      } else {
+        co_await ended.wait_until(since + kParkAfter);
+        waited_.nanos += (clock_.now() - since).nanos;
+      }
+    }
+    co_await sending.join();
+    if (parked_bytes != 0) {
+      co_await queue_.places.resume(parked_bytes);
+      waited_ = {};
+    }
+    co_return sent.value_or(Status{});
   }
 
   Task<Status> write(const influxql::SeriesHead& head, bool begins_series, ResultEncoder::Rows rows) override {
@@ -213,7 +267,9 @@ class QueryRequest final : influxql::ResultSink {
       if (!std::exchange(has_sent_, true)) as_version_1(response_);
       encoder_.take(response_.body);
       queue_.pace->charge(working_since_, clock_.now());
-      CO_TRY_STATUS(co_await request_.responder->send(response_));
+      const Status sent = co_await send_piece();
+      working_since_ = clock_.now();
+      CO_TRY_STATUS(sent);
       co_await pause_for_writes();
       co_await Executor::current()->yield_if_due();
       CO_TRY_STATUS(context_.check());
@@ -248,6 +304,8 @@ class QueryRequest final : influxql::ResultSink {
   RequestContext context_;
   std::string text_, warning_;
   std::optional<Consistency> level_;  // that the client asked for
+  LevelFallback fallback_;            // otherwise
+  Duration waited_{};                 // for the client, in this turn
   Response response_;
   Instant working_since_ = clock_.now();
   bool has_sent_ = false;
@@ -261,7 +319,8 @@ Task<Response> query(Node& node, Queue& queue, const Request& request, const Ide
 }  // namespace
 
 void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, Node& node) {
-  const auto queries = [&node, queue = std::make_shared<Queue>(Queue{pace})](
+  const auto queries = [&node, queue = std::make_shared<Queue>(
+                                   Queue{pace, QueryPlaces(node.memory_plan().request_bytes * node.info().shards)})](
                            const Request& request, const Identity& who) { return query(node, *queue, request, who); };
   routes.add_for_caller(
       RouteSpec("GET", "/query", Need::login, "Reads with [InfluxQL](influxql.md), as InfluxDB 1 does.")
@@ -274,7 +333,8 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
           .parameter("chunked", "boolean", "One JSON document for each series or chunk.")
           .parameter("chunk_size", "integer", "Rows per chunk. Default: 10,000.")
           .parameter("consistency", "string",
-                     "Default: `all`. While replicas are down, `quorum` or `one`, with a warning in `messages`.")
+                     "Default: `all`. While replicas are down, `quorum` or `one`, with a warning in `messages`. CSV "
+                     "has no warning, and fails below `quorum`.")
           .returns("`results`, or CSV with `Accept: text/csv`. Check each result for `error`, which can follow rows. "
                    "Such a late error also breaks off a chunked or CSV transfer.")
           .adapted_by(as_version_1)

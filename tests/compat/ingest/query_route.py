@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import signal
 import socket
 import subprocess
 from typing import Any
@@ -126,9 +127,29 @@ def responses_stream() -> None:
             assert len(json.loads(proxy.makefile("rb").read().partition(b"\r\n\r\n")[2])["results"][0]["series"][0]["values"]) == 100
 
 
+def write_long_series(node: Server) -> None:
+    node.write("\n".join(f'long text="{"x" * 1000}" {n}' for n in range(1000)), SECONDS + "&consistency=all").has(204)
+
+
+def begin_long_query(node: Server) -> http.client.HTTPResponse:
+    """The result is larger than the buffers of a connection."""
+    return send(node, "SELECT " + ",".join(["text"] * 20) + " FROM long").getresponse()
+
+
+@test
+def restore_fails_a_running_query() -> None:
+    """A response never mixes rows from before and after a restore."""
+    with Server() as node:
+        write_long_series(node)
+        done(node.command("snapshot", "--name", "before"))
+        response = begin_long_query(node)
+        done(node.command("restore", "before", "plant.long", "--replace"))
+        assert b"during the query" in response.read()[-200:]
+
+
 @test
 def queries_queue() -> None:
-    """Three dashboards wait behind two slow readers while writes go on. A client that leaves cancels its query, and so does a shutdown."""
+    """Three dashboards are served beside two stalled readers while writes go on. A client that leaves cancels its query, and so does a shutdown."""
     with Server() as node:
         write_megabyte(node)
         slow = [send(node, MEGABYTE * 500) for _ in range(2)]
@@ -136,9 +157,10 @@ def queries_queue() -> None:
         panels = [send(node, "SELECT count(text) FROM big", epoch="s") for _ in range(62)]
         node.write(POINTS, SECONDS).has(204)
         ask(node, "SHOW DATABASES").has(200, "plant")
+        assert all(values(Reply(panel.getresponse())) == [[0, 100]] for panel in panels)
+        assert all(len(response.read(12 << 20)) == 12 << 20 for response in unread)
         for each in (*unread, *slow):
             each.close()
-        assert all(values(Reply(panel.getresponse())) == [[0, 100]] for panel in panels)
         assert selects(node) < 200
         with contextlib.closing(send(node, MEGABYTE * 500)) as connection, connection.getresponse():
             node.process.terminate()
@@ -151,9 +173,20 @@ def queries_in_a_ring() -> None:
     with contextlib.ExitStack() as stack:
         first, *others = start_ring(stack)
         first.write(POINTS, SECONDS + "&consistency=all").has(204)
-        for node in others:
+        write_long_series(first)
+        response = begin_long_query(first)
+        first.rows("TRUNCATE plant.long")
+        assert b"during the query" in response.read()[-200:]
+        write_long_series(first)
+        for node, level, stop, csv in ((others[0], "QUORUM", signal.SIGSTOP, "name,tags"), (others[1], "ONE", signal.SIGKILL, "consistency=one")):
+            response = begin_long_query(first)
+            node.process.send_signal(stop)
+            text = response.read()
             node.kill()
-            assert len(values(ask(first, "SELECT v FROM m").has(200, "some replicas did not respond"))) == 4
+            assert text.count(b'x"]') == 1000 and f"at consistency {level}".encode() in text[-200:], text[-200:]
+            assert len(values(ask(first, "SELECT v FROM m").has(200, "some replicas did not respond", level))) == 4
+            assert csv in ask(first, "SELECT v FROM m", {"Accept": "text/csv"}).text
+        ask(first, "SELECT v FROM m", {"Accept": "text/csv"}, consistency="one").has(200, "name,tags")
         assert ask(first, "SELECT v FROM m", consistency="quorum").json()["results"][0].keys() == {"statement_id", "error"}
         first.write("m,room=c v=7 60", SECONDS).has(204)
         for node in others:
