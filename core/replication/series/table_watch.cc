@@ -4,25 +4,14 @@
 namespace ringlet {
 namespace {
 
-// Of the process. Entries of different nodes never affect each other.
-struct WatchList {
-  std::atomic_flag busy;
-  std::vector<TableWatch*> watches;
-  std::vector<const TableReplacement*> replacements;
-};
-
-WatchList& watch_list() {
-  static WatchList list;
-  return list;
-}
-
-struct WatchListLock {
-  WatchListLock() {
-    while (watch_list().busy.test_and_set(std::memory_order_acquire)) {
+struct LockedWatches {
+  explicit LockedWatches(Shards& shards) : lists(shards.table_watches) {
+    while (lists.busy.test_and_set(std::memory_order_acquire)) {
     }
   }
-  WatchListLock(const WatchListLock&) = delete;
-  ~WatchListLock() { watch_list().busy.clear(std::memory_order_release); }
+  LockedWatches(const LockedWatches&) = delete;
+  ~LockedWatches() { lists.busy.clear(std::memory_order_release); }
+  TableWatches& lists;
 };
 
 TableRef definition_in(const Schema& schema, const Table& table) {
@@ -37,16 +26,16 @@ Status changed_during_read(const Table& table, const std::string& how) {
 
 }  // namespace
 
-TableReplacement::TableReplacement(const Shards& shards, TableId table) : shards_(shards), table_(table) {
-  const WatchListLock lock;
-  watch_list().replacements.push_back(this);
-  for (TableWatch* watch : watch_list().watches)
-    if (&watch->shards_ == &shards && watch->table_->id == table) watch->is_replaced_ = true;
+TableReplacement::TableReplacement(Shards& shards, TableId table) : shards_(shards), table_(table) {
+  const LockedWatches locked(shards_);
+  locked.lists.replacements.push_back(this);
+  for (TableWatch* watch : locked.lists.watches)
+    if (watch->table_->id == table) watch->is_replaced_ = true;
 }
 
 TableReplacement::~TableReplacement() {
-  const WatchListLock lock;
-  std::erase(watch_list().replacements, this);
+  const LockedWatches locked(shards_);
+  std::erase(locked.lists.replacements, this);
 }
 
 TableWatch::TableWatch(Shards& shards, TableRef table) : shards_(shards), table_(std::move(table)) {
@@ -55,15 +44,15 @@ TableWatch::TableWatch(Shards& shards, TableRef table) : shards_(shards), table_
     MUST(home_.raw < shards.count());
   }
   was_in_schema_ = definition_in(*shards[home_].schema, *table_) != nullptr;
-  const WatchListLock lock;
-  watch_list().watches.push_back(this);
-  for (const TableReplacement* replacement : watch_list().replacements)
-    if (&replacement->shards_ == &shards && replacement->table_ == table_->id) is_replaced_ = true;
+  const LockedWatches locked(shards_);
+  locked.lists.watches.push_back(this);
+  for (const TableReplacement* replacement : locked.lists.replacements)
+    if (replacement->table_ == table_->id) is_replaced_ = true;
 }
 
 TableWatch::~TableWatch() {
-  const WatchListLock lock;
-  std::erase(watch_list().watches, this);
+  const LockedWatches locked(shards_);
+  std::erase(locked.lists.watches, this);
 }
 
 Status TableWatch::check() {

@@ -13,13 +13,13 @@ namespace ringlet {
 // Exists from before the first shard changes until after the last one has. On any thread.
 class TableReplacement {
  public:
-  TableReplacement(const Shards& shards, TableId table);
+  TableReplacement(Shards& shards, TableId table);
   TableReplacement(const TableReplacement&) = delete;
   ~TableReplacement();
 
  private:
   friend class TableWatch;
-  const Shards& shards_;
+  Shards& shards_;
   const TableId table_;
 };
 

@@ -37,6 +37,16 @@ struct Shard {
   std::atomic<uint32_t> visitors{0};  // requests of other shards that are here or on their way: bounded
 };
 
+class TableWatch;
+class TableReplacement;
+
+// Only for core/replication/series/table_watch.h.
+struct TableWatches {
+  std::atomic_flag busy;  // guards both lists
+  std::vector<TableWatch*> watches;
+  std::vector<const TableReplacement*> replacements;
+};
+
 // All shards of the node. A request that arrives on one shard for another hops once, works there, and hops back.
 class Shards {
  public:
@@ -82,6 +92,8 @@ class Shards {
     for (const auto& shard : shards_) CO_TRY_STATUS(co_await run_on(shard->id, work));
     co_return Status{};
   }
+
+  TableWatches table_watches;
 
  private:
   std::vector<std::unique_ptr<Shard>> shards_;
