@@ -4,7 +4,7 @@ import http.client
 from typing import Any
 from urllib.parse import urlencode
 
-from kit import PATIENCE, Reply, Server
+from kit import ADMIN, PATIENCE, Reply, Server, basic
 
 POINTS = "m,room=a v=1 60\nm,room=a v=2.5 90\nm,room=a v=4 180\nm,room=b v=10 60"
 SECONDS = "db=plant&precision=s"
@@ -25,7 +25,7 @@ def values(reply: Reply) -> list[list[Any]]:
 
 def send(node: Server, statement: str, **parameters: object) -> http.client.HTTPConnection:
     connection = http.client.HTTPConnection(node.host, node.http_port, timeout=PATIENCE)
-    connection.request("GET", path_of(statement, **parameters))
+    connection.request("GET", path_of(statement, **parameters), headers=basic(*ADMIN) if node.passwords else {})
     return connection
 
 

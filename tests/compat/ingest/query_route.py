@@ -8,7 +8,7 @@ import socket
 import subprocess
 from typing import Any
 
-from kit import PATIENCE, Reply, Server, basic, until
+from kit import ADMIN, PATIENCE, Reply, Server, basic, until
 from query_kit import MEGABYTE, POINTS, SECONDS, ask, path_of, selects, send, values, write_megabyte
 from ring import start_ring
 from suite import Outcome, done, refused, ringlet, test
@@ -185,8 +185,8 @@ def queries_in_a_ring() -> None:
             node.kill()
             assert text.count(b'x"]') == 1000 and f"at consistency {level}".encode() in text[-200:], text[-200:]
             assert len(values(ask(first, "SELECT v FROM m").has(200, "some replicas did not respond", level))) == 4
-            assert csv in ask(first, "SELECT v FROM m", {"Accept": "text/csv"}).text
-        ask(first, "SELECT v FROM m", {"Accept": "text/csv"}, consistency="one").has(200, "name,tags")
+            assert csv in ask(first, "SELECT v FROM m", {"Accept": "text/csv", **basic(*ADMIN)}).text
+        ask(first, "SELECT v FROM m", {"Accept": "text/csv", **basic(*ADMIN)}, consistency="one").has(200, "name,tags")
         assert ask(first, "SELECT v FROM m", consistency="quorum").json()["results"][0].keys() == {"statement_id", "error"}
         first.write("m,room=c v=7 60", SECONDS).has(204)
         for node in others:
