@@ -494,6 +494,14 @@ std::optional<cql::ScanPlan> scan_of(const SelectRequest& request) {
   return plan;
 }
 
+// Meanwhile, some shards may have the old rows and others the new ones.
+bool is_being_replaced(Shards& shards, const TableId& id) {
+  ShardId home{0};
+  while (!shards[home].executor.is_current()) ++home.raw;
+  const TableRef current = shards[home].schema->table(id);
+  return current && !TableWatch(shards, current).check();
+}
+
 }  // namespace
 
 Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& source, const RequestContext& context,
@@ -514,7 +522,13 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
     std::optional<TableWatch> watch;  // a page may take several scans
     if (scan) watch.emplace(request.series.coordinator->shards(), request.series.table);
     auto result = co_await reader->run();
-    if (watch && (!watch->check() || (!result && result.error().code == Errc::schema_conflict))) continue;
+    if (watch && (!watch->check() || (!result && result.error().code == Errc::schema_conflict))) {
+      while (is_being_replaced(request.series.coordinator->shards(), request.series.table->id)) {
+        CO_TRY_STATUS(context.check());
+        co_await Executor::current()->sleep_until(context.clock.now() + millis(10));
+      }
+      continue;
+    }
     if (!reader->needs_rows()) co_return report(std::move(result), reader->counts());
   }
   SelectRun run(request, source, context);
