@@ -51,6 +51,7 @@ class Integral {
   explicit Integral(double unit_ticks) : unit_(unit_ticks) {}
   std::optional<Sample> next(Sample sample, Windows& windows);
   std::optional<Sample> finish() const;
+  Time latest() const { return latest_; }
 
  private:
   double area(Sample early, Sample late) const;

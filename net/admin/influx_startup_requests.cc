@@ -9,6 +9,7 @@
 #include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/influx_answers.h"
 #include "net/admin/json_body.h"

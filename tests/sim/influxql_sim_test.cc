@@ -200,12 +200,13 @@ TEST_SUITE("influxql") {
                  ",site=" + std::to_string(i % 4 == 0 ? i % 7 : 3) + " v=" + std::to_string(i * 37 % 1601) + "i " +
                  std::to_string(i) + "\n";
       co_await node.start({}, lines);
-      for (const char* text : {"SELECT top(v, id, 5) FROM m", "SELECT * FROM m, n LIMIT 2 OFFSET 1",
-                               "SELECT * FROM m ORDER BY time DESC LIMIT 1", "SELECT sum(v) FROM m, n GROUP BY site",
-                               "SELECT last(v) FROM n, m GROUP BY id ORDER BY time DESC",
-                               "SELECT v FROM m, n GROUP BY * SLIMIT 300 SOFFSET 100",
-                               "SELECT sum(last) FROM (SELECT last(v) FROM m GROUP BY id)", "SHOW SERIES LIMIT 1",
-                               "SHOW SERIES OFFSET 700", "SHOW TAG VALUES WITH KEY =~ /./"}) {
+      for (const char* text :
+           {"SELECT top(v, id, 5) FROM m", "SELECT * FROM m, n LIMIT 2 OFFSET 1",
+            "SELECT * FROM m ORDER BY time DESC LIMIT 1", "SELECT sum(v) FROM m, n GROUP BY site",
+            "SELECT last(v) FROM n, m GROUP BY id ORDER BY time DESC",
+            "SELECT v FROM m, n GROUP BY * SLIMIT 300 SOFFSET 100",
+            "SELECT sum(last) FROM (SELECT last(v) FROM m GROUP BY id)", "SHOW SERIES LIMIT 1",
+            "SELECT * FROM m WHERE time < 5s", "SHOW SERIES OFFSET 700", "SHOW TAG VALUES WITH KEY =~ /./"}) {
         node.memory_bytes = 64 << 20;
         const std::string whole = co_await node.ask(text);
         CHECK(whole.starts_with('['));
@@ -233,6 +234,17 @@ TEST_SUITE("influxql") {
         co_await node.expect({{text, "during the query"}});
         require_ok(co_await node.driver.stop());
       });
+  }
+
+  TEST_CASE("sim: integers that end where the range begins have no integral, as in InfluxDB") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "m v=2i 10\n");
+      co_await node.expect({{"SELECT integral(v) FROM m WHERE time >= 9s", "[m] 9,0.0"}});
+      const std::string found = co_await node.ask("SELECT integral(v) FROM m WHERE time >= 10s");
+      CHECK(found.empty());
+      require_ok(co_await node.driver.stop());
+    });
   }
 
   TEST_CASE("sim: now() in InfluxQL covers points without a time when the clock is behind the data") {

@@ -14,7 +14,8 @@ Status Charge::set(size_t bytes) {
   execution_.bytes += bytes - std::exchange(bytes_, bytes);
   if (execution_.bytes > execution_.bytes_max())
     return invalid("the limit of " + byte_size(execution_.bytes_max()) +
-                   " of query memory is exceeded: select fewer series or a shorter time range, or raise --memory");
+                   " of query memory is exceeded: select fewer series or a shorter time range, add GROUP BY * or "
+                   "LIMIT, or raise --memory");
   if (execution_.memory.grow_to(execution_.bytes)) return {};
   return fail(Errc::overloaded, "the query memory is used up: try again, select less, or raise --memory");
 }

@@ -197,6 +197,7 @@ Status SeriesList::shorten(std::vector<Series>& found) {
     end = 1;
   } else if (is_one_group) {
     bytes_max_ += bytes_max_ / 4;
+    starts_over_ = !table_.scan.checks_rows && !splits_partitions;
   }
   size_t freed = 0;
   for (; found.size() > end; found.pop_back()) freed += series_bytes(found.back());
@@ -240,7 +241,7 @@ Status SeriesList::add_rows(const series::Piece& piece, std::vector<Series>& fou
 Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found) {
   for (;;) {
     CO_TRY(const series::Piece* piece, co_await table_.next());
-    if (piece == nullptr) co_return Status{};
+    if (piece == nullptr || starts_over_) co_return Status{};
     if (piece->begins_partition && part_->cut == ListPart::Cut::by_token && memory_.bytes() > bytes_max_ &&
         !table_.scan.ranges[0].one_partition) {
       part_->next_prefix = piece->prefix;
@@ -278,6 +279,10 @@ Task<Status> SeriesList::find(Window times, bool needs_rows, ListPart& part, std
   }
   co_await table_.close();
   scan.ranges = {};
+  if (status && std::exchange(starts_over_, false)) {
+    folded_.clear();
+    co_return co_await find(times, true, part, found);
+  }
   if (!folded_.empty()) found.shrink_to_fit();
   if (part.cut != ListPart::Cut::by_token) sort(found);
   co_return status;

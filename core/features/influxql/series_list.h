@@ -48,6 +48,7 @@ class SeriesList {
   ListPart* part_ = nullptr;
   size_t bytes_max_ = 0;                          // of the part
   bool has_match_ = false;                        // in any part
+  bool starts_over_ = false;                      // too many series to merge: list only those with rows in the times
   std::vector<std::vector<std::string>> folded_;  // the groups whose series are no longer collected
   std::vector<size_t> label_of_slot_;             // 0: none
   std::vector<uint8_t> is_of_partition_;

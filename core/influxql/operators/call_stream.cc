@@ -47,9 +47,11 @@ void CallStream::enqueue(Point point) {
   queue_.push_back(std::move(point));
 }
 
-// InfluxDB dates the whole integral of floats at 1970, and that of integers like other aggregates.
+// InfluxDB dates the whole integral of floats at 1970, and that of integers like other aggregates. It leaves out a series of
+// integers that ends where the range begins.
 void CallStream::enqueue_area(std::optional<series::Sample> area) {
   if (!area) return;
+  if (plan_.windows.is_whole() && call_.input_type != ValueType::real && integral_.latest() == times_.first) return;
   if (plan_.windows.is_whole())
     area->time = times_.first == INT64_MIN || call_.input_type == ValueType::real ? 0 : times_.first;
   enqueue({area->time, {area->value, 0, ValueType::real}});
