@@ -247,6 +247,30 @@ TEST_SUITE("influxql") {
     });
   }
 
+  TEST_CASE("sim: the cache shrinks for an InfluxQL statement that needs much memory, and grows back") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      std::string lines;
+      for (int i = 0; i < 400; ++i)
+        lines += "m t=\"" + std::to_string(i) + std::string(4000, 'x') + "\" " + std::to_string(i) + "\n";
+      co_await node.start({}, lines);
+      const auto cache_after = [&](int64_t wait) -> Task<uint64_t> {
+        co_await Executor::current()->sleep_until(world.clock.now() + seconds(wait));
+        co_return node.driver.node().shards()[ShardId{0}].engine.counts().cache.capacity_bytes;
+      };
+      const uint64_t usual = co_await cache_after(130);
+      node.memory_bytes = 4 << 20;
+      co_await node.expect({{"SELECT count(t) FROM m", "[m] 0,400"}});
+      const uint64_t after_small = co_await cache_after(1);
+      co_await node.expect({{"SELECT count(distinct(t)) FROM m", "[m] 0,400"}});
+      const uint64_t after_large = co_await cache_after(1), later = co_await cache_after(130);
+      CHECK_EQ(after_small, usual);
+      CHECK_LT(after_large, usual / 2);
+      CHECK_EQ(later, usual);
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: now() in InfluxQL covers points without a time when the clock is behind the data") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       InfluxqlNode node(world);

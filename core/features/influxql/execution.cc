@@ -2,6 +2,8 @@
 #include "core/features/influxql/execution.h"
 
 #include "core/base/numbers.h"
+#include "core/node/node.h"
+#include "core/node/upkeep/cache_loan.h"
 
 namespace ringlet::influxql {
 
@@ -16,6 +18,10 @@ Status Charge::set(size_t bytes) {
     return invalid("the limit of " + byte_size(execution_.bytes_max()) +
                    " of query memory is exceeded: select fewer series or a shorter time range, add GROUP BY * or "
                    "LIMIT, or raise --memory");
+  // The slack of the node's memory plan covers half of the query memory. The route runs statements on the loan's shard.
+  const size_t covered = execution_.bytes_max() / 2;
+  if (execution_.bytes > covered && execution_.memory.held() <= covered && execution_.options.shard.raw == 0)
+    execution_.node.service<CacheLoan>().request();
   if (execution_.memory.grow_to(execution_.bytes)) return {};
   return fail(Errc::overloaded, "the query memory is used up: try again, select less, or raise --memory");
 }

@@ -1,4 +1,4 @@
-// Each run decides by whether a large permit was granted since the run before it.
+// Each run decides by whether the loan was requested since the run before it.
 #include "core/node/upkeep/cache_loan.h"
 
 namespace ringlet {
@@ -13,10 +13,12 @@ CacheLoan::CacheLoan(const Clock& clock, Shards& shards, ByteSemaphore& large_ro
       shards_(shards),
       cache_bytes_(cache_bytes),
       trim_heap_(trim_heap) {
-  large_rows.observe_permits(large_rows.capacity() / 2, [this] {
-    is_wanted_ = true;
-    if (!is_lent_) task().wake();
-  });
+  large_rows.observe_permits(large_rows.capacity() / 2, [this] { request(); });
+}
+
+void CacheLoan::request() {
+  is_wanted_ = true;
+  if (!is_lent_) task().wake();
 }
 
 Task<void> CacheLoan::run() {

@@ -1,5 +1,6 @@
 // CacheLoan: lends most of the block caches' memory to very large rows while those are read, written or compacted. Their copies need a
-// multiple of the largest write, which a fixed share of --memory would keep from the caches at all other times.
+// multiple of the largest write, which a fixed share of --memory would keep from the caches at all other times. InfluxQL statements
+// that hold more than the slack of the memory plan borrow it too.
 //
 // The loan begins with the first such row and ends a minute or two after the last one. Used only on shard 0's executor.
 #pragma once
@@ -13,6 +14,7 @@ class CacheLoan final : public PeriodicService {
  public:
   // `large_rows` is the semaphore of core/storage/sstable/large_blocks.h. `trim_heap` may be null.
   CacheLoan(const Clock& clock, Shards& shards, ByteSemaphore& large_rows, size_t cache_bytes, void (*trim_heap)());
+  void request();
 
  private:
   Task<void> run() override;
