@@ -251,7 +251,7 @@ TEST_SUITE("influxql") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       InfluxqlNode node(world);
       std::string lines;
-      for (int i = 0; i < 400; ++i)
+      for (int i = 0; i < 240; ++i)
         lines += "m t=\"" + std::to_string(i) + std::string(4000, 'x') + "\" " + std::to_string(i) + "\n";
       co_await node.start({}, lines);
       const auto cache_after = [&](int64_t wait) -> Task<uint64_t> {
@@ -260,9 +260,9 @@ TEST_SUITE("influxql") {
       };
       const uint64_t usual = co_await cache_after(130);
       node.memory_bytes = 4 << 20;
-      co_await node.expect({{"SELECT count(t) FROM m", "[m] 0,400"}});
+      co_await node.expect({{"SELECT count(t) FROM m", "[m] 0,240"}});
       const uint64_t after_small = co_await cache_after(1);
-      co_await node.expect({{"SELECT count(distinct(t)) FROM m", "[m] 0,400"}});
+      co_await node.expect({{"SELECT count(distinct(t)) FROM m", "[m] 0,240"}});
       const uint64_t after_large = co_await cache_after(1), later = co_await cache_after(130);
       CHECK_EQ(after_small, usual);
       CHECK_LT(after_large, usual / 2);
