@@ -33,10 +33,10 @@ std::string line_of(std::string line, const Numbers& numbers) {
 }
 
 struct SeriesScene : StatementScene, TraceSink {
-  SeriesScene(SimCluster& machines, uint64_t seed) : StatementScene{machines}, dice(seed) {}
+  SeriesScene(SimCluster& machines, uint64_t seed) : StatementScene{machines}, rng(seed) {}
   void event(std::string activity) override { repairs += activity.contains("differ") ? 1 : 0; }
   void parameter(const char* /*name*/, std::string /*value*/) override {}
-  int below(int bound) { return static_cast<int>(dice.below(static_cast<uint64_t>(bound))); }
+  int below(int bound) { return static_cast<int>(rng.below(static_cast<uint64_t>(bound))); }
   ColumnId id(const char* name) const { return table->find(name)->id; }
 
   Task<void> create(bool descends = false) {
@@ -256,7 +256,7 @@ struct SeriesScene : StatementScene, TraceSink {
     co_return cluster.world(0).net.totals().bytes - before;
   }
 
-  SeededRng dice;
+  SeededRng rng;
   TableRef table;
   std::map<Bytes, ModelSeries> model;
   uint64_t repairs = 0, rows_from_columns = 0;
