@@ -33,6 +33,8 @@ class HealthMonitor final : public PeriodicService {
   void watch_rollup_gaps(RollupGaps gaps) { rollup_gaps_ = std::move(gaps); }
   // The same for backup schedules that fail or are overdue.
   void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
+  // The same for rollouts of firmware updates that have stopped.
+  void watch_rollouts(std::function<std::vector<std::string>()> stopped) { stopped_rollouts_ = std::move(stopped); }
   // The same for the causes of rejected points.
   void watch_rejections(std::function<HealthFacts::Rejections()> recent) { rejections_ = std::move(recent); }
 
@@ -65,7 +67,7 @@ class HealthMonitor final : public PeriodicService {
   Node& node_;
   HostProbe& probe_;
   const CertificateTeller certificate_;
-  std::function<std::vector<std::string>()> stopped_rollups_;
+  std::function<std::vector<std::string>()> stopped_rollups_, stopped_rollouts_;
   RollupGaps rollup_gaps_;
   std::function<HealthFacts::Rejections()> rejections_;
   std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;

@@ -91,11 +91,12 @@ struct HealthFacts {
   DataSafety ring;                         // empty on a standalone node
   WitnessLimits witness;
 
-  std::vector<std::string> backup_problems;  // of schedules, each a sentence
-  std::vector<std::string> stuck_uplinks;    // each with why nothing gets through
-  std::vector<std::string> uplink_losses;    // the same, with how many rows never will
-  std::vector<std::string> uplink_columns;   // the same, with the columns that its target lacks and the command
-  std::vector<std::string> stopped_rollups;  // each with its error
+  std::vector<std::string> backup_problems;   // of schedules, each a sentence
+  std::vector<std::string> stuck_uplinks;     // each with why nothing gets through
+  std::vector<std::string> uplink_losses;     // the same, with how many rows never will
+  std::vector<std::string> uplink_columns;    // the same, with the columns that its target lacks and the command
+  std::vector<std::string> stopped_rollups;   // each with its error
+  std::vector<std::string> stopped_rollouts;  // of firmware updates, each a sentence
   std::vector<std::pair<std::string, std::string>> rollup_gaps;  // which columns a roll-up lacks, and what to do
   // Points and JSON members that were not stored in the last hour: how many and why, and what to do.
   struct Rejections {
