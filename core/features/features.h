@@ -10,6 +10,9 @@
 #include "core/node/node_options.h"
 
 namespace ringlet {
+namespace alerts {
+class Sender;
+}
 
 // The kinds of catalog entry that backups take or that hold secrets, in the order in which they are restored.
 EntryKinds entry_kinds();
@@ -25,6 +28,7 @@ struct ServiceOptions {
   OpenStore open_store = {};                          // for data sets and remote backups
   UplinkDialer dial_uplink = {};                      // empty: uplinks keep their backlog and send nothing
   Executor* transfers = nullptr;  // blocks while a backup is uploaded or downloaded; null: Env::asked
+  std::shared_ptr<alerts::Sender> alert_sender = {};
 };
 
 // Adds the services without starting them, so that the caller can first connect them to its routes. Then call node.services().start().

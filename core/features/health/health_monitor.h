@@ -35,6 +35,8 @@ class HealthMonitor final : public PeriodicService {
   void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
   // The same for rollouts of firmware updates that have stopped.
   void watch_rollouts(std::function<std::vector<std::string>()> stopped) { stopped_rollouts_ = std::move(stopped); }
+  // The same for alert destinations that fail.
+  void watch_alerts(std::function<std::vector<std::string>()> failing) { failing_destinations_ = std::move(failing); }
   // The same for the causes of rejected points.
   void watch_rejections(std::function<HealthFacts::Rejections()> recent) { rejections_ = std::move(recent); }
 

@@ -91,6 +91,8 @@ struct HealthFacts {
   DataSafety ring;                         // empty on a standalone node
   WitnessLimits witness;
 
+  std::vector<std::string> failing_destinations;  // of alerts, each with its error
+
   std::vector<std::string> backup_problems;   // of schedules, each a sentence
   std::vector<std::string> stuck_uplinks;     // each with why nothing gets through
   std::vector<std::string> uplink_losses;     // the same, with how many rows never will

@@ -1,0 +1,63 @@
+// What users see of alerts. Plain data without secrets. Times are milliseconds since 1970, and 0 means never.
+#pragma once
+
+#include "core/features/alerts/settings.h"
+
+namespace ringlet::alerts {
+
+enum class State : uint8_t { resolved, firing, dismissed };
+const char* name_of(State state);
+
+// The series of the alert that fires while its rule cannot be evaluated.
+inline constexpr std::string_view kFailureSeries = "(evaluation)";
+
+// A series is named by its tags, with a backslash before each comma, equals sign and backslash within them.
+std::string series_name(const Tags& tags);
+Tags tags_of(std::string_view series);
+
+// A change of one alert's state. An alert is a rule and one of its series.
+struct Change {
+  std::string key{};  // the same in every duplicate
+  std::string rule{};
+  std::string series{};  // such as "room=2,sensor=a", or "finding=disk_full,node=10.0.0.1"
+  State state = State::firing;
+  std::optional<double> value{};
+  int64_t time_ms = 0;
+  int64_t since_ms = 0;  // when the alert began to fire; not in the history
+  std::string text{};    // one line
+  bool is_muted = false;
+};
+
+struct Attempt {
+  int64_t time_ms = 0, took_ms = 0;
+  std::string key{};
+  uint32_t changes = 0;  // 0 for a test, a heartbeat and a repeat
+  uint32_t status = 0;   // of HTTP; 0: there was no response
+  std::string error{};   // empty: it was delivered
+};
+
+struct RuleStatus {
+  Rule rule{};
+  bool is_muted = false;
+  int64_t evaluated_ms = 0;
+  uint64_t series = 0, pending = 0, firing = 0;
+  std::string error{};
+};
+
+struct DestinationStatus {
+  std::string name{}, masked_url{};
+  Format format = Format::json;
+  int64_t every_ms = 0;
+  bool is_paused = false;
+  uint64_t waiting = 0, delivered = 0, dropped = 0;  // changes
+  std::vector<Attempt> attempts{};                   // the last 20, newest first
+};
+
+struct Overview {
+  std::string evaluator{};  // that node's address; empty: none is known yet
+  std::vector<RuleStatus> rules{};
+  std::vector<DestinationStatus> destinations{};
+  std::vector<Change> firing{};  // the newest 1,000, newest first
+};
+
+}  // namespace ringlet::alerts
