@@ -1,11 +1,12 @@
 // A node is its parts (node_parts.h) and their service list. A start that fails stops whatever it had started.
 #include "core/node/node.h"
 
+#include "core/node/calls.h"
 #include "core/node/node_parts.h"
 
 namespace ringlet {
 
-Node::Node(std::unique_ptr<NodeParts> parts) : parts_(std::move(parts)) {}
+Node::Node(std::unique_ptr<NodeParts> parts) : calls_(std::make_unique<Calls>(*this)), parts_(std::move(parts)) {}
 
 Node::~Node() = default;
 

@@ -16,6 +16,7 @@ namespace ringlet {
 
 class AutoSnapshots;
 class Backups;
+class Calls;
 class Catalog;
 class ClientEvents;
 class ClockMark;
@@ -96,6 +97,7 @@ class Node {
   Coordinator& coordinator(ShardId shard) const;
   WriteAdmission& admission(ShardId shard) const;
   QueryProcessor& processor(ShardId shard) const;
+  Calls& calls() const { return *calls_; }
   ClientEvents& client_events() const;
   TroubleLog& troubles() const;
   Logins& logins() const;
@@ -121,6 +123,7 @@ class Node {
  private:
   explicit Node(std::unique_ptr<NodeParts> parts);
 
+  const std::unique_ptr<Calls> calls_;
   const std::unique_ptr<NodeParts> parts_;
 };
 

@@ -58,8 +58,12 @@ struct PreparedResult {
   bool conditional = false;
 };
 
+struct CallResult {  // core/node/calls.h
+  Bytes payload;
+};
+
 struct QueryResult {
-  std::variant<VoidResult, RowsResult, SetKeyspaceResult, SchemaChange, PreparedResult> body;
+  std::variant<VoidResult, RowsResult, SetKeyspaceResult, SchemaChange, PreparedResult, CallResult> body;
   std::vector<std::string> warnings;
 };
 

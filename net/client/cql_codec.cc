@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/data/custom_type.h"
 #include "net/cql/compression.h"
+#include "net/cql/protocol.h"
 
 namespace ringlet::client {
 namespace {
@@ -26,7 +27,8 @@ enum Op : uint8_t {
   kExecute = 10,
   kBatch = 13,
   kAuthResponse = 15,
-  kAuthSuccess = 16
+  kAuthSuccess = 16,
+  kCall = static_cast<uint8_t>(wire::Opcode::call)
 };
 constexpr uint8_t kCompressedFlag = 0x01, kTracingFlag = 0x02, kWarningFlag = 0x08, kPayloadFlag = 0x04;
 constexpr int kTypeDepthMax = 32;
@@ -256,14 +258,13 @@ void skip_extras(uint8_t flags, ByteReader& in, CqlAnswer& answer) {
   }
 }
 
-std::vector<std::string> compressions_of(ByteReader& in) {
-  std::vector<std::string> names;
+void read_supported(ByteReader& in, CqlAnswer& answer) {
   for (auto options = in.big<uint16_t>(); options > 0 && !in.bad(); --options) {
-    const bool is_wanted = text_of(in) == "COMPRESSION";
+    const std::string option = text_of(in);
+    answer.offers_calls |= option == wire::kCallsOption;
     for (auto values = in.big<uint16_t>(); values > 0 && !in.bad(); --values)
-      if (std::string value = text_of(in); is_wanted) names.push_back(std::move(value));
+      if (std::string value = text_of(in); option == "COMPRESSION") answer.compressions.push_back(std::move(value));
   }
-  return names;
 }
 
 }  // namespace
@@ -327,6 +328,13 @@ void append_unlogged_batch(int16_t stream, const std::vector<CqlBatchPart>& part
   });
 }
 
+void append_call(int16_t stream, uint8_t kind, BytesView payload, Bytes& out) {
+  message(kCall, stream, out, [&](ByteWriter& body) {
+    body.u8(kind);
+    body.bytes(payload);
+  });
+}
+
 void compress_request(Bytes& out, size_t begin) {
   Bytes scratch;
   if (!wire::compress_body(out, begin + kCqlHeaderBytes, scratch)) return;
@@ -372,7 +380,9 @@ Result<CqlAnswer> decode_answer(BytesView message) {
     answer.body = CqlReady{};
     if (opcode == kAuthSuccess) bytes_of(in);
   } else if (opcode == kSupported) {
-    answer.compressions = compressions_of(in);
+    read_supported(in, answer);
+  } else if (opcode == kCall) {
+    answer.payload = Bytes(in.bytes(in.left()));
   } else if (opcode == kAuthenticate) {
     answer.body = CqlAuthenticate{text_of(in)};
   } else {

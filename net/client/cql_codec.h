@@ -55,9 +55,11 @@ struct CqlAnswer {
   std::vector<std::string> warnings;
   std::optional<Uuid> trace;                   // of a request that asked to be traced
   std::vector<std::string> compressions = {};  // in the response to OPTIONS, whose body is CqlVoid
+  bool offers_calls = false;                   // likewise
+  std::optional<Bytes> payload = {};           // of the response to a call, whose body is CqlVoid
 };
 
-inline constexpr int32_t kCqlUnavailable = 0x1000, kCqlBootstrapping = 0x1002;
+inline constexpr int32_t kCqlBadCredentials = 0x0100, kCqlUnavailable = 0x1000, kCqlBootstrapping = 0x1002;
 inline constexpr int32_t kCqlOverloaded = 0x1001, kCqlWriteTimeout = 0x1100, kCqlReadTimeout = 0x1200,
                          kCqlSyntax = 0x2000, kCqlUnauthorized = 0x2100, kCqlInvalid = 0x2200, kCqlConfig = 0x2300,
                          kCqlUnprepared = 0x2500;
@@ -85,6 +87,7 @@ struct CqlBatchPart {
   CqlValues values;
 };
 void append_unlogged_batch(int16_t stream, const std::vector<CqlBatchPart>& parts, uint16_t consistency, Bytes& out);
+void append_call(int16_t stream, uint8_t kind, BytesView payload, Bytes& out);  // core/node/calls.h
 // LZ4 of the request that begins there, the last one, where that makes it smaller.
 void compress_request(Bytes& out, size_t begin);
 

@@ -22,6 +22,7 @@ Task<Status> CqlLink::greet(const std::string& user, const std::string& password
   append_options(0, request);
   CO_TRY_STATUS(co_await ask(request, {&answer, 1}, deadline));
   compresses_ = std::ranges::count(answer->compressions, std::string("lz4")) > 0;
+  offers_calls_ = answer->offers_calls;
   answer.reset();
   request.clear();
   append_startup(0, request, compresses_ ? Packing::lz4 : Packing::none);

@@ -23,6 +23,7 @@ class CqlLink {
   // come before is there.
   Task<Status> ask(BytesView requests, std::span<std::optional<CqlAnswer>> answers, Instant deadline);
   bool compresses() const { return compresses_; }  // the other side offers LZ4, so requests may use it
+  bool offers_calls() const { return offers_calls_; }
   void stop() { stream_->stop(); }
 
  private:
@@ -33,7 +34,7 @@ class CqlLink {
   const Clock& clock_;
   const std::unique_ptr<Stream> stream_;
   Bytes received_;
-  bool compresses_ = false;
+  bool compresses_ = false, offers_calls_ = false;
 };
 
 }  // namespace ringlet::client

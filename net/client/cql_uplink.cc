@@ -46,6 +46,15 @@ Status meaning_of(const CqlAnswer& answer) {
   }
 }
 
+Result<Bytes> payload_of(CqlAnswer answer) {
+  if (answer.payload) return *std::move(answer.payload);
+  const auto* error = std::get_if<CqlError>(&answer.body);
+  if (error == nullptr) return fail(Errc::protocol, "the target sent an unexpected response to a call");
+  if (error->code == kCqlUnauthorized) return fail(Errc::unauthorized, error->message);
+  if (error->code == kCqlBadCredentials) return fail(Errc::bad_credentials, error->message);
+  return fail(error->code == kCqlReadTimeout ? Errc::timeout : meaning_of(answer).error().code, error->message);
+}
+
 // Names the flags that help.
 Error with_remedy(Error error, const UplinkSettings& settings) {
   if (error.code == Errc::unauthorized)
@@ -114,11 +123,29 @@ Task<Status> CqlUplink::connect_to(const UplinkHost& host) {
 }
 
 Task<Result<CqlAnswer>> CqlUplink::query(std::string text) {
-  MUST(link_ != nullptr);
   Bytes request;
   append_query(0, text, {}, request);
+  return ask(std::move(request), means_.loop.clock().now() + kSchemaWithin);
+}
+
+Task<Result<Bytes>> CqlUplink::call(CallKind kind, Bytes payload, Instant deadline) {
+  MUST(link_ != nullptr);
+  if (!link_->offers_calls()) {
+    hang_up();  // only a new connection can show that this has changed
+    co_return fail(Errc::config,
+                   "the target is not a hub: it must run Ringlet 0.3 or later, after `ringlet ring finalize`");
+  }
+  Bytes request;
+  append_call(0, static_cast<uint8_t>(kind), payload, request);
+  if (link_->compresses()) compress_request(request, 0);
+  CO_TRY(CqlAnswer answer, co_await ask(std::move(request), deadline));
+  co_return payload_of(std::move(answer));
+}
+
+Task<Result<CqlAnswer>> CqlUplink::ask(Bytes request, Instant deadline) {
+  MUST(link_ != nullptr);
   std::optional<CqlAnswer> answer;
-  const Status asked = co_await link_->ask(request, {&answer, 1}, means_.loop.clock().now() + kSchemaWithin);
+  const Status asked = co_await link_->ask(request, {&answer, 1}, deadline);
   if (asked) co_return *std::move(answer);
   hang_up();
   co_return fail(asked.error());
@@ -152,13 +179,8 @@ Task<Status> CqlUplink::check(TableRef table) {
 Task<Status> CqlUplink::check_permission(const cassandra::Statement& insert) {
   Bytes request;
   append_execute(0, prepared_.at(insert.text), insert.values, {.consistency = settings_.consistency}, request);
-  std::optional<CqlAnswer> answer;
-  if (const Status asked = co_await link_->ask(request, {&answer, 1}, means_.loop.clock().now() + kSchemaWithin);
-      !asked) {
-    hang_up();
-    co_return asked;
-  }
-  const auto* error = std::get_if<CqlError>(&answer->body);
+  CO_TRY(const CqlAnswer answer, co_await ask(std::move(request), means_.loop.clock().now() + kSchemaWithin));
+  const auto* error = std::get_if<CqlError>(&answer.body);
   if (error == nullptr || error->code != kCqlUnauthorized) co_return Status{};
   co_return fail(Errc::unauthorized, kTargetReports + error->message);
 }

@@ -34,13 +34,15 @@ class CqlUplink final : public UplinkTarget {
   Task<Result<std::vector<TargetColumn>>> columns(TableRef table) override;
   Task<Status> alter(std::string statement) override;
   Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override;
+  Task<Result<Bytes>> call(CallKind kind, Bytes payload, Instant deadline) override;
   void stop() override;
   std::optional<Uuid> host_id() const override { return target_id_; }
 
  private:
   Task<Status> connect_to(const UplinkHost& host);
   void hang_up();
-  Task<Result<CqlAnswer>> query(std::string text);  // an error is the connection's
+  Task<Result<CqlAnswer>> query(std::string text);               // an error is the connection's
+  Task<Result<CqlAnswer>> ask(Bytes request, Instant deadline);  // likewise
   Task<Status> check_permission(const cassandra::Statement& insert);
   Task<Status> look_for_circle(Instant deadline);
   Task<Result<std::unique_ptr<Stream>>> dial(const UplinkHost& host, Instant deadline);

@@ -48,6 +48,7 @@ Status check_request(const EnvelopeHeader& header) {
     case Opcode::register_events:
     case Opcode::batch:
     case Opcode::auth_response:
+    case Opcode::call:
       return {};
     case Opcode::error:
     case Opcode::ready:

@@ -33,7 +33,10 @@ enum class Opcode : uint8_t {
   auth_challenge = 0x0E,
   auth_response = 0x0F,
   auth_success = 0x10,
+  call =
+      0x52,  // Ringlet's own (core/node/calls.h). The request is [byte] kind and a payload; the response is a payload
 };
+inline constexpr BytesView kCallsOption = "RINGLET_CALLS";  // in SUPPORTED
 
 constexpr const char* opcode_name(Opcode opcode) {  // of a request
   switch (opcode) {
@@ -53,6 +56,8 @@ constexpr const char* opcode_name(Opcode opcode) {  // of a request
       return "BATCH";
     case Opcode::auth_response:
       return "AUTH_RESPONSE";
+    case Opcode::call:
+      return "CALL";
     default:
       return "response";
   }

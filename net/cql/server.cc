@@ -50,6 +50,7 @@ CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
     parts_.push_back(std::make_unique<ShardPart>(node_, *loops_[s], ShardId{s}));
     ShardPart* part = parts_.back().get();
     part->host.shard = part->id;
+    part->host.calls = &node.calls();
     part->host.is_cut_off = [&node, s] { return node.membership().is_cut_off(ShardId{s}); };
     part->host.has_stepped_aside = &node.ring_keeper().has_stepped_aside();
     if (large_memory_.capacity() != 0) part->host.large_memory = &large_memory_;

@@ -37,6 +37,10 @@
 #include "net/transport/peer_deadline.h"
 #include "net/transport/tls_server.h"
 
+namespace ringlet {
+class Calls;
+}  // namespace ringlet
+
 namespace ringlet::wire {
 
 constexpr size_t kOutputKeptBytesMax = 64u << 10;  // larger output buffers are freed once they are sent
@@ -110,6 +114,7 @@ struct SessionHost {
   std::function<bool()> is_cut_off = {};                 // from the ring's other nodes
   const std::atomic<bool>* has_stepped_aside = nullptr;  // core/node/upkeep/disk_failover.h
   std::function<std::optional<Identity>(const LoginRequest&)> ticket_holder = {};
+  Calls* calls = nullptr;  // null: none are served
 };
 
 class Session {
@@ -160,6 +165,7 @@ class Session {
   void begin_trace(RequestInFlight& request);
   Status decode(RequestInFlight& request, ErrorContext& errors) const;
   Task<Result<QueryResult>> run_request(RequestInFlight& request);
+  Task<Result<QueryResult>> run_call(BytesView message, const RequestContext& context);
   void answer(const RequestInFlight& request, QueryResult result);
   void answer_rows(const MetadataWish* wish, const RowsResult& rows, ByteWriter& out);
   void answer_error(const EnvelopeHeader& header, const Error& error, const ErrorContext& errors,

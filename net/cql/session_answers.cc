@@ -11,6 +11,8 @@ constexpr size_t kWarningsMax = 100;  // a batch may have one for each of its ro
 
 void Session::answer(const RequestInFlight& request, QueryResult result) {
   ResponseHead with_warnings = ResponseHead{version_, Opcode::result, request.header.stream};
+  const auto* call = std::get_if<CallResult>(&result.body);
+  if (call != nullptr) with_warnings.opcode = Opcode::call;
   with_warnings.warnings = std::span(result.warnings).first(std::min(result.warnings.size(), kWarningsMax));
   if (request.trace) [[unlikely]]
     with_warnings.trace = request.trace->session();
@@ -18,6 +20,8 @@ void Session::answer(const RequestInFlight& request, QueryResult result) {
   const MetadataWish wish{request.execute.result_metadata_id, request.execute.skip_metadata};
   if (const auto* rows = std::get_if<RowsResult>(&result.body))
     answer_rows(request.header.opcode() == Opcode::execute ? &wish : nullptr, *rows, out);
+  else if (call != nullptr)
+    out.bytes(call->payload);
   else if (const auto* keyspace = std::get_if<SetKeyspaceResult>(&result.body))
     write_set_keyspace(keyspace->keyspace, out);
   else if (const auto* change = std::get_if<SchemaChange>(&result.body))

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/answer_too_large.h"
+#include "core/node/calls.h"
 #include "net/cql/response.h"
 #include "net/cql/session.h"
 
@@ -27,7 +28,8 @@ void Session::take(const Frame& frame) {
   if (opcode == Opcode::options) {
     reader_.note_good_message();
     ByteWriter& out = writer_.begin(ResponseHead{frame.header.version(), Opcode::supported, frame.header.stream});
-    write_supported(kCqlVersion, host_.shard, host_.node.shards, out);
+    write_supported(kCqlVersion, host_.shard, host_.node.shards, out,
+                    host_.calls != nullptr && host_.calls->are_offered());
     return writer_.end();
   }
   if (stage_ == Stage::expects_startup) {
@@ -47,6 +49,7 @@ void Session::take(const Frame& frame) {
     case Opcode::query:
     case Opcode::prepare:
     case Opcode::execute:
+    case Opcode::call:
     case Opcode::batch: {
       auto request = new_request();
       request->header = frame.header;
@@ -317,6 +320,9 @@ Status Session::decode(RequestInFlight& request, ErrorContext& errors) const {
       return {};
     case Opcode::prepare:
       return decode_prepare(version_, request.message, request.prepare);
+    case Opcode::call:
+      if (host_.calls == nullptr || request.message.empty()) return fail(Errc::protocol, "Invalid CALL message");
+      return {};
     default:
       TRY_STATUS(decode_batch(version_, request.message, request.batch));
       errors.consistency = request.batch.options.consistency;
@@ -332,6 +338,12 @@ RequestContext Session::request_context() {
   return context;
 }
 
+Task<Result<QueryResult>> Session::run_call(BytesView message, const RequestContext& context) {
+  const Call call{message.substr(1), client_, host_.shard, context};
+  CO_TRY(Bytes payload, co_await host_.calls->answer(static_cast<CallKind>(message[0]), call));
+  co_return QueryResult{CallResult{std::move(payload)}, {}};
+}
+
 Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
   RequestContext context = request_context();
   std::optional<MemoryBudget> own_memory;
@@ -344,6 +356,8 @@ Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
       co_return co_await host_.processor.execute(request.execute.id, request.execute.options, client_, context);
     case Opcode::prepare:
       co_return co_await host_.processor.prepare(request.prepare.query, request.prepare.keyspace, client_, context);
+    case Opcode::call:
+      co_return co_await run_call(request.message, context);
     default: {
       // A value is listed in several places on its way, which takes much more memory than a null takes on the wire.
       MemoryShare values_held(context.memory);

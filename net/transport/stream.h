@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/env/clock.h"
 #include "core/env/task.h"
 
 namespace ringlet {
@@ -39,6 +40,9 @@ class Stream : public BytePort {  // its destructor closes; nobody waits any mor
   // The rest of a message is waited for: what has come is acknowledged now. A peer under Nagle's algorithm sends no more before that,
   // and TCP would delay it by 40 ms.
   virtual void acknowledge_now() {}
+  // Probes the peer after each such silence, which keeps the connection's entry in a NAT. Zero ends the probes.
+  virtual void keep_alive(Duration /*silence*/) {}
+  virtual uint64_t wire_bytes() const { return 0; }        // so far, in both directions and with TCP/IP headers
   virtual const TlsFacts* tls() const { return nullptr; }  // of a connection under TLS; null for a plain one
 
   Task<Result<size_t>> read_some(std::span<char> out);  // at least one byte, or 0 at the peer's end

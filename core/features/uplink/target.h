@@ -9,6 +9,7 @@
 #include "core/env/clock.h"
 #include "core/env/task.h"
 #include "core/features/uplink/route.h"
+#include "core/node/call_kind.h"
 
 namespace ringlet {
 
@@ -41,6 +42,13 @@ class UplinkTarget {
   virtual Task<Result<std::vector<TargetColumn>>> columns(TableRef /*table*/) { co_return std::vector<TargetColumn>{}; }
   // Runs a statement that changes the schema. After an error the connection may be closed.
   virtual Task<Status> alter(std::string /*statement*/) { co_return fail(Errc::config, "its schema is fixed"); }
+  // Calls a Ringlet (core/node/calls.h, which lists the errors). REQUIRES: connect() has just succeeded, and nothing else is being sent.
+  // Errc::config if the target serves no calls. After an error the connection may be closed.
+  virtual Task<Result<Bytes>> call(CallKind /*kind*/, Bytes /*payload*/, Instant /*deadline*/) {
+    co_return fail(Errc::config, "the target serves no calls");
+  }
+  // All that its connections have sent and received, with handshakes and the headers of TLS and TCP/IP. It never decreases.
+  virtual uint64_t wire_bytes() const { return 0; }
   virtual void stop() = 0;                                              // ends what is under way, and whatever comes
   virtual std::optional<Uuid> host_id() const { return std::nullopt; }  // of the node that answered last
 };
