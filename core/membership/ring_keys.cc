@@ -236,24 +236,32 @@ Task<Status> RingKeys::admit(const AskEntry& entry, Admission& admission) {
 
 // --- changing the CA -------------------------------------------------------------------------------------------------
 
-Task<Status> RingKeys::change_authority(bool switches) {
+Task<Status> RingKeys::adopt_authorities(RingAuthority current, RingAuthority next) {
+  if (listed_authority().current != current.certificate)
+    CO_TRY_STATUS(co_await change_authority(true, std::move(current)));
+  if (next.certificate.empty()) co_return Status{};
+  co_return co_await change_authority(false, std::move(next));
+}
+
+// Without a given CA it creates one.
+Task<Status> RingKeys::change_authority(bool switches, RingAuthority given) {
   CO_TRY_STATUS(require_format(catalog_.format(), kCatalogEntriesFormat, "changing the CA"));
   if (!is_signer_) co_return fail(Errc::invalid, "this node holds no signing key: run the command on another node");
   if (port_ == nullptr || !follows_catalog_ || task_.is_stopping())
     co_return fail(Errc::unavailable, "this node has not loaded the ring's keys: check its log and try again");
   if (changing_.running() > 0) co_return changed_concurrently();
   changing_.enter();
-  Status done = co_await prepare(switches);
+  Status done = co_await prepare(switches, std::move(given));
   if (done && switches) done = co_await switch_to_prepared();
   changing_.leave();
   co_return done;
 }
 
 // Clients may already trust a prepared CA that some node has stored, so a rotation fails rather than replace it unasked.
-Task<Status> RingKeys::prepare(bool must_keep_prepared) {
+Task<Status> RingKeys::prepare(bool must_keep_prepared, RingAuthority given) {
   CO_TRY_STATUS(list_.check_authority_can_change());
   const ListedAuthority before = listed_authority();
-  if (!before.next.empty() && before.excluded == list_.removed()) {
+  if (given.key.empty() && !before.next.empty() && before.excluded == list_.removed()) {
     const Status stored = co_await spread();
     const auto has_it = [this](const RingNode& node) {
       return list_.is_up_to_date(node.id) && list_.may_receive_signing_key(node.id);
@@ -261,7 +269,10 @@ Task<Status> RingKeys::prepare(bool must_keep_prepared) {
     if (find_held(before.next) != nullptr || (must_keep_prepared && std::ranges::any_of(list_.members(), has_it)))
       co_return stored;
   }
-  CO_TRY(created_, co_await port_->create_authority(before.step + 1));
+  if (given.key.empty()) {
+    CO_TRY(given, co_await port_->create_authority(before.step + 1));
+  }
+  created_ = std::move(given);
   const auto plan = [&]() -> Result<std::vector<SetEntry>> {
     TRY_STATUS(list_.check_authority_can_change());
     if (listed_authority().next == created_.certificate) return {};

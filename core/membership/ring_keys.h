@@ -46,6 +46,8 @@ class RingKeys final : public NodeService {
   // A prepared CA is kept unless a node was removed since. After an error, call them again.
   Task<Status> prepare_authority() { return change_authority(false); }
   Task<Status> rotate_authority() { return change_authority(true); }
+  // Switches to a CA from a backup, and prepares `next` unless it is empty.
+  Task<Status> adopt_authorities(RingAuthority current, RingAuthority next);
 
   std::optional<PeerTag> message_tag() const override;
   Task<Bytes> answer(PeerRequest request) override;
@@ -70,8 +72,8 @@ class RingKeys final : public NodeService {
   NodeKey own_entry() const;
   ListedAuthority listed_authority() const;
   Task<Status> propose(Plan plan);
-  Task<Status> change_authority(bool switches);
-  Task<Status> prepare(bool must_keep_prepared);
+  Task<Status> change_authority(bool switches, RingAuthority given = {});
+  Task<Status> prepare(bool must_keep_prepared, RingAuthority given);
   Task<Status> switch_to_prepared();
   Task<Status> spread();
   bool is_up(const NodeId& node) const;

@@ -40,6 +40,9 @@ class HealthMonitor final : public PeriodicService {
   // The same for the causes of rejected points.
   void watch_rejections(std::function<HealthFacts::Rejections()> recent) { rejections_ = std::move(recent); }
 
+  // Adds the facts of a hub and of a site.
+  void watch_fleet(std::function<void(HealthFacts&)> add) { add_fleet_facts_ = std::move(add); }
+
   // The same for the names of the secrets that the catalog stores.
   void watch_secrets(std::function<std::vector<std::string>()> stored) { stored_secrets_ = std::move(stored); }
   std::vector<std::string> exposed_secrets() const;  // empty unless a node was removed since the CA was last changed
@@ -73,6 +76,7 @@ class HealthMonitor final : public PeriodicService {
   RollupGaps rollup_gaps_;
   std::function<HealthFacts::Rejections()> rejections_;
   std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;
+  std::function<void(HealthFacts&)> add_fleet_facts_;
   History history_;
   std::optional<DiskSpace> disk_space_;
   StatementCounts counted_;

@@ -106,6 +106,13 @@ struct HealthFacts {
     bool are_all_unwanted = true;  // no MQTT rule asks for them
   } rejections;
 
+  // Of a hub: the names of its sites.
+  struct Sites {
+    std::vector<std::string> silent, unhealthy, cloned, without_ca;
+    bool need_review = false;  // since a restore
+  } sites;
+  std::string hub_trouble;  // of a site: why it cannot join its hub, or report to it
+
   // In the last kRefusalSeconds.
   uint64_t timeouts = 0, refusals = 0;
   std::string late_nodes;  // for whose answers requests that timed out have waited; empty: for none
@@ -125,7 +132,8 @@ struct Finding {
   std::string action_label, action_way;  // a button of the page and the view that it leads to; empty: there is none
   Timestamp since{};                     // 0: not known
   bool stops_writes = false;
-  bool is_local = true;  // false: it is about the ring, and this node itself works
+  bool is_local = true;                    // false: it is about the ring, and this node itself works
+  std::vector<std::string> subjects = {};  // such as sites; each is an alert of its own
 };
 
 // A line of the page's short list: "Disk", "lasts 14 months at this pace".

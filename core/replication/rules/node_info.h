@@ -42,6 +42,7 @@ struct NodeInfo {
   uint16_t shards = 1;
   bool is_witness = false;
   bool is_export_only = false;  // the node contacts no peer and serves its own rows read-only
+  bool is_restored = false;     // the operator has declared its directory an older copy
   size_t memory_bytes = 0;
   TombstoneBounds tombstones;
   int64_t timestamp_ahead_seconds_max = 0;  // of a write, while the clock is trusted: further is Invalid; 0: no bound

@@ -1,0 +1,54 @@
+// Hub: invites and enrols sites, stores their reports and lists them. Every data node has it, and it is idle until the first invitation.
+//
+// Always holds
+//   - a site exists exactly as long as its role does; the table only has its last reports
+//   - one catalog command ends an invitation and sets the site's secret, so a token admits one box
+//   - a report is answered even if it cannot be stored
+// On shard 0's executor.
+#pragma once
+
+#include "core/env/periodic_task.h"
+#include "core/features/fleet/sites/site_list.h"
+#include "core/node/calls.h"
+
+namespace ringlet::fleet {
+
+inline constexpr const char* kFleetKeyspace = "ringlet_fleet";
+inline constexpr uint64_t kInvitationHours = 168;
+
+struct Invitation {
+  SiteToken token;  // without the secret and the hub's own CAs
+  uint64_t hours = kInvitationHours;
+  bool replaces = false;
+};
+
+class Hub final : public PeriodicService {
+ public:
+  explicit Hub(Node& node);
+  Task<Status> start() override;
+
+  Task<Result<std::string>> invite(Invitation invitation);  // returns the token
+  Task<Status> revoke(std::string site);
+  Task<Status> end_review();
+  Task<Result<std::vector<SiteLine>>> list();  // in the order of the names
+  HubRestores restores() const;
+  HealthFacts::Sites facts() const;  // as of the last list(), which runs at least once a minute
+  // Prepares the next CA if sites depend on the present one. Errc::busy names the online sites that lack it.
+  Task<Status> prepare_rotation();
+
+  std::function<Task<UpdateOffer>(std::string site, UpdateStatus)> offer_update;
+
+ private:
+  Task<void> run() override;
+  Task<Result<Bytes>> enrol(const Call& call);
+  Task<Result<Bytes>> take_report(const Call& call);
+  Task<Result<Timestamp>> store(std::string site, uint32_t login, SiteReport report);
+  Task<Status> ensure_table();
+  std::vector<std::string> authorities() const;
+
+  Node& node_;
+  HealthFacts::Sites facts_;
+  size_t enrolling_ = 0;
+};
+
+}  // namespace ringlet::fleet

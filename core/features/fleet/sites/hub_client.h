@@ -1,0 +1,96 @@
+// HubClient: joins this ring to a hub as a site, and reports to it. Each data node reports for itself. Rows travel in the uplink `hub`,
+// whose address, login and CA the reports use too.
+//
+// Always holds
+//   - the site's secret is durable before the hub hears of it, so joining continues after a lost answer or a power cut
+//   - a join that fails leaves an earlier one in force
+//   - no timer depends on the wall clock, and all are randomized
+// On shard 0's executor.
+#pragma once
+
+#include "core/env/periodic_task.h"
+#include "core/features/fleet/sites/records.h"
+#include "core/features/uplink/target.h"
+#include "core/node/node.h"
+
+namespace ringlet::fleet {
+
+struct JoinRequest {
+  std::string token;
+  std::optional<uint64_t> every_seconds = {};
+  uint64_t report_seconds = kReportSeconds;
+  bool keeps_trying = false;  // an unreachable hub is no error, and the node joins later
+};
+
+struct HubStatus {
+  const char* state = "none";  // or joining, joined, rejected
+  std::string site, trouble;
+  std::vector<UplinkHost> hosts;
+  std::vector<std::string> keyspaces;
+  Timestamp last_report{0};  // by the hub's clock
+};
+
+class HubClient final : public NodeService {
+ public:
+  HubClient(Node& node, UplinkDialer dialer);
+  Task<Status> start() override;
+  Task<void> stop() override;
+  Task<Status> join() override;
+  Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override;
+
+  // Repeating it with the same token changes nothing. Errc::unauthorized: the hub has rejected the token.
+  Task<Status> join_hub(JoinRequest request);
+  Task<Status> leave();  // removes the uplink with its backlog
+  Task<Status> report_now();
+  void report_soon();
+  Task<Result<Bytes>> call(CallKind kind, Bytes payload);
+  HubStatus status() const;
+  std::string lasting_trouble() const;
+
+  // Whether this is the first data node that is up. Only that one exchanges the state of updates.
+  bool is_reporter() const;
+  std::function<UpdateStatus()> update_status;
+  std::function<void(UpdateOffer)> on_offer;
+
+ private:
+  struct Attempts {
+    Instant due{};
+    uint32_t failures = 0;
+    std::string trouble;
+    bool is_rejected = false;
+  };
+
+  Task<Status> in_turn(Task<Status> work);
+  Task<void> run();
+  Task<Status> begin_join(JoinRequest request);
+  Task<Status> finish_join();
+  Task<Status> enrol(const HubLinkEntry& entry);
+  Task<Status> remove_link();
+  Task<Status> report();
+  Task<Status> follow(ReportAnswer answer, Timestamp unsent_from);
+  Task<Status> connect(UplinkSettings settings);
+  Task<Status> exchange(CallKind kind, Bytes& message);
+  std::optional<UplinkSettings> uplink() const;
+  void schedule(Attempts& attempts, const Status& outcome);
+  Duration around(uint64_t whole_seconds);
+
+  Node& node_;
+  const UplinkDialer dialer_;
+  const std::unique_ptr<Rng> dice_;
+  HubLinkEntry link_, joining_;  // as in the catalog; without a site name if there is none
+  RingRef ring_;
+  std::unique_ptr<UplinkTarget> target_;
+  UplinkSettings dialed_;
+  Attempts joins_, reports_;
+  Checkpoints checkpoints_;
+  uint32_t run_ = 0;
+  Timestamp last_answer_{0};
+  std::string reported_findings_;
+  Instant early_report_after_{};
+  bool has_sent_secret_ = false, is_report_wanted_ = false;
+  Semaphore turn_{1};  // for target_ and the entries
+  TaskGroup waiting_;
+  PeriodicTask task_;
+};
+
+}  // namespace ringlet::fleet

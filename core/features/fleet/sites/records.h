@@ -1,0 +1,129 @@
+// What a site and its hub store and exchange, apart from rows and roles. All of it needs format version 3. Pure.
+//
+// Always holds: a decoded report has only printable text of a limited length, and numbers whose sums cannot overflow.
+#pragma once
+
+#include "core/features/fleet/updates/messages.h"
+#include "core/features/health/verdict.h"
+#include "core/features/uplink/records.h"
+
+namespace ringlet::fleet {
+
+inline constexpr FormatVersion kSitesFormat{3};
+inline constexpr const char* kHubUplink = "hub";
+inline constexpr const char* kHubLinkEntry = "fleet/hub";
+inline constexpr const char* kJoiningEntry = "fleet/joining";
+inline constexpr const char* kRestoresEntry = "fleet/restores";
+inline constexpr uint64_t kReportSeconds = 900, kReportSecondsMax = 86400;
+inline constexpr size_t kReportBytesMax = 4096, kSiteRunsMax = 8;
+
+std::string role_of_site(std::string_view site);
+std::string role_of_invitation(std::string_view site);
+
+struct SiteToken {
+  std::string site, secret;
+  std::vector<UplinkHost> hosts;
+  std::vector<std::string> keyspaces;
+  std::vector<std::string> authorities;  // PEM; none: the system's
+  bool follows_ca = true;                // false: the hub's own CA has not signed the certificate that sites see
+  bool operator==(const SiteToken&) const = default;
+};
+std::string token_text(const SiteToken& token);
+Result<SiteToken> parse_site_token(std::string_view text);  // ignores white space
+
+// A site's catalog entry: kJoiningEntry until the hub has accepted it, and then kHubLinkEntry.
+struct HubLinkEntry {
+  SiteToken token;
+  std::string new_secret;  // while the site is joining; afterwards its uplink has it
+  std::optional<uint64_t> every_seconds;
+  uint64_t report_seconds = kReportSeconds;
+};
+
+struct SiteFinding {
+  std::string code, title;
+  HealthLevel level = HealthLevel::warn;
+};
+
+// Of one node of a site.
+struct SiteReport {
+  uint32_t node = 0, run = 0;   // a hash of its host ID, and a random number for each start
+  std::vector<uint32_t> peers;  // the other nodes of its ring
+  Timestamp last_answer{0};     // ReportAnswer::at of this run's last report
+  uint64_t next_seconds = 0;    // the next report is due within that time
+  std::vector<uint32_t> authorities;
+  uint64_t known_restore = 0;
+  std::string version;
+  Timestamp newest{0};
+  uint64_t backlog_rows = 0, lost_rows = 0, month_bytes = 0, disk_free_bytes = 0, disk_total_bytes = 0;
+  std::vector<SiteFinding> findings;
+  std::optional<UpdateStatus> update;  // from one node of the site
+};
+uint32_t short_hash(BytesView bytes);
+void limit_report(SiteReport& report);
+
+struct HubRestore {
+  uint64_t id = 0;
+  Timestamp to{0};  // the hub may have lost what it acknowledged after this time of its own
+};
+struct HubRestores {
+  std::vector<HubRestore> all;  // in the order in which they happened
+  bool needs_review = false;
+};
+
+// All that flows from the hub to a site.
+struct ReportAnswer {
+  Timestamp at{0};                       // the hub's time
+  std::vector<std::string> authorities;  // the current and the prepared CA; none: the site has them
+  HubRestore restore;                    // with the ID 0 if the site knows them all
+  UpdateOffer update;
+};
+
+// What the hub stores of a site: the last report of each recent run of its nodes, the newest last.
+struct SiteRun {
+  Timestamp first_contact{0}, last_contact{0};
+  SiteReport report;
+};
+struct SiteRecord {
+  uint32_t login = 0;  // a hash that changes when another box takes the name over
+  std::vector<SiteRun> runs;
+};
+
+// In metadata.db of a site's node. What the hub acknowledged after its time `first` has the site's timestamps from `second` on.
+struct Checkpoints {
+  uint64_t known_restore = 0;
+  std::vector<std::pair<Timestamp, Timestamp>> all;
+};
+
+// In a backup's manifest.
+struct SavedHub {
+  Timestamp began{0};
+  std::vector<std::pair<std::string, std::string>> authorities;  // certificates and keys, if it is encrypted
+};
+
+void fields_of(Fields& f, SiteToken& token);
+void fields_of(Fields& f, HubLinkEntry& entry);
+void fields_of(Fields& f, SiteReport& report);
+void fields_of(Fields& f, HubRestores& restores);
+void fields_of(Fields& f, ReportAnswer& answer);
+void fields_of(Fields& f, SiteRecord& record);
+void fields_of(Fields& f, Checkpoints& checkpoints);
+void fields_of(Fields& f, SavedHub& saved);
+
+template <class T>
+Bytes to_bytes(const T& record) {
+  return encode_record(record, [](Fields& f, T& r) { fields_of(f, r); });
+}
+template <class T>
+Result<T> from_bytes(BytesView bytes) {
+  return decode_record<T>(bytes, [](Fields& f, T& r) { fields_of(f, r); }, "a record of a site or its hub");
+}
+template <class T>
+T entry_or_empty(const CatalogEntries& entries, std::string_view name) {
+  const auto found = entries.find(name);
+  return found == entries.end() ? T{} : from_bytes<T>(found->second).value_or(T{});
+}
+
+EntryKind hub_link_entries();
+EntryKind hub_restore_entries();
+
+}  // namespace ringlet::fleet

@@ -1,0 +1,20 @@
+// Tables in which a service keeps its own state. On shard 0's executor.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/query/processor.h"
+
+namespace ringlet {
+
+class Node;
+
+// Runs a statement as the node itself. Returns the cells row after row, with null as empty. There is no paging, so use LIMIT.
+Task<Result<std::vector<Bytes>>> run_as_node(Node& node, std::string statement, std::vector<Bytes> values = {},
+                                             Consistency level = Consistency::quorum);
+
+// Creates the keyspace, or adjusts its replication factor to the number of data nodes, up to three. Cheap if it is as it should be.
+Task<Status> ensure_own_keyspace(Node& node, std::string keyspace);
+
+}  // namespace ringlet
