@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/catalog/sites/site_access.h"
+
 namespace ringlet {
 
 // --- questions --------------------------------------------------------------------------------------------------------
@@ -65,6 +67,7 @@ bool is_superuser(const Schema& schema, RoleId id) {
 bool is_current(const Identity& identity, const Schema& schema) {
   if (!schema.access) return true;
   if (identity.role == kNodeItself) return true;
+  if (identity.site) return !identity.site->is_displaced && site_of(schema, *identity.site) != nullptr;
   const Role* role = schema.access->find(identity.role);
   if (!identity.certificate.empty() && schema.access->bound_to(identity.certificate) != role) return false;
   return role != nullptr && role->login && role->login_since <= identity.since;
@@ -73,7 +76,7 @@ bool is_current(const Identity& identity, const Schema& schema) {
 // --- bytes ------------------------------------------------------------------------------------------------------------
 
 namespace {
-constexpr uint8_t kAccessVersion = 1, kLoginBit = 1, kSuperuserBit = 2;
+constexpr uint8_t kAccessVersion = 1, kAccessWithSitesVersion = 2, kLoginBit = 1, kSuperuserBit = 2;
 }
 
 void encode_role(const Role& role, ByteWriter& out) {
@@ -102,7 +105,7 @@ Role decode_role(ByteReader& in) {
 }
 
 void encode_access(const Access& access, ByteWriter& out) {
-  out.u8(kAccessVersion);
+  out.u8(access.sites.empty() ? kAccessVersion : kAccessWithSitesVersion);
   out.unsigned_vint(access.next_role.raw);
   out.unsigned_vint(access.roles.size());
   for (const auto& [name, role] : access.roles) encode_role(role, out);
@@ -120,12 +123,15 @@ void encode_access(const Access& access, ByteWriter& out) {
     out.sized_bytes(identity);
     out.unsigned_vint(role.raw);
   }
+  if (!access.sites.empty()) out.unsigned_vint(access.sites.size());
+  for (const SiteRoleRef& site : access.sites) encode_site_role(*site, out);
 }
 
 Result<AccessRef> decode_access(BytesView bytes) {
   ByteReader in(bytes);
-  if (const uint8_t version = in.u8(); version != kAccessVersion)
-    return fail(Errc::corrupt, "roles of version " + std::to_string(version) + ", this program reads version 1");
+  const uint8_t version = in.u8();
+  if (version != kAccessVersion && version != kAccessWithSitesVersion)
+    return fail(Errc::corrupt, "roles of version " + std::to_string(version) + ", this program reads versions 1 and 2");
   auto access = std::make_shared<Access>();
   access->next_role = decode_role_id(in);
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
@@ -144,6 +150,9 @@ Result<AccessRef> decode_access(BytesView bytes) {
     std::string identity(in.sized_bytes());
     access->identities[std::move(identity)] = decode_role_id(in);
   }
+  for (uint64_t n = version == kAccessVersion ? 0 : in.unsigned_vint(); n > 0 && !in.bad(); --n)
+    if (const SiteRoleRef site = decode_site_role(in); !set_site(*access, site->name, site))
+      return fail(Errc::corrupt, "the encoded roles hold an invalid site");
   if (in.bad() || !in.done()) return fail(Errc::corrupt, "the encoded roles have the wrong length");
   return access;
 }

@@ -36,11 +36,16 @@ struct Role {
   SchemaVersion login_since;
 };
 
+struct SiteRole;   // sites/site_role.h
+struct SiteLogin;  // sites/site_access.h
+using SiteRoleRef = std::shared_ptr<const SiteRole>;
+
 struct Access {
   std::map<std::string, Role> roles;                            // by name
   std::map<std::string, std::map<RoleId, Permissions>> grants;  // by resource; no empty set, no empty map
   std::map<std::string, RoleId> identities;                     // of certificates
   RoleId next_role{1};
+  std::vector<SiteRoleRef> sites = {};  // sorted by name
 
   const Role* find(std::string_view name) const;
   const Role* find(RoleId id) const;
@@ -60,9 +65,10 @@ bool is_superuser(const Schema& schema, RoleId id);  // everybody is where passw
 struct Identity {
   RoleId role = kNobody;
   std::string name = "anonymous";
-  SchemaVersion since;      // schema version at the login
-  std::string certificate;  // the identity in it, where one was shown instead of a password
-  bool by_token = false;    // the login was an API token
+  SchemaVersion since;                              // schema version at the login
+  std::string certificate;                          // the identity in it, where one was shown instead of a password
+  bool by_token = false;                            // the login was an API token
+  std::shared_ptr<const SiteLogin> site = nullptr;  // set for a site or its invitation: authorize_site() then decides
 };
 
 // Does the login still hold? Not after the role was dropped, got another password or lost LOGIN; nor, for those that came without a
@@ -71,7 +77,7 @@ bool is_current(const Identity& identity, const Schema& schema);
 
 // Access, version 1: u8 version, vint next role, vint roles (vint id, name, u8 bits: 1 login, 2 superuser; password, vint
 // login_since, vint n, n vint ids), vint resources (name, vint n, n times vint id, vint permissions), vint identities (name, vint id).
-// Texts are vint length and bytes.
+// Texts are vint length and bytes. Version 2, written only if there are sites, appends vint n and n sites (sites/site_role.h).
 void encode_role(const Role& role, ByteWriter& out);
 Role decode_role(ByteReader& in);
 RoleId decode_role_id(ByteReader& in);

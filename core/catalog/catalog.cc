@@ -10,13 +10,13 @@
 namespace ringlet {
 namespace {
 
-// Bounds what a start replays. More tables make larger snapshots, and those come at longer intervals: what one command costs on
+// Bounds what a start replays. More tables and sites make larger snapshots, and those come at longer intervals: what one command costs on
 // flash stays level.
 uint64_t commands_between_snapshots(const Schema& schema) {
-  constexpr uint64_t kLeast = 64, kTablesForEach = 8;
-  uint64_t tables = 0;
-  for (const auto& [name, keyspace] : schema.keyspaces) tables += keyspace->tables.size();
-  return std::max(kLeast, tables / kTablesForEach);
+  constexpr uint64_t kLeast = 64, kObjectsForEach = 8;
+  uint64_t objects = schema.access ? schema.access->sites.size() : 0;
+  for (const auto& [name, keyspace] : schema.keyspaces) objects += keyspace->tables.size();
+  return std::max(kLeast, objects / kObjectsForEach);
 }
 
 }  // namespace

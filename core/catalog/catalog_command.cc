@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/catalog/sites/site_role.h"
 #include "core/data/change_log.h"
 #include "core/data/custom_type.h"
 #include "core/data/data_set.h"
@@ -30,7 +31,9 @@ enum class Kind : uint8_t {
   drop_node = 12,
   raise_format = 13,
   set_entry = 14,
-  put_keyspace_with_options = 15
+  put_keyspace_with_options = 15,
+  put_site = 16,
+  drop_site = 17
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
@@ -53,8 +56,9 @@ Result<std::shared_ptr<Keyspace>> open_keyspace(Schema& schema, const std::strin
   return copy;
 }
 
-// The roles, copied to be changed.
+// The roles, copied once per command: until then the previous schema shares them.
 std::shared_ptr<Access> open_access(Schema& schema) {
+  if (schema.access.use_count() == 1) return std::const_pointer_cast<Access>(schema.access);
   auto copy = schema.access ? std::make_shared<Access>(*schema.access) : std::make_shared<Access>();
   schema.access = copy;
   return copy;
@@ -181,6 +185,15 @@ Status apply_change(Schema& schema, const SetIdentity& set) {
   if (access->find(set.role) == nullptr) return unfit("there is no role " + std::to_string(set.role.raw));
   access->identities[set.identity] = set.role;
   return {};
+}
+Status apply_change(Schema& schema, const PutSite& put) {
+  if (!schema.access)
+    return fail(Errc::invalid, "a hub needs passwords to keep its sites apart: create an administrator first");
+  return set_site(*open_access(schema), put.site->name, put.site);
+}
+Status apply_change(Schema& schema, const DropSite& drop) {
+  if (!find_site(schema, drop.name)) return unfit("there is no site " + drop.name);
+  return set_site(*open_access(schema), drop.name, nullptr);
 }
 
 // The nodes are no part of the schema: see apply_to_ring().
@@ -343,6 +356,12 @@ void encode_change(const CatalogChange& change, ByteWriter& out) {
     out.sized_bytes(entry->name);
     out.u8(entry->value ? 1 : 0);
     if (entry->value) out.sized_bytes(*entry->value);
+  } else if (const auto* site = std::get_if<PutSite>(&change)) {
+    out.u8(static_cast<uint8_t>(Kind::put_site));
+    encode_site_role(*site->site, out);
+  } else if (const auto* former = std::get_if<DropSite>(&change)) {
+    out.u8(static_cast<uint8_t>(Kind::drop_site));
+    out.sized_bytes(former->name);
   }
 }
 
@@ -412,6 +431,10 @@ Result<CatalogChange> decode_change(ByteReader& in) {
       TRY(const FormatVersion version, decode_raised_format(in));
       return RaiseFormat{version};
     }
+    case Kind::put_site:
+      return PutSite{decode_site_role(in)};
+    case Kind::drop_site:
+      return DropSite{std::string(in.sized_bytes())};
     case Kind::set_entry: {
       SetEntry set;
       set.name = in.sized_bytes();
@@ -462,6 +485,8 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY(next.format, apply_to_format(state.format, command));
   TRY_STATUS(check_clustering_types(command, next.format));
   TRY_STATUS(check_keyspace_options(command, next.format));
+  for (const CatalogChange& change : command.changes)
+    if (std::holds_alternative<PutSite>(change)) TRY_STATUS(require_format(next.format, kSiteRolesFormat, "a site"));
   TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }

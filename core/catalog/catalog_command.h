@@ -65,8 +65,15 @@ struct DropNode {
 struct RaiseFormat {  // proposed only once every node has given up the way back (core/membership/version_gate.h)
   FormatVersion version;
 };
-using CatalogChange = std::variant<PutKeyspace, DropKeyspace, PutTable, DropTable, PutType, DropType, PutRole, DropRole,
-                                   SetPermissions, SetIdentity, PutNode, DropNode, RaiseFormat, SetEntry>;
+struct PutSite {  // new, or changed; needs kSiteRolesFormat and an administrator
+  SiteRoleRef site;
+};
+struct DropSite {
+  std::string name;
+};
+using CatalogChange =
+    std::variant<PutKeyspace, DropKeyspace, PutTable, DropTable, PutType, DropType, PutRole, DropRole, SetPermissions,
+                 SetIdentity, PutNode, DropNode, RaiseFormat, SetEntry, PutSite, DropSite>;
 
 struct CatalogCommand {
   SchemaVersion base;                  // planned against this version; applies to no other

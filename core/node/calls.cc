@@ -1,6 +1,7 @@
 // Checks what all calls have in common, and runs the handler on its shard.
 #include "core/node/calls.h"
 
+#include "core/catalog/sites/site_access.h"
 #include "core/node/node.h"
 
 namespace ringlet {
@@ -17,6 +18,10 @@ Status Calls::check(CallKind kind, const Call& call) const {
   TRY_STATUS(require_format(node_.catalog().format(), kCallsFormat, "Serving sites"));
   if (!node_.processor(call.shard).is_current(call.client.identity))
     return fail(Errc::bad_credentials, "the role has changed since the login: log in again");
+  if (const SiteLogin* site = call.client.identity.site.get()) {
+    const auto action = kind == CallKind::enrol ? SiteRequest::Action::enrol : SiteRequest::Action::call;
+    TRY_STATUS(authorize_site(*node_.shards()[call.shard].schema, *site, {action}));
+  }
   const auto index = static_cast<size_t>(kind);
   if (index >= kCallKinds || !handlers_[index].first)
     return fail(Errc::config, "this node does not serve calls of kind " + std::to_string(index) +

@@ -199,6 +199,10 @@ Task<void> CatalogApplier::tell_backups(SchemaRef after) {
 
 Task<void> CatalogApplier::apply(CatalogState before, CatalogState after) {
   co_await apply_schema(before.schema, after.schema);
+  // A role statement announces its own change, after it has renewed the login of its author.
+  const AccessRef &was = before.schema->access, &is = after.schema->access;
+  if (was != is && (!node_.catalog->proposes() || (was && is && was->sites != is->sites)))
+    node_.client_events.announce_access_change();
   // Whoever made the change here tells of it, and knows nothing of the change logs that follow.
   for (const SchemaChange& change : schema_events(*before.schema, *after.schema)) {
     const TableRef table = (change.change == "DROPPED" ? before : after).schema->table(change.keyspace, change.name);

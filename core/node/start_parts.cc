@@ -1,4 +1,5 @@
 // The second half of a start: creates the parts above storage, connects them, and starts them. list_services() has their order.
+#include "core/catalog/logins/site_logins.h"
 #include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
@@ -104,6 +105,7 @@ Task<void> record_damage_soon(NodeParts& node) {
 
 void make_request_path(NodeParts& node) {
   node.logins = std::make_unique<Logins>(node.env, *node.catalog, node.options.login_required);
+  node.logins->sites().on_displaced([&node] { node.client_events.announce_access_change(); });
   node.prepared = std::make_unique<PreparedTexts>(node.memory.prepared_text_bytes);
   node.troubles = std::make_unique<TroubleLog>(node.env, node.options.slow_request);
   node.troubles->on_damage = [&node] { node.tasks.spawn(record_damage_soon(node)); };

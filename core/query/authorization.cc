@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <concepts>
 
+#include "core/catalog/sites/site_access.h"
 #include "core/data/change_log.h"
 #include "core/query/write_admission.h"
 
@@ -149,7 +150,33 @@ Status check_other(const Asker& asker, const cql::Statement& statement) {
       statement);
 }
 
+Status check_site(const PreparedStatement& statement, const Schema& schema, const Identity& who) {
+  using enum SiteRequest::Action;
+  if (const auto* modify = std::get_if<cql::ModifyPlan>(&statement.plan))
+    return check_may_write(schema, who, *modify->table());
+  if (const auto* batch = std::get_if<PreparedBatch>(&statement.plan); batch != nullptr && !batch->statements.empty()) {
+    for (const cql::ModifyPlan& plan : batch->statements) TRY_STATUS(check_may_write(schema, who, *plan.table()));
+    return {};
+  }
+  SiteRequest request;
+  if (const auto* select = std::get_if<cql::SelectPlan>(&statement.plan))
+    request = {.action = read_table, .table = select->table().get()};
+  else if (const auto* use = std::get_if<cql::Use>(std::get_if<cql::Statement>(&statement.plan)))
+    request = {use_keyspace, use->keyspace};
+  return authorize_site(schema, *who.site, request);
+}
+
 }  // namespace
+
+Status authorize_site_read(const cql::BoundSelect& read, const Schema& schema, const SiteLogin& login) {
+  using enum SiteRequest::Action;
+  const Table* table = read.plan->table().get();
+  if (!read.where.by_key || read.plan->restrictions().uses_index() || read.nearest)
+    return authorize_site(schema, login, {.action = scan, .table = table});
+  for (const cql::PartitionTarget& target : read.where.partitions)
+    TRY_STATUS(authorize_site(schema, login, {.action = partition, .table = table, .key = target.key}));
+  return {};
+}
 
 Status need(const Schema& schema, const Identity& who, Permission permission, const std::string& resource) {
   if (may(schema, who.role, permission, resource)) return {};
@@ -158,6 +185,7 @@ Status need(const Schema& schema, const Identity& who, Permission permission, co
 }
 
 Status authorize(const PreparedStatement& statement, const Schema& schema, const Identity& who) {
+  if (who.site) return check_site(statement, schema, who);
   if (!schema.access || who.role == kNodeItself) return {};
   const Asker asker{schema, who, statement.keyspace};
   if (const auto* other = std::get_if<cql::Statement>(&statement.plan)) return check_other(asker, *other);

@@ -9,6 +9,9 @@ namespace ringlet {
 // Errc::unauthorized names the permission that is missing.
 Status authorize(const PreparedStatement& statement, const Schema& schema, const Identity& who);
 
+// A site's read, once its keys are bound. Its writes pass WriteAdmission.
+Status authorize_site_read(const cql::BoundSelect& read, const Schema& schema, const SiteLogin& login);
+
 // The parts that statements about roles ask for, too.
 Status need(const Schema& schema, const Identity& who, Permission permission, const std::string& resource);
 

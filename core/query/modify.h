@@ -28,6 +28,7 @@ struct ModifyRequest {
   Consistency consistency = Consistency::one, serial_consistency = Consistency::serial;
   Seconds now;
   std::optional<int64_t> client_default;  // timestamp
+  std::function<void(size_t)> on_built;   // if set, gets the bytes of the mutations before they are written
 };
 
 // Void, or the rows of a conditional statement. The request must outlive the Task. Conditional writes and increments are stamped

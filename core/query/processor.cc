@@ -7,6 +7,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
+#include "core/catalog/sites/site_access.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/data/original_names.h"
@@ -209,7 +210,7 @@ Task<Result<QueryResult>> Processor::run(const PreparedStatement& statement, con
   StatementEvaluation functions(services_.env.clock, home().stamps, *dice_, node_bits_, context.memory);
   const cql::Evaluation evaluation{values, functions};
   if (std::holds_alternative<cql::SelectPlan>(statement.plan))
-    co_return co_await select(statement, options, evaluation, guardrails_for(client.identity), context);
+    co_return co_await select(statement, options, evaluation, client.identity, context);
   if (const auto* other = std::get_if<cql::Statement>(&statement.plan)) {
     auto done = co_await administer(*other, statement.keyspace, options, client);
     audit(statement, client, done);
@@ -235,7 +236,9 @@ const Guardrails* Processor::guardrails_for(const Identity& who) {
 
 Result<std::shared_ptr<PreparedStatement>> Processor::plan_for(const Identity& who, std::string_view text,
                                                                const std::string& keyspace) {
-  auto planned = plan(text, keyspace);
+  auto planned = plan(text, keyspace, who.site.get());
+  // A site cannot prepare what it may not run, nor fill the audit log with its attempts.
+  if (planned && who.site) TRY_STATUS(ringlet::authorize(**planned, *schema(), who));
   const Guardrails* const guardrails = guardrails_for(who);
   if (guardrails == nullptr) return planned;
   if (!planned)
@@ -250,7 +253,7 @@ Status Processor::authorize(const PreparedStatement& statement, const ClientStat
   const RoleId role = client.identity.role;
   if (statement.allowed.has(role)) return {};
   TRY_STATUS(ringlet::authorize(statement, *schema(), client.identity));
-  if (statement.planned_at == schema()->version) statement.allowed.add(role);
+  if (statement.planned_at == schema()->version && !client.identity.site) statement.allowed.add(role);
   return {};
 }
 
@@ -274,11 +277,13 @@ static RequestContext with_timeout(const RequestContext& context, std::optional<
 }
 
 Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, const QueryOptions& options,
-                                            const cql::Evaluation& evaluation, const Guardrails* guardrails,
+                                            const cql::Evaluation& evaluation, const Identity& who,
                                             const RequestContext& context) {
   const auto& plan = std::get<cql::SelectPlan>(statement.plan);
   if (options.page_size == 0) co_return fail(Errc::protocol, "The page size cannot be 0");
   CO_TRY(const cql::BoundSelect bound, plan.bind(evaluation, options.page_size));
+  if (who.site) CO_TRY_STATUS(authorize_site_read(bound, *schema(), *who.site));
+  const Guardrails* const guardrails = guardrails_for(who);
   const RequestContext own = with_timeout(context, bound.timeout_ns);
   CO_TRY(const TableRef table, table_to_read(plan.table(), options.paging_state, *schema()));
   const SelectRequest request{plan,
@@ -301,8 +306,9 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
   if (plan.table()->is_virtual) {
     const SystemState state{services_.env.clock, services_.env.log,   services_.node,
                             services_.catalog,   services_.shards,    services_.prepared,
-                            services_.clients,   services_.snapshots, services_.uplinks};
-    const auto source = system_table_source(*plan.table(), schema(), state);
+                            services_.clients,   services_.snapshots, who.site ? UplinkLister() : services_.uplinks};
+    const SchemaRef visible = who.site ? schema_for_site(*schema(), *who.site) : schema();
+    const auto source = system_table_source(*plan.table(), visible, state);
     CO_TRY(result.body, co_await run_select(request, *source, own, result.warnings, size));
   } else {
     const RequestTiming timing(home().requests, services_.env.clock, plan.table()->id,

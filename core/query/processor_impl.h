@@ -73,7 +73,8 @@ class Processor final : public QueryProcessor {
   Direct write_directly(const PreparedRef& statement, const cql::Evaluation& evaluation, const QueryOptions& options,
                         ClientState& client, DirectWaiter& waiter);
   Status authorize(const PreparedStatement& statement, const ClientState& client);
-  Result<std::shared_ptr<PreparedStatement>> plan(std::string_view text, const std::string& keyspace);
+  Result<std::shared_ptr<PreparedStatement>> plan(std::string_view text, const std::string& keyspace,
+                                                  const SiteLogin* site = nullptr);
   // The same, but for what guardrails deny `who` of its text alone.
   Result<std::shared_ptr<PreparedStatement>> plan_for(const Identity& who, std::string_view text,
                                                       const std::string& keyspace);
@@ -85,7 +86,7 @@ class Processor final : public QueryProcessor {
   void note_end(Instant begun, const PreparedStatement& statement, const ClientState& client, Result<QueryResult>& done,
                 size_t further_statements = 0);
   Task<Result<QueryResult>> select(const PreparedStatement& statement, const QueryOptions& options,
-                                   const cql::Evaluation& evaluation, const Guardrails* guardrails,
+                                   const cql::Evaluation& evaluation, const Identity& who,
                                    const RequestContext& context);
   Task<Result<QueryResult>> write(const WriteRequest& request, const QueryOptions& options, ClientState& client,
                                   const RequestContext& context);

@@ -4,6 +4,7 @@
 
 #include "core/base/error_payload.h"
 #include "core/base/limits.h"
+#include "core/catalog/sites/site_access.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
@@ -127,12 +128,14 @@ Status check_batch(BatchRequest::Kind kind, const std::vector<const cql::ModifyP
   return {};
 }
 
-Result<std::shared_ptr<PreparedStatement>> Processor::plan(std::string_view text, const std::string& keyspace) {
+Result<std::shared_ptr<PreparedStatement>> Processor::plan(std::string_view text, const std::string& keyspace,
+                                                           const SiteLogin* site) {
   TRY(cql::ParsedStatement parsed, cql::parse_statement(text));
   if (parsed.markers.size() > kBindValuesMax)
     return fail(Errc::invalid, "Too many markers(?). " + std::to_string(parsed.markers.size()) +
                                    " markers exceed the allowed maximum of " + std::to_string(kBindValuesMax));
-  const cql::PlanContext context{*schema(), keyspace};
+  const SchemaRef visible = site != nullptr ? schema_for_site(*schema(), *site) : nullptr;
+  const cql::PlanContext context{visible ? *visible : *schema(), keyspace};
   auto statement = std::make_shared<PreparedStatement>();
   statement->text = text;
   if (!names_its_keyspace(parsed.statement)) statement->keyspace = keyspace;

@@ -29,6 +29,19 @@ WriteType write_type_of(const WriteRequest& request) {
   return !request.is_batch ? WriteType::simple : request.logged ? WriteType::batch : WriteType::unlogged_batch;
 }
 
+Result<WriteAdmission::Admitted> admit_each(WriteAdmission& admission, const WriteAdmission::Author& author,
+                                            WriteAdmission::Write write,
+                                            std::span<const cql::PartitionTarget> partitions) {
+  WriteAdmission::Admitted all;
+  for (const cql::PartitionTarget& partition : partitions) {
+    write.partitions = std::span(&partition.token, 1);
+    write.key = partition.key;
+    TRY(const auto one, admission.admit(author, write));
+    all = {all.is_disk_filling || one.is_disk_filling, one.is_below_horizon};
+  }
+  return all;
+}
+
 }  // namespace
 
 // `horizon` is the highest of the request's tables, to which the node may have raised the timestamp. Each warning is given once.
@@ -41,8 +54,9 @@ Status Processor::admit(const ModifyRequest& request, const WriteAdmission::Auth
     tokens.clear();
     for (const cql::PartitionTarget& partition : write.where.partitions) tokens.push_back(partition.token);
     const bool is_deletion = write.plan->kind() == cql::ModifyPlan::Kind::delete_;
-    TRY(const auto admitted,
-        services_.admission.admit(author, {table, write.timestamp, tokens, is_deletion, write.timestamp == horizon}));
+    const WriteAdmission::Write whole{table, write.timestamp, tokens, is_deletion, write.timestamp == horizon};
+    TRY(const auto admitted, author.who.site ? admit_each(services_.admission, author, whole, write.where.partitions)
+                                             : services_.admission.admit(author, whole));
     TRY_STATUS(check_retention(*write.plan));
     is_disk_filling |= admitted.is_disk_filling;
     if (!admitted.is_below_horizon) continue;
@@ -109,6 +123,8 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   std::vector<std::string> warnings;
   if (services_.admission.must_measure_disk(author)) co_await services_.admission.measure_disk();
   CO_TRY_STATUS(admit(modify, author, horizon, warnings));
+  if (client.identity.site)
+    modify.on_built = [this, &client](size_t bytes) { services_.admission.charge(client.identity, bytes); };
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {
@@ -136,7 +152,7 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
     } else if (statement.prepared) {
       CO_TRY(planned, co_await recall(statement.what));
     } else {
-      CO_TRY(planned, plan(statement.what, keyspace));
+      CO_TRY(planned, plan(statement.what, keyspace, client.identity.site.get()));
     }
     CO_TRY_STATUS(counted.passed(hold_plan(planned, plans_held)));
     const auto* modify = std::get_if<cql::ModifyPlan>(&planned->plan);

@@ -1,12 +1,15 @@
 // admit() is on the path of every write, so it allocates nothing and reads no clock for an ordinary one.
 #include "core/query/write_admission.h"
 
+#include "core/base/numbers.h"
+#include "core/catalog/sites/site_access.h"
 #include "core/query/authorization.h"
 #include "core/time/client_clock.h"
 
 namespace ringlet {
 
 Status check_may_write(const Schema& schema, const Identity& who, const Table& table) {
+  if (who.site) return authorize_site(schema, *who.site, {.action = SiteRequest::Action::write_table, .table = &table});
   return need(schema, who, Permission::modify, table_resource(table.keyspace, table.name));
 }
 
@@ -22,7 +25,7 @@ bool WriteAdmission::must_measure_disk(const Author& author) const {
 }
 
 Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, const Write& write) {
-  TRY_STATUS(check_permission(author, write.table));
+  TRY_STATUS(author.who.site ? check_site(author, write) : check_permission(author, write.table));
   TRY_STATUS(check_timestamp(write));
   Admitted admitted;
   if (author.guardrails != nullptr) [[unlikely]] {
@@ -42,6 +45,33 @@ Status WriteAdmission::check_permission(const Author& author, const Table& table
   TRY_STATUS(check_may_write(author.schema, author.who, table));
   permit = {author.schema.version, role, table.id};
   return {};
+}
+
+// Retention removes the oldest timestamps first, so rows from the future would outlast those of other sites.
+[[gnu::cold]] Status WriteAdmission::check_site(const Author& author, const Write& write) const {
+  constexpr int64_t kAheadMicrosMax = int64_t{3600} * 1'000'000;
+  const SiteLogin& login = *author.who.site;
+  const Schema& schema = *shard_.schema;  // the author's may be from before a revocation
+  TRY_STATUS(check_may_write(schema, author.who, write.table));
+  TRY_STATUS(authorize_site(schema, login,
+                            {.action = SiteRequest::Action::partition, .table = &write.table, .key = write.key}));
+  TRY_STATUS(check_timestamp(write));
+  if (!write.is_stamped_by_node && write.at.raw > env_.clock.wall().raw + kAheadMicrosMax)
+    return fail(Errc::overloaded, "a timestamp of site " + login.name +
+                                      " is more than an hour ahead of the hub's clock, so its rows have to wait: "
+                                      "check both clocks");
+  const uint64_t limit = site_of(schema, login)->bytes_per_day;
+  login.usage->set_limit(limit);
+  const Duration wait = login.usage->wait(env_.clock.now());
+  if (wait.nanos == 0) return {};
+  login.usage->note_held_back();
+  return fail(Errc::overloaded, "site " + login.name + " has reached its limit of " + std::to_string(limit) +
+                                    " bytes a day: try again in " + time_span(static_cast<double>(wait.nanos) / 1e9) +
+                                    ", or raise the limit at the hub");
+}
+
+void WriteAdmission::charge(const Identity& who, size_t bytes) const {
+  if (who.site) who.site->usage->charge(bytes, env_.clock.now());
 }
 
 bool WriteAdmission::must_await_horizon(const TableId& table) const {

@@ -33,6 +33,7 @@ class WriteAdmission {
     std::span<const Token> partitions;
     bool is_deletion = false;         // which a full disk accepts
     bool is_stamped_by_node = false;  // a timestamp in the future is then not the author's fault
+    BytesView key = {};               // of the one partition; a site's write is refused without it
   };
   // What the author should be warned of.
   struct Admitted {
@@ -51,8 +52,10 @@ class WriteAdmission {
   bool must_await_horizon(const TableId& table) const;
   Task<void> await_horizon(Instant request_deadline);
 
-  // Errc::unauthorized, or Errc::invalid for the timestamp or a disk.
+  // Errc::unauthorized, Errc::invalid for the timestamp or a disk, or Errc::overloaded if a site has to wait.
   Result<Admitted> admit(const Author& author, const Write& write);
+  // Counts Mutation::bytes() against a site's limit, once all writes of its request are admitted. Other authors have no limit.
+  void charge(const Identity& who, size_t bytes) const;
 
  private:
   // A permission holds for one version of the schema, because roles are a part of it.
@@ -62,6 +65,7 @@ class WriteAdmission {
     std::optional<TableId> table{};
   };
   Status check_permission(const Author& author, const Table& table);
+  Status check_site(const Author& author, const Write& write) const;
   Status check_timestamp(const Write& write) const;
   DiskLevel fullest_disk(const Guardrails& guardrails, const Write& write) const;
 

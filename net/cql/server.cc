@@ -1,5 +1,5 @@
-// Accepts connections and deals them out to the shards. At the bound on connections the oldest one that has not sent
-// STARTUP is let go; if there is none, the new one is refused with an answer.
+// Accepts connections and deals them out to the shards. At the bound on connections a site's spare one is closed, or else the oldest
+// one that has not logged in; if there is neither, the new one is refused with an answer.
 #include "net/cql/server.h"
 
 #include <algorithm>
@@ -35,11 +35,11 @@ struct CqlServer::ShardPart {
   Event left;  // a session ended
   TaskGroup serving;
 
-  // Closes the oldest connection that has not sent STARTUP. False: there is none.
-  bool let_a_stranger_go() const {
-    const auto stranger = std::ranges::find_if(sessions, [](const wire::Session* s) { return s->is_stranger(); });
-    if (stranger == sessions.end()) return false;
-    (*stranger)->abandon();
+  // False: there is no such connection.
+  bool close_oldest(bool (wire::Session::*is_wanted)() const) const {
+    const auto oldest = std::ranges::find_if(sessions, is_wanted);
+    if (oldest == sessions.end()) return false;
+    (*oldest)->abandon();
     return true;
   }
 };
@@ -99,11 +99,11 @@ Task<void> CqlServer::accept_loop() {
     auto socket = co_await listener_->accept();
     if (!socket) {
       if (socket.error().code == Errc::cancelled) break;
-      (void)co_await let_a_stranger_go();  // out of file descriptors: frees one
+      (void)co_await make_room();  // out of file descriptors: frees one
       co_await stopped_.wait_until(node_.env().clock.now() + kPauseWhenFull);
       continue;
     }
-    if (connections_.load() >= kConnectionsMax && !co_await let_a_stranger_go()) {
+    if (connections_.load() >= kConnectionsMax && !co_await make_room()) {
       if (refusing_ < kConnectionsRefusedAtOnceMax) accepting_.spawn(refuse(*std::move(socket)));
       continue;  // closes it
     }
@@ -113,14 +113,14 @@ Task<void> CqlServer::accept_loop() {
   }
 }
 
-// Asks one shard after the other, until one closes such a connection. False: none has any.
-Task<bool> CqlServer::let_a_stranger_go() {
+// Asks one shard after the other, for a spare connection and then for a stranger's. False: none has any.
+Task<bool> CqlServer::make_room() {
   Executor& home = *Executor::current();
   bool gone = false;
-  for (size_t i = 0; i < parts_.size() && !gone; ++i) {
+  for (size_t i = 0; i < 2 * parts_.size() && !gone; ++i) {
     const ShardPart& part = *parts_[(next_shard_ + i) % parts_.size()];
     co_await part.loop.hop();
-    gone = part.let_a_stranger_go();
+    gone = part.close_oldest(i < parts_.size() ? &wire::Session::is_spare : &wire::Session::is_stranger);
     co_await home.hop();
   }
   co_return gone;
@@ -143,7 +143,7 @@ Task<void> CqlServer::hand_over(ShardPart& part, Socket socket) {
   if (part.stopping) {
     --connections_;
   } else {
-    if (part.host.strangers >= kStrangersMax / parts_.size()) part.let_a_stranger_go();
+    if (part.host.strangers >= kStrangersMax / parts_.size()) part.close_oldest(&wire::Session::is_stranger);
     part.serving.spawn(serve(part, std::move(socket)));
   }
   co_await home.hop();

@@ -38,7 +38,7 @@ class CqlServer {
   Task<void> serve(ShardPart& part, Socket socket);
   Task<void> refuse(Socket socket);
   Task<void> hand_over(ShardPart& part, Socket socket);
-  Task<bool> let_a_stranger_go();
+  Task<bool> make_room();
 
   Node& node_;
   TlsServer* tls_ = nullptr;

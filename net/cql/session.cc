@@ -37,6 +37,7 @@ Task<void> Session::run() {
   co_await in_flight_.join();
   if (stopping_) co_await send_the_last();
   co_await taking_.join();
+  if (client_.identity.site) count_site_traffic();
   stream_->stop();
   Bytes().swap(out_);
   note_room();
@@ -78,6 +79,8 @@ Task<Status> Session::read_loop() {
     CO_TRY(auto got, stream_->try_read(space));
     if (!got) {
       expect_arrival();
+      if (client_.identity.site) [[unlikely]]
+        count_site_traffic();
       if (in_flight_.running() == 0 && out_.empty()) {
         reader_.release_idle_memory();
         if (out_.capacity() > kIdleOutputBytesMax) Bytes().swap(out_);

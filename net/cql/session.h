@@ -126,6 +126,7 @@ class Session {
   bool is_stranger() const { return stage_ != Stage::ready && !closing_; }
   void
   check_login();  // roles have changed: ends the session, once what is in flight is answered, where its login no longer holds
+  bool is_spare() const;  // belongs to a site that has logged in again since
   void announce(const SchemaChange& change);
   void announce(const RingEvent& event);
   ConnectedClient describe() const;
@@ -189,6 +190,7 @@ class Session {
   bool others_wait_for_memory() const;
   void refuse_late_request();
   void count_answers();
+  void count_site_traffic();
   void note_room();
   std::unique_ptr<RequestInFlight> new_request();
 
@@ -218,6 +220,7 @@ class Session {
   WriteBursts bursts_;
   bool waits_for_burst_ = false;  // all of out_ is acknowledgements of bursts that are still open
   Event burst_ended_;
+  uint64_t counted_traffic_ = 0;
   uint32_t logins_refused_ = 0;
   bool logging_in_ = false, waits_for_memory_ = false;
   ByteSemaphore::Permit large_memory_;  // for the request that is being read, or for one in flight

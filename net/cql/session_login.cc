@@ -1,4 +1,5 @@
 // The login of a session: SASL PLAIN, a few tries, each within its time.
+#include "core/catalog/sites/site_access.h"
 #include "net/cql/response.h"
 #include "net/cql/session.h"
 #include "net/transport/tls_channel.h"
@@ -35,7 +36,8 @@ void Session::take_login(const Frame& frame, BytesView message) {
   if (!credentials) return refuse_login(frame.header, credentials.error());
   logging_in_ = true;
   arrival_.clear();  // the wait is ours now
-  in_flight_.spawn(log_in(frame.header, {Bytes(credentials->user), Bytes(credentials->password), client_.address}));
+  in_flight_.spawn(
+      log_in(frame.header, {Bytes(credentials->user), Bytes(credentials->password), client_.address, true}));
 }
 
 Task<void> Session::log_in(EnvelopeHeader header, LoginRequest credentials) {
@@ -55,6 +57,13 @@ Task<void> Session::log_in(EnvelopeHeader header, LoginRequest credentials) {
     refuse_login(header, identity.error());
   }
   send_soon();
+}
+
+bool Session::is_spare() const { return !closing_ && client_.identity.site && !client_.identity.site->is_newest; }
+
+void Session::count_site_traffic() {
+  const uint64_t total = std::max(stream_->wire_bytes(), counted_traffic_);
+  client_.identity.site->usage->add_traffic(total - std::exchange(counted_traffic_, total));
 }
 
 // After too many the connection ends: each costs the node a hash, and no driver tries again on the same one.

@@ -232,7 +232,7 @@ void Session::take_register(const Frame& frame, BytesView message) {
   if (const Status status = decode_register(message, request); !status)
     return answer_bad_message(frame.header, status.error());
   reader_.note_good_message();
-  wants_schema_changes_ |= request.schema_changes;
+  wants_schema_changes_ |= request.schema_changes && !client_.identity.site;  // they name other people's tables
   wants_topology_changes_ |= request.topology_changes;
   wants_status_changes_ |= request.status_changes;
   writer_.begin(ResponseHead{version_, Opcode::ready, frame.header.stream});
@@ -250,7 +250,7 @@ Task<void> Session::serve(std::unique_ptr<RequestInFlight> request) {
   ++host_.requests_in_flight;
   ErrorContext errors;
   errors.node_address = host_.node_address;
-  if (request->header.tracing()) [[unlikely]]
+  if (request->header.tracing() && !client_.identity.site) [[unlikely]]
     begin_trace(*request);
   if (const Status sound = decode(*request, errors); !sound) {
     answer_bad_message(request->header, sound.error());

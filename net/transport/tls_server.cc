@@ -56,23 +56,26 @@ size_t whom_to_let_go(std::span<const std::string_view> hosts) {
   return static_cast<size_t>(oldest - hosts.begin());
 }
 
-std::list<Stream*>::iterator TlsServer::begin_handshake(Part& part, Stream& stream) {
-  const auto own = part.shaking.insert(part.shaking.end(), &stream);
-  const size_t most = std::max<size_t>(kTlsHandshakesMax / parts_.size(), 1);
-  if (part.shaking.size() <= most) return own;
-  std::vector<Stream**> streams;
-  std::vector<std::string_view> hosts;
-  for (Stream*& other : part.shaking) {
-    if (other == nullptr) continue;  // it was let go, and takes itself off the list when its task goes on
-    streams.push_back(&other);
-    hosts.push_back(host_of(*other));
+bool TlsServer::begin_handshake(Part& part, Stream& stream) {
+  constexpr Duration kStalledAfter = seconds(3);
+  const Instant now = clock_.now();
+  if (part.shaking.size() >= std::max<size_t>(kTlsHandshakesMax / parts_.size(), 1)) {
+    std::vector<std::string_view> hosts;
+    for (const Handshake& other : part.shaking) hosts.push_back(host_of(*other.stream));
+    const auto victim = part.shaking.begin() + static_cast<ptrdiff_t>(whom_to_let_go(hosts));
+    const bool is_over_share =
+        std::ranges::count(hosts, host_of(*victim->stream)) > std::ranges::count(hosts, host_of(stream)) + 1;
+    if (!is_over_share && now < victim->begun + kStalledAfter) return false;
+    victim->stream->stop();
+    part.shaking.erase(victim);
   }
-  std::exchange(*streams[whom_to_let_go(hosts)], nullptr)->stop();
-  return own;
+  part.shaking.push_back({&stream, now});
+  return true;
 }
 
-void TlsServer::end_handshake(Part& part, std::list<Stream*>::iterator at, const Status& status) {
-  part.shaking.erase(at);
+void TlsServer::end_handshake(Part& part, const Stream& stream, const Status& status) {
+  std::erase_if(part.shaking, [&stream](const Handshake& one) { return one.stream == &stream; });
+  if (!part.waiting.empty()) part.waiting.back()->notify_all();
   if (status) {
     counts_.accepted.fetch_add(1, std::memory_order_relaxed);
     return;

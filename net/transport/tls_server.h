@@ -2,7 +2,8 @@
 //
 // Always holds
 //   - a connection costs nothing of TLS until it begins a handshake; of those at most kTlsHandshakesMax are under way, each for at most
-//     kTlsHandshakeSecondsMax: one more, and the oldest of the host that has the most is let go, so that whoever stalls locks nobody out
+//     kTlsHandshakeSecondsMax. One more waits for a place, so that a crowd gets through. The oldest handshake of the host that has the most
+//     is closed for it if that host has more than its share or the handshake has stalled, so that whoever stalls locks nobody out
 //   - a handshake is computed on the worker, one after the other: the other clients of its shard do not wait for it
 //   - use() changes what new connections get; running ones go on as they are
 // Outlives every stream that it made.
@@ -16,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/env/event.h"
 #include "core/env/executor.h"
 #include "core/env/log.h"
 #include "net/transport/seldom.h"
@@ -25,7 +27,7 @@
 
 namespace ringlet {
 
-// Handshakes under way hold ~40 KB each. One more than this, and the oldest of them is let go.
+// Handshakes under way hold ~40 KB each.
 inline constexpr size_t kTlsHandshakesMax = 128;
 inline constexpr int64_t kTlsHandshakeSecondsMax = 10;  // from its first byte on: closed
 
@@ -53,14 +55,19 @@ class TlsServer {
   bool is_plain_device(const Stream& stream) const;
 
   // --- its streams' ---
+  struct Handshake {
+    Stream* stream;
+    Instant begun;
+  };
   struct Part {  // of one loop, on its thread
     Executor* loop;
     Bytes input, output;  // scratch for the stream that reads or writes at the moment
     TlsBuffers buffers;
-    std::list<Stream*> shaking;  // hands; oldest first
+    std::vector<Handshake> shaking;  // oldest first
+    std::list<Event*> waiting;       // for a place; oldest first
   };
-  std::list<Stream*>::iterator begin_handshake(Part& part, Stream& stream);
-  void end_handshake(Part& part, std::list<Stream*>::iterator at, const Status& status);
+  bool begin_handshake(Part& part, Stream& stream);  // false: there is no place yet
+  void end_handshake(Part& part, const Stream& stream, const Status& status);
   std::shared_ptr<const TlsContext> context() const;
   Executor& worker() { return worker_; }
   const Clock& clock() const { return clock_; }

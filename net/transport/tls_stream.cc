@@ -55,18 +55,36 @@ Task<Status> TlsStream::wait_readable() {
   return inner_->wait_readable();
 }
 
+// The newest connection is first in line, and only it polls. It has the most time left, and a heap of stalled ones cannot delay it.
+Task<Status> TlsStream::wait_for_place(Instant deadline) {
+  const Clock& clock = server_.clock();
+  const auto own = part_.waiting.insert(part_.waiting.end(), &turn_);
+  bool has_place = false;
+  while (!has_ended_ && clock.now() < deadline) {
+    const bool is_next = part_.waiting.back() == &turn_;
+    has_place = is_next && server_.begin_handshake(part_, *this);
+    if (has_place) break;
+    co_await turn_.wait_until(is_next ? clock.now() + millis(100) : deadline);
+  }
+  part_.waiting.erase(own);
+  if (!part_.waiting.empty()) part_.waiting.back()->notify_all();
+  if (has_place) co_return Status{};
+  co_return fail(has_ended_ ? Errc::cancelled : Errc::io, "too many concurrent handshakes");
+}
+
 Task<Status> TlsStream::begin() {
-  const auto place = server_.begin_handshake(part_, *this);
+  const Instant end = server_.clock().now() + seconds(kTlsHandshakeSecondsMax);
+  Status shaken = co_await wait_for_place(end);
   PeerDeadline deadline(server_.clock(), *inner_, PeerDeadline::Ends::all);
-  deadline.set(server_.clock().now() + seconds(kTlsHandshakeSecondsMax));
-  Status shaken = co_await shake_hands();
+  deadline.set(end);
+  if (shaken) shaken = co_await shake_hands();
   co_await deadline.join();
   if (!shaken) {
     Error& error = shaken.error();
     if (deadline.passed()) error = {Errc::io, "timed out", {}};
     if (error.code != Errc::cancelled) error.detail = "TLS handshake failed with " + peer() + ": " + error.detail;
   }
-  server_.end_handshake(part_, place, shaken);
+  server_.end_handshake(part_, *this, shaken);
   stage_ = shaken ? Stage::secure : Stage::failed;
   co_return shaken;
 }
@@ -84,7 +102,15 @@ void TlsStream::end_write() {
   inner_->end_write();
 }
 
+void TlsStream::end_read() {
+  has_ended_ = true;
+  turn_.notify_all();
+  inner_->end_read();
+}
+
 void TlsStream::stop() {
+  has_ended_ = true;
+  turn_.notify_all();
   if (stage_ == Stage::secure) secure_->say_goodbye(*inner_);
   inner_->stop();
 }

@@ -18,7 +18,7 @@ class TlsStream final : public Stream {
   Task<Status> wait_writable() override { return inner_->wait_writable(); }
   void acknowledge_now() override { inner_->acknowledge_now(); }
   void end_write() override;
-  void end_read() override { inner_->end_read(); }
+  void end_read() override;
   void stop() override;
   const std::string& peer() const override { return inner_->peer(); }
   const TlsFacts* tls() const override { return secure_ ? &secure_->facts() : nullptr; }
@@ -28,12 +28,15 @@ class TlsStream final : public Stream {
   Result<std::optional<size_t>> read_first(std::span<char> out);
   Result<std::optional<size_t>> read_secure(std::span<char> out);
   Task<Status> begin();
+  Task<Status> wait_for_place(Instant deadline);
   Task<Status> shake_hands();
 
   TlsServer& server_;
   TlsServer::Part& part_;
   const std::unique_ptr<Stream> inner_;
   Stage stage_ = Stage::undecided;
+  bool has_ended_ = false;
+  Event turn_;      // to look for a place among the handshakes
   Bytes received_;  // while hands are shaken
   std::optional<TlsTransfer> secure_;
 };

@@ -14,7 +14,7 @@ inline Task<Result<ClientState>> log_in_to(Node& node, std::string user, std::st
   QueryProcessor& processor = node.processor(ShardId{0});
   const std::string address = "192.0.2.1";
   Result<Identity> identity;
-  if (!user.empty() && processor.wants_login()) identity = co_await processor.log_in({user, password, address});
+  if (!user.empty() && processor.wants_login()) identity = co_await processor.log_in({user, password, address, true});
   co_await home.hop();
   if (!identity) co_return fail(identity.error());
   co_return ClientState{.keyspace = {}, .identity = *identity, .address = address};

@@ -7,6 +7,7 @@
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
 #include "core/catalog/logins/password_hash.h"
+#include "core/catalog/logins/site_logins.h"
 #include "core/env/run_on.h"
 
 namespace ringlet {
@@ -58,7 +59,8 @@ Logins::Logins(Env& env, Catalog& catalog, bool required)
       required_(required),
       key_(env.rng.secret(32)),
       claim_code_(required && !catalog.schema()->access ? make_claim_code(env.rng) : ""),
-      dice_(env.rng.stream("logins")) {}
+      dice_(env.rng.stream("logins")),
+      sites_(std::make_shared<SiteLogins>()) {}
 
 Task<Result<Identity>> Logins::log_in(LoginRequest request) {
   const auto log_in_there = [&] { return log_in_here(request); };
@@ -72,6 +74,7 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
     co_return fail(Errc::bad_credentials,
                    "this node has no administrator yet: claim it with the code that it printed at startup. A gateway "
                    "shows it on its monitor and writes it to a claim stick");
+  if (auto site = log_in_site(request)) co_return *std::move(site);
   const Role* role = access->find(request.name);
   CO_TRY(const bool right, co_await check_within_limits(request, role));
   if (!right) {
@@ -95,6 +98,21 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
   if (!is_sealed(same->password) && wants_new_hash(same->password, co_await rounds()))
     co_await renew_hash(*role, request.password);
   co_return Identity{same->id, same->name, now->version};
+}
+
+// Nothing if the login is for an ordinary role, which may have a name like a site's.
+std::optional<Result<Identity>> Logins::log_in_site(const LoginRequest& request) {
+  if (!request.name.starts_with(kSiteLoginPrefix)) return std::nullopt;
+  const SchemaRef schema = catalog_.schema();
+  const std::string name = request.name.substr(kSiteLoginPrefix.size());
+  if (auto login = SiteLogins::check(*schema, name, request.password)) {
+    if (request.is_cql) return sites_->admit(*schema, std::move(login));
+    return fail(authorize_site(*schema, *login, {SiteRequest::Action::other}).error());
+  }
+  if (schema->access->find(request.name) != nullptr) return std::nullopt;
+  // These refusals are cheap, so unknown names share one source. Otherwise they could push out the counts of wrong passwords.
+  tell_refused({find_site(*schema, name) ? request.name : "site/?", "", request.address}, "");
+  return wrong(request.name);
 }
 
 Task<Result<bool>> Logins::check_within_limits(const LoginRequest& request, const Role* role) {

@@ -26,7 +26,10 @@ namespace ringlet {
 struct LoginRequest {
   std::string name, password;
   std::string address;  // of the peer, without its port
+  bool is_cql = false;  // sites log in nowhere else
 };
+
+class SiteLogins;
 
 class Logins {
  public:
@@ -49,6 +52,8 @@ class Logins {
   void check_sealed_with(SealedCheck check) { check_sealed_ = std::move(check); }
   Task<Result<bool>> check_for_witness(const LoginRequest& request);
 
+  SiteLogins& sites() { return *sites_; }  // on the executor that this was made on
+
   // For a role that is made or changed.
   Task<Result<std::string>> hash(std::string password);
 
@@ -68,6 +73,7 @@ class Logins {
 
   Task<Result<Identity>> log_in_here(const LoginRequest& request);
   Task<Result<bool>> check_within_limits(const LoginRequest& request, const Role* role);
+  std::optional<Result<Identity>> log_in_site(const LoginRequest& request);
   bool has_sealed_hashes() const;
   Bytes digest_of(const LoginRequest& request, const Role* role) const;
   Task<Result<bool>> check(const LoginRequest& request, const Role* role, Bytes digest);
@@ -97,6 +103,7 @@ class Logins {
   size_t hashing_ = 0, waiting_ = 0;
   HashingTurns turns_;
   const std::unique_ptr<Rng> dice_;
+  const std::shared_ptr<SiteLogins> sites_;
   SealedCheck check_sealed_;
   uint32_t rounds_ = 0;
   Semaphore one_change_{1};  // of a password: those who log in wait for one at most

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/catalog/sites/site_role.h"
 #include "core/data/keyspace_retention.h"
 #include "core/data/own_telemetry.h"
 #include "core/replication/rules/placement.h"
@@ -94,6 +95,18 @@ std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, 
     notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
   std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
   return ids;
+}
+
+// A site that this ring knows stays as it is, so a restore does not undo its revocation.
+void plan_sites(const Access& backup, const Schema& schema, FormatVersion active, std::vector<CatalogChange>& changes,
+                std::vector<std::string>& notes) {
+  if (backup.sites.empty()) return;
+  if (const Status gate = require_format(active, kSiteRolesFormat, "a site"); !gate)
+    return notes.push_back("no sites were restored, because " + gate.error().detail);
+  const size_t before = changes.size();
+  for (const SiteRoleRef& site : backup.sites)
+    if (!find_site(schema, site->name)) changes.emplace_back(PutSite{site});
+  if (changes.size() > before) notes.push_back("restored " + counted(changes.size() - before, "site"));
 }
 
 }  // namespace
@@ -236,6 +249,7 @@ CatalogCommand plan_settings_restore(EntryKinds kinds, const BackupManifest& bac
   std::map<RoleId, RoleId> new_roles;
   if (is_full && job.with_roles && backup.access) {
     new_roles = plan_roles(*backup.access, schema, command.changes, notes);
+    plan_sites(*backup.access, schema, active, command.changes, notes);
   } else {
     const char* why = !is_full          ? "only a full restore of a full backup has them"
                       : !job.with_roles ? "--without-roles was given"
