@@ -170,6 +170,11 @@ void UplinkPeriod::add(const UplinkPeriod& more) {
   spans_shards = spans_shards || more.spans_shards;
 }
 
+bool UplinkSettings::has_fleet_options() const {
+  return every_seconds > 0 || bytes_per_month > 0 || !site.empty() ||
+         std::ranges::any_of(tables, &UplinkTable::is_wildcard);
+}
+
 void note_key_names(UplinkSettings& settings, const Schema& schema) {
   for (UplinkTable& wanted : settings.tables) {
     const TableRef table = schema.table(wanted.keyspace, wanted.table);

@@ -20,10 +20,13 @@ inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
 inline constexpr uint16_t kUplinkConsistency = 6;  // LOCAL_QUORUM in the CQL protocol
 
 inline constexpr size_t kUplinksMax = 8;
+inline constexpr uint64_t kUplinkEverySecondsMax = uint64_t{12} * 3600;  // receipts must outlast a round
+inline constexpr std::string_view kAllTables = "*";  // as a table's name: the keyspace's present and future tables
 
 struct UplinkTable {
   std::string keyspace, table;  // here
   UplinkRoute route;
+  bool is_wildcard() const { return table == kAllTables; }
   std::string name() const { return keyspace + "." + table; }
   std::string name_there() const { return route.keyspace + "." + route.table; }
   friend bool operator==(const UplinkTable&, const UplinkTable&) = default;
@@ -54,9 +57,13 @@ struct UplinkSettings {
   bool is_keep_bytes_explicit = false;  // matters only if it equals the default
   uint64_t copies = 0;                  // how often `uplink copy` was requested
   // From format version 3 on.
-  bool adds_columns = false;    // to the target's tables
-  bool is_append_only = false;  // nobody deletes these rows, so keep_seconds does not apply
+  bool adds_columns = false;     // to the target's tables
+  bool is_append_only = false;   // nobody deletes these rows, so keep_seconds does not apply
+  uint64_t every_seconds = 0;    // between the rounds in which it sends; 0: it sends at once
+  uint64_t bytes_per_month = 0;  // of the whole ring, on the wire; 0: no limit
+  std::string site = {};         // UplinkRoute::site of all its tables
 
+  bool has_fleet_options() const;  // one of the last three members, or a wildcard
   bool has_default_keep_bytes() const { return keep_bytes == kUplinkKeepBytes && !is_keep_bytes_explicit; }
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;
 };
@@ -93,6 +100,7 @@ struct UplinkPeriod {
   bool is_copy = false;         // it waits for as long as it takes
   bool is_for_columns = false;  // its rows were sent without some columns
   bool spans_shards = false;    // other shards hold some of its rows
+  bool is_doubted = false;      // of one that was sent: the table may have removed some of its rows since
   void add(const UplinkPeriod& more);
   friend bool operator==(const UplinkPeriod&, const UplinkPeriod&) = default;
 };
@@ -115,7 +123,17 @@ struct UplinkPeriods {
   Timestamp doubted_through = kNoTimestamp;  // the table may have lost any write up to here
   Bytes removal_mark = {};                   // the last one that is accounted for (core/storage/table_removals.h)
   uint64_t grace_seconds = UINT64_MAX;       // the shortest life of the table's tombstones since nothing was owed
+  // Of an uplink with a site: what the target has acknowledged, oldest first. `waited_seconds` count from the last acknowledgement.
+  std::vector<UplinkPeriod> sent = {};
   friend bool operator==(const UplinkPeriods&, const UplinkPeriods&) = default;
+};
+
+// The bytes that one shard has used this month (fleet/budget.h). Months count from January 1970 as 1, and 0 is an unknown one.
+struct UplinkMeter {
+  uint64_t month = 0, bytes = 0;
+  uint64_t seconds = 0;                       // for which the node has run in this month
+  uint64_t other_month = 0, other_bytes = 0;  // the month that the clock showed before, in case it returns there
+  friend bool operator==(const UplinkMeter&, const UplinkMeter&) = default;
 };
 
 // Of one shard. All that it has logged of a table up to the cursor has been acknowledged, is in a file that waits, or is in a period.
@@ -130,6 +148,9 @@ struct UplinkProgress {
   std::map<UplinkFileKey, UplinkFileProgress> files;
   // Stored from format version 3 on.
   std::map<std::string, UplinkPeriods> periods = {};  // by the table's name here
+  // Only of an uplink with fleet options.
+  UplinkMeter meter = {};
+  uint64_t resend_id = 0;  // of the last Uplinks::resend()
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 
@@ -146,6 +167,16 @@ inline constexpr const char* kUplinksSetting = "uplinks";  // of metadata.db
 inline constexpr const char* kUplinkMarksSetting = "uplink-marks";
 inline constexpr std::string_view kUplinkEntryPrefix = "uplink/";  // of the catalog's entries
 std::string progress_setting(const std::string& uplink, ShardId shard);
+
+// Whether a wildcard covers the table. It skips those that cannot be forwarded, such as counters.
+bool fits_wildcard(const Table& table);
+// How the uplink forwards the table of this name, if it does. An entry with the name overrides a wildcard.
+std::optional<UplinkTable> forwarding_of(const UplinkSettings& settings, const std::string& keyspace,
+                                         const std::string& table);
+// The tables that the uplink names, and those of the schema that its wildcards cover.
+std::vector<UplinkTable> forwarded_tables(const UplinkSettings& settings, const Schema& schema);
+// The index in `tables` of the entry that applies to the table, or their number if none does.
+size_t entry_index(const UplinkSettings& settings, std::string_view keyspace, std::string_view table);
 
 // Gives each filter that lacks them the present names of its table's partition key.
 void note_key_names(UplinkSettings& settings, const Schema& schema);

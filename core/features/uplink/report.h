@@ -37,6 +37,9 @@ struct UplinkReport {
   bool needs_operator = false;   // the trouble will not pass by itself
   uint64_t stalled_seconds = 0;  // how long the trouble has lasted, or rows have waited without any being delivered
   std::vector<MissingColumns> missing_columns = {};  // not sent to peers, because each node finds them itself
+  uint64_t month_bytes = 0;                          // on the wire; only an uplink with fleet options counts them
+  bool is_over_budget = false;                       // a node has used its share of the month's bytes
+  Timestamp newest_sent{INT64_MIN};                  // write timestamp, of an uplink with a site; not sent to peers
 
   void add(const UplinkReport& more);
   std::string trouble_with_row() const;

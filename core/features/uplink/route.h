@@ -17,8 +17,12 @@ struct UplinkRoute {
   std::vector<std::string> columns;         // beside those of the key; none: all
   std::string where = {};                   // of which partitions (key_filter.h); empty: all
   std::vector<std::string> key_names = {};  // of the partition key when `where` was given: the filter survives a rename
+  std::string site = {};  // the value of a column `site` that leads the partition key there; not stored with the route
   friend bool operator==(const UplinkRoute&, const UplinkRoute&) = default;
 };
+
+// A column's name in a table whose key begins with `site`. "site" becomes "site::tag", which becomes "site::tag::tag", and so on.
+std::string name_beside_site(const std::string& column);
 
 // Errc::invalid: nothing of such a table can be told, or a column is not there.
 Status check_route(const Table& table, const UplinkRoute& route);
@@ -33,6 +37,7 @@ class RouteTeller {
   const TableRef& table() const { return here_; }
   const TableRef& table_there() const { return statements_.table(); }
 
+  Bytes partition_key_there(BytesView partition_key) const;
   bool takes_partition(BytesView partition_key) const { return filter_.takes(*here_, partition_key); }
   bool takes_columns_of(const RowChange& change) const;  // false if it only touches columns that are not sent
   bool withholds_part_of(const RowChange& change) const;
@@ -46,6 +51,7 @@ class RouteTeller {
   KeyFilter filter_;
   std::vector<HiddenColumn> hidden_;  // of columns that were dropped
   std::vector<ColumnId> withheld_;
+  std::string site_;
   cassandra::Statements statements_;
 };
 

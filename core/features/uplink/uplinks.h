@@ -61,6 +61,11 @@ class Uplinks final : public NodeService, private RetentionHold {
   Task<Status> pause(std::string name, bool paused);
   Task<Status> copy(std::string name);    // sends what the tables hold by now, too (uplinks_copies.cc)
   Task<Status> remove(std::string name);  // with all that waits for it
+  // The target was restored to its state of `ago`. This node sends again what the target has acknowledged since, whatever its timestamps, and
+  // counts the rows as lost that the tables may no longer hold. `id` names the restore, and is not 0; a repeated call does nothing. The
+  // effect is durable on return. Errc::invalid: the uplink has no site.
+  Task<Status> resend(std::string name, uint64_t id, Duration ago);
+  void count_bytes(const std::string& name, uint64_t bytes);  // that another connection has used, towards this month's
 
   struct TableCheck {
     enum class Finding : uint8_t { ok, created, missing, different, unreachable, denied };
@@ -86,7 +91,7 @@ class Uplinks final : public NodeService, private RetentionHold {
     SettingsRef settings;
     UplinkReport report;
     std::vector<NodeLine> nodes = {};  // of ring_report(), if there are several
-    const char* state() const { return report.state(settings->paused); }
+    const char* state() const;
   };
   Task<Result<std::vector<Line>>> report();  // of this node
   Task<Result<std::vector<Line>>> ring_report();

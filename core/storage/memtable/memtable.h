@@ -47,6 +47,11 @@ class Memtable {
   // LargeRows::gated, before each large row (sstable/large_blocks.h).
   enum class LargeRows : uint8_t { plain, gated };
   std::unique_ptr<FragmentStream> stream(const ReadRange& range, Sequence at, LargeRows large = LargeRows::plain) const;
+  // The current state of the rows that mutation `first` or a later one has written, and all tombstones of ranges and partitions. The stream
+  // never blocks, and is valid only until the next write.
+  std::unique_ptr<FragmentStream> stream_since(const ReadRange& range, Sequence first) const;
+  Sequence oldest() const { return oldest_; }  // its first mutation, which identifies it on its shard
+  Sequence newest() const { return newest_; }
 
   // Filters that clients built, in the order of writing. A file has them on their side (filter_slices.h).
   struct WrittenFilter {
@@ -129,6 +134,7 @@ class Memtable {
   Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};
   std::vector<LogUse> uses_;
   LogPosition through_{};
+  Sequence oldest_{0};
   Sequence newest_{0};  // applied: mutations come in their order
   Bytes merged_;        // scratch of apply
   std::shared_ptr<const ValueIndex> value_index_;

@@ -114,6 +114,12 @@ Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestio
   co_return answer;
 }
 
+const char* Uplinks::Line::state() const {
+  const char* const state = report.state(settings->paused);
+  return settings->every_seconds > 0 && report.is_checked && std::string_view(state) == "sending" ? "collecting"
+                                                                                                  : state;
+}
+
 Task<Result<std::vector<Uplinks::Line>>> Uplinks::report() {
   std::vector<Line> lines;
   const UplinkQuestion question{.kind = Kind::report};
