@@ -75,7 +75,7 @@ ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
 ringlet_folder(net/client LINKS core/os core/features/stores core/features/uplink net/cql thirdparty::llhttp thirdparty::mbedtls)
 ringlet_folder(net/http LINKS net/transport thirdparty::llhttp)
 ringlet_folder(net/mqtt LINKS core/features/ingest net/transport)
-ringlet_folder(net/admin LINKS core/features net/http)
+ringlet_folder(net/admin LINKS core/features net/client net/http)
 embed_web(ringlet_net_admin)
 
 # --- the binary ---------------------------------------------------------------------------------------------------

@@ -12,6 +12,7 @@ inline constexpr int kDone = 0, kFailed = 1, kWrongUsage = 2;
 
 void add_serve(CommandLine& line);
 void add_status(CommandLine& line);
+void add_alert(CommandLine& line);
 void add_ring(CommandLine& line);
 void add_invite(CommandLine& line);
 void add_decommission(CommandLine& line);

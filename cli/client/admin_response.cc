@@ -18,7 +18,7 @@ std::string error_of(const std::string& body) {
 Result<ClientSocket> connect(const AdminAddress& address, const std::string& host, uint16_t port) {
   if (!address.is_unverified) return ClientSocket::connect(host, port, address.tls, address.timeout_s);
   MUST(address.user.empty());
-  TRY(ClientSocket socket, ClientSocket::dial(host, port, address.timeout_s, true));
+  TRY(ClientSocket socket, ClientSocket::dial(host, port, address.timeout_s));
   TRY(const auto context, TlsContext::make(TlsContext::Client{}));
   TRY_STATUS(socket.secure(host, context, "check --host and --http-port"));
   return socket;

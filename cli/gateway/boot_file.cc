@@ -46,6 +46,9 @@ Status check_settings(const std::string& text, const std::string& name) {
       return fail(Errc::invalid, "the database cannot read files on the boot partition: " + file);
     if (!file.empty()) TRY_STATUS(read_settings_text(file));
   }
+  if (!config.proxy_password_file.empty())
+    return fail(Errc::invalid,
+                "a gateway has no proxy-password-file: write proxy = \"http://USER:PASSWORD@HOST:PORT\"");
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
   return check_role(config);

@@ -26,9 +26,9 @@ bool on_one_file_system(const std::string& one, const std::string& other) {
 
 }  // namespace
 
-OpenStore node_stores(std::string data_directory) {
-  return [data = std::move(data_directory)](const StoreAddress& address,
-                                            const StoreUse& use) -> Result<std::unique_ptr<ObjectStore>> {
+OpenStore node_stores(std::string data_directory, const client::Proxy& proxy) {
+  return [data = std::move(data_directory), &proxy](const StoreAddress& address,
+                                                    const StoreUse& use) -> Result<std::unique_ptr<ObjectStore>> {
     if (use.creates_directory && address.is_directory() &&
         (existing_part(address.url) + "/").starts_with(existing_part(data) + "/"))
       return fail(Errc::config,
@@ -38,7 +38,7 @@ OpenStore node_stores(std::string data_directory) {
       use.warnings->push_back(
           address.url +
           " is on the same disk as the data, so both can be lost together: check that the other disk is mounted");
-    return client::open_store(address, use);
+    return client::open_store(address, use, proxy);
   };
 }
 

@@ -2,9 +2,10 @@
 #pragma once
 
 #include "core/features/stores/object_store.h"
+#include "net/client/proxy.h"
 
 namespace ringlet::cli {
 
-OpenStore node_stores(std::string data_directory);
+OpenStore node_stores(std::string data_directory, const client::Proxy& proxy);  // the proxy outlives it
 
 }  // namespace ringlet::cli

@@ -86,11 +86,22 @@ static Status check_device_subnet(const ServeConfig& config) {
   return subnet ? Status{} : fail(Errc::config, "--device-subnet " + subnet.error().detail);
 }
 
+Result<client::Proxy> proxy_of(const ServeConfig& config) {
+  TRY(client::Proxy proxy, client::parse_proxy(config.proxy, config.proxy_bypass));
+  if (config.proxy_password_file.empty()) return proxy;
+  if (proxy.user.empty() || !proxy.password.empty())
+    return fail(Errc::config,
+                "--proxy-password-file needs a --proxy with a user and no password: http://USER@HOST:PORT");
+  TRY(proxy.password, read_password_file(config.proxy_password_file));
+  return proxy;
+}
+
 Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes) {
   if (config.data.empty()) return fail(Errc::config, "--data is required: specify the directory for the node's data");
   TRY_STATUS(check_texts(config));
   TRY_STATUS(check_ports(config));
   TRY_STATUS(check_device_subnet(config));
+  TRY_STATUS(proxy_of(config));
   if (config.witness && config.export_only) return fail(Errc::config, "--export-only: a witness has no rows to export");
   if (config.shards > kShardsMax) return fail(Errc::config, "--shards must be at most " + std::to_string(kShardsMax));
   if (config.tombstone_failure_threshold == 0 || config.tombstone_failure_threshold < config.tombstone_warn_threshold)

@@ -8,6 +8,7 @@
 #include "core/base/result.h"
 #include "core/features/ingest/limits.h"
 #include "core/node/node_options.h"
+#include "net/client/proxy.h"
 
 namespace ringlet::cli {
 
@@ -54,6 +55,7 @@ struct ServeConfig {
   std::string tls_client_ca;        // PEM file of who signs clients' certificates; empty: they show none
   std::string device_subnet;        // empty: every other machine needs TLS
   std::string insecure_listen;      // must say kAcceptRisk for a listener that others can reach
+  std::string proxy, proxy_password_file, proxy_bypass;
 };
 inline constexpr const char* kAcceptRisk = "i-accept-the-risk";
 
@@ -66,6 +68,7 @@ Status resolve_addresses(ServeConfig& config);
 bool yield_default_peer_port(ServeConfig& config);
 void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& options);
 Result<NodeOptions> node_options(const ServeConfig& config);
+Result<client::Proxy> proxy_of(const ServeConfig& config);  // reads the password file
 uint16_t shard_count(const ServeConfig& config);
 // Lowers the default of --memory to fit the process's cgroup. Returns a warning if --memory exceeds that limit, and otherwise "".
 std::string fit_memory_to_cgroup(ServeConfig& config);

@@ -58,6 +58,12 @@ constexpr Setting kSettings[] = {
     {kReached, "insecure-listen", &C::insecure_listen, kAcceptRisk,
      "listen on a non-loopback address without requiring TLS and passwords; without --http-listen, the monitoring "
      "routes of the HTTP port are then served on that address too"},
+    {kReached, "proxy", &C::proxy, "URL",
+     "HTTP proxy for uplinks, backups, data sets and alerts, as http://USER@HOST:PORT; the user is optional, and the "
+     "configuration file also accepts USER:PASSWORD"},
+    {kReached, "proxy-password-file", &C::proxy_password_file, "FILE", "file with the password of the proxy's user"},
+    {kReached, "proxy-bypass", &C::proxy_bypass, "HOSTS",
+     "comma-separated domains, addresses and subnets that are reached without the proxy"},
     {kUsed, "memory", &C::memory, "SIZE", "memory limit for the node, such as 64M or 1G"},
     {kUsed, "shards", &C::shards, "N",
      "number of threads that own data; 0 uses one per core minus one, as far as memory allows"},
@@ -305,6 +311,10 @@ void add_serve_flags(Verb& command, ServeConfig& flags) {
 }
 
 Result<ServeConfig> merge_settings(const Verb& command, const ServeConfig& flags) {
+  if (const auto proxy = client::parse_proxy(flags.proxy, ""); proxy && !proxy->password.empty())
+    return fail(Errc::config,
+                "other users of this machine can read a password in --proxy: use --proxy-password-file, or set proxy "
+                "in the --config file");
   ServeConfig config;
   if (!flags.config_file.empty()) {
     const auto text = read_text_file(flags.config_file);

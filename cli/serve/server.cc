@@ -54,6 +54,7 @@ Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl
       peer_port_(machine, config.listen, config.peer_port) {}
 
 Task<Status> Server::start(NodeOptions options) {
+  CO_TRY(proxy_, proxy_of(config_));
   machine_.env().clock.vouch(config_.clock_trusted);
   CO_TRY(node_, co_await start_node(machine_.env(), std::move(options)));
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
@@ -80,8 +81,8 @@ Task<Status> Server::start_services() {
   add_services(*node_, {.probe = probe_,
                         .telemetry = config_.telemetry,
                         .certificate = certificate,
-                        .open_store = node_stores(config_.data),
-                        .dial_uplink = uplink_dialer(machine_, node_->info().host_id),
+                        .open_store = node_stores(config_.data, proxy_),
+                        .dial_uplink = uplink_dialer(machine_, node_->info().host_id, proxy_),
                         .transfers = &machine_.transfers()});
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};

@@ -42,6 +42,7 @@ class Server {
   const ServeConfig& config_;
   const http::ProcessControl process_;
   const bool is_migrated_;
+  client::Proxy proxy_;
   OsHostProbe probe_;
   LoginTicket ticket_;
   MachinePeerPort peer_port_;

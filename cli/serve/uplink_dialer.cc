@@ -20,11 +20,11 @@ static Result<std::shared_ptr<const TlsContext>> trust(const UplinkSettings& set
   return context;
 }
 
-UplinkDialer uplink_dialer(Machine& machine, const Uuid& host_id) {
-  return [&machine, host_id](const UplinkSettings& settings, ShardId shard) {
+UplinkDialer uplink_dialer(Machine& machine, const Uuid& host_id, const client::Proxy& proxy) {
+  return [&machine, host_id, &proxy](const UplinkSettings& settings, ShardId shard) {
     const auto find = [](const std::string& host) { return resolve_host(host); };
     client::CqlUplink::Means means{
-        *machine.loops()[shard.raw], machine.names(), machine.handshakes(), host_id, find, trust};
+        *machine.loops()[shard.raw], machine.names(), machine.handshakes(), host_id, find, trust, proxy};
     return std::make_unique<client::CqlUplink>(std::move(means), settings);
   };
 }

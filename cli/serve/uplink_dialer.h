@@ -3,9 +3,11 @@
 
 #include "cli/serve/machine.h"
 #include "core/features/uplink/target.h"
+#include "net/client/proxy.h"
 
 namespace ringlet::cli {
 
-UplinkDialer uplink_dialer(Machine& machine, const Uuid& host_id);  // the machine outlives it; `host_id`: of the node
+// The machine and the proxy outlive it. `host_id`: of the node.
+UplinkDialer uplink_dialer(Machine& machine, const Uuid& host_id, const client::Proxy& proxy);
 
 }  // namespace ringlet::cli

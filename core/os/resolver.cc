@@ -26,6 +26,7 @@ constexpr uint16_t kLocalNetworkPort = 5353;
 
 using Millis = std::chrono::milliseconds;
 using Deadline = std::chrono::steady_clock::time_point;
+constexpr int kCancelCheckMillis = 100;
 constexpr Millis kLocalNetworkWait{1000};
 constexpr Millis kSecondAnswerWait{300};  // some routers never answer a question for IPv6 addresses
 
@@ -34,8 +35,9 @@ Deadline now() { return std::chrono::steady_clock::now(); }
 std::string read_text(const std::string& path) {
   std::FILE* file = std::fopen(path.c_str(), "rbe");
   if (file == nullptr) return "";
-  std::string text(kFileBytesMax, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), file));
+  std::string text;
+  for (char piece[4096]; text.size() < kFileBytesMax && std::feof(file) == 0 && std::ferror(file) == 0;)
+    text.append(piece, std::fread(piece, 1, sizeof piece, file));
   std::fclose(file);
   return text;
 }
@@ -108,17 +110,20 @@ bool send_question(int fd, const Server& server, const std::string& name, Questi
 }
 
 // nullopt: the server did not respond in time. Empty: it knows no address.
-std::optional<std::vector<std::string>> ask(const Server& server, const std::string& name, Deadline deadline) {
+std::optional<std::vector<std::string>> ask(const Server& server, const std::string& name, Deadline deadline,
+                                            const std::atomic<bool>* cancelled) {
   const int fd = ::socket(server.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
   Question questions[] = {{DnsType::a}, {DnsType::aaaa}};
   size_t open = 0;
   for (Question& question : questions) open += send_question(fd, server, name, question) ? 1 : 0;
   Bytes message(kMessageBytesMax, '\0');
-  while (open > 0) {
+  while (open > 0 && (cancelled == nullptr || !*cancelled)) {
     const auto left_ms = std::chrono::ceil<Millis>(deadline - now()).count();
     pollfd ready{fd, POLLIN, 0};
-    if (left_ms <= 0 || ::poll(&ready, 1, static_cast<int>(left_ms)) <= 0) break;
+    const int events = left_ms <= 0 ? -1 : ::poll(&ready, 1, std::min(static_cast<int>(left_ms), kCancelCheckMillis));
+    if (events < 0) break;
+    if (events == 0) continue;
     const ssize_t got = ::recv(fd, message.data(), message.size(), 0);
     if (got < 0) break;
     const BytesView response = BytesView(message).substr(0, static_cast<size_t>(got));
@@ -140,12 +145,13 @@ std::optional<std::vector<std::string>> ask(const Server& server, const std::str
 
 // The addresses from the first server that knows any. nullopt: no server responded.
 std::optional<std::vector<std::string>> ask_all(const std::vector<Server>& servers, const std::string& name,
-                                                Millis wait, int attempts, Deadline deadline) {
+                                                Millis wait, int attempts, Deadline deadline,
+                                                const std::atomic<bool>* cancelled) {
   std::optional<std::vector<std::string>> found;
   for (int attempt = 0; attempt < attempts && !found; ++attempt)
     for (const Server& server : servers) {
       if (now() >= deadline) return found;
-      if (auto answer = ask(server, name, std::min(deadline, now() + wait))) found = std::move(answer);
+      if (auto answer = ask(server, name, std::min(deadline, now() + wait), cancelled)) found = std::move(answer);
       if (found && !found->empty()) return found;
     }
   return found;
@@ -221,11 +227,12 @@ Result<std::vector<std::string>> resolve_host(const std::string& host, const Nam
   if (is_multicast_name(host)) {
     asked = "this network" + (asked.empty() ? "" : ", " + asked);
     const auto answer = ask_all({server_at(kLocalNetwork, kLocalNetworkPort)}, names_to_query(host, {}).front(),
-                                kLocalNetworkWait, 2, deadline);
+                                kLocalNetworkWait, 2, deadline, sources.cancelled);
     if (answer && !answer->empty()) return *answer;
   }
   for (const std::string& name : names_to_query(host, known)) {
-    const auto answer = ask_all(servers, name, std::chrono::seconds(known.timeout_s), known.attempts, deadline);
+    const auto answer =
+        ask_all(servers, name, std::chrono::seconds(known.timeout_s), known.attempts, deadline, sources.cancelled);
     if (!answer) break;
     if (!answer->empty()) return *answer;
   }

@@ -5,6 +5,7 @@
 // Blocks for NameSources::wait_ms_max at most: for programs that start or ask, never on a shard's thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -17,7 +18,8 @@ namespace ringlet {
 struct NameSources {  // tests have others
   std::string hosts_file = "/etc/hosts", servers_file = "/etc/resolv.conf";
   uint16_t port = 53;
-  int wait_ms_max = 15'000;  // for all name servers together
+  int wait_ms_max = 15'000;                      // for all name servers together
+  const std::atomic<bool>* cancelled = nullptr;  // once set, no name server is waited for
 };
 
 // Addresses as text, never none of them, IPv4 first. An address is its own. Errc::not_found names the host and says what was asked.

@@ -8,6 +8,7 @@
 #include "core/data/value.h"
 #include "core/features/uplink/target_schema.h"
 #include "net/client/circle.h"
+#include "net/client/proxy_tunnel.h"
 #include "net/client/type_match.h"
 #include "net/transport/tcp.h"
 
@@ -247,14 +248,21 @@ Task<Status> CqlUplink::look_for_circle(Instant deadline) {
 }
 
 Task<Result<std::unique_ptr<Stream>>> CqlUplink::dial(const UplinkHost& host, Instant deadline) {
+  const Proxy& proxy = means_.proxy;
+  const bool is_proxied = proxy.is_used_for(host.host);
   co_await means_.names.hop();  // what blocks
-  const auto addresses = means_.addresses(host.host);
+  const auto addresses = means_.addresses(is_proxied ? proxy.host : host.host);
   const auto context = settings_.tls ? means_.trust(settings_) : std::shared_ptr<const TlsContext>();
   co_await means_.loop.hop();
-  if (!addresses) co_return fail(addresses.error());
+  if (!addresses) co_return is_proxied ? proxy.failed(addresses.error()) : fail(addresses.error());
   if (!context) co_return fail(context.error());
   const std::string address = (*addresses)[dials_++ % addresses->size()];
-  CO_TRY(auto connected, co_await tcp_connect(means_.loop, address, host.port, kSilence));
+  const Instant tunnel_by = means_.loop.clock().now() + kSilence;
+  auto dialled = co_await tcp_connect(means_.loop, address, is_proxied ? proxy.port : host.port, kSilence);
+  if (!dialled) co_return is_proxied ? proxy.failed(dialled.error()) : fail(dialled.error());
+  std::unique_ptr<Stream> connected = *std::move(dialled);
+  if (is_proxied)
+    CO_TRY_STATUS(co_await open_tunnel(*connected, proxy, host.host, host.port, means_.loop.clock(), tunnel_by));
   if (!settings_.tls) co_return connected;
   co_return co_await begin_tls(std::move(connected), *context, host.host, means_.handshakes, scratch_,
                                means_.loop.clock(), deadline);

@@ -10,6 +10,7 @@
 #include "core/features/uplink/records.h"
 #include "core/features/uplink/target.h"
 #include "net/client/cql_link.h"
+#include "net/client/proxy.h"
 #include "net/loop/loop_executor.h"
 #include "net/transport/tls_client.h"
 
@@ -25,6 +26,7 @@ class CqlUplink final : public UplinkTarget {
     std::function<Result<std::vector<std::string>>(const std::string& host)> addresses;  // on `names`
     // Whom to trust: asked at each connection under TLS, on `names`.
     std::function<Result<std::shared_ptr<const TlsContext>>(const UplinkSettings& settings)> trust;
+    Proxy proxy = {};
   };
   CqlUplink(Means means, const UplinkSettings& settings) : means_(std::move(means)), settings_(settings) {}
 

@@ -1,18 +1,19 @@
-// The socket is non-blocking, and waits are short polls, so that a node can stop while a server is silent.
+// Every wait can be cancelled, so that a node can stop while a server is silent.
 #include "net/client/http_client.h"
 
-#include <mbedtls/base64.h>
-#include <poll.h>
+#include <algorithm>
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
-#include "net/client/interrupt.h"
+#include "core/os/resolver.h"
+#include "net/client/node_address.h"
+#include "net/client/proxy_tunnel.h"
 
 namespace ringlet::client {
 namespace {
 
-constexpr int kPollMillis = 100;
-constexpr int kConnectSecondsMax = 5;  // cannot be cancelled, and a node has ten seconds to stop
+constexpr int kConnectSecondsMax = 5;           // for each address
+constexpr int kLookupBesideProxyMillis = 1000;  // such a network may have no name server
 constexpr size_t kReceiveBytes = size_t{64} << 10;
 
 Result<std::string> head_of(const HttpRequest& request) {
@@ -31,60 +32,45 @@ Result<std::string> head_of(const HttpRequest& request) {
   return head + "\r\n";
 }
 
+std::unexpected<Error> network_failure(const Error& error) {
+  return fail(error.code == Errc::cancelled || error.code == Errc::timeout ? error.code : Errc::unavailable,
+              error.detail);
+}
+
+Result<std::vector<std::string>> look_up(const std::string& host, const cli::SocketWaits& waits,
+                                         int millis_max = NameSources().wait_ms_max) {
+  const auto left =
+      std::chrono::duration_cast<std::chrono::milliseconds>(waits.deadline - std::chrono::steady_clock::now());
+  return resolve_host(host, {.wait_ms_max = static_cast<int>(std::min<int64_t>(left.count(), millis_max)),
+                             .cancelled = waits.cancelled});
+}
+
 bool is_redirect(int status) { return (status >= 301 && status <= 303) || status == 307 || status == 308; }
 
 }  // namespace
 
-Status HttpResponse::wait_for(short events) {
-  for (int waited = 0; waits_.silent_seconds_max == 0 || waited < waits_.silent_seconds_max * 1000;) {
-    pollfd watched{socket_.fd(), events, 0};
-    const int ready = ::poll(&watched, 1, kPollMillis);
-    if (ready > 0) return {};
-    if (ready < 0 && cli::was_interrupted()) return fail(Errc::cancelled, "interrupted");
-    if (waits_.cancelled != nullptr && *waits_.cancelled) return fail(Errc::cancelled, "the transfer was cancelled");
-    if (waits_.silent_seconds_max != 0) waited += kPollMillis;
-  }
-  return socket_.silent();
-}
-
-Status HttpResponse::send(BytesView bytes) {
-  while (!bytes.empty()) {
-    TRY(const size_t sent, socket_.try_send(bytes));
-    if (sent == 0) TRY_STATUS(wait_for(POLLOUT));
-    bytes.remove_prefix(sent);
-  }
-  return {};
-}
-
 Status HttpResponse::receive() {
   Bytes piece;
   resize_for_overwrite(piece, kReceiveBytes);
-  while (true) {
-    if (waits_.cancelled != nullptr && *waits_.cancelled) return fail(Errc::cancelled, "the transfer was cancelled");
-    bool ended = false;
-    const auto bytes = socket_.try_receive(piece, ended);
-    if (!bytes) return fail(Errc::unavailable, bytes.error().detail);
-    if (*bytes > 0) return parser_.feed(BytesView(piece).substr(0, *bytes));
-    if (ended && parser_.end_of_input()) return {};
-    if (ended)
-      return fail(Errc::unavailable,
-                  socket_.peer() + " closed the connection " +
-                      (parser_.head() == nullptr ? "without responding" : "before the end of the file"));
-    TRY_STATUS(wait_for(POLLIN));
-  }
+  const auto bytes = socket_.receive(piece, waits_);
+  if (!bytes) return network_failure(bytes.error());
+  if (*bytes > 0) return parser_.feed(BytesView(piece).substr(0, *bytes));
+  if (parser_.end_of_input()) return {};
+  return fail(Errc::unavailable, socket_.peer() + " closed the connection " +
+                                     (parser_.head() == nullptr ? "without responding" : "before the end of the file"));
 }
 
 Result<std::unique_ptr<HttpResponse>> HttpResponse::exchange(cli::ClientSocket socket, const HttpRequest& request,
-                                                             HttpWaits waits) {
+                                                             cli::SocketWaits waits) {
   TRY(const std::string head, head_of(request));
   socket.set_nonblocking();
   std::unique_ptr<HttpResponse> response(new HttpResponse(std::move(socket), waits));
-  Status sent = response->send(head);
+  Status sent = response->socket_.send_all(head, waits);
   for (uint64_t left = request.body_bytes.value_or(0); sent && left > 0;) {
     TRY(const Bytes piece, request.body());
     if (piece.empty() || piece.size() > left) return fail(Errc::io, "the file changed size while it was being sent");
     left -= piece.size();
-    sent = response->send(piece);
+    sent = response->socket_.send_all(piece, waits);
   }
   // A server that rejects an upload may respond and close before the body has been sent.
   if (!sent && sent.error().code != Errc::io) return fail(sent.error());
@@ -114,23 +100,59 @@ Result<Bytes> HttpResponse::read_all(size_t bytes_max) {
   }
 }
 
+// A host on the local network often has a link-local address beside its regular one.
+Result<std::vector<std::string>> HttpClient::permitted(std::vector<std::string> addresses) const {
+  if (options_.address_rule == nullptr) return addresses;
+  const Status first = options_.address_rule(addresses.front());
+  std::erase_if(addresses, [this](const std::string& address) { return !options_.address_rule(address); });
+  if (addresses.empty()) return fail(first.error());
+  return addresses;
+}
+
+Result<cli::ClientSocket> HttpClient::dial(const Url& url) const {
+  const Proxy& proxy = options_.proxy;
+  cli::SocketWaits waits = options_.waits;
+  waits.silent_seconds_max = kConnectSecondsMax;
+  if (!proxy.is_used_for(url.host)) {
+    TRY(auto found, look_up(url.host, waits));
+    TRY(const auto addresses, permitted(std::move(found)));
+    auto socket = cli::ClientSocket::dial_any(url.host, addresses, url.port, waits);
+    if (!socket)
+      socket.error().detail =
+          "cannot reach " + cli::join_host_port(url.host, url.port) + " (" + socket.error().detail + ")";
+    return socket;
+  }
+  if (options_.address_rule != nullptr)
+    for (const std::string& address :
+         look_up(url.host, waits, kLookupBesideProxyMillis).value_or(std::vector{url.host}))
+      TRY_STATUS(options_.address_rule(address));
+  const auto addresses = look_up(proxy.host, waits);
+  auto socket =
+      addresses ? cli::ClientSocket::dial_any(proxy.host, *addresses, proxy.port, waits) : fail(addresses.error());
+  if (!socket) return proxy.failed(socket.error());
+  TRY_STATUS(open_tunnel(*socket, proxy, url.host, url.port, options_.waits));
+  socket->set_peer(cli::join_host_port(url.host, url.port));
+  return socket;
+}
+
 Result<cli::ClientSocket> HttpClient::connect(const Url& url) {
   if (url.tls && !tls_) {
-    const Result<std::string> roots = ca_pem_.empty() ? cli::system_roots() : ca_pem_;
-    if (!roots) return fail(Errc::config, roots.error().detail + ", or name the server's CA with --store-ca");
+    const Result<std::string> roots = options_.ca_pem.empty() ? cli::system_roots() : options_.ca_pem;
+    if (!roots) return fail(Errc::config, roots.error().detail + ", or name the server's CA with " + options_.ca_flag);
     TRY(tls_, TlsContext::make(TlsContext::Client{*roots, {}}));
   }
-  auto socket = cli::ClientSocket::dial(url.host, url.port, kConnectSecondsMax);
-  if (!socket) return fail(Errc::unavailable, socket.error().detail);
+  auto socket = dial(url);
+  if (!socket) return network_failure(socket.error());
   if (!url.tls) return socket;
-  const Status secured = socket->secure(url.host, tls_, "--store-ca specifies the CA to trust");
-  if (!secured) return fail(Errc::unavailable, secured.error().detail);
+  const Status secured =
+      socket->secure(url.host, tls_, (options_.ca_flag + " specifies the CA to trust").c_str(), &options_.waits);
+  if (!secured) return network_failure(secured.error());
   return socket;
 }
 
 Result<std::unique_ptr<HttpResponse>> HttpClient::send(const HttpRequest& request) {
   TRY(cli::ClientSocket socket, connect(request.url));
-  return HttpResponse::exchange(std::move(socket), request, waits_);
+  return HttpResponse::exchange(std::move(socket), request, options_.waits);
 }
 
 Result<std::unique_ptr<HttpResponse>> HttpClient::send_and_follow(HttpRequest request) {
@@ -145,15 +167,6 @@ Result<std::unique_ptr<HttpResponse>> HttpClient::send_and_follow(HttpRequest re
     request.url = *std::move(next);
   }
   return fail(Errc::io, "the server redirected more than " + std::to_string(kRedirectsMax) + " times");
-}
-
-std::string basic_authorization(const std::string& user, const std::string& password) {
-  const std::string both = user + ":" + password;
-  std::string encoded(both.size() / 3 * 4 + 5, '\0');
-  size_t bytes = 0;
-  MUST(mbedtls_base64_encode(reinterpret_cast<unsigned char*>(encoded.data()), encoded.size(), &bytes,
-                             reinterpret_cast<const unsigned char*>(both.data()), both.size()) == 0);
-  return "Basic " + encoded.substr(0, bytes);
 }
 
 }  // namespace ringlet::client

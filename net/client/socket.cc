@@ -24,6 +24,8 @@
 namespace ringlet::cli {
 namespace {
 
+constexpr int kPollMillis = 100;  // short, so that a node can stop while a server is silent
+
 // `address` is one, with a zone perhaps: fe80::1%eth0.
 Result<std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>> parse(const std::string& address, uint16_t port) {
   addrinfo hints{};
@@ -69,7 +71,7 @@ struct ClientSocket::Port final : BytePort {
 
 Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t port, const ClientTls& tls,
                                            int silent_seconds_max) {
-  TRY(ClientSocket socket, dial(host, port, silent_seconds_max, true));
+  TRY(ClientSocket socket, dial(host, port, silent_seconds_max));
   if (!tls.on()) return socket;
   TRY(const auto context, client_context(tls));
   TRY_STATUS(
@@ -79,56 +81,109 @@ Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t por
   return socket;
 }
 
-Result<ClientSocket> ClientSocket::dial(const std::string& host, uint16_t port, int silent_seconds_max, bool is_node) {
+Result<ClientSocket> ClientSocket::dial(const std::string& host, uint16_t port, int silent_seconds_max) {
   TRY(const auto addresses, resolve_host(host));
-  int trouble = 0;
-  for (const std::string& each : addresses) {
-    TRY(const auto address, parse(each, port));
+  auto socket = dial_any(host, addresses, port, {silent_seconds_max});
+  if (!socket && socket.error().code != Errc::io) return socket;
+  if (!socket)
+    return fail(Errc::io, "cannot reach a node at " + join_host_port(host, port) + " (" + socket.error().detail +
+                              "): start one with `ringlet serve`, or specify another host and port");
+  ::fcntl(socket->fd_, F_SETFL, ::fcntl(socket->fd_, F_GETFL) & ~O_NONBLOCK);
+  const timeval patience{silent_seconds_max, 0};
+  for (const int of : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(socket->fd_, SOL_SOCKET, of, &patience, sizeof patience);
+  return socket;
+}
+
+Result<ClientSocket> ClientSocket::dial_any(const std::string& host, std::span<const std::string> addresses,
+                                            uint16_t port, const SocketWaits& waits) {
+  Status connected = fail(Errc::io, "it has no address");
+  for (const std::string& address : addresses) {
     ClientSocket socket;
     socket.peer_ = join_host_port(host, port);
-    socket.fd_ = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const timeval patience{silent_seconds_max, 0};
-    for (const int of : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(socket.fd_, SOL_SOCKET, of, &patience, sizeof patience);
-    if (socket.fd_ >= 0 && bind_source(socket.fd_, address->ai_family) &&
-        ::connect(socket.fd_, address->ai_addr, address->ai_addrlen) == 0) {
-      const int one = 1;
-      setsockopt(socket.fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-      return socket;
-    }
-    trouble = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    connected = socket.connect_to(address, port, waits);
+    if (connected) return socket;
+    if (connected.error().code != Errc::io) break;
   }
-  if (!is_node)
-    return fail(Errc::io, "cannot reach " + join_host_port(host, port) + " (" + std::strerror(trouble) + ")");
-  return fail(Errc::io, "cannot reach a node at " + join_host_port(host, port) + " (" + std::strerror(trouble) +
-                            "): start one with `ringlet serve`, or specify another host and port");
+  return fail(connected.error());
+}
+
+Status ClientSocket::connect_to(const std::string& address, uint16_t port, const SocketWaits& waits) {
+  TRY(const auto parsed, parse(address, port));
+  fd_ = ::socket(parsed->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  int trouble =
+      fd_ >= 0 && bind_source(fd_, parsed->ai_family) && ::connect(fd_, parsed->ai_addr, parsed->ai_addrlen) == 0
+          ? 0
+          : errno;
+  if (trouble == EINPROGRESS) {
+    Status ready = wait_for(POLLOUT, waits);
+    if (!ready && ready.error().code == Errc::cancelled) return ready;
+    trouble = ETIMEDOUT;
+    if (socklen_t size = sizeof trouble; ready) getsockopt(fd_, SOL_SOCKET, SO_ERROR, &trouble, &size);
+  }
+  if (trouble != 0) return fail(Errc::io, std::strerror(trouble));
+  const int one = 1;
+  setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  return {};
+}
+
+Status ClientSocket::check(const SocketWaits& waits) const {
+  if (waits.cancelled != nullptr && *waits.cancelled) return fail(Errc::cancelled, "the transfer was cancelled");
+  if (std::chrono::steady_clock::now() >= waits.deadline)
+    return fail(Errc::timeout, peer_ + " did not respond in time");
+  return {};
+}
+
+Status ClientSocket::wait_for(short events, const SocketWaits& waits) const {
+  for (int waited = 0; waits.silent_seconds_max == 0 || waited < waits.silent_seconds_max * 1000;) {
+    TRY_STATUS(check(waits));
+    pollfd watched{fd_, events, 0};
+    const int ready = ::poll(&watched, 1, kPollMillis);
+    if (ready > 0) return {};
+    if (ready < 0 && was_interrupted()) return fail(Errc::cancelled, "interrupted");
+    if (waits.silent_seconds_max != 0) waited += kPollMillis;
+  }
+  return silent();
+}
+
+Status ClientSocket::send_all(BytesView bytes, const SocketWaits& waits) {
+  while (!bytes.empty()) {
+    TRY(const size_t sent, try_send(bytes));
+    if (sent == 0) TRY_STATUS(wait_for(POLLOUT, waits));
+    bytes.remove_prefix(sent);
+  }
+  return {};
+}
+
+Result<size_t> ClientSocket::receive(std::span<char> out, const SocketWaits& waits) {
+  TRY_STATUS(check(waits));
+  for (bool ended = false;;) {
+    TRY(const size_t got, try_receive(out, ended));
+    if (got > 0 || ended) return got;
+    TRY_STATUS(wait_for(POLLIN, waits));
+  }
 }
 
 Status ClientSocket::secure(const std::string& host, const std::shared_ptr<const TlsContext>& context,
-                            const char* advice) {
+                            const char* advice, const SocketWaits* waits) {
   TRY(auto channel, TlsChannel::make(context, host));
   const auto no_tls = [&](const Error& why) {
     return fail(Errc::io, "TLS handshake failed with " + peer_ + ": " + why.detail + " (" + advice + ")");
   };
-  Port port(*this);
   Bytes received;
   while (true) {
     Bytes reply;
     BytesView in = received;
     const Result<bool> over = channel->shake_hands(in, reply);
     received.erase(0, received.size() - in.size());
-    for (BytesView rest = reply; !rest.empty();) {
-      TRY(const size_t sent, port.try_write(rest));
-      if (sent == 0) return silent();
-      rest.remove_prefix(sent);
-    }
+    TRY_STATUS(waits != nullptr ? send_all(reply, *waits) : send_all(reply));
     if (!over) return no_tls(over.error());
     if (*over) break;
     const size_t before = received.size();
     received.resize(before + 4096);
-    TRY(const auto got, port.try_read(std::span(received).subspan(before)));
-    if (!got) return silent();
-    received.resize(before + *got);
-    if (*got == 0) return no_tls({Errc::io, "the server closed the connection", {}});
+    const auto room = std::span(received).subspan(before);
+    TRY(const size_t got, waits != nullptr ? receive(room, *waits) : receive(room));
+    received.resize(before + got);
+    if (got == 0) return no_tls({Errc::io, "the server closed the connection", {}});
   }
   tls_ = std::make_unique<TlsTransfer>(std::move(channel), std::move(received));
   return {};

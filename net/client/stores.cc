@@ -53,8 +53,10 @@ std::unexpected<Error> rejection(const std::string& where, HttpResponse& respons
 // What web servers and S3 have in common. Every request runs under StoreRetries.
 class HttpStore : public ObjectStore {
  public:
-  HttpStore(StoreAddress address, const StoreUse& use)
-      : address_(std::move(address)), use_(use), http_(address_.ca, {use.silent_seconds_max, use.cancelled}) {}
+  HttpStore(StoreAddress address, const StoreUse& use, const Proxy& proxy)
+      : address_(std::move(address)),
+        use_(use),
+        http_({address_.ca, "--store-ca", {use.silent_seconds_max, use.cancelled}, proxy}) {}
 
   Result<std::unique_ptr<ObjectReader>> get(const std::string& name, uint64_t offset) final {
     auto download = std::make_unique<Download>(*this, name, offset);
@@ -143,8 +145,8 @@ class HttpStore : public ObjectStore {
 
 class WebStore final : public HttpStore {
  public:
-  WebStore(const StoreAddress& address, const StoreUse& use, Url folder)
-      : HttpStore(address, use), folder_(std::move(folder)) {}
+  WebStore(const StoreAddress& address, const StoreUse& use, const Proxy& proxy, Url folder)
+      : HttpStore(address, use, proxy), folder_(std::move(folder)) {}
 
   Status list(const std::string&, const Visitor&) override { return unsupported(); }
   Status remove(const std::string&) override { return unsupported(); }
@@ -172,8 +174,8 @@ class WebStore final : public HttpStore {
 
 class S3Store final : public HttpStore {
  public:
-  S3Store(const StoreAddress& address, const StoreUse& use, S3Bucket bucket)
-      : HttpStore(address, use), bucket_(std::move(bucket)) {}
+  S3Store(const StoreAddress& address, const StoreUse& use, const Proxy& proxy, S3Bucket bucket)
+      : HttpStore(address, use, proxy), bucket_(std::move(bucket)) {}
 
   Status list(const std::string& folder, const Visitor& visit) override {
     const std::string prefix = bucket_.prefix + folder + "/";
@@ -261,18 +263,18 @@ Result<std::unique_ptr<ObjectStore>> open_on_gateway(const std::string& path, co
 
 }  // namespace
 
-Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use) {
+Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use, const Proxy& proxy) {
   if (address.is_directory())
     return host_kind() == HostKind::gateway ? open_on_gateway(address.url, use) : open_directory(address.url, use);
   if (address.is_s3()) {
     TRY(S3Bucket bucket, s3_bucket_of(address));
-    return std::make_unique<S3Store>(address, use, std::move(bucket));
+    return std::make_unique<S3Store>(address, use, proxy, std::move(bucket));
   }
   if (!address.url.starts_with("http"))
     return fail(Errc::config, "'" + address.url +
                                   "' is neither a directory nor a URL such as s3://BUCKET/PREFIX or https://HOST/PATH");
   TRY(Url folder, parse_url(address.url + (address.query.empty() ? "" : "?" + address.query)));
-  return std::make_unique<WebStore>(address, use, std::move(folder));
+  return std::make_unique<WebStore>(address, use, proxy, std::move(folder));
 }
 
 }  // namespace ringlet::client

@@ -4,9 +4,11 @@
 #pragma once
 
 #include "core/features/stores/object_store.h"
+#include "net/client/proxy.h"
 
 namespace ringlet::client {
 
-Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use);
+Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use,
+                                                const Proxy& proxy = {});
 
 }  // namespace ringlet::client

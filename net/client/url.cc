@@ -1,10 +1,13 @@
 // Errors never repeat the URL, whose query may be a secret.
 #include "net/client/url.h"
 
+#include <mbedtls/base64.h>
+
 #include <algorithm>
 
 #include "core/base/ascii.h"
 #include "core/base/bytes.h"
+#include "core/base/must.h"
 #include "net/client/node_address.h"
 
 namespace ringlet::client {
@@ -34,10 +37,46 @@ Result<Url> parse_url(std::string_view text) {
   if (const size_t slash = text.find('/'); slash != std::string_view::npos) url.path = text.substr(slash);
   text = text.substr(0, text.find('/'));
   if (text.contains('@')) return fail(Errc::config, "a URL must not contain a user or a password");
-  TRY(const cli::HostPort named, cli::parse_host_port(text));
-  url.host = named.host;
-  url.port = named.port.value_or(url.tls ? 443 : 80);
+  const auto named = cli::parse_host_port(text);
+  if (!named) return fail(Errc::config, "the URL's host is not a valid address: use HOST, HOST:PORT or [v6]:PORT");
+  url.host = named->host;
+  url.port = named->port.value_or(url.tls ? 443 : 80);
   return url;
+}
+
+static std::string percent_decoded(std::string_view text) {
+  std::string plain;
+  while (!text.empty()) {
+    Bytes byte;
+    const bool is_escape = text.front() == '%' && from_hex(text.substr(1, 2), byte) && byte.size() == 1;
+    plain += is_escape ? byte.front() : text.front();
+    text.remove_prefix(is_escape ? 3 : 1);
+  }
+  return plain;
+}
+
+Result<SecretUrl> parse_secret_url(std::string_view text) {
+  const size_t begin = text.contains("://") ? text.find("://") + 3 : 0;
+  const size_t at = text.substr(0, text.find_first_of("/?#", begin)).rfind('@');
+  SecretUrl parsed;
+  std::string rest(text);
+  if (at != std::string_view::npos && at >= begin) {
+    const std::string_view login = text.substr(begin, at - begin);
+    parsed.user = percent_decoded(login.substr(0, login.find(':')));
+    if (login.contains(':')) parsed.password = percent_decoded(login.substr(login.find(':') + 1));
+    rest.erase(begin, login.size() + 1);
+  }
+  TRY(parsed.url, parse_url(rest));
+  return parsed;
+}
+
+std::string basic_authorization(const std::string& user, const std::string& password) {
+  const std::string both = user + ":" + password;
+  std::string encoded(both.size() / 3 * 4 + 5, '\0');
+  size_t bytes = 0;
+  MUST(mbedtls_base64_encode(reinterpret_cast<unsigned char*>(encoded.data()), encoded.size(), &bytes,
+                             reinterpret_cast<const unsigned char*>(both.data()), both.size()) == 0);
+  return "Basic " + encoded.substr(0, bytes);
 }
 
 Result<Url> redirected_url(const Url& from, std::string_view location) {

@@ -21,6 +21,15 @@ struct Url {
 };
 
 Result<Url> parse_url(std::string_view text);  // Errc::config
+
+// A URL that may begin with USER:PASSWORD@. Errors repeat no part of it.
+struct SecretUrl {
+  Url url;
+  std::string user, password;  // decoded
+};
+Result<SecretUrl> parse_secret_url(std::string_view text);
+std::string basic_authorization(const std::string& user, const std::string& password);
+
 // Where a Location header leads. Errc::config also for a step from HTTPS to HTTP.
 Result<Url> redirected_url(const Url& from, std::string_view location);
 std::string percent_encoded(std::string_view text, bool keeps_slashes);

@@ -12,14 +12,6 @@ namespace {
 
 constexpr BytesView kMappedIpv4Prefix{"\0\0\0\0\0\0\0\0\0\0\xFF\xFF", 12};
 
-// Empty if the text is not an address.
-Bytes address_bytes(const std::string& text) {
-  const bool is_v6 = text.contains(':');
-  Bytes bytes(is_v6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
-  if (text.contains('\0') || inet_pton(is_v6 ? AF_INET6 : AF_INET, text.c_str(), bytes.data()) != 1) return {};
-  return bytes.starts_with(kMappedIpv4Prefix) ? bytes.substr(kMappedIpv4Prefix.size()) : bytes;
-}
-
 Bytes network_of(Bytes address, size_t prefix_bits) {
   for (size_t bit = prefix_bits; bit < 8 * address.size(); ++bit)
     address[bit / 8] = static_cast<char>(address[bit / 8] & ~(0x80 >> bit % 8));
@@ -27,6 +19,17 @@ Bytes network_of(Bytes address, size_t prefix_bits) {
 }
 
 }  // namespace
+
+Bytes address_bytes(const std::string& text) {
+  const bool is_v6 = text.contains(':');
+  Bytes bytes(is_v6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
+  if (text.contains('\0') || inet_pton(is_v6 ? AF_INET6 : AF_INET, text.c_str(), bytes.data()) != 1) return {};
+  return bytes.starts_with(kMappedIpv4Prefix) ? bytes.substr(kMappedIpv4Prefix.size()) : bytes;
+}
+
+bool is_in_subnet(const Bytes& address, const Subnet& subnet) {
+  return network_of(address, subnet.prefix_bits) == subnet.network;
+}
 
 Result<Subnet> parse_subnet(std::string_view text) {
   const size_t slash = text.find('/');
@@ -51,8 +54,8 @@ PlainAccess plain_access(std::string_view peer, const std::optional<Subnet>& dev
     return PlainAccess::full;
   if (!devices) return PlainAccess::none;
   const std::string host = host_of(peer);
-  const Bytes network = network_of(address_bytes(host.substr(0, host.find('%'))), devices->prefix_bits);
-  return network == devices->network ? PlainAccess::device_tokens : PlainAccess::none;
+  return is_in_subnet(address_bytes(host.substr(0, host.find('%'))), *devices) ? PlainAccess::device_tokens
+                                                                               : PlainAccess::none;
 }
 
 }  // namespace ringlet

@@ -198,6 +198,7 @@ const std::vector<Dimension>& dimensions() {
 const std::map<std::string, std::string>& left_out(Scope scope) {
   static const std::map<std::string, std::string> options = {{"memtable", "it has only one value"}};
   constexpr const char* kListener = "the simulator has no listeners, and calls the services behind them";
+  constexpr const char* kDialled = "the simulator replaces outgoing connections; tests/compat/alerts has a real proxy";
   constexpr const char* kLabel = "it is only a label";
   constexpr const char* kLog = "it belongs to the process's log, which the simulator replaces";
   constexpr const char* kRejects = "it only rejects a request, which is then not acknowledged";
@@ -219,6 +220,9 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"tls-client-ca", kListener},
       {"insecure-listen", kListener},
       {"device-subnet", kListener},
+      {"proxy", kDialled},
+      {"proxy-password-file", kDialled},
+      {"proxy-bypass", kDialled},
       {"admin-password-file", "it reads a real file, and logins decide only who may write"},
       {"join", kJoin},
       {"token", kJoin},
