@@ -173,6 +173,7 @@ bool fits_wildcard(const Table& table);
 // How the uplink forwards the table of this name, if it does. An entry with the name overrides a wildcard.
 std::optional<UplinkTable> forwarding_of(const UplinkSettings& settings, const std::string& keyspace,
                                          const std::string& table);
+std::optional<UplinkTable> forwarding_of(const UplinkSettings& settings, const std::string& name);  // "keyspace.table"
 // The tables that the uplink names, and those of the schema that its wildcards cover.
 std::vector<UplinkTable> forwarded_tables(const UplinkSettings& settings, const Schema& schema);
 // The index in `tables` of the entry that applies to the table, or their number if none does.
