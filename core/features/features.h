@@ -29,6 +29,7 @@ struct ServiceOptions {
   UplinkDialer dial_uplink = {};                      // empty: uplinks keep their backlog and send nothing
   Executor* transfers = nullptr;  // blocks while a backup is uploaded or downloaded; null: Env::asked
   std::shared_ptr<alerts::Sender> alert_sender = {};
+  std::string update_key = {};  // the public key (PEM) that signs the firmware; empty: this is no gateway
 };
 
 // Adds the services without starting them, so that the caller can first connect them to its routes. Then call node.services().start().
