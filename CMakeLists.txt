@@ -57,12 +57,13 @@ ringlet_folder(core/features/uplink LINKS core/formats/cassandra core/features/r
 ringlet_folder(core/features/rollup LINKS core/features/retention)
 ringlet_folder(core/features/ingest LINKS core/node)
 ringlet_folder(core/features/influxql LINKS core/influxql core/features/ingest core/features/rollup)
+ringlet_folder(core/features/fleet/intake LINKS core/features/ingest core/features/uplink)
 ringlet_folder(core/features/jobs LINKS core/node)
 ringlet_folder(core/features/backup LINKS core/features/jobs core/features/stores thirdparty::sodium)
 ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/stores)
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
 ringlet_folder(core/features/health LINKS core/features/uplink)
-ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/rollup core/features/ingest core/features/backup core/features/dataset
+ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/rollup core/features/fleet/intake core/features/backup core/features/dataset
                                               core/features/health core/features/influxql)
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
@@ -72,7 +73,7 @@ target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_cr
                                                     LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
 ringlet_folder(net/peer LINKS core/peer net/transport)
 ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client LINKS core/os core/features/stores core/features/uplink net/cql thirdparty::llhttp thirdparty::mbedtls)
+ringlet_folder(net/client LINKS core/os core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::mbedtls)
 ringlet_folder(net/http LINKS net/transport thirdparty::llhttp)
 ringlet_folder(net/mqtt LINKS core/features/ingest net/transport)
 ringlet_folder(net/admin LINKS core/features net/client net/http)

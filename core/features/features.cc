@@ -6,6 +6,7 @@
 #include "core/features/backup/remote_backups.h"
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/dataset/data_sets.h"
+#include "core/features/fleet/intake/intake.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/jobs/ring_jobs.h"
@@ -118,6 +119,7 @@ void add_services(Node& node, ServiceOptions options) {
 
   auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));
   node.add_service(std::make_unique<ingest::MqttIngest>(node, points));
+  serve_intake(node);
   health.watch_rejections([&node, &points] { return recent_rejections(points, node.env().clock.now()); });
 
   node.services().add_steps(

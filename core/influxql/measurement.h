@@ -27,7 +27,8 @@ struct Measurement {
   TableRef table;
   series::TimeAxis axis;
   const Column* time = nullptr;
-  bool has_series_key = false;  // its partition key is the sorted tags, as line protocol and MQTT write it
+  bool has_series_key =
+      false;  // its partition key is the sorted tags, as line protocol writes it, perhaps after `site`
   std::vector<Key> keys;
 };
 

@@ -8,6 +8,7 @@
 namespace ringlet::client {
 
 static constexpr size_t kReadBytes = 16u << 10;
+static constexpr Duration kHeldFor = seconds(int64_t{70} * 60);
 
 Task<Result<std::unique_ptr<CqlLink>>> CqlLink::open(const Clock& clock, std::unique_ptr<Stream> stream,
                                                      std::string user, std::string password, Instant deadline) {
@@ -35,19 +36,29 @@ Task<Status> CqlLink::greet(const std::string& user, const std::string& password
   }
   if (std::holds_alternative<CqlReady>(answer->body)) co_return Status{};
   const auto* error = std::get_if<CqlError>(&answer->body);
-  co_return fail(Errc::bad_credentials,
+  co_return fail(error != nullptr && error->code == kCqlOverloaded ? Errc::overloaded : Errc::bad_credentials,
                  stream_->peer() + (error ? " rejected the connection: " + error->message
                                           : " sent an unexpected response to the CQL handshake"));
 }
 
 Task<Status> CqlLink::ask(BytesView requests, std::span<std::optional<CqlAnswer>> answers, Instant deadline) {
+  idle_.reset();
   PeerDeadline patience(clock_, *stream_, PeerDeadline::Ends::all);
   patience.set(deadline);
   Status asked = co_await stream_->write_all(requests);
   if (asked) asked = co_await read_answers(answers);
   co_await patience.join();
+  idle_.emplace(*stream_, clock_.now() + kHeldFor);
   if (!asked && patience.passed()) co_return fail(Errc::timeout, stream_->peer() + " did not respond in time");
   co_return asked;
+}
+
+// Nothing is owed to a link without requests, so anything to read is its end.
+CqlLink::State CqlLink::state() {
+  if (idle_ && idle_->has_closed()) return State::closed;
+  char byte = 0;
+  const auto got = stream_->try_read({&byte, 1});
+  return !got ? State::dropped : *got ? State::closed : State::open;
 }
 
 Task<Status> CqlLink::read_answers(std::span<std::optional<CqlAnswer>> answers) {

@@ -1,5 +1,5 @@
 // CqlLink: one connection of this node to another Cassandra, ScyllaDB or Ringlet, as its client: many requests at once, then their answers.
-// On its stream's loop.
+// On its stream's loop. It closes itself after 70 minutes without a request: by then its probes have cost about half a new connection.
 #pragma once
 
 #include <memory>
@@ -9,6 +9,7 @@
 
 #include "core/env/clock.h"
 #include "net/client/cql_codec.h"
+#include "net/client/idle_close.h"
 #include "net/transport/stream.h"
 
 namespace ringlet::client {
@@ -24,6 +25,10 @@ class CqlLink {
   Task<Status> ask(BytesView requests, std::span<std::optional<CqlAnswer>> answers, Instant deadline);
   bool compresses() const { return compresses_; }  // the other side offers LZ4, so requests may use it
   bool offers_calls() const { return offers_calls_; }
+  uint64_t wire_bytes() const { return stream_->wire_bytes(); }
+  // Between requests. `closed`: by either side, in order. `dropped`: by the network, as when a NAT forgets it.
+  enum class State : uint8_t { open, closed, dropped };
+  State state();
   void stop() { stream_->stop(); }
 
  private:
@@ -33,6 +38,7 @@ class CqlLink {
 
   const Clock& clock_;
   const std::unique_ptr<Stream> stream_;
+  std::optional<IdleClose> idle_;
   Bytes received_;
   bool compresses_ = false, offers_calls_ = false;
 };

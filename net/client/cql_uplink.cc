@@ -4,8 +4,11 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/data/value.h"
+#include "core/features/fleet/intake/write_block.h"
+#include "core/features/uplink/outbox.h"
 #include "core/features/uplink/target_schema.h"
 #include "net/client/circle.h"
 #include "net/client/proxy_tunnel.h"
@@ -20,6 +23,10 @@ constexpr Duration kSilence = seconds(8);  // a stop may have to wait for as lon
 constexpr size_t kPreparedMax = 1024;      // of a connection: then it begins anew
 constexpr size_t kBatchesAtOnce = 512;     // the others wait for the next call
 constexpr Duration kSchemaWithin = seconds(30);
+// Most NATs keep an idle connection for five minutes or more. The probes cost 1.2 MB a month, or 4.9 MB at the shortest interval.
+constexpr Duration kProbeAfterMost = seconds(220), kProbeAfterLeast = seconds(55), kDropRemembered = seconds(86400);
+// Estimates for what no open socket can count.
+constexpr uint64_t kClosingBytes = 200, kFailedHandshakeBytes = 3000;
 constexpr const char* kTargetReports = "the target reports: ";
 
 // What became of a batch, in the words of UplinkBatch::answer.
@@ -75,7 +82,20 @@ Status check_types(const CqlPrepared& there, const cassandra::Statement& stateme
   return {};
 }
 
+void answer_block(const CqlAnswer& response, const std::vector<UplinkBatch*>& batches) {
+  Result<std::vector<Status>> answers = fail(Errc::io, "the target sent an unexpected response to a column block");
+  if (response.payload) answers = decode_block_answers(*response.payload, batches.size());
+  if (const Status whole = meaning_of(response); !whole) answers = fail(whole.error());
+  for (size_t i = 0; i < batches.size(); ++i) batches[i]->answer = answers ? (*answers)[i] : fail(answers.error());
+}
+
 }  // namespace
+
+// Sites spread over the nodes of their hub.
+CqlUplink::CqlUplink(Means means, const UplinkSettings& settings)
+    : means_(std::move(means)), settings_(settings), probe_after_(kProbeAfterMost) {
+  if (is_site_uplink(settings_) && !settings_.to.empty()) host_ = checksum32(settings_.site, 0) % settings_.to.size();
+}
 
 void CqlUplink::stop() {
   stopped_ = true;
@@ -87,26 +107,50 @@ Task<Status> CqlUplink::send(std::vector<UplinkBatch>& batches, Instant deadline
   Refusals refusals;
   Status sent = co_await prepare(batches, deadline, refusals);
   if (sent) sent = co_await send_prepared(batches, deadline, refusals);
-  const bool has_forgotten = std::ranges::any_of(batches, [](const UplinkBatch& batch) {
-    return batch.answer && !*batch.answer && batch.answer->error().code == Errc::unprepared;
+  const bool has_forgotten = std::ranges::any_of(batches, [this](const UplinkBatch& batch) {
+    if (!batch.answer || *batch.answer) return false;
+    // A hub's shard that has no plan calls a statement of a dropped table invalid. Only a new list of columns brings the table back.
+    const Errc code = batch.answer->error().code;
+    return code == Errc::unprepared || (is_site_uplink(settings_) && (code == Errc::invalid || code == Errc::config));
   });
-  if (has_forgotten || prepared_.size() > kPreparedMax) prepared_.clear();
-  if (!sent) hang_up();
+  size_t prepared = 0;
+  for (const auto& of_table : prepared_) prepared += of_table.second.size() + 1;
+  if (has_forgotten || prepared > kPreparedMax) prepared_.clear();
+  if (!sent && link_) hang_up();
   co_return sent;
 }
 
-void CqlUplink::hang_up() {
+void CqlUplink::close_link() {
+  past_bytes_ = wire_bytes() + kClosingBytes;
   link_.reset();
+}
+
+// After the network has dropped an idle connection, the next one is probed twice as often.
+void CqlUplink::forget_dead_link() {
+  const CqlLink::State state = link_ ? link_->state() : CqlLink::State::open;
+  if (state == CqlLink::State::open) return;
+  close_link();
+  const Instant now = means_.loop.clock().now();
+  if (now > dropped_at_ + kDropRemembered) probe_after_ = kProbeAfterMost;
+  if (state != CqlLink::State::dropped) return;
+  dropped_at_ = now;
+  probe_after_ = std::max(kProbeAfterLeast, Duration{probe_after_.nanos / 2});
+}
+
+void CqlUplink::hang_up() {
+  close_link();
   host_ = (host_ + 1) % settings_.to.size();
 }
 
 // Tries each host once, and returns the first one's error.
 Task<Status> CqlUplink::connect() {
+  forget_dead_link();
   Status first;
   for (size_t tried = 0; !link_ && tried < settings_.to.size(); ++tried) {
     if (stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
     const Status connected = co_await connect_to(settings_.to[host_]);
     if (connected) break;
+    if (!link_ && connected.error().code != Errc::io) past_bytes_ += kFailedHandshakeBytes;
     if (first) first = fail(with_remedy(connected.error(), settings_));
     hang_up();
   }
@@ -117,6 +161,7 @@ Task<Status> CqlUplink::connect_to(const UplinkHost& host) {
   const Clock& clock = means_.loop.clock();
   const Instant deadline = clock.now() + kConnectWithin;
   CO_TRY(auto stream, co_await dial(host, deadline));
+  stream->keep_alive(probe_after_);
   CO_TRY(link_, co_await CqlLink::open(clock, std::move(stream), settings_.user, settings_.password, deadline));
   prepared_.clear();
   if (stopped_) link_->stop();
@@ -130,7 +175,7 @@ Task<Result<CqlAnswer>> CqlUplink::query(std::string text) {
 }
 
 Task<Result<Bytes>> CqlUplink::call(CallKind kind, Bytes payload, Instant deadline) {
-  MUST(link_ != nullptr);
+  if (!link_) co_return fail(Errc::io, "the connection to the target is closed");
   if (!link_->offers_calls()) {
     hang_up();  // only a new connection can show that this has changed
     co_return fail(Errc::config,
@@ -152,7 +197,15 @@ Task<Result<CqlAnswer>> CqlUplink::ask(Bytes request, Instant deadline) {
   co_return fail(asked.error());
 }
 
+Task<Result<HubTable>> CqlUplink::declare(TableRef table) {
+  return declare_columns(*this, std::move(table), means_.loop.clock().now() + kSchemaWithin);
+}
+
 Task<Status> CqlUplink::check(TableRef table) {
+  if (is_site_uplink(settings_)) {
+    CO_TRY(const HubTable there, co_await declare(table));
+    co_return there.refusal.empty() ? Status{} : fail(Errc::config, there.refusal);
+  }
   MUST(link_ != nullptr);
   std::vector<UplinkBatch> probes(1);
   probes.front().statements = probe_statements(*table);
@@ -164,8 +217,8 @@ Task<Status> CqlUplink::check(TableRef table) {
     co_return asked;
   }
   const std::string* const refused = first_unprepared(probes.front());
-  if (refused == nullptr) co_return co_await check_permission(probes.front().statements.front());
-  Error error = refusals.at(*refused);
+  if (refused == nullptr) co_return co_await check_permission(probes.front());
+  Error error = refusals.at({table->id, *refused});
   if (error.code != Errc::config) co_return fail(error);
   if (refused->starts_with("DELETE")) co_return fail(Errc::config, "the primary key differs: " + error.detail);
   CO_TRY(const CqlAnswer listed,
@@ -177,9 +230,11 @@ Task<Status> CqlUplink::check(TableRef table) {
 }
 
 // A target authorizes a statement before it looks at the values. The key is null, so the INSERT is rejected either way and writes nothing.
-Task<Status> CqlUplink::check_permission(const cassandra::Statement& insert) {
+Task<Status> CqlUplink::check_permission(const UplinkBatch& probes) {
+  const cassandra::Statement& insert = probes.statements.front();
   Bytes request;
-  append_execute(0, prepared_.at(insert.text), insert.values, {.consistency = settings_.consistency}, request);
+  append_execute(0, prepared_[probes.table->id].at(insert.text), insert.values, {.consistency = settings_.consistency},
+                 request);
   CO_TRY(const CqlAnswer answer, co_await ask(std::move(request), means_.loop.clock().now() + kSchemaWithin));
   const auto* error = std::get_if<CqlError>(&answer.body);
   if (error == nullptr || error->code != kCqlUnauthorized) co_return Status{};
@@ -187,6 +242,13 @@ Task<Status> CqlUplink::check_permission(const cassandra::Statement& insert) {
 }
 
 Task<Result<std::vector<TargetColumn>>> CqlUplink::columns(TableRef table) {
+  if (is_site_uplink(settings_)) {
+    const Result<HubTable> there = co_await declare(table);
+    if (!there && link_ && blame_for(there.error()) == Blame::table) co_return std::vector<TargetColumn>{};
+    CO_TRY_STATUS(there);
+    refusal_ = there->refusal;
+    co_return there->columns_of(*table);
+  }
   CO_TRY(const CqlAnswer answer,
          co_await query("SELECT column_name, kind FROM system_schema.columns WHERE keyspace_name = " +
                         text_literal(table->keyspace) + " AND table_name = " + text_literal(table->name)));
@@ -200,12 +262,17 @@ Task<Result<std::vector<TargetColumn>>> CqlUplink::columns(TableRef table) {
 }
 
 Task<Status> CqlUplink::alter(std::string statement) {
+  if (is_site_uplink(settings_)) co_return fail(Errc::config, refusal_);
   CO_TRY(const CqlAnswer answer, co_await query(std::move(statement)));
   co_return meaning_of(answer);
 }
 
 // The keyspace is only created if it is missing, because a role that may create tables may not be allowed to create keyspaces.
 Task<Status> CqlUplink::create(TableRef table) {
+  if (is_site_uplink(settings_)) {
+    CO_TRY_STATUS(co_await declare(table));
+    co_return Status{};
+  }
   const auto rows_of = [](const CqlAnswer& answer) {
     const auto* rows = std::get_if<CqlRows>(&answer.body);
     return rows != nullptr ? rows->rows : std::vector<CqlValues>{};
@@ -270,24 +337,40 @@ Task<Result<std::unique_ptr<Stream>>> CqlUplink::dial(const UplinkHost& host, In
 
 // A statement that the target cannot even prepare is of a table that it lacks, or that looks different there.
 Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant deadline, Refusals& refusals) {
-  std::map<std::string, std::pair<const cassandra::Statement*, TableRef>> texts;
+  std::map<Refusals::key_type, std::pair<const cassandra::Statement*, TableRef>> texts;
   for (const UplinkBatch& batch : batches)
     for (const cassandra::Statement& statement : batch.statements)
-      if (!prepared_.contains(statement.text)) texts.try_emplace(statement.text, &statement, batch.table);
+      if (!prepared_[batch.table->id].contains(statement.text))
+        texts.try_emplace({batch.table->id, statement.text}, &statement, batch.table);
   if (texts.empty()) co_return Status{};
   Bytes requests;
   int16_t stream = 0;
-  for (const auto& [text, first] : texts) append_prepare(stream++, text, requests);
-  std::vector<std::optional<CqlAnswer>> answers(texts.size());
+  TableRef declared;
+  Result<HubTable> there;
+  for (const auto& [key, first] : texts) {
+    Result<std::string> text = key.second;
+    if (is_site_uplink(settings_)) {
+      if (std::exchange(declared, first.second) != first.second) there = co_await declare(declared);
+      if (!link_) co_return fail(there.error());
+      text = there ? there->translate(key.second, *declared) : fail(there.error());
+    }
+    if (text)
+      append_prepare(stream++, *text, requests);
+    else
+      refusals.insert({key, text.error()});
+  }
+  std::vector<std::optional<CqlAnswer>> answers(static_cast<size_t>(stream));
   CO_TRY_STATUS(co_await link_->ask(requests, answers, deadline));
   auto answer = answers.begin();
-  for (const auto& [text, first] : texts) {
+  for (const auto& [key, first] : texts) {
+    if (refusals.contains(key)) continue;
+    const auto& [table, text] = key;
     const CqlAnswer& about = **answer++;
     if (const auto* prepared = std::get_if<CqlPrepared>(&about.body)) {
       if (const Status fits = check_types(*prepared, *first.first, first.second))
-        prepared_[text] = prepared->id;
+        prepared_[table][text] = prepared->id;
       else
-        refusals.insert({text, fits.error()});
+        refusals.insert({key, fits.error()});
       continue;
     }
     const Status why = meaning_of(about);
@@ -296,39 +379,76 @@ Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant
     if (text.contains("scylla_timeuuid_list_index"))
       error.detail =
           "only Ringlet and ScyllaDB accept elements of non-frozen lists: limit the uplink to the other columns";
-    refusals.insert({text, std::move(error)});
+    refusals.insert({key, std::move(error)});
   }
   co_return Status{};
 }
 
-const std::string* CqlUplink::first_unprepared(const UplinkBatch& batch) const {
+const std::string* CqlUplink::first_unprepared(const UplinkBatch& batch) {
   for (const cassandra::Statement& statement : batch.statements)
-    if (!prepared_.contains(statement.text)) return &statement.text;
+    if (!prepared_[batch.table->id].contains(statement.text)) return &statement.text;
   return nullptr;
 }
 
-Task<Status> CqlUplink::send_prepared(std::vector<UplinkBatch>& batches, Instant deadline, const Refusals& refusals) {
-  std::vector<UplinkBatch*> sent;
-  Bytes requests;
+// A batch that is too large for a block travels as a BATCH message.
+std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch>& batches, const Refusals& refusals,
+                                                         Bytes& out) {
+  std::vector<Request> requests;
+  WriteBlockBuilder block;
+  std::vector<UplinkBatch*> in_block;
+  size_t begin = 0, taken = 0;
+  const auto end_request = [&](Request request) {
+    if (link_->compresses()) compress_request(out, begin);
+    begin = out.size();
+    requests.push_back(std::move(request));
+  };
+  const auto end_block = [&] {
+    if (in_block.empty()) return;
+    append_call(static_cast<int16_t>(requests.size()), static_cast<uint8_t>(CallKind::blocks),
+                std::exchange(block, {}).finish(settings_.consistency), out);
+    end_request({std::exchange(in_block, {}), true});
+  };
   for (UplinkBatch& batch : batches) {
-    if (sent.size() == kBatchesAtOnce) break;
     if (const std::string* text = first_unprepared(batch)) {
-      batch.answer = fail(refusals.at(*text));
+      batch.answer = fail(refusals.at({batch.table->id, *text}));
       continue;
     }
-    std::vector<CqlBatchPart> parts;
+    if (++taken > kBatchesAtOnce) break;
+    std::vector<BytesView> ids;
+    ids.reserve(batch.statements.size());
     for (const cassandra::Statement& statement : batch.statements)
-      parts.push_back({prepared_.at(statement.text), statement.values});
-    const size_t begin = requests.size();
-    append_unlogged_batch(static_cast<int16_t>(sent.size()), parts, settings_.consistency, requests);
-    if (link_->compresses()) compress_request(requests, begin);
-    sent.push_back(&batch);
+      ids.emplace_back(prepared_[batch.table->id].at(statement.text));
+    bool is_in_block = link_->offers_calls() && block.add(batch, ids);
+    if (!is_in_block && !in_block.empty()) {
+      end_block();
+      is_in_block = block.add(batch, ids);
+    }
+    if (is_in_block) {
+      in_block.push_back(&batch);
+      continue;
+    }
+    std::vector<CqlBatchPart> parts(ids.size());
+    for (size_t i = 0; i < ids.size(); ++i) parts[i] = {ids[i], batch.statements[i].values};
+    append_unlogged_batch(static_cast<int16_t>(requests.size()), parts, settings_.consistency, out);
+    end_request({{&batch}});
   }
+  end_block();
+  return requests;
+}
+
+Task<Status> CqlUplink::send_prepared(std::vector<UplinkBatch>& batches, Instant deadline, const Refusals& refusals) {
+  Bytes bytes;
+  const std::vector<Request> sent = make_requests(batches, refusals, bytes);
   if (sent.empty()) co_return Status{};
   std::vector<std::optional<CqlAnswer>> answers(sent.size());
-  Status asked = co_await link_->ask(requests, answers, deadline);
-  for (size_t i = 0; i < sent.size(); ++i)
-    if (answers[i]) sent[i]->answer = meaning_of(*answers[i]);
+  Status asked = co_await link_->ask(bytes, answers, deadline);
+  for (size_t i = 0; i < sent.size(); ++i) {
+    if (!answers[i]) continue;
+    if (sent[i].is_block)
+      answer_block(*answers[i], sent[i].batches);
+    else
+      sent[i].batches.front()->answer = meaning_of(*answers[i]);
+  }
   co_return asked;
 }
 

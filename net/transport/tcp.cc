@@ -138,6 +138,28 @@ class TcpStream final : public Stream {
     co_return stopped();
   }
   void acknowledge_now() override { set_option(socket_.fd(), IPPROTO_TCP, TCP_QUICKACK); }
+  void keep_alive(Duration silence) override {
+    const auto idle = static_cast<int>(silence.nanos / seconds(1).nanos);
+    set_option(socket_.fd(), SOL_SOCKET, SO_KEEPALIVE, idle > 0 ? 1 : 0);
+    if (idle == 0) return;
+    set_option(socket_.fd(), IPPROTO_TCP, TCP_KEEPIDLE, idle);
+    set_option(socket_.fd(), IPPROTO_TCP, TCP_KEEPINTVL, 15);
+  }
+  uint64_t wire_bytes() const override {
+    struct {  // Linux's tcp_info, of which some C libraries declare only the beginning
+      char before[120];
+      uint64_t bytes_acked, bytes_received;
+      uint32_t segments_out, segments_in;
+      char between[56];
+      uint64_t bytes_sent;  // with retransmissions; since Linux 4.19
+    } info{};
+    socklen_t size = sizeof info;
+    getsockopt(socket_.fd(), IPPROTO_TCP, TCP_INFO, &info, &size);
+    const uint64_t header_bytes =
+        std::ranges::count(peer_, ':') > 1 ? 72 : 52;  // IPv6 or IPv4, and TCP with timestamps
+    return std::max(info.bytes_sent, info.bytes_acked) + info.bytes_received + header_bytes * info.segments_out +
+           header_bytes * info.segments_in;
+  }
   void end_write() override { shutdown(socket_.fd(), SHUT_WR); }
   void end_read() override { shutdown(socket_.fd(), SHUT_RD); }
   void stop() override { readiness_.stop(); }

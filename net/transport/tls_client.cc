@@ -23,6 +23,8 @@ class SecureStream final : public Stream {
     transfer_.say_goodbye(*inner_);
     inner_->end_write();
   }
+  void keep_alive(Duration silence) override { inner_->keep_alive(silence); }
+  uint64_t wire_bytes() const override { return inner_->wire_bytes(); }
   void end_read() override { inner_->end_read(); }
   void stop() override {
     transfer_.say_goodbye(*inner_);

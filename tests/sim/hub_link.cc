@@ -1,6 +1,9 @@
 // Each request goes straight to the node's handlers.
 #include "tests/sim/hub_link.h"
 
+#include "core/features/fleet/intake/column_list.h"
+#include "core/features/fleet/intake/write_block.h"
+#include "core/features/uplink/outbox.h"
 #include "tests/sim/sim_calls.h"
 
 namespace ringlet::sim {
@@ -21,9 +24,8 @@ class HubLink final : public UplinkTarget {
     co_return Status{};
   }
   Task<Result<Bytes>> call(CallKind kind, Bytes payload, Instant) override {
-    MUST(client_.has_value());
     Node* const node = reach();
-    if (node == nullptr) co_return cut();
+    if (node == nullptr || !client_) co_return cut();
     door_.clients.enter();
     const auto answer = co_await call_node(*node, *client_, kind, payload);
     door_.clients.leave();
@@ -32,13 +34,67 @@ class HubLink final : public UplinkTarget {
     if (!answer && answer.error().code == Errc::bad_credentials) client_.reset();
     co_return answer;
   }
-  Task<Status> send(std::vector<UplinkBatch>&, Instant) override { co_return cut(); }
-  Task<Status> check(TableRef) override { co_return cut(); }
-  Task<Status> create(TableRef) override { co_return cut(); }
+  // Sends one block. Each batch must fit into one.
+  Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override {
+    WriteBlockBuilder block;
+    std::vector<UplinkBatch*> sent;
+    Ids known;
+    for (UplinkBatch& batch : batches) {
+      const auto ids = co_await prepare(batch, known);
+      if (!client_) co_return cut();
+      if (!ids) {
+        batch.answer = fail(ids.error());
+        continue;
+      }
+      if (!block.add(batch, *ids)) break;
+      sent.push_back(&batch);
+    }
+    if (sent.empty()) co_return Status{};
+    CO_TRY(const Bytes response, co_await call(CallKind::blocks, block.finish(settings_.consistency), deadline));
+    CO_TRY(const auto answers, decode_block_answers(response, sent.size()));
+    for (size_t i = 0; i < sent.size(); ++i) sent[i]->answer = answers[i];
+    co_return Status{};
+  }
+  Task<Status> check(TableRef table) override {
+    CO_TRY(const HubTable there, co_await declare_columns(*this, table, kNever));
+    co_return there.refusal.empty() ? Status{} : fail(Errc::config, there.refusal);
+  }
+  Task<Status> create(TableRef table) override { return check(table); }
+  Task<Result<std::vector<TargetColumn>>> columns(TableRef table) override {
+    const auto there = co_await declare_columns(*this, table, kNever);
+    if (there) co_return there->columns_of(*table);
+    if (blame_for(there.error()) != Blame::table) co_return fail(there.error());
+    co_return std::vector<TargetColumn>{};
+  }
   uint64_t wire_bytes() const override { return bytes_; }
   void stop() override { is_stopped_ = true; }
 
  private:
+  using Ids = std::map<std::pair<TableId, std::string>, Bytes>;
+
+  Task<Result<std::vector<BytesView>>> prepare(const UplinkBatch& batch, Ids& known) {
+    std::vector<BytesView> ids;
+    for (const cassandra::Statement& statement : batch.statements) {
+      Bytes& id = known[{batch.table->id, statement.text}];
+      if (id.empty()) {
+        CO_TRY(const HubTable there, co_await declare_columns(*this, batch.table, kNever));
+        CO_TRY(const std::string text, there.translate(statement.text, *batch.table));
+        Node* const node = reach();
+        if (node == nullptr) co_return cut();
+        Executor& home = *Executor::current();
+        door_.clients.enter();
+        co_await node->env().shards.front()->hop();
+        const RequestContext context{node->env().clock};
+        const auto prepared = co_await node->processor(ShardId{0}).prepare(text, std::nullopt, *client_, context);
+        co_await home.hop();
+        door_.clients.leave();
+        if (!prepared) co_return fail(Errc::config, prepared.error().detail);
+        id = std::get<PreparedResult>(prepared->body).id;
+      }
+      ids.emplace_back(id);
+    }
+    co_return ids;
+  }
   Node* reach() const { return is_stopped_ ? nullptr : door_.node(); }
   std::unexpected<Error> cut() {
     client_.reset();

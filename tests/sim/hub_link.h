@@ -1,4 +1,5 @@
 // HubLink: an UplinkTarget that logs in to a simulated node with the uplink's user and password, and does everything as that role.
+// Only a site can send rows through it.
 //
 //   HubDoor door{[&] { return hub.up ? &hub.node.node() : nullptr; }, hub.clients};
 //   options.dial_uplink = hub_dialer(door);

@@ -27,18 +27,41 @@ ValueType field_type(const Type& type) {
                                          : ValueType::text;
 }
 
-Key key_of(const Column& column) {
+bool is_keyed_by_site(const Table& table) {
+  const Column& first = table.partition_key.front();
+  return table.partition_key.size() > 1 && first.name == "site" && first.type->kind == TypeKind::text;
+}
+
+// The standard layout, also behind the column `site` that an uplink adds.
+bool has_series_key(const ingest::Layout& layout) {
+  using enum ingest::KeySource;
+  const auto& keys = layout.keys;
+  return layout.is_standard || (is_keyed_by_site(*layout.table) && keys.size() == 4 && keys[1].source == series &&
+                                keys[2].source == time && keys[3].source == nanos);
+}
+
+Key key_of(const Table& table, const Column& column) {
   Key key{.name = column.name, .is_tag = column.kind != ColumnKind::regular, .column = &column};
   if (const std::string_view suffix = key.is_tag ? "::tag" : "::field"; key.name.ends_with(suffix))
     key.name.resize(key.name.size() - suffix.size());
+  if (key.is_tag && is_keyed_by_site(table) && column.name.starts_with("site::tag")) key.name = column.name;
   if (!key.is_tag) key.type = field_type(*column.type);
   return key;
+}
+
+// Where a hub keeps the integers of a field that another site has made a double. Null: nowhere.
+const Column* integers_of(const Table& table, const Column& field) {
+  if (field.kind != ColumnKind::regular || field.type->kind != TypeKind::double_ || !is_keyed_by_site(table))
+    return nullptr;
+  const Column* other = table.find(field.name + "::bigint");
+  return other != nullptr && other->kind == ColumnKind::regular && other->type->kind == TypeKind::bigint ? other
+                                                                                                         : nullptr;
 }
 
 bool rolls_up_standard_table(const Schema& schema, TableRef table) {
   while (table && table->options.extensions.contains(kRollupExtension) && table->name.contains('_'))
     table = schema.table(table->keyspace, table->name.substr(0, table->name.rfind('_')));
-  return table && ingest::Layout(table).is_standard;
+  return table && has_series_key(ingest::Layout(table));
 }
 
 // In a roll-up, "v::float_avg" takes the place of v_avg wherever it has a value.
@@ -60,7 +83,7 @@ Measurement measurement_of(const Schema& schema, const TableRef& table, std::str
   const ingest::Layout layout(table);
   if (layout.time == nullptr) return {};
   const bool is_rollup = table->options.extensions.contains(kRollupExtension);
-  Measurement measurement{std::move(name), table, {layout.time->id}, layout.time, layout.is_standard};
+  Measurement measurement{std::move(name), table, {layout.time->id}, layout.time, has_series_key(layout)};
   std::vector<Key>& keys = measurement.keys;
   std::vector<const Column*> used{layout.time, is_rollup ? table->find(kRollupTally) : nullptr};
   for (const auto* columns : {&table->statics, &table->regulars})
@@ -68,10 +91,13 @@ Measurement measurement_of(const Schema& schema, const TableRef& table, std::str
       if (std::ranges::count(used, &column) != 0 || column.type->is_multi_cell() ||
           (table->is_counter && columns == &table->statics))
         continue;
-      Key& key = keys.emplace_back(key_of(column));
+      Key& key = keys.emplace_back(key_of(*table, column));
       if (const Column* sibling = layout.sibling_of(column)) {
         key = {key.name, ValueType::real, false, false, sibling, &column};
         used.push_back(sibling);
+      } else if (const Column* integers = integers_of(*table, column)) {
+        key.fallback = integers;
+        used.push_back(integers);
       }
     }
   if (is_rollup) join_float_aggregates(keys);
@@ -82,9 +108,9 @@ Measurement measurement_of(const Schema& schema, const TableRef& table, std::str
     } else if (source == KeySource::nanos && follows_time) {
       measurement.axis.nanos = column->id;
     } else if (measurement.find(column->name, true) == nullptr) {
-      const bool repeats_tags =
-          layout.is_standard || (is_rollup && (!table->statics.empty() || rolls_up_standard_table(schema, table)));
-      keys.emplace_back(key_of(*column)).is_hidden =
+      const bool repeats_tags = measurement.has_series_key ||
+                                (is_rollup && (!table->statics.empty() || rolls_up_standard_table(schema, table)));
+      keys.emplace_back(key_of(*table, *column)).is_hidden =
           source == KeySource::day || (source == KeySource::series && repeats_tags);
     }
   }

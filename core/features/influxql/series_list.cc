@@ -21,10 +21,19 @@ Result<Bytes> clustering_value(const Type& type, const series::Piece& piece, siz
 
 Result<Bytes> partition_key_of(const Measurement& measurement, std::vector<ingest::Tag> tags) {
   if (measurement.has_series_key) {
+    std::vector<BytesView> parts;
+    if (measurement.table->partition_key.size() >
+        1) {  // the site comes first, and its series has its own names of tags
+      parts.push_back(std::exchange(tags.front().value, {}));
+      for (ingest::Tag& tag : tags)
+        if (tag.name.starts_with("site::tag")) tag.name = "site";
+      std::ranges::sort(tags, {}, &ingest::Tag::name);
+    }
     std::erase_if(tags, [](const ingest::Tag& tag) { return tag.value.empty(); });
     Bytes key;
     ingest::append_series_key(tags, key);
-    return make_partition_key(*measurement.table, {key});
+    parts.emplace_back(key);
+    return make_partition_key(*measurement.table, parts);
   }
   std::vector<Bytes> parts;
   for (const Column& column : measurement.table->partition_key) {
@@ -48,6 +57,8 @@ std::vector<const Key*> tags_of_key(const Measurement& measurement) {
   const bool is_whole = measurement.has_series_key ? std::ranges::count(table.dropped, kind, &DroppedColumn::kind) == 0
                                                    : tags.size() == table.partition_key.size();
   if (!is_whole) tags.clear();
+  if (!tags.empty() && measurement.has_series_key && table.partition_key.size() > 1)
+    tags.insert(tags.begin(), measurement.find("site", true));
   return tags;
 }
 

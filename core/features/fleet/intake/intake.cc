@@ -1,0 +1,166 @@
+// Blocks run on the caller's shard. Lists of columns run on shard 0, where those that change the schema take turns.
+#include "core/features/fleet/intake/intake.h"
+
+#include "core/base/limits.h"
+#include "core/base/utf8.h"
+#include "core/catalog/sites/site_access.h"
+#include "core/features/fleet/intake/site_schema.h"
+#include "core/features/fleet/intake/write_block.h"
+#include "core/features/ingest/service/ingest.h"
+#include "core/node/calls.h"
+#include "core/node/client_events.h"
+#include "core/node/node.h"
+#include "core/query/write_admission.h"
+
+namespace ringlet {
+namespace {
+
+constexpr size_t kBytesPerCell = 96;  // of memory, until its batch is written
+constexpr size_t kBatchesAtOnce = 128;
+constexpr int64_t kTransitSecondsMax = 60;  // a larger difference is that of the clocks
+
+class BlockRun {
+ public:
+  BlockRun(Node& node, const Call& call) : processor_(node.processor(call.shard)), call_(call) {}
+
+  static Task<Result<Bytes>> answer(Node& node, const Call& call) {
+    MemoryBudget* const budget = call.context.memory;
+    MemoryShare memory(budget);
+    while (budget != nullptr &&
+           !memory.grow_to(std::min(declared_cells(call.payload) * kBytesPerCell, budget->bytes() / 4)))
+      if (!co_await budget->freed().wait_until(call.context.deadline) || !call.context.check())
+        co_return fail(Errc::overloaded, "there is no request memory for the column block: try again later");
+    BlockRun run(node, call);
+    CO_TRY_STATUS(decode_write_block(call.payload, run.block_));
+    run.answers_.resize(run.block_.batches.size());
+    TaskGroup writers;
+    for (size_t i = 0; i < kBatchesAtOnce && run.next_ < run.answers_.size(); ++i) writers.spawn(run.write_batches());
+    co_await writers.join();
+    co_return encode_block_answers(run.answers_);
+  }
+
+ private:
+  Task<void> write_batches() {
+    while (next_ < answers_.size()) {
+      const size_t index = next_++;
+      co_await Executor::current()->yield_if_due();
+      const BatchRequest request = take_request(index);
+      if (auto done = co_await processor_.batch(request, call_.client, call_.context); !done)
+        answers_[index] = fail(std::move(done).error());
+    }
+  }
+
+  // A TTL loses the seconds that the block has taken, so that a cell expires at the same second at both ends.
+  BatchRequest take_request(size_t index) {
+    BatchRequest request{BatchRequest::Kind::unlogged};
+    request.options.consistency = static_cast<Consistency>(block_.consistency);
+    const int64_t now = to_seconds(call_.context.clock.wall()).raw, sent = block_.sent_at.raw;
+    const bool is_timed = sent != 0 && sent >= now - kTransitSecondsMax && sent <= now + kTransitSecondsMax;
+    if (is_timed) request.options.now_in_seconds = now;
+    for (WriteBlock::Statement& statement : block_.batches[index]) {
+      if (is_timed && statement.ttl != 0) shorten(statement.values[statement.ttl - 1].bytes, now - sent);
+      request.statements.push_back({statement.id, true, std::move(statement.values)});
+    }
+    return request;
+  }
+
+  void shorten(BytesView& ttl, int64_t by) {
+    const int64_t left = ByteReader(ttl).big<int32_t>();
+    if (by == 0 || ttl.size() != sizeof(int32_t) || left <= 1) return;
+    Bytes& shorter = block_.numbers.emplace_back();
+    ByteWriter(shorter).big(static_cast<int32_t>(std::clamp<int64_t>(left - by, 1, kTtlSecondsMax)));
+    ttl = shorter;
+  }
+
+  QueryProcessor& processor_;
+  const Call& call_;
+  WriteBlock block_;
+  std::vector<Status> answers_;
+  size_t next_ = 0;
+};
+
+class ColumnLists {
+ public:
+  explicit ColumnLists(Node& node) : node_(node) {}
+
+  // A call that waits holds nothing but its payload, and plans again when it is woken.
+  Task<Result<Bytes>> answer(const Call& call) {
+    for (;;) {
+      CO_TRY_STATUS(call.context.check());
+      if (Result<Step> step = plan(call); !step) {
+        co_return fail(std::move(step).error());
+      } else if (step->new_keyspace.empty() && step->plan.command.changes.empty()) {
+        co_return encode_hub_table(step->plan.table);
+      } else if (!std::exchange(is_changing_, true)) {
+        const Status changed = co_await change(*std::move(step), call.client.identity);
+        is_changing_ = false;
+        changed_.notify_all();
+        if (!changed && changed.error().code != Errc::schema_conflict) co_return fail(changed.error());
+      }
+      while (is_changing_)
+        if (!co_await changed_.wait_until(call.context.deadline))
+          co_return fail(Errc::overloaded, "other sites are changing the hub's schema: try again later");
+    }
+  }
+
+ private:
+  struct Step {
+    std::string new_keyspace;  // it comes first
+    SiteSchemaPlan plan;
+  };
+
+  Result<Step> plan(const Call& call) {
+    const Identity& who = call.client.identity;
+    if (!who.site) return fail(Errc::unauthorized, "only a site can send a list of columns: use CREATE TABLE");
+    TRY(ColumnList list, decode_column_list(call.payload));
+    Shard& home = node_.shards()[ShardId{0}];
+    TRY_STATUS(authorize_site(*home.schema, *who.site, {SiteRequest::Action::use_keyspace, list.keyspace}));
+    if (!home.schema->keyspace(list.keyspace) && !list.keyspace.empty()) return Step{list.keyspace};
+    if (!rng_) rng_ = node_.env().rng.stream("site tables");
+    const SchemaPlanning planning{{},    {},      home.stamps,
+                                  *rng_, kNobody, node_.admission(home.id).author(*home.schema, who).guardrails};
+    TRY(SiteSchemaPlan planned,
+        plan_site_schema(std::move(list), home.schema, who.site->name, planning, node_.info().memory_bytes));
+    return Step{{}, std::move(planned)};
+  }
+
+  Task<Status> change(Step step, const Identity& who) {
+    const ingest::Writer hub{.identity = {kNodeItself, who.name}};
+    if (!step.new_keyspace.empty()) {
+      Status created = co_await node_.service<ingest::Ingest>().create_keyspace(step.new_keyspace, hub);
+      if (!created && ingest::is_permanent(created.error())) created.error().code = Errc::config;
+      co_return created;
+    }
+    CO_TRY_STATUS(co_await node_.catalog().propose(std::move(step.plan.command)));
+    announce(step.plan, who.site->name);
+    co_return Status{};
+  }
+
+  void announce(const SiteSchemaPlan& plan, const std::string& site) {
+    for (const SchemaChange& event : plan.events) node_.client_events().announce(event);
+    const SchemaChange& last = plan.events.back();
+    std::string text = (last.change == "CREATED" ? "created " : "added columns to ") + last.keyspace + "." + last.name +
+                       " for site " + site;
+    for (const auto& [own, here] : plan.table.renamed)
+      if (!here.empty() && text.size() < 1000)
+        text.append("; its column ").append(own).append(" is stored as ").append(here);
+    node_.env().log.info("hub", printable(text));
+  }
+
+  Node& node_;
+  std::unique_ptr<Rng> rng_;
+  bool is_changing_ = false;
+  Event changed_;
+};
+
+}  // namespace
+
+void serve_intake(Node& node) {
+  node.calls().handle(
+      CallKind::blocks, [&node](const Call& call) { return BlockRun::answer(node, call); },
+      Calls::RunsOn::callers_shard);
+  node.calls().handle(CallKind::columns,
+                      [lists = std::make_shared<ColumnLists>(node)](const Call& call) { return lists->answer(call); });
+}
+
+}  // namespace ringlet
