@@ -14,9 +14,15 @@ void SimScheduler::make_ready(SimExecutor& executor, std::coroutine_handle<> nex
 void SimScheduler::fire_due() {
   if (now_ < no_timer_before_) return;
   no_timer_before_ = kNever;
-  for (SimExecutor* executor : executors_) {
-    while (executor->timers_.next() <= now_) make_ready(*executor, executor->timers_.pop_due(now_));
-    no_timer_before_ = std::min(no_timer_before_, executor->timers_.next());
+  for (Group& group : groups_) {
+    if (group.no_timer_before <= now_) {
+      group.no_timer_before = kNever;
+      for (SimExecutor* executor : group.executors) {
+        while (executor->timers_.next() <= now_) make_ready(*executor, executor->timers_.pop_due(now_));
+        group.no_timer_before = std::min(group.no_timer_before, executor->timers_.next());
+      }
+    }
+    no_timer_before_ = std::min(no_timer_before_, group.no_timer_before);
   }
 }
 
@@ -40,17 +46,20 @@ bool SimScheduler::step() {
 
 bool SimScheduler::skip_idle_time(Instant until, Duration quiet) {
   const auto is_due = [&](const SimExecutor* executor) { return executor->timers_.next() <= now_ + quiet; };
-  if (!ready_.empty() || std::ranges::any_of(executors_, is_due)) return false;
+  if (!ready_.empty()) return false;
+  for (const Group& group : groups_)
+    if (std::ranges::any_of(group.executors, is_due)) return false;
   now_ = std::max(now_, until);
   return true;
 }
 
 SimExecutor::SimExecutor(SimScheduler& scheduler, std::string name) : scheduler_(scheduler), name_(std::move(name)) {
-  scheduler_.executors_.push_back(this);
+  if (number_ % SimScheduler::kGroupSize == 0) scheduler_.groups_.emplace_back();
+  group().executors.push_back(this);
 }
 
 SimExecutor::~SimExecutor() {
-  std::erase(scheduler_.executors_, this);
+  std::erase(group().executors, this);
   std::erase(scheduler_.ready_, this);
 }
 

@@ -39,8 +39,14 @@ class SimScheduler {
   void fire_due();
   void make_ready(SimExecutor& executor, std::coroutine_handle<> next);
 
-  std::vector<SimExecutor*> executors_;  // in order of construction
-  std::vector<SimExecutor*> ready_;      // those with a handle to run, in the same order
+  // A fleet has thousands of executors, and fire_due() skips the groups in which no timer is due.
+  static constexpr size_t kGroupSize = 64;
+  struct Group {
+    std::vector<SimExecutor*> executors;
+    Instant no_timer_before = kNever;
+  };
+  std::vector<Group> groups_;        // in order of construction
+  std::vector<SimExecutor*> ready_;  // those with a handle to run, in the same order
   uint64_t constructed_ = 0;
   Instant no_timer_before_ = kNever;
   Instant now_{1000000000};
@@ -65,6 +71,7 @@ class SimExecutor final : public Executor {
   void pause_until(Instant end) { paused_until_ = end; }
   TimerId start_timer(Instant when, std::coroutine_handle<> next) override {
     scheduler_.no_timer_before_ = std::min(scheduler_.no_timer_before_, when);
+    group().no_timer_before = std::min(group().no_timer_before, when);
     return timers_.start(when, next);
   }
   bool cancel_timer(TimerId id) override { return timers_.cancel(id); }
@@ -80,6 +87,8 @@ class SimExecutor final : public Executor {
 
  private:
   friend class SimScheduler;
+  SimScheduler::Group& group() { return scheduler_.groups_[number_ / SimScheduler::kGroupSize]; }
+
   SimScheduler& scheduler_;
   const std::string name_;
   const uint64_t number_ = scheduler_.constructed_++;
