@@ -75,7 +75,7 @@ class HealthMonitor final : public PeriodicService {
   std::function<std::vector<std::string>()> stopped_rollups_, stopped_rollouts_;
   RollupGaps rollup_gaps_;
   std::function<HealthFacts::Rejections()> rejections_;
-  std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;
+  std::function<std::vector<std::string>()> backup_problems_, stored_secrets_, failing_destinations_;
   std::function<void(HealthFacts&)> add_fleet_facts_;
   History history_;
   std::optional<DiskSpace> disk_space_;
