@@ -37,7 +37,7 @@ Status check_destination_address(const std::string& host) {
   if (host.contains('%'))
     return fail(Errc::config, "a destination's host must not contain %, which marks a link-local address");
   const std::string text = host.substr(0, host.find_last_not_of('.') + 1);
-  Bytes address = unwrapped(address_bytes(text));
+  Bytes address = unwrapped(ip_bytes(text));
   if (in_addr loose{}; inet_aton(text.c_str(), &loose) != 0)
     address.assign(reinterpret_cast<const char*>(&loose), sizeof loose);
   for (const Forbidden& range : kForbidden)

@@ -31,9 +31,9 @@ Status add_bypass(Proxy& proxy, std::string_view entry) {
 bool Proxy::is_used_for(const std::string& target) const {
   std::string name = "." + lower_case(target);
   if (name.ends_with('.')) name.pop_back();
-  const Bytes address = address_bytes(target);
+  const Bytes address = ip_bytes(target);
   const auto matches = [&](const std::string& direct) {
-    return address.empty() ? name.ends_with("." + direct) : address == address_bytes(direct);
+    return address.empty() ? name.ends_with("." + direct) : address == ip_bytes(direct);
   };
   return !host.empty() && std::ranges::none_of(direct_hosts, matches) &&
          std::ranges::none_of(direct_subnets, [&](const Subnet& subnet) { return is_in_subnet(address, subnet); });

@@ -20,7 +20,7 @@ Bytes network_of(Bytes address, size_t prefix_bits) {
 
 }  // namespace
 
-Bytes address_bytes(const std::string& text) {
+Bytes ip_bytes(const std::string& text) {
   const bool is_v6 = text.contains(':');
   Bytes bytes(is_v6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
   if (text.contains('\0') || inet_pton(is_v6 ? AF_INET6 : AF_INET, text.c_str(), bytes.data()) != 1) return {};
@@ -34,7 +34,7 @@ bool is_in_subnet(const Bytes& address, const Subnet& subnet) {
 Result<Subnet> parse_subnet(std::string_view text) {
   const size_t slash = text.find('/');
   const std::string_view bits = text.substr(slash == text.npos ? text.size() : slash + 1);
-  Subnet subnet{address_bytes(std::string(text.substr(0, slash)))};
+  Subnet subnet{ip_bytes(std::string(text.substr(0, slash)))};
   const auto parsed = std::from_chars(bits.begin(), bits.end(), subnet.prefix_bits);
   const std::string quoted = "'" + std::string(text) + "'";
   if (subnet.network.empty() || parsed.ec != std::errc() || parsed.ptr != bits.end() ||
@@ -54,7 +54,7 @@ PlainAccess plain_access(std::string_view peer, const std::optional<Subnet>& dev
     return PlainAccess::full;
   if (!devices) return PlainAccess::none;
   const std::string host = host_of(peer);
-  return is_in_subnet(address_bytes(host.substr(0, host.find('%'))), *devices) ? PlainAccess::device_tokens
+  return is_in_subnet(ip_bytes(host.substr(0, host.find('%'))), *devices) ? PlainAccess::device_tokens
                                                                                : PlainAccess::none;
 }
 

@@ -16,7 +16,7 @@ struct Subnet {
 
 Result<Subnet> parse_subnet(std::string_view text);  // "192.168.7.0/24" or "fd00:7::/64"; Errc::config
 // 4 or 16 bytes, and 4 for an IPv4-mapped address. Empty if the text is not an address.
-Bytes address_bytes(const std::string& text);
+Bytes ip_bytes(const std::string& text);
 bool is_in_subnet(const Bytes& address, const Subnet& subnet);
 
 enum class PlainAccess : uint8_t { none, device_tokens, full };
