@@ -3,6 +3,7 @@
 
 #include "core/catalog/catalog.h"
 #include "core/catalog/logins/api_tokens.h"
+#include "core/features/alerts/alerts.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/dataset/data_sets.h"
@@ -68,6 +69,7 @@ Part& add_idle(Node& node, Arguments&&... arguments) {
 // For a witness, and for a node that only exports its rows.
 void add_passive_services(Node& node, ServiceOptions options) {
   node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
+  node.add_service(alerts::make_alerts(node, nullptr));
   add_idle<Rollups>(node);
   add_idle<DataSets>(node, options.open_store);
   add_idle<ingest::MqttIngest>(node, add_idle<ingest::Ingest>(node));
@@ -83,9 +85,10 @@ void make_early_features(Node& node, EarlyFeatures& features) {
 }  // namespace
 
 EntryKinds entry_kinds() {
-  static const std::array kinds{token_entries(),          uplink_entries(),          ingest::rule_entries(),
-                                backup_job_entries(),     backup_schedule_entries(), data_set_source_entries(),
-                                data_set_follow_entries()};
+  static const std::array kinds{
+      token_entries(),           uplink_entries(),          ingest::rule_entries(),    backup_job_entries(),
+      backup_schedule_entries(), data_set_source_entries(), data_set_follow_entries(), alerts::destination_entries(),
+      alerts::rule_entries()};
   return kinds;
 }
 
@@ -116,6 +119,9 @@ void add_services(Node& node, ServiceOptions options) {
   auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, entry_kinds(), options.open_store, transfers));
   jobs.add_source(backups);
   health.watch_backups([&backups] { return backups.problems(); });
+
+  auto& alerts = node.add_service(alerts::make_alerts(node, std::move(options.alert_sender)));
+  health.watch_alerts([&alerts] { return alerts.failing_destinations(); });
 
   auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));
   node.add_service(std::make_unique<ingest::MqttIngest>(node, points));

@@ -56,7 +56,7 @@ ringlet_header_set(query   HEADERS ${query} core/replication/replicas.h core/rep
 ringlet_header_set(node    HEADERS ${query} ${json} core/node/node_parts.h core/features/backup/remote_backups.h
                                    core/features/ingest/service/mqtt_ingest.h net/admin/admin_api.h net/cql/server.h
                            FOR core/node core/features/retention core/features/uplink core/features/ingest core/features/influxql core/features/jobs
-                               core/features/dataset core/features/rollup core/features/health core/features/backup core/features
+                               core/features/alerts core/features/dataset core/features/rollup core/features/health core/features/backup core/features
                                core/features/fleet/intake net/cql net/mqtt net/admin ringlet)
 ringlet_header_set(cli     HEADERS ${data} ${json} cli/client/admin_client.h cli/client/cql_client.h cli/words/command_line.h
                            FOR ringlet_cli_parts)

@@ -5,7 +5,7 @@ set(RINGLET_COLD_FOLDERS
     core/features/dataset core/features/health core/features/jobs core/features/lake core/features/retention core/features/stores core/formats/cassandra
     core/features/fleet/intake
     cli/serve core/features/uplink/control core/features/influxql core/influxql
-    core/catalog/sites core/legacy core/membership core/node core/query/ddl core/query/system core/snapshot core/storage/metadata)
+    core/catalog/sites core/legacy core/membership core/node core/query/ddl core/query/system core/snapshot core/storage/metadata core/features/alerts)
 # Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,
 # and a login hashes its password many times.
 set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_|influxql/(result|value)_)|/core/membership/peers|/core/storage/metadata/sqlite_log|/password_hash")

@@ -21,7 +21,6 @@ struct Destination {
   Format format = Format::json;
   std::string authorization{};  // a secret: the value of that header, if any
   std::string ca_pem{};         // empty: the public roots
-  std::string proxy{};          // a secret: the URL of an HTTP proxy, if any
   int64_t every_ms = 60'000;    // of a heartbeat
   bool is_paused = false;
   Id id = 0;  // set by the service
@@ -63,7 +62,7 @@ Bytes encode(const Destination& destination);
 Bytes encode(const Rule& rule);
 Result<Destination> decode_destination(BytesView bytes);
 Result<Rule> decode_rule(BytesView bytes);
-void real_field(Fields& f, double& number);
+void real_field(Fields& f, std::optional<double>& number);
 
 // In the order of their names.
 std::vector<Destination> destinations_in(const CatalogEntries& entries);

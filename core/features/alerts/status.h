@@ -14,6 +14,8 @@ inline constexpr std::string_view kFailureSeries = "(evaluation)";
 // A series is named by its tags, with a backslash before each comma, equals sign and backslash within them.
 std::string series_name(const Tags& tags);
 Tags tags_of(std::string_view series);
+std::string one_line(std::string_view text, size_t bytes_max);  // printable, and cut to about that size
+std::string key_of(BytesView cause);                            // 16 hexadecimal digits
 
 // A change of one alert's state. An alert is a rule and one of its series.
 struct Change {

@@ -412,6 +412,12 @@ Found points_rejected(Facts facts) {
                  advice + "For details, see `ringlet mqtt rejected`, or `/api/v1/rejections` for line protocol too.");
 }
 
+Found alerts_failing(Facts facts) {
+  if (facts.failing_destinations.empty()) return {};
+  return finding(HealthLevel::warn, "Alerts are not being delivered.", in_a_row(facts.failing_destinations) + ".",
+                 "Fix the cause, then run `ringlet alert test NAME` to retry immediately.");
+}
+
 Found backups_failing(Facts facts) {
   if (facts.backup_problems.empty()) return {};
   return finding(
@@ -467,6 +473,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
      {"clock_overruled", clock_overruled, true, "no clock is overruled by the ring's time any more"},
      {"data_from_future", data_from_future},
+     {"alerts_failing", alerts_failing, true, "alerts are delivered again"},
      {"backups_gap", backups_gap},
      {"backups_failing", backups_failing},
      {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},

@@ -380,6 +380,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   facts.failed_syncs = failed_syncs();
   ask_losses(facts);
   if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
+  if (failing_destinations_) facts.failing_destinations = failing_destinations_();
   if (rollup_gaps_) facts.rollup_gaps = rollup_gaps_();
   if (rejections_) facts.rejections = rejections_();
   if (backup_problems_) facts.backup_problems = backup_problems_();

@@ -173,7 +173,8 @@ std::optional<Finding> nodes_silent(const HealthFacts& facts) {
                           "A request fails if too few replicas are up for its consistency level. Missed writes are "
                           "stored as hints for a limited time.",
                  .todo = joined(start_advice(nodes.size()), is_all_available ? removal_advice(facts.ring) : ""),
-                 .is_local = false};
+                 .is_local = false,
+                 .subjects = nodes};
 }
 
 std::optional<Finding> single_replica(const HealthFacts& facts) {

@@ -82,6 +82,7 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.rollup_gaps = {{"k.t_60s: it lacks v", "Run it."}}; }),
              "rollups_lack_columns");
     CHECK_EQ(codes_with([](Facts& f) { f.backup_problems = {"The last backup failed"}; }), "backups_failing");
+    CHECK_EQ(codes_with([](Facts& f) { f.failing_destinations = {"ops: no response"}; }), "alerts_failing");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_made = false; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_gap_why = "they were switched off"; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.write_error = "sda: read-only file system"; }), "writes_fail");

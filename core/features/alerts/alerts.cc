@@ -1,0 +1,391 @@
+// Connects the parts. Evaluation, delivery, the journal, the history and the peers each have a task, so none that is stuck stops another.
+// Without rules and destinations, no task has a timer.
+#include "core/features/alerts/alerts.h"
+
+#include <algorithm>
+
+#include "core/catalog/catalog_retry.h"
+#include "core/features/alerts/courier.h"
+#include "core/features/alerts/edits.h"
+#include "core/features/alerts/history.h"
+#include "core/features/alerts/journal.h"
+#include "core/features/alerts/peers.h"
+#include "core/features/alerts/table_pass.h"
+#include "core/features/health/health_monitor.h"
+#include "core/replication/rules/node_info.h"
+
+namespace ringlet::alerts {
+namespace {
+
+constexpr Duration kSendTimeout = seconds(10), kStoreWait = seconds(2), kStoreRetry = seconds(10),
+                   kLongPass = seconds(5);
+constexpr size_t kMemoryPerSeries = 2048, kSeriesMax = 50'000, kFindingsMax = 10'000, kListedMax = 1000;
+
+class AlertService final : public Alerts {
+ public:
+  AlertService(Node& node, std::shared_ptr<Sender> sender) : node_(node), sender_(std::move(sender)) {}
+
+  Task<Status> start() override {
+    configure();
+    if (is_active())
+      if (const Status loaded = co_await journal_.load(); !loaded)
+        node_.env().log.error("alerts",
+                              "cannot read the state of alerts, so they start over: " + loaded.error().detail);
+    is_started_ = true;
+    for (PeriodicTask* task : tasks()) task->start(PeriodicTask::FirstRun::after_pause);
+    co_return Status{};
+  }
+
+  Task<void> stop() override {
+    for (PeriodicTask* task : tasks()) task->stop();
+    if (sender_) sender_->stop();
+    progress_.notify_all();
+    co_return;
+  }
+
+  Task<Status> join() override {
+    for (PeriodicTask* task : tasks()) co_await task->join();
+    co_await requests_.join();
+    co_await store();
+    co_return Status{};
+  }
+
+  Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override {
+    if (before.entries != after.entries) configure();
+    if (is_active()) recording_.wake();
+    co_return;
+  }
+
+  std::optional<PeerTag> message_tag() const override { return PeerTag::alerts; }
+
+  Task<Bytes> answer(PeerRequest request) override {
+    if (!is_started_ || exchanging_.is_stopping()) co_return Bytes();
+    Bytes response = peers_.answer(request, [this] { return local_overview(); });
+    follow_ledger();
+    co_return response;
+  }
+
+  Task<Status> add_destination(Destination destination, bool replaces) override {
+    destination.id = new_id(node_.env());
+    return edit([=](const Schema&, const CatalogEntries& all) { return plan_destination(all, destination, replaces); });
+  }
+  Task<Status> remove_destination(std::string name) override {
+    return edit([name](const Schema&, const CatalogEntries& all) { return plan_destination_removal(all, name); });
+  }
+  Task<Status> pause_destination(std::string name, bool is_paused) override {
+    return edit([=](const Schema&, const CatalogEntries& all) { return plan_pause(all, name, is_paused); });
+  }
+  Task<Status> add_rule(Rule rule, bool replaces) override {
+    rule.id = new_id(node_.env());
+    rule.created_ms = now().ms;
+    return edit([=](const Schema& schema, const CatalogEntries& all) -> Result<SetEntry> {
+      TRY(SetEntry entry, plan_rule(all, rule, replaces));
+      TRY_STATUS(check_against(rule, schema));
+      return entry;
+    });
+  }
+  Task<Status> remove_rule(std::string name) override {
+    return edit([name](const Schema&, const CatalogEntries& all) { return plan_rule_removal(all, name); });
+  }
+  Task<Status> mute(std::string rule, int64_t for_ms) override {
+    return edit([=, this](const Schema&, const CatalogEntries& all) { return plan_mute(all, rule, now().ms, for_ms); });
+  }
+
+  Task<Result<uint64_t>> dismiss(std::string name, std::optional<std::string> series) override {
+    CO_TRY_STATUS(check_available());
+    CO_TRY(const Rule rule, find_rule(*node_.catalog().entries(), name));
+    const uint64_t count = ledger_.dismiss(rule, series, now().ms);
+    if (series && count == 0)
+      co_return fail(Errc::not_found, "the rule " + name + " has no alert for that series: see `ringlet alert`");
+    requests_.enter();
+    co_await peers_.exchange_with_all();
+    co_await await_stored();
+    requests_.leave();
+    co_return count;
+  }
+
+  Task<Result<Attempt>> test(std::string name) override {
+    CO_TRY_STATUS(check_available());
+    CO_TRY(const Destination destination, find_destination(*node_.catalog().entries(), name));
+    if (std::exchange(is_testing_, true))
+      co_return fail(Errc::busy, "another test is running: try again in 10 seconds");
+    requests_.enter();
+    const Attempt attempt = co_await send(request_for(destination, test_message(destination, node_name(), now().ms)));
+    if (couriers_.contains(name)) couriers_[name]->add_attempt(attempt);
+    delivering_.wake();
+    is_testing_ = false;
+    requests_.leave();
+    co_return attempt;
+  }
+
+  Overview local_overview() const override {
+    Overview overview{peers_.evaluator_address()};
+    for (const Rule& rule : rules_) {
+      RuleStatus& status = overview.rules.emplace_back();
+      if (const auto found = evaluations_.find(rule.id); found != evaluations_.end()) status = found->second.status();
+      status.rule = rule;
+      status.is_muted = rule.is_muted(now().ms);
+      for (const auto& [series, alert] : ledger_.alerts(rule.id)) status.firing += alert.is(State::firing) ? 1 : 0;
+    }
+    for (const auto& [name, courier] : couriers_) overview.destinations.push_back(courier->status());
+    return overview;
+  }
+
+  Task<Overview> overview() override {
+    Overview details;
+    if (is_active()) details = co_await peers_.evaluator_details();
+    follow_ledger();
+    co_return overview_with(details);
+  }
+
+  Task<Result<std::vector<Change>>> history(std::string rule, uint32_t limit) override {
+    return read_history(node_, std::move(rule), std::clamp<size_t>(limit, 1, kListedMax));
+  }
+
+  std::vector<std::string> failing_destinations() const override {
+    std::vector<std::string> problems;
+    for (const auto& [name, courier] : couriers_)
+      if (peers_.is_evaluating() && !courier->problem().empty()) problems.push_back(courier->problem());
+    return problems;
+  }
+
+ private:
+  std::array<PeriodicTask*, 5> tasks() { return {&exchanging_, &evaluating_, &delivering_, &storing_, &recording_}; }
+  Now now() const { return now_on(clock_); }
+  std::string node_name() const { return one_line(node_.info().name, 64); }
+  bool is_active() const { return !rules_.empty() || !couriers_.empty(); }
+  bool is_passive() const { return node_.info().is_witness || node_.info().is_export_only; }
+
+  // --- settings ---
+
+  Status check_available() const {
+    if (is_passive()) return invalid("a witness or an export-only node has no alerts: use a data node");
+    return require_format(node_.catalog().format(), kAlertsFormat, "an alert");
+  }
+
+  Task<Status> edit(EntryPlan plan) {
+    CO_TRY_STATUS(check_available());
+    co_return co_await change_entry(node_.catalog(), "an alert", std::move(plan));
+  }
+
+  void configure() {
+    if (is_passive()) return;
+    const bool was_active = is_active();
+    const CatalogEntriesRef entries = node_.catalog().entries();
+    rules_ = rules_in(*entries);
+    const std::vector<Destination> destinations = destinations_in(*entries);
+    if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
+    auto former = std::exchange(couriers_, {});
+    for (const Destination& destination : destinations) {
+      std::shared_ptr<Courier>& courier = couriers_[destination.name] = former[destination.name];
+      if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Courier>(ledger_);
+      courier->configure(destination);
+    }
+    if (was_active || is_active())
+      for (PeriodicTask* task : tasks()) task->wake();
+  }
+
+  Overview overview_with(const Overview& details) const {
+    Overview overview = local_overview();
+    NewestChanges firing(kListedMax);
+    for (RuleStatus& ours : overview.rules) {
+      for (const RuleStatus& theirs : details.rules)
+        if (theirs.rule.id == ours.rule.id)
+          ours = {ours.rule,      ours.is_muted, theirs.evaluated_ms, theirs.series,
+                  theirs.pending, ours.firing,   theirs.error};
+      for (const auto& [series, alert] : ledger_.alerts(ours.rule.id)) {
+        if (!alert.is(State::firing)) continue;
+        Change shown = *alert.last;
+        shown.is_muted = ours.is_muted;
+        firing.add(std::move(shown));
+      }
+    }
+    overview.firing = firing.take();
+    for (DestinationStatus& ours : overview.destinations)
+      for (const DestinationStatus& theirs : details.destinations)
+        if (theirs.name == ours.name) ours.attempts = theirs.attempts;
+    return overview;
+  }
+
+  // --- keeping the ledger ---
+
+  void follow_ledger() {
+    if (std::exchange(followed_, ledger_.revision()) == ledger_.revision()) return;
+    storing_.wake();
+    if (!peers_.is_evaluating()) return;
+    for (PeriodicTask* task : {&exchanging_, &recording_, &delivering_}) task->wake();
+  }
+
+  // A message should not be sent before its changes are safe, but a full disk or a lost peer must not hold it back.
+  Task<void> await_stored() {
+    follow_ledger();
+    const uint64_t revision = ledger_.revision();
+    const auto is_done = [&] {
+      const bool is_recorded =
+          history_fails_ || !peers_.is_evaluating() || ledger_.queue(kHistoryQueue).waiting.empty();
+      return is_recorded && (journal_fails_ || journal_.stored_revision() >= revision) && peers_.have_merged(revision);
+    };
+    const Instant deadline = clock_.now() + kStoreWait;
+    while (!is_done() && !storing_.is_stopping() && clock_.now() < deadline) co_await progress_.wait_until(deadline);
+  }
+
+  void note_outcome(const Status& outcome, bool& fails, PeriodicTask& task, const char* what) {
+    if (!outcome && !fails && !task.is_stopping())
+      node_.env().log.warning("alerts", std::string("cannot store the ") + what +
+                                            " of alerts, which stays in memory meanwhile: " + outcome.error().detail);
+    fails = !outcome;
+    if (fails) task.run_by(clock_.now() + kStoreRetry);
+    progress_.notify_all();
+  }
+
+  Task<void> store() { note_outcome(co_await journal_.store(), journal_fails_, storing_, "state"); }
+
+  Task<void> record_history() {
+    if (!peers_.is_evaluating() || (rules_.empty() && ledger_.queue(kHistoryQueue).waiting.empty())) co_return;
+    note_outcome(co_await write_history(node_, ledger_), history_fails_, recording_, "history");
+    follow_ledger();
+  }
+
+  Task<void> exchange() {
+    if (is_active()) {
+      exchanging_.run_by(clock_.now() + Peers::kExchangeEvery);
+      co_await peers_.step();
+    } else {
+      peers_.resign();
+    }
+    if (std::exchange(was_evaluating_, peers_.is_evaluating()) != peers_.is_evaluating())
+      for (PeriodicTask* task : tasks()) task->wake();
+    if (peers_.is_evaluating() && evaluations_.size() < rules_.size()) evaluating_.wake();
+    follow_ledger();
+    progress_.notify_all();
+  }
+
+  // --- evaluation ---
+
+  // Returns the evaluations that are due, by their table. Health rules have none, and so come first.
+  std::map<std::string, std::vector<Evaluation*>> plan_pass() {
+    std::erase_if(evaluations_, [this](const auto& entry) {
+      const auto rule = std::ranges::find(rules_, entry.first, &Rule::id);
+      return !peers_.is_evaluating() || rule == rules_.end() || rule->created_ms != entry.second.rule.created_ms;
+    });
+    std::map<std::string, std::vector<Evaluation*>> due;
+    const Instant now = clock_.now();
+    for (const Rule& rule : rules_) {
+      if (!peers_.is_evaluating()) break;
+      const bool is_health = rule.kind == RuleKind::health;
+      size_t& room = is_health ? findings_room_ : series_room_;
+      Evaluation& evaluation = evaluations_.try_emplace(rule.id, rule, ledger_, room).first->second;
+      evaluation.rule = rule;
+      if (evaluation.due <= now) due[is_health ? "" : rule.keyspace + '.' + rule.table].push_back(&evaluation);
+    }
+    return due;
+  }
+
+  // Lets clients go first, and the history keep up with a pass that changes thousands of alerts.
+  Task<void> pause() {
+    co_await Executor::current()->yield_if_due();
+    if (history_fails_ || !peers_.is_evaluating() || ledger_.queue(kHistoryQueue).waiting.size() < kWaitingMax)
+      co_return;
+    co_await await_stored();
+    history_fails_ = ledger_.queue(kHistoryQueue).waiting.size() >= kWaitingMax;
+  }
+
+  Task<void> evaluate_together(const std::vector<Evaluation*>& evaluations) {
+    const Now began = now();
+    for (Evaluation* evaluation : evaluations) evaluation->begin(began);
+    if (evaluations.front()->rule.kind == RuleKind::health) {
+      std::vector<std::string> unknown_nodes;
+      const std::vector<Condition> findings = peers_.findings(unknown_nodes);
+      for (Evaluation* evaluation : evaluations) evaluation->add_findings(findings, unknown_nodes);
+    } else {
+      TablePass pass{node_, began, evaluations, evaluating_.stop_flag(), [this] { return pause(); }};
+      co_await read_table(std::move(pass));
+    }
+    for (Evaluation* evaluation : evaluations) {
+      if (evaluating_.is_stopping() || !peers_.is_evaluating()) break;
+      while (evaluation->expire()) co_await pause();
+      evaluation->end();
+      co_await pause();
+    }
+  }
+
+  Task<void> evaluate() {
+    const auto due = plan_pass();
+    for (auto table = due.begin(); table != due.end() && !evaluating_.is_stopping();) {
+      released_ = ledger_.revision();
+      for (const Instant end = clock_.now() + kLongPass; table != due.end() && clock_.now() < end; ++table)
+        co_await evaluate_together(table->second);
+      if (ledger_.revision() != released_) co_await await_stored();
+      released_ = UINT64_MAX;
+      delivering_.wake();
+    }
+    for (const auto& [id, evaluation] : evaluations_) evaluating_.run_by(evaluation.due);
+  }
+
+  // --- delivery ---
+
+  Task<Attempt> send(Request request) {
+    const Now began = now();
+    Attempt attempt{.time_ms = began.ms, .key = request.key};
+    Result<unsigned> status = fail(Errc::unavailable, "this node cannot send requests");
+    if (sender_) status = co_await sender_->send(std::move(request), began.running + kSendTimeout);
+    attempt.took_ms = (clock_.now() - began.running).nanos / millis(1).nanos;
+    attempt.status = status.value_or(0);
+    if (!status)
+      attempt.error = status.error().detail.empty() ? "no response" : one_line(status.error().detail, 400);
+    else if (*status / 100 != 2)
+      attempt.error = "the response had the status " + std::to_string(*status) +
+                      (*status / 100 == 3   ? ", and redirects are not followed: use the final URL"
+                       : *status / 100 == 4 ? ": check the URL, its credentials and the format"
+                                            : ": check the receiver's log");
+    co_return attempt;
+  }
+
+  Task<void> carry(std::shared_ptr<Courier> courier, Request request) {
+    Attempt attempt = co_await send(std::move(request));
+    courier->finish(std::move(attempt), clock_.now());
+    follow_ledger();
+    delivering_.wake();
+  }
+
+  Task<void> deliver() {
+    if (!peers_.is_evaluating()) co_return;
+    const HealthMonitor& health = node_.service<HealthMonitor>();
+    const Courier::Situation situation{now(), rules_, node_name(), released_,
+                                       health.healthy() && health.latest().healthy()};
+    for (const auto& [name, courier] : couriers_) {
+      if (auto request = courier->next(situation)) requests_.spawn(carry(courier, *std::move(request)));
+      delivering_.run_by(courier->due());
+    }
+  }
+
+  Node& node_;
+  const Clock& clock_ = node_.env().clock;
+  const std::shared_ptr<Sender> sender_;
+  Ledger ledger_{hash64(to_string(node_.info().host_id))};
+  Journal journal_{node_.local(), ledger_};
+  Peers peers_{node_, ledger_};
+  std::vector<Rule> rules_;
+  std::map<std::string, std::shared_ptr<Courier>> couriers_;
+  size_t series_room_ = std::min(kSeriesMax, node_.info().memory_bytes / kMemoryPerSeries),
+         findings_room_ = kFindingsMax;
+  std::map<Id, Evaluation> evaluations_;           // only plan_pass() adds and removes them
+  uint64_t followed_ = 0, released_ = UINT64_MAX;  // revisions
+  bool is_started_ = false, was_evaluating_ = false, is_testing_ = false, journal_fails_ = false,
+       history_fails_ = false;
+  Event progress_;
+  TaskGroup requests_;
+  PeriodicTask exchanging_{clock_, PeriodicTask::kOnDemand, [this] { return exchange(); }};
+  PeriodicTask evaluating_{clock_, PeriodicTask::kOnDemand, [this] { return evaluate(); }};
+  PeriodicTask delivering_{clock_, PeriodicTask::kOnDemand, [this] { return deliver(); }};
+  PeriodicTask storing_{clock_, PeriodicTask::kOnDemand, [this] { return store(); }};
+  PeriodicTask recording_{clock_, PeriodicTask::kOnDemand, [this] { return record_history(); }};
+};
+
+}  // namespace
+
+std::unique_ptr<Alerts> make_alerts(Node& node, std::shared_ptr<Sender> sender) {
+  return std::make_unique<AlertService>(node, std::move(sender));
+}
+
+}  // namespace ringlet::alerts

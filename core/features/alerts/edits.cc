@@ -1,0 +1,99 @@
+// An ID connects an entry with its part of the ledger, so a replacement that keeps the ID keeps the alerts or the queue.
+#include "core/features/alerts/edits.h"
+
+#include <algorithm>
+
+#include "core/features/alerts/status.h"
+
+namespace ringlet::alerts {
+namespace {
+
+std::string destination_entry(const std::string& name) { return std::string(kDestinationPrefix) + name; }
+std::string rule_entry(const std::string& name) { return std::string(kRulePrefix) + name; }
+
+Status check_unused(const CatalogEntries& entries, const std::string& destination) {
+  for (const Rule& rule : rules_in(entries))
+    if (std::ranges::count(rule.to, destination) > 0)
+      return invalid("the rule " + rule.name + " sends to " + destination + ": remove or replace that rule first");
+  return {};
+}
+
+Status check_new(const CatalogEntries& entries, std::string_view prefix, const std::string& name,
+                 const std::string& what, size_t count_max) {
+  const CatalogEntries existing = entries_under(entries, prefix);
+  if (existing.contains(name))
+    return fail(Errc::already_exists,
+                "the " + what + ' ' + name + " already exists: replace it, or choose another name");
+  if (existing.size() < count_max) return {};
+  return invalid("there can be at most " + std::to_string(count_max) + ' ' + what + "s: remove one first");
+}
+
+}  // namespace
+
+Result<Destination> find_destination(const CatalogEntries& entries, const std::string& name) {
+  const auto found = entries.find(destination_entry(name));
+  if (found != entries.end()) return decode_destination(found->second);
+  return fail(Errc::not_found, "there is no destination " + one_line(name, 64) + ": see `ringlet alert`");
+}
+
+Result<SetEntry> plan_destination(const CatalogEntries& entries, Destination destination, bool replaces) {
+  TRY_STATUS(check(destination));
+  if (const auto former = find_destination(entries, destination.name); former && replaces) {
+    destination.id = former->id;
+  } else {
+    TRY_STATUS(check_new(entries, kDestinationPrefix, destination.name, "destination", kDestinationsMax));
+  }
+  if (destination.format == Format::heartbeat) TRY_STATUS(check_unused(entries, destination.name));
+  return SetEntry{destination_entry(destination.name), encode(destination)};
+}
+
+Result<SetEntry> plan_destination_removal(const CatalogEntries& entries, const std::string& name) {
+  TRY_STATUS(find_destination(entries, name));
+  TRY_STATUS(check_unused(entries, name));
+  return SetEntry{destination_entry(name), std::nullopt};
+}
+
+Result<SetEntry> plan_pause(const CatalogEntries& entries, const std::string& name, bool is_paused) {
+  TRY(Destination destination, find_destination(entries, name));
+  destination.is_paused = is_paused;
+  return SetEntry{destination_entry(name), encode(destination)};
+}
+
+Result<Rule> find_rule(const CatalogEntries& entries, const std::string& name) {
+  const auto found = entries.find(rule_entry(name));
+  if (found != entries.end()) return decode_rule(found->second);
+  return fail(Errc::not_found, "there is no alert rule " + one_line(name, 64) + ": see `ringlet alert`");
+}
+
+Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces) {
+  TRY_STATUS(check(rule));
+  for (const std::string& name : rule.to) {
+    TRY(const Destination destination, find_destination(entries, name));
+    if (destination.format == Format::heartbeat) return invalid(name + " is a heartbeat, which takes no messages");
+    if (std::ranges::count(rule.to, name) > 1) return invalid("the destination " + name + " is named twice");
+  }
+  if (const auto former = find_rule(entries, rule.name); former && replaces) {
+    const auto subject = [](const Rule& of) { return std::tie(of.kind, of.keyspace, of.table, of.column, of.tags); };
+    if (subject(*former) == subject(rule)) rule.id = former->id;
+    rule.muted_from_ms = former->muted_from_ms;
+    rule.muted_until_ms = former->muted_until_ms;
+  } else {
+    TRY_STATUS(check_new(entries, kRulePrefix, rule.name, "rule", kRulesMax));
+  }
+  return SetEntry{rule_entry(rule.name), encode(rule)};
+}
+
+Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& name) {
+  TRY_STATUS(find_rule(entries, name));
+  return SetEntry{rule_entry(name), std::nullopt};
+}
+
+Result<SetEntry> plan_mute(const CatalogEntries& entries, const std::string& name, int64_t now_ms, int64_t for_ms) {
+  if (for_ms < 0 || for_ms > int64_t{366} * 86'400'000) return invalid("a rule can be muted for at most 366 days");
+  TRY(Rule rule, find_rule(entries, name));
+  rule.muted_from_ms = for_ms == 0 ? 0 : now_ms;
+  rule.muted_until_ms = rule.muted_from_ms + for_ms;
+  return SetEntry{rule_entry(name), encode(rule)};
+}
+
+}  // namespace ringlet::alerts

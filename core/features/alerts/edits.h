@@ -1,0 +1,18 @@
+// The catalog changes behind the commands for rules and destinations (alerts.h). Pure.
+#pragma once
+
+#include "core/features/alerts/settings.h"
+
+namespace ringlet::alerts {
+
+Result<Destination> find_destination(const CatalogEntries& entries, const std::string& name);
+Result<SetEntry> plan_destination(const CatalogEntries& entries, Destination destination, bool replaces);
+Result<SetEntry> plan_destination_removal(const CatalogEntries& entries, const std::string& name);
+Result<SetEntry> plan_pause(const CatalogEntries& entries, const std::string& name, bool is_paused);
+
+Result<Rule> find_rule(const CatalogEntries& entries, const std::string& name);
+Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces);
+Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& name);
+Result<SetEntry> plan_mute(const CatalogEntries& entries, const std::string& name, int64_t now_ms, int64_t for_ms);
+
+}  // namespace ringlet::alerts

@@ -1,0 +1,245 @@
+// How long a value lasts is measured by the times of its rows, so rows may arrive in batches. Silence is measured in running time.
+#include "core/features/alerts/evaluation.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/base/numbers.h"
+#include "core/data/text_value.h"
+
+namespace ringlet::alerts {
+namespace {
+
+constexpr int64_t kClockSkewMillis = 60'000, kUsualBatchMillis = 600'000, kEndedKeptMillis = 7 * 86'400'000;
+constexpr Duration kFindingsSettle = seconds(30);  // a node that has just started has not made all its findings yet
+
+std::string number_text(double number) {
+  std::string text = floating_text(number);
+  if (text.ends_with(".0")) text.resize(text.size() - 2);
+  return text;
+}
+
+std::string span_text(int64_t ms) { return duration_text({.ns = millis(ms).nanos}); }
+
+}  // namespace
+
+void Evaluation::begin(Now now) {
+  now_ = now;
+  started_ = std::min(started_, now.running);
+  const int64_t every = millis(rule.every_ms).nanos;
+  due = {(now.running.nanos / every + 1) * every};  // rules with the same interval share their passes
+  outcome_ = {};
+  has_rows_ = is_full_ = false;
+  for (auto& [series, track] : tracks_) track.newest_ms = kNoTime;
+}
+
+// Starts over if another node or an operator has changed the alert.
+Evaluation::Series* Evaluation::track_of(const std::string& series) {
+  const Alert& alert = ledger_.alert(rule.id, series);
+  if (room_ == 0 && !tracks_.contains(series)) {
+    is_full_ = true;
+    return nullptr;
+  }
+  const auto [found, is_new] = tracks_.try_emplace(series);
+  room_ -= is_new ? 1 : 0;
+  Track& track = found->second;
+  if (is_new || track.stamp != alert.stamp) {
+    const bool has_new_limit = rule.has_limit() && alert.stamp / 1000 < static_cast<uint64_t>(rule.created_ms);
+    track = {.stamp = alert.stamp, .evaluated_ms = alert.row_ms - (has_new_limit ? 1 : 0)};
+    if (!rule.has_limit()) track.fires_at = now_.running + millis(rule.for_ms);
+  }
+  return &*found;
+}
+
+// After the clock is set back, new rows may be older than the evaluated ones. When it jumps forward again, those are not repeated.
+void Evaluation::follow_clock(Track& track) const {
+  if (track.evaluated_ms > now_.ms + kClockSkewMillis) {
+    track.rewound_from_ms = std::exchange(track.evaluated_ms, now_.ms - 2 * rule.every_ms);
+    track.breach_ms = kNoTime;
+  } else if (track.rewound_from_ms <= now_.ms) {
+    const int64_t before = std::exchange(track.rewound_from_ms, kNoTime);
+    if (before > track.evaluated_ms + rule.every_ms + kClockSkewMillis) track.evaluated_ms = before;
+  }
+}
+
+Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms) {
+  if (newest_ms < now_.ms - rule.late_ms) return nullptr;
+  has_rows_ = true;
+  Series* const series = track_of(name);
+  if (series == nullptr) return nullptr;
+  Track& track = series->second;
+  follow_clock(track);
+  track.newest_ms = std::max(track.newest_ms, newest_ms);
+  track.after_ms = track.evaluated_ms;
+  if (newest_ms <= track.evaluated_ms) return nullptr;
+  if (rule.has_limit()) {
+    track.delay_ms -= track.delay_ms / 4;
+    return series;
+  }
+  track.evaluated_ms = newest_ms;
+  track.fires_at = now_.running + millis(rule.for_ms);
+  if (ledger_.alert(rule.id, name).is(State::firing))
+    change(*series, State::resolved, now_.ms, newest_ms, "it reports again");
+  else
+    ledger_.remember_series(rule.id, name, newest_ms, now_.ms);
+  return nullptr;
+}
+
+// Of the rows that are older than the rule, only a series' newest one counts.
+int64_t Evaluation::first_counted_ms(const Track& track) const {
+  return std::max(now_.ms - rule.late_ms, is_first_ ? std::min(rule.created_ms, track.newest_ms) : kNoTime);
+}
+
+// Earlier rows change no state, but they show how long a value has lasted.
+int64_t Evaluation::first_needed_ms(const Series& series) const {
+  return std::max(series.second.after_ms + 1, first_counted_ms(series.second) - 2 * rule.for_ms);
+}
+
+void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values) {
+  Track& track = series.second;
+  const Alert& alert = ledger_.alert(rule.id, series.first);
+  if (alert.stamp != track.stamp) return;  // the next pass starts over
+  bool is_firing = alert.is(State::firing);
+  const int64_t first_needed = first_needed_ms(series), first_counted = first_counted_ms(track);
+  const double sign = rule.kind == RuleKind::above ? 1 : -1;
+  for (size_t row = 0; row < times.size(); ++row) {
+    const int64_t time = times[row];
+    if (time < first_needed) continue;
+    const bool has_value = !std::isnan(values[row]);  // another write may still add it to the newest row
+    track.evaluated_ms = std::max(track.evaluated_ms, has_value ? time : time - 1);
+    if (!has_value) continue;
+    track.value = values[row];
+    const int64_t delay = now_.ms - time - rule.every_ms;
+    track.delay_ms = std::max(track.delay_ms, is_first_ ? std::min(delay, kUsualBatchMillis) : delay);
+    const bool is_beyond = sign * track.value > sign * rule.limit;
+    if (!is_beyond || track.breach_ms == kNoTime) track.breach_ms = is_beyond ? time : kNoTime;
+    track.fires_at = kNever;
+    if (time < first_counted) continue;
+    const int64_t left = track.breach_ms + rule.for_ms - time;
+    if (is_firing ? sign * track.value <= sign * rule.clear.value_or(rule.limit) : is_beyond && left <= 0) {
+      is_firing = !is_firing;
+      change_by_value(series, is_firing ? State::firing : State::resolved, time);
+    } else if (is_beyond &&
+               !is_firing) {  // a sensor may report only changes, but the next batch may also be on its way
+      track.fires_at = now_.running + millis(left + 2 * track.delay_ms);
+    }
+  }
+}
+
+void Evaluation::change(Series& series, State state, int64_t time_ms, int64_t cause_ms, std::string text) {
+  Track& track = series.second;
+  Change made{.series = series.first, .state = state, .time_ms = time_ms, .text = std::move(text)};
+  if (rule.has_limit()) made.value = track.value;
+  ledger_.record(rule, std::move(made), cause_ms, track.evaluated_ms, now_.ms);
+  track.stamp = ledger_.alert(rule.id, series.first).stamp;
+}
+
+void Evaluation::change_by_value(Series& series, State state, int64_t time_ms) {
+  const Track& track = series.second;
+  std::string text = one_line(rule.column, 64) + " is " + number_text(track.value);
+  if (state == State::firing) {
+    text += std::string(", ") + name_of(rule.kind) + ' ' + number_text(rule.limit);
+    if (rule.for_ms > 0) text += " for " + span_text(rule.for_ms);
+  }
+  change(series, state, time_ms, state == State::firing ? track.breach_ms : time_ms, std::move(text));
+}
+
+void Evaluation::add_findings(std::span<const Condition> findings, std::span<const std::string> unknown_nodes) {
+  for (const Condition& finding : findings) {
+    const std::string level = tags_of(finding.series)["severity"];
+    if (level != "bad" && level != rule.level && rule.level != "note") continue;
+    Series* const series = track_of(finding.series);
+    if (series == nullptr) continue;
+    series->second.newest_ms = series->second.evaluated_ms = now_.ms;
+    if (now_.running >= series->second.fires_at && ledger_.alert(rule.id, finding.series).is(State::resolved))
+      change(*series, State::firing, now_.ms, now_.ms, finding.text);
+  }
+  for (const auto& [name, alert] : ledger_.alerts(rule.id)) {
+    if (alert.is(State::resolved) || name == kFailureSeries) continue;
+    const auto track = tracks_.find(name);
+    if (track == tracks_.end() ? now_.running < started_ + kFindingsSettle : track->second.newest_ms != kNoTime)
+      continue;
+    if (std::ranges::count(unknown_nodes, tags_of(name)["node"]) > 0) continue;
+    ledger_.record(rule,
+                   {.series = name, .state = State::resolved, .time_ms = now_.ms, .text = "the finding has ended"},
+                   now_.ms, now_.ms, now_.ms);
+  }
+}
+
+void Evaluation::fail(Error error) {
+  lacked_replicas_ |= error.code == Errc::unavailable;
+  if (outcome_) outcome_ = ringlet::fail(std::move(error));
+  failed_at_ = now_.running;
+}
+
+bool Evaluation::expire() {
+  // Writers that could not reach the ring either get some time to come back.
+  if (!outcome_ || now_.running < failed_at_ + millis(std::min(rule.for_ms, kUsualBatchMillis))) return false;
+  if (rule.kind == RuleKind::health) return false;
+  if (rule.kind == RuleKind::silent)
+    for (const auto& [name, alert] : ledger_.alerts(rule.id))
+      if (name != kFailureSeries && !alert.is(State::dismissed)) track_of(name);
+  size_t fired = 0;
+  for (Series& series : tracks_) {
+    Track& track = series.second;
+    const bool is_clock_catching_up = now_.ms < track.evaluated_ms && track.evaluated_ms <= now_.ms + kClockSkewMillis;
+    if (is_clock_catching_up && !rule.has_limit()) track.fires_at = now_.running + millis(rule.for_ms);
+    if (now_.running < track.fires_at) continue;
+    track.fires_at = kNever;
+    const Alert& alert = ledger_.alert(rule.id, series.first);
+    if (alert.stamp != track.stamp || alert.is(State::firing)) continue;
+    if (rule.has_limit() && track.breach_ms != kNoTime)
+      change_by_value(series, State::firing, track.breach_ms + rule.for_ms);
+    else if (!rule.has_limit() && alert.is(State::resolved))
+      change(series, State::firing, now_.ms, track.evaluated_ms, "no rows for " + span_text(rule.for_ms));
+    if (++fired == kWaitingMax) return true;
+  }
+  return false;
+}
+
+// One read may fail while a node goes down or the schema changes, so only the second failure is an alert.
+void Evaluation::report_failure() {
+  failures_ = outcome_ ? 0 : failures_ + 1;
+  status_.error = outcome_ ? "" : one_line(outcome_.error().detail, 300);
+  const bool was_fine = ledger_.alert(rule.id, kFailureSeries).is(State::resolved);
+  if (outcome_ ? was_fine : !was_fine || (failures_ < 2 && outcome_.error().code != Errc::invalid)) return;
+  ledger_.record(rule,
+                 {.series = std::string(kFailureSeries),
+                  .state = outcome_ ? State::resolved : State::firing,
+                  .time_ms = now_.ms,
+                  .text = outcome_ ? "the rule is evaluated again" : "the rule cannot be evaluated: " + status_.error},
+                 now_.ms, now_.ms, now_.ms);
+}
+
+void Evaluation::end() {
+  if (outcome_) {
+    room_ += std::erase_if(tracks_, [this](const Series& series) {
+      if (series.second.newest_ms != kNoTime) return false;
+      if (rule.kind == RuleKind::health) return true;
+      const Alert& alert = ledger_.alert(rule.id, series.first);
+      return rule.has_limit() ? series.second.fires_at == kNever && !alert.is(State::firing)
+                              : alert.is(State::dismissed);
+    });
+    status_.evaluated_ms = now_.ms;
+  }
+  status_.series = tracks_.size();
+  status_.pending = 0;
+  for (auto& [name, track] : tracks_) {
+    if (is_first_) track.delay_ms = 0;  // those rows were not late, but there before
+    if (rule.kind != RuleKind::silent && track.fires_at != kNever && track.fires_at > now_.running) ++status_.pending;
+  }
+  is_first_ = is_first_ && !outcome_;
+  if (outcome_ && std::exchange(lacked_replicas_, false) && rule.has_limit()) {  // rows may have been missed
+    room_ += std::exchange(tracks_, {}).size();
+    is_first_ = true;
+  }
+  if (is_full_ && outcome_)
+    outcome_ = invalid("it covers only " + grouped(tracks_.size()) +
+                       " of its series, because all rules together have too many: narrow them, or raise --memory");
+  report_failure();
+  ledger_.announce_muted(rule, now_.ms);
+  const bool is_crowded = ledger_.alerts(rule.id).size() > tracks_.size() + 100;
+  ledger_.forget_ended(rule, now_.ms - rule.late_ms - (is_crowded ? 0 : kEndedKeptMillis));
+}
+
+}  // namespace ringlet::alerts

@@ -1,0 +1,121 @@
+// Rows are written at ONE, which needs no majority, and read from as many replicas as respond.
+#include "core/features/alerts/history.h"
+
+#include "core/catalog/catalog.h"
+#include "core/node/own_tables.h"
+#include "core/replication/series/level_fallback.h"
+
+namespace ringlet::alerts {
+namespace {
+
+constexpr size_t kRowsAtOnce = 64, kSelectedColumns = 7;
+constexpr const char* kKeyspace = "ringlet_alerts";
+constexpr const char* kCreate =
+    "CREATE TABLE IF NOT EXISTS ringlet_alerts.history (rule text, time timestamp, key text, series text, state text, "
+    "value double, text text, muted boolean, PRIMARY KEY (rule, time, key)) WITH CLUSTERING ORDER BY (time DESC, key "
+    "ASC) "
+    "AND comment = 'Changes of the state of alerts' AND retention = {'max_bytes': '16M'}";
+
+bool has_table(const Node& node) { return node.catalog().schema()->table(kKeyspace, "history") != nullptr; }
+
+Bytes word_bytes(uint64_t word) {
+  Bytes bytes;
+  ByteWriter(bytes).big(word);
+  return bytes;
+}
+
+Task<Result<std::vector<Bytes>>> start_insert(Node& node, const Change& change) {
+  std::vector<Bytes> values{change.rule,
+                            word_bytes(static_cast<uint64_t>(change.time_ms)),
+                            change.key,
+                            change.series,
+                            name_of(change.state),
+                            change.text,
+                            Bytes(1, change.is_muted ? 1 : 0)};
+  if (change.value) values.push_back(word_bytes(std::bit_cast<uint64_t>(*change.value)));
+  return run_as_node(node,
+                     std::string("INSERT INTO ringlet_alerts.history (rule, time, key, series, state, text, muted") +
+                         (change.value ? ", value) VALUES (?, " : ") VALUES (") + "?, ?, ?, ?, ?, ?, ?)",
+                     std::move(values), Consistency::one);
+}
+
+Task<void> insert(Node& node, ChangeRef change, Status& outcome) {
+  if (const auto done = co_await start_insert(node, *change); !done) outcome = fail(done.error());
+}
+
+Task<Result<std::vector<Bytes>>> select(Node& node, std::string text, std::vector<Bytes> values,
+                                        LevelFallback& fallback) {
+  while (true) {
+    auto cells = co_await run_as_node(node, text, values, fallback.level);
+    if (cells || !LevelFallback::lacks_replicas(cells.error()) || !fallback.lower()) co_return cells;
+  }
+}
+
+// Users can write to the table too, so any cell may be empty.
+Change change_in(const std::string& rule, std::span<const Bytes> row) {
+  Change change{.key = row[1], .rule = rule, .series = row[2], .text = row[4], .is_muted = row[5] == "\1"};
+  if (row[0].size() == sizeof(int64_t)) change.time_ms = load_big<int64_t>(row[0].data());
+  if (row[6].size() == sizeof(double)) change.value = std::bit_cast<double>(load_big<uint64_t>(row[6].data()));
+  for (const State state : {State::resolved, State::dismissed})
+    if (row[3] == name_of(state)) change.state = state;
+  return change;
+}
+
+}  // namespace
+
+void NewestChanges::add(Change change) {
+  const int64_t time = change.time_ms;
+  if (time > needed_after_ms()) changes_.emplace(time, std::move(change));
+  if (changes_.size() > limit_) changes_.erase(std::prev(changes_.end()));
+}
+
+std::vector<Change> NewestChanges::take() {
+  std::vector<Change> all;
+  for (auto& [time, change] : changes_) all.push_back(std::move(change));
+  return all;
+}
+
+Task<Status> write_history(Node& node, Ledger& ledger) {
+  if (!has_table(node)) {
+    CO_TRY_STATUS(co_await ensure_own_keyspace(node, kKeyspace));
+    CO_TRY_STATUS(co_await run_as_node(node, kCreate));
+  }
+  Status outcome;
+  while (outcome && !ledger.queue(kHistoryQueue).waiting.empty()) {
+    std::vector<Queue::Place> places;
+    TaskGroup writes;
+    for (const auto& [place, entry] : ledger.queue(kHistoryQueue).waiting) {
+      places.push_back(place);
+      writes.spawn(insert(node, entry.change, outcome));
+      if (places.size() == kRowsAtOnce) break;
+    }
+    co_await writes.join();
+    if (outcome) ledger.mark_delivered(kHistoryQueue, places);
+    co_await Executor::current()->yield_if_due();
+  }
+  CO_TRY_STATUS(co_await ensure_own_keyspace(node, kKeyspace));
+  co_return outcome;
+}
+
+Task<Result<std::vector<Change>>> read_history(Node& node, std::string rule, size_t limit) {
+  NewestChanges newest(limit);
+  if (!has_table(node)) co_return newest.take();
+  LevelFallback fallback;
+  std::vector<Bytes> rules{rule};
+  if (rule.empty()) {
+    CO_TRY(rules, co_await select(node, "SELECT DISTINCT rule FROM ringlet_alerts.history LIMIT 5000", {}, fallback));
+  }
+  const std::string text =
+      "SELECT time, key, series, state, text, muted, value FROM ringlet_alerts.history WHERE rule = ? AND time > ? "
+      "LIMIT " +
+      std::to_string(limit);
+  for (const Bytes& name : rules) {
+    std::vector<Bytes> values{name, word_bytes(static_cast<uint64_t>(newest.needed_after_ms()))};
+    CO_TRY(const std::vector<Bytes> cells, co_await select(node, text, std::move(values), fallback));
+    for (size_t at = 0; at + kSelectedColumns <= cells.size(); at += kSelectedColumns)
+      newest.add(change_in(name, std::span(cells).subspan(at)));
+  }
+  co_return newest.take();
+}
+
+}  // namespace ringlet::alerts

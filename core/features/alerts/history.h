@@ -1,0 +1,27 @@
+// The history of alerts: the ordinary table ringlet_alerts.history, with a size limit.
+//
+// It is filled from a queue of the ledger, like a destination, so it catches up after a full disk. A duplicate overwrites its row.
+#pragma once
+
+#include "core/features/alerts/ledger.h"
+#include "core/node/node.h"
+
+namespace ringlet::alerts {
+
+// Keeps the newest of the changes that it is given.
+class NewestChanges {
+ public:
+  explicit NewestChanges(size_t limit) : limit_(limit) {}
+  void add(Change change);
+  int64_t needed_after_ms() const { return changes_.size() < limit_ ? kNoTime : changes_.rbegin()->first; }
+  std::vector<Change> take();  // newest first
+
+ private:
+  const size_t limit_;
+  std::multimap<int64_t, Change, std::greater<>> changes_;
+};
+
+Task<Status> write_history(Node& node, Ledger& ledger);  // also creates the table
+Task<Result<std::vector<Change>>> read_history(Node& node, std::string rule, size_t limit);
+
+}  // namespace ringlet::alerts

@@ -1,0 +1,104 @@
+// Ledger: all that alerts must remember, which is the state of each alert and the changes that wait for each destination. Pure.
+//
+// Always holds
+//   - ledgers can be merged in any order and any number of times. The later state of an alert wins, and the queues are united
+//   - a change leaves a queue only by being counted as delivered or dropped
+//   - each edit gets the next revision, so a page holds what was edited between two revisions. Pages go to the disk and to peers
+//   - a change has a lower revision than the state that it led to, so nobody knows the state without the change
+//
+// Page: version 1, then items to the end. An item is its kind, the ID of its rule or queue, and its fields (ledger.cc).
+#pragma once
+
+#include "core/env/clock.h"
+#include "core/features/alerts/status.h"
+
+namespace ringlet::alerts {
+
+struct Now {
+  Instant running;
+  int64_t ms = 0;  // by the wall clock
+};
+inline Now now_on(const Clock& clock) { return {clock.now(), clock.wall().raw / 1000}; }
+
+using ChangeRef = std::shared_ptr<const Change>;
+inline constexpr int64_t kNoTime = INT64_MIN / 2;
+inline constexpr Id kHistoryQueue = 0;
+inline constexpr size_t kWaitingMax = 1000, kHistoryWaitingMax = 5000, kPageItemsMax = 1000;
+
+struct Alert {
+  uint64_t stamp = 0, revision = 0;
+  int64_t row_ms = kNoTime;   // rows up to this time have been evaluated
+  bool is_announced = false;  // the last change that was not muted was to firing
+  ChangeRef last{};           // null: a silence rule only knows the series
+  bool is(State state) const { return (last ? last->state : State::resolved) == state; }
+};
+using AlertsBySeries = std::map<std::string, Alert, std::less<>>;
+
+struct Queue {
+  using Place = std::pair<uint64_t, Id>;  // a change's stamp, and the node that made it
+  struct Entry {
+    ChangeRef change{};
+    uint64_t revision = 0;
+  };
+  struct Progress {
+    uint64_t through = 0;  // a stamp
+    uint64_t delivered = 0, dropped = 0;
+  };
+  Progress total() const;
+
+  std::map<Place, Entry> waiting;
+  std::map<Id, Progress> progress;  // by the node that made the changes
+  uint64_t reported_drops = 0;
+  uint64_t revision = 0;  // of the last two
+};
+
+class Ledger {
+ public:
+  explicit Ledger(Id node) : node_(node) {}
+
+  // Forgets all other rules and destinations, and ignores them from now on. Returns whether any of these is new.
+  bool configure(const std::vector<Rule>& rules, const std::vector<Destination>& destinations);
+
+  const AlertsBySeries& alerts(Id rule) const;
+  const Alert& alert(Id rule, std::string_view series) const;  // a default one if there is none
+  const Queue& queue(Id id) const;
+  size_t alert_count() const { return alert_count_; }
+  size_t item_count() const;
+
+  // Completes the change and queues it. Its text is what follows the series. Equal causes give equal keys on all nodes.
+  void record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms);
+  void remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms);
+  void announce_muted(const Rule& rule, int64_t now_ms);
+  uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms);
+  void forget_ended(const Rule& rule, int64_t before_ms);
+  void mark_delivered(Id queue, std::span<const Queue::Place> places, uint64_t reported_drops = 0);
+
+  uint64_t revision() const { return revision_; }
+  struct Page {
+    Bytes bytes{};
+    uint64_t through = 0;
+  };
+  Page page_after(uint64_t revision) const;
+  Status merge(BytesView page);
+
+ private:
+  struct Item;
+  static void item_fields(Fields& f, Item& item);
+  uint64_t page_end(uint64_t after) const;
+  uint64_t next_stamp(int64_t now_ms);
+  void put(Id rule, const std::string& series, Alert alert);
+  void announce(const Rule& rule, Alert& alert);
+  void enqueue(Id id, Queue::Place place, const ChangeRef& change);
+  void remove(Queue& queue, Queue::Place place, uint64_t Queue::Progress::* count);
+  void merge_progress(Queue& queue, const Queue& other);
+
+  const Id node_;
+  uint64_t stamp_ = 0;  // the highest one seen; about the time in microseconds
+  uint64_t revision_ = 0;
+  size_t alert_count_ = 0;
+  std::map<Id, AlertsBySeries> rules_;
+  std::map<Id, Queue> queues_;
+  std::map<std::string, Id> queue_ids_;
+};
+
+}  // namespace ringlet::alerts

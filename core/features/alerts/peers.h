@@ -1,0 +1,80 @@
+// Peers: chooses the node that evaluates, and copies the ledger between the nodes. It needs no majority.
+//
+// Always holds
+//   - the evaluating node contacts all others regularly. A node that misses this asks everybody, and so has their ledgers when it takes over
+//   - among the nodes that reach each other, the one with the lowest ID takes over. A node that returns does not take the work back
+//   - each side of a partition evaluates. When two such nodes meet, the one with the higher ID stops
+// On shard 0's executor.
+#pragma once
+
+#include "core/catalog/ring.h"
+#include "core/features/alerts/evaluation.h"
+#include "core/node/node.h"
+
+namespace ringlet::alerts {
+
+// Both the request and the response, from format version 3 on.
+struct PeerMessage {
+  Id run = 0;  // of the sender's process, whose revisions these are
+  uint64_t after = 0, through = 0, revision = 0;
+  Bytes page{};
+  Id merged_run = 0;  // how much of the receiver's ledger the sender has
+  uint64_t merged = 0;
+  uint64_t catalog_version = 0;
+  bool is_evaluating = false, can_evaluate = false, wants_details = false;
+  std::vector<Condition> findings{};
+  Overview details{};  // only what the ledger lacks
+};
+Bytes encode(const PeerMessage& message);
+Result<PeerMessage> decode_peer_message(BytesView bytes);
+
+Id new_id(Env& env);  // never 0
+
+class Peers {
+ public:
+  static constexpr Duration kExchangeEvery = seconds(3);
+
+  Peers(Node& node, Ledger& ledger) : node_(node), ledger_(ledger) {}
+
+  bool is_evaluating() const { return is_evaluating_; }
+  std::string evaluator_address() const;
+  bool have_merged(uint64_t revision) const;                                       // all that respond
+  std::vector<Condition> findings(std::vector<std::string>& unknown_nodes) const;  // of the whole ring
+
+  Task<void> step();
+  Task<void> exchange_with_all();
+  Task<Overview> evaluator_details();
+  Bytes answer(const PeerRequest& request, const std::function<Overview()>& details);
+  void ask_for_everything();  // the ledger has ignored what belonged to rules that it did not know yet
+  void resign() { is_evaluating_ = false; }
+
+ private:
+  struct Peer {
+    PeerMessage last;  // without its page
+    uint64_t merged = 0;
+    Instant heard_at{INT64_MIN};
+    bool responds = false;
+  };
+  RingRef ring() const;
+  std::string address_of(const NodeId& id) const;
+  bool is_recent(const Peer& peer) const;
+  bool can_evaluate() const;
+  const NodeId* other_evaluator() const;
+  uint64_t acknowledged(const Peer& peer) const { return peer.last.merged_run == run_ ? peer.last.merged : 0; }
+  bool holds_ledger(const NodeId& id) const;
+  std::vector<Condition> own_findings(bool with_ring) const;
+  PeerMessage message_for(const NodeId& id);
+  bool take(const NodeId& id, BytesView bytes);
+  Task<void> exchange(NodeId id, Overview* details);
+
+  Node& node_;
+  Ledger& ledger_;
+  Id run_ = 0;
+  std::map<NodeId, Peer> peers_;
+  bool is_evaluating_ = false;
+  Instant first_step_ = kNever;
+  uint64_t missing_version_ = 0;  // of the catalog: a peer had it at `missing_since_`
+  Instant missing_since_{};
+};
+
+}  // namespace ringlet::alerts

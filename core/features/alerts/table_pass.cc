@@ -1,0 +1,287 @@
+// A series is named by its partition key without time buckets. Static columns only select series, because they can change or expire.
+#include "core/features/alerts/table_pass.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <list>
+
+#include "core/catalog/catalog.h"
+#include "core/data/keys.h"
+#include "core/data/row.h"
+#include "core/features/influxql/table_scan.h"
+#include "core/features/ingest/schema/layout.h"
+#include "core/replication/rules/node_info.h"
+#include "core/replication/series/level_fallback.h"
+
+namespace ringlet::alerts {
+namespace {
+
+constexpr size_t kPartitionsAtOnce = 256;
+constexpr Duration kReadTimeout = seconds(60);
+
+bool is_bucket(const Column& column) {
+  constexpr std::string_view kNames[] = {"bucket", "date", "day", "hour", "month", "week", "year"};
+  return column.type->kind == TypeKind::date || column.type->kind == TypeKind::timestamp ||
+         std::ranges::count(kNames, column.name) > 0 || column.name.ends_with("_bucket");
+}
+
+const Column* tag_column(const Table& table, const std::string& tag) {
+  for (const Column* column : {table.find(tag), table.find(tag + "::tag")})
+    if (column != nullptr && !column->type->is_multi_cell() &&
+        (column->kind == ColumnKind::partition_key || (column->kind == ColumnKind::static_ && !table.is_counter)))
+      return column;
+  return nullptr;
+}
+
+const Column* value_column(const Table& table, const std::string& name) {
+  for (const Column* column : {table.find(name), table.find(name + "::field")})
+    if (column != nullptr && column->kind == ColumnKind::regular) return column;
+  return nullptr;
+}
+
+bool can_have_limit(const Type& type) {
+  return series::kind_of(type) != series::Kind::bytes || type.kind == TypeKind::boolean ||
+         type.kind == TypeKind::decimal || type.kind == TypeKind::varint;
+}
+
+// A float goes through its text, or a reading of 0.1 would be above a limit of 0.1.
+double number_at(const Type& type, const series::Piece& piece, size_t field, size_t row) {
+  double number = NAN;
+  if (!piece.columns[field].has(row)) return number;
+  const series::Kind kind = series::kind_of(type);
+  if (kind != series::Kind::bytes && type.kind != TypeKind::float_)
+    return real_of(kind, piece.columns[field].values[row]);
+  const std::string text = influxql::text_of(type, piece, field, row);
+  if (type.kind == TypeKind::boolean && !text.empty()) return text == "true" ? 1 : 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+class Reader {
+ public:
+  Reader(const TablePass& pass, const Schema& schema, TableRef table)
+      : pass_(pass), layout_(std::move(table)), table_(*layout_.table) {
+    options_.replication_factor = replication_factor(schema.keyspace(table_.keyspace)->replication);
+    if (pass.node.is_alone()) fallback_.level = Consistency::one;
+    scan_.wants = series::Scan::Wants::summaries;
+    scan_.axis = {layout_.time->id};
+    scan_.windows.tick = series::Tick::millisecond;
+    scan_.times = {pass.now.ms, pass.now.ms};
+    scan_.now = Seconds{pass.now.ms / 1000};
+    scan_.fields = {{.column = layout_.time->id, .needs = series::kNeedsLast}};
+    scan_.ranges.emplace_back().static_row = false;
+    for (Evaluation* evaluation : pass.evaluations) add_watcher(*evaluation);
+  }
+
+  Task<Status> read() {
+    CO_TRY_STATUS(co_await run_scan());
+    order_partitions();
+    while (plan_batch()) CO_TRY_STATUS(co_await run_scan());
+    if (fallback_.level != Consistency::one || pass_.node.is_alone() || options_.replication_factor == 1)
+      co_return Status{};
+    co_return fail(Errc::unavailable, "too few replicas respond, so rows may be missing and silence is not detected");
+  }
+
+ private:
+  struct Watcher {
+    Evaluation* evaluation;
+    std::vector<std::pair<size_t, BytesView>> tags{};  // each with its index in tags_
+    std::vector<size_t> fields{};                      // the first one that has a value counts
+  };
+  struct Partition {
+    Bytes prefix{};
+    int64_t first_ms = INT64_MAX, newest_ms = 0;
+    std::vector<std::pair<const Watcher*, Evaluation::Series*>> readers{};
+  };
+
+  static size_t index_in(std::vector<const Column*>& columns, const Column* column) {
+    const auto index = static_cast<size_t>(std::ranges::find(columns, column) - columns.begin());
+    if (index == columns.size()) columns.push_back(column);
+    return index;
+  }
+
+  void add_watcher(Evaluation& evaluation) {
+    const Rule& rule = evaluation.rule;
+    Watcher& watcher = watchers_.emplace_back(&evaluation);
+    scan_.times.first = std::min(scan_.times.first, pass_.now.ms - rule.late_ms);
+    for (const auto& [tag, value] : rule.tags) {
+      const Column* const column = tag_column(table_, tag);
+      scan_.ranges[0].static_row |= column->kind == ColumnKind::static_;
+      watcher.tags.emplace_back(index_in(tags_, column), value);
+    }
+    if (!rule.has_limit()) return;
+    const Column* const column = value_column(table_, rule.column);
+    for (const Column* source : {layout_.sibling_of(*column), column})
+      if (source != nullptr) watcher.fields.push_back(index_in(fields_, source));
+  }
+
+  Task<Status> run_scan() {
+    const Clock& clock = pass_.node.env().clock;
+    const RequestContext context{.clock = clock,
+                                 .deadline = clock.now() + kReadTimeout,
+                                 .cancelled = &pass_.is_stopping,
+                                 .priority = Priority::background};
+    CO_TRY(const auto read, co_await read_series(pass_.node.coordinator(ShardId{0}), layout_.table, scan_, options_,
+                                                 &fallback_, context));
+    Status status;
+    while (status) {
+      const auto piece = co_await read->next();
+      if (!piece) status = fail(piece.error());
+      if (!piece || *piece == nullptr) break;
+      if (scan_.wants == series::Scan::Wants::points)
+        take_rows(**piece);
+      else
+        status = take_newest(**piece);
+      co_await pass_.pause();
+    }
+    co_await read->close();
+    co_return status;
+  }
+
+  std::string name_of(const std::vector<BytesView>& key) const {
+    Tags tags;
+    for (const Column& column : table_.partition_key) {
+      if (is_bucket(column)) continue;
+      const std::string text = influxql::text_of(*column.type, key[column.position]);
+      Tags more;
+      // Line protocol's keys are lists of tags. Text before the first tag would be lost, and series would merge.
+      if (column.name == "series" && text.find('=') < text.find(',')) more = tags_of(text);
+      if (more.empty() && (column.name != "series" || text != "-")) more[column.name] = text;
+      for (auto& [tag, value] : more) tags[tags.contains(tag) ? tag + "::tag" : tag] = std::move(value);
+    }
+    return series_name(tags);
+  }
+
+  std::string tag_value(const Column& column, const std::vector<BytesView>& key) const {
+    if (column.kind == ColumnKind::partition_key) return influxql::text_of(*column.type, key[column.position]);
+    if (static_row_.empty()) return {};
+    RowReader cells(static_row_);
+    for (CellView cell; cells.next(cell);)
+      if (cell.column == column.id && cell.live_at(scan_.now) && cell.at > table_.dropped_at(cell.column))
+        return influxql::text_of(*column.type, cell.value);
+    return {};
+  }
+
+  Status take_newest(const series::Piece& piece) {
+    if (piece.begins_partition) static_row_ = piece.static_row;
+    if (piece.summaries.empty() || piece.summaries[0].count == 0) return {};
+    TRY(const PartitionPrefix prefix, read_partition_prefix(piece.prefix));
+    const std::vector<BytesView> key = split_partition_key(table_, prefix.partition_key);
+    std::vector<std::string> values;
+    for (const Column* tag : tags_) values.push_back(tag_value(*tag, key));
+    Partition partition{.prefix = piece.prefix, .newest_ms = piece.summaries[0].last.time};
+    std::string name;
+    for (const Watcher& watcher : watchers_) {
+      bool matches = true;
+      for (const auto& [index, wanted] : watcher.tags) matches = matches && values[index] == wanted;
+      if (!matches) continue;
+      if (name.empty()) name = name_of(key);
+      if (auto* series = watcher.evaluation->see(name, partition.newest_ms))
+        partition.readers.emplace_back(&watcher, series);
+    }
+    if (!partition.readers.empty()) partitions_.push_back(std::move(partition));
+    return {};
+  }
+
+  // Partitions that need about the same times are read together, and the buckets of a series in their order.
+  void order_partitions() {
+    for (Partition& partition : partitions_) {
+      for (const auto& [watcher, series] : partition.readers)
+        partition.first_ms = std::min(partition.first_ms, watcher->evaluation->first_needed_ms(*series));
+      order_.emplace(std::pair(partition.first_ms, partition.newest_ms), &partition);
+    }
+    batch_end_ = order_.begin();
+    scan_.wants = series::Scan::Wants::points;
+    scan_.fields.clear();
+    for (const Column* field : fields_) scan_.fields.push_back({field->id});
+  }
+
+  bool plan_batch() {
+    current_ = batch_end_;
+    if (current_ == order_.end()) return false;
+    scan_.times.first = current_->second->first_ms;
+    const int64_t latest_first = scan_.times.first + 1000 + (pass_.now.ms - scan_.times.first) / 4;
+    scan_.ranges.clear();
+    do {
+      ReadRange& range = scan_.ranges.emplace_back();
+      range.first_prefix = batch_end_->second->prefix;
+      range.one_partition = true;
+      range.static_row = false;
+      range.reversed = layout_.time->descending;
+    } while (++batch_end_ != order_.end() && scan_.ranges.size() < kPartitionsAtOnce &&
+             batch_end_->second->first_ms <= latest_first);
+    return true;
+  }
+
+  void take_rows(const series::Piece& piece) {
+    while (current_ != batch_end_ && current_->second->prefix != piece.prefix) ++current_;
+    if (current_ == batch_end_) return;
+    for (const auto& [watcher, series] : current_->second->readers) {
+      values_.assign(piece.times.size(), NAN);
+      for (const size_t field : watcher->fields)
+        for (size_t row = 0; row < values_.size(); ++row)
+          if (std::isnan(values_[row])) values_[row] = number_at(*fields_[field]->type, piece, field, row);
+      watcher->evaluation->add_rows(*series, piece.times, values_);
+    }
+  }
+
+  using Order = std::multimap<std::pair<int64_t, int64_t>, const Partition*>;
+  const TablePass& pass_;
+  const ingest::Layout layout_;
+  const Table& table_;
+  SeriesReadOptions options_;
+  LevelFallback fallback_;
+  series::Scan scan_;
+  std::vector<const Column*> tags_, fields_;
+  std::vector<Watcher> watchers_;
+  std::list<Partition> partitions_;
+  Order order_;
+  Order::iterator current_, batch_end_;
+  Bytes static_row_;
+  std::vector<double> values_;
+};
+
+}  // namespace
+
+Status check_against(const Rule& rule, const Schema& schema) {
+  if (rule.kind == RuleKind::health) return {};
+  const std::string name = "the table " + one_line(rule.keyspace + '.' + rule.table, 100);
+  const TableRef table = schema.table(rule.keyspace, rule.table);
+  if (!table || table->is_virtual) return invalid(name + " does not exist");
+  const auto is_text = [](const Column& column) { return column.type->kind == TypeKind::text; };
+  if (!table->has_clustering() || ingest::Layout(table).time != table->clustering.data() ||
+      std::ranges::any_of(table->clustering, is_text))
+    return invalid(name +
+                   " does not have one series in each partition: its first clustering column must be a "
+                   "timestamp or a timeuuid, and no other may be text");
+  for (const auto& [tag, value] : rule.tags)
+    if (tag_column(*table, tag) == nullptr)
+      return invalid(name + " has no tag " + one_line(tag, 64) + ": name a partition key column or a static column");
+  const Column* const column = value_column(*table, rule.column);
+  if (rule.has_limit() && (column == nullptr || !can_have_limit(*column->type)))
+    return invalid(name + " has no numeric or boolean column " + one_line(rule.column, 64));
+  return {};
+}
+
+Task<void> read_table(TablePass pass) {
+  const SchemaRef schema = pass.node.catalog().schema();
+  std::erase_if(pass.evaluations, [&schema](Evaluation* evaluation) {
+    const Status fits = check_against(evaluation->rule, *schema);
+    if (!fits) evaluation->fail(fits.error());
+    return !fits;
+  });
+  if (pass.evaluations.empty()) co_return;
+  const Rule& any = pass.evaluations.front()->rule;
+  Reader reader(pass, *schema, schema->table(any.keyspace, any.table));
+  const Status read = co_await reader.read();
+  const bool is_clock_behind = pass.node.time().is_behind_data() || pass.now.ms < pass.node.info().built.raw / 1000;
+  for (Evaluation* evaluation : pass.evaluations) {
+    if (!read) evaluation->fail(read.error());
+    if (is_clock_behind && !evaluation->has_rows())
+      evaluation->fail(
+          fail(Errc::unavailable, "the node's clock is behind, so new rows may lie in its future").error());
+  }
+}
+
+}  // namespace ringlet::alerts

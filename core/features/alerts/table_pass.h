@@ -1,0 +1,24 @@
+// One pass over a table for all its rules that are due. It reads the time of each partition's newest row, and then the new rows of
+// those partitions that a limit applies to. So the cost follows the number of series and rows, and hardly that of rules.
+#pragma once
+
+#include <functional>
+
+#include "core/features/alerts/evaluation.h"
+#include "core/node/node.h"
+
+namespace ringlet::alerts {
+
+// Errc::invalid says why the rule does not fit its table.
+Status check_against(const Rule& rule, const Schema& schema);
+
+struct TablePass {
+  Node& node;
+  Now now;
+  std::vector<Evaluation*> evaluations;  // of one table, after their begin()
+  const std::atomic<bool>& is_stopping;
+  std::function<Task<void>()> pause;  // awaited after each piece of rows
+};
+Task<void> read_table(TablePass pass);  // errors go to the evaluations
+
+}  // namespace ringlet::alerts
