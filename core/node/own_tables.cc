@@ -1,0 +1,48 @@
+// The statements pass the query processor like those of a client.
+#include "core/node/own_tables.h"
+
+#include <algorithm>
+
+#include "core/catalog/catalog_retry.h"
+#include "core/node/node.h"
+#include "core/replication/rules/placement.h"
+
+namespace ringlet {
+
+Task<Result<std::vector<Bytes>>> run_as_node(Node& node, std::string statement, std::vector<Bytes> values,
+                                             Consistency level) {
+  ClientState client;
+  client.identity = {kNodeItself, "ringlet", {}};
+  const RequestContext context{.clock = node.env().clock, .deadline = node.env().clock.now() + seconds(5)};
+  QueryOptions options;
+  options.consistency = level;
+  options.own_record = true;
+  for (const Bytes& value : values) options.values.push_back({BoundValue::Kind::bytes, value});
+  CO_TRY(const QueryResult result, co_await node.processor(ShardId{0}).query(statement, options, client, context));
+  std::vector<Bytes> cells;
+  if (const auto* rows = std::get_if<RowsResult>(&result.body))
+    for (ByteReader in(rows->cells); !in.done();)
+      cells.emplace_back(in.bytes(static_cast<size_t>(std::max(in.big<int32_t>(), 0))));
+  co_return cells;
+}
+
+Task<Status> ensure_own_keyspace(Node& node, std::string keyspace) {
+  const RingRef ring = co_await node.catalog().ring();
+  const auto nodes = ring ? std::ranges::count(ring->nodes(), RingNode::State::normal, &RingNode::state) : 1;
+  const uint32_t factor = std::clamp(static_cast<uint32_t>(nodes), 1u, 3u);
+  CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
+    CatalogCommand command{schema.version, {}};
+    if (const KeyspaceRef existing = schema.keyspace(keyspace)) {
+      const ReplicationFactors factors = ReplicationFactors::of(existing->replication);
+      const bool is_changing = ring && std::ranges::any_of(ring->nodes(), &RingNode::is_moving);
+      if (is_changing || factors.by_data_center || factors.total == factor) return command;
+    }
+    command.changes.emplace_back(PutKeyspace{
+        keyspace,
+        {{"class", "org.apache.cassandra.locator.SimpleStrategy"}, {"replication_factor", std::to_string(factor)}}});
+    return command;
+  };
+  co_return co_await propose_with_retry(node.catalog(), std::move(plan));
+}
+
+}  // namespace ringlet
