@@ -14,7 +14,7 @@ namespace ringlet::cli {
 namespace {
 
 struct CompareCommand {
-  std::string table, columns;
+  std::string table, columns, site;
   CqlFlags here, there = {.host = "", .login = {}, .tls = {}};
   std::string name_there;
   uint32_t timeout_seconds = 30;
@@ -40,6 +40,7 @@ int run_compare(const CompareCommand& command) {
   for (const std::string& name : {options.here.name, options.there.name})
     if (!TableName::parse(name)) return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + name + "'");
   options.columns = split_list(command.columns);
+  options.site = command.site;
   options.quiet = command.json;
   options.silent_seconds_max = static_cast<int>(std::min<uint32_t>(command.timeout_seconds, INT32_MAX));
   auto here = target_of(command.here), there = target_of(command.there);
@@ -76,6 +77,10 @@ void add_compare(CommandLine& line) {
       ->add_option("--columns", &work->columns,
                    "comma-separated columns to compare in addition to the primary key (default: all)")
       ->type_name("COLUMN");
+  command
+      ->add_option("--site", &work->site,
+                   "compare with the rows that an uplink with this --site has sent to the other cluster")
+      ->type_name("NAME");
   command->add_option("--with-user", &work->there.login.user, "role for the other cluster")->type_name("NAME");
   command->add_option("--with-password-file", &work->there.login.password_file, "file containing that role's password")
       ->type_name("FILE");

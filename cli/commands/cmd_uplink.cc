@@ -27,7 +27,7 @@ using Given = std::optional<std::string>;  // for `set`, an empty value clears t
 struct UplinkWork {
   AdminOptions admin;
   std::string action = "status", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
-  Given columns, where, user, authority_file, certificate_file;
+  Given every, monthly_bytes, site, columns, where, user, authority_file, certificate_file;
   bool tls = false, no_tls = false, creates_tables = false, copies = false;
   bool creates_no_tables = false, is_append_only = false, is_not_append_only = false;
   uint32_t keep_days = 0;
@@ -77,6 +77,20 @@ Status add_credentials(const UplinkWork& work, Json& body) {
   return {};
 }
 
+Status add_fleet_options(const UplinkWork& work, Json& body) {
+  const auto add = [&body](const Given& text, const std::string& flag, const char* field,
+                           decltype(parse_rate)* parse) -> Status {
+    if (!text) return {};
+    const Result<uint64_t> number = text->empty() || *text == "0" ? Result<uint64_t>(0) : parse(*text);
+    if (!number) return fail(number.error().code, flag + ": " + number.error().detail);
+    body[field] = *number;
+    return {};
+  };
+  if (work.site) body["site"] = *work.site;
+  TRY_STATUS(add(work.every, "--every", "every_seconds", parse_seconds));
+  return add(work.monthly_bytes, "--monthly-bytes", "bytes_per_month", parse_rate);
+}
+
 // Only the settings that were given.
 Result<Json> settings_json(const UplinkWork& work) {
   Json body = Json::object(), filters = Json::object();
@@ -99,6 +113,7 @@ Result<Json> settings_json(const UplinkWork& work) {
   if (!work.rate.empty()) {
     TRY(body["bytes_per_second"], parse_rate(work.rate));
   }
+  TRY_STATUS(add_fleet_options(work, body));
   if (work.is_append_only || work.is_not_append_only) body["append_only"] = work.is_append_only;
   if (work.keep_days > 0) body["keep_seconds"] = uint64_t{work.keep_days} * 86400;
   return body;
@@ -219,6 +234,8 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
                           " --create-table` creates it");
     else if (result == "different")
       sentences.push_back(table + " differs on the target: " + text("detail"));
+    else if (table.ends_with('*'))
+      sentences.push_back(text("detail"));
     else
       sentences.push_back(table + (result == "created" ? " was created on the target" : " matches on the target"));
   }
@@ -231,6 +248,9 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
 void add_uplink_sentences(const Json& one, bool is_in_ring, std::vector<std::string>& sentences) {
   const std::string name = printable(one.at("name").get<std::string>());
   if (one.contains("trouble")) sentences.push_back(name + ": " + printable(one["trouble"].get<std::string>()));
+  if (const auto budget = one.value("bytes_per_month", uint64_t{0}); budget > 0)
+    sentences.push_back(name + " has used " + byte_size(one.value("month_bytes", uint64_t{0})) + " of " +
+                        byte_size(budget) + " this month");
   if (one.value("failing_rows", uint64_t{0}) > 0)
     sentences.push_back(name + ": `ringlet uplink check " + name +
                         "` shows whether the target lacks a table or column; the rows are sent once it has them. "
@@ -288,7 +308,8 @@ Status check(const UplinkWork& work) {
     return fail(Errc::config, "add requires --to HOST:PORT and --table KEYSPACE.TABLE");
   const bool has_destination = !(work.to + work.tables).empty() || work.columns || work.where;
   const bool has_new_setting = work.certificate_file || !work.consistency.empty() || work.no_tls ||
-                               work.is_append_only || work.is_not_append_only || work.creates_no_tables;
+                               work.is_append_only || work.is_not_append_only || work.creates_no_tables || work.every ||
+                               work.monthly_bytes || work.site;
   if (!is_new && work.action != "set" && (has_destination || has_new_setting))
     return fail(Errc::config, "an uplink's settings can only be given with add or set");
   if ((work.creates_tables || work.copies) && !is_new && work.action != "set" && work.action != "check")
@@ -340,7 +361,8 @@ void add_uplink(CommandLine& line) {
       ->type_name("HOST:PORT");
   command
       ->add_option("--table", &work->tables,
-                   "for add and set: comma-separated tables; use KS.T=KS2.T2 if the target table has a different name")
+                   "for add and set: comma-separated tables, or 'KS.*' for all present and future ones; use "
+                   "KS.T=KS2.T2 if the target table has a different name")
       ->type_name("KEYSPACE.TABLE");
   command
       ->add_option("--columns", &work->columns,
@@ -398,6 +420,19 @@ void add_uplink(CommandLine& line) {
       ->add_option("--rate", &work->rate,
                    "for add and set: limit on the bytes that each node sends per second; 0 for none")
       ->type_name("SIZE");
+  command
+      ->add_option("--every", &work->every,
+                   "for add and set: collect rows and send them at this interval, such as 10m; 0 sends at once")
+      ->type_name("DURATION");
+  command
+      ->add_option(
+          "--monthly-bytes", &work->monthly_bytes,
+          "for add and set: limit on the ring's traffic with the target per month, after which rows wait; 0 for none")
+      ->type_name("SIZE");
+  command
+      ->add_option("--site", &work->site,
+                   "for add and set: put a column `site` with this value first in the target's partition keys")
+      ->type_name("NAME");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet uplink add cloud --to db.example.com --to-tls --to-user gateway7 --to-password-file pw --table "

@@ -11,6 +11,7 @@
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"
+#include "core/features/uplink/route.h"
 #include "net/client/type_match.h"
 
 namespace ringlet::cli {
@@ -25,6 +26,8 @@ constexpr uint16_t kLocalQuorum = 6;
 struct Question {
   Table key;  // its columns of the key, with types and order
   std::string columns, where;
+  std::string partition_columns, where_partition;
+  std::string site;  // leads the partition key, and is not among the columns
   size_t key_columns() const { return key.partition_key.size() + key.clustering.size(); }
   const Column& key_column(size_t i) const {
     const size_t of_partition = key.partition_key.size();
@@ -50,24 +53,28 @@ Error of_other_cluster(Error error) {
   return error;
 }
 
-Result<Question> question_about(CqlClient& client, const ComparisonOptions& options) {
+Result<Question> question_about(CqlClient& client, const ComparisonOptions& options, const std::string& site) {
   const auto name = TableName::parse(options.here.name);
   TRY(const TableFacts facts, facts_of(client, *name));
   TRY(const CqlPrepared all, client.prepare("SELECT * FROM " + name->cql()));
   for (const std::string& wanted : options.columns)
     if (std::ranges::find(all.columns, wanted, &CqlColumn::name) == all.columns.end())
       return fail(Errc::invalid, options.here.name + " has no column " + wanted);
-  Question question;
+  Question question{.site = site};
+  if (!site.empty()) question.where = "site = " + to_literal(*native_type(TypeKind::text), site);
   std::vector<std::string> further;
   for (const CqlColumn& column : all.columns) {  // those of the key come first, in its order
     const auto fact = std::ranges::find(facts.columns, column.name, &TableColumn::name);
     const ColumnRole role = fact == facts.columns.end() ? ColumnRole::regular : fact->role;
-    const std::string quoted = quote_if_needed(column.name);
+    const std::string quoted = quote_if_needed(site.empty() ? column.name : name_beside_site(column.name));
     if (role == ColumnRole::partition_key || role == ColumnRole::clustering) {
       auto& of_key = role == ColumnRole::clustering ? question.key.clustering : question.key.partition_key;
       of_key.push_back({.name = column.name, .type = column.type, .descending = fact->is_descending});
       question.where += (question.where.empty() ? "" : " AND ") + quoted + " = ?";
       question.columns += (question.columns.empty() ? "" : ", ") + quoted;
+      if (role == ColumnRole::clustering) continue;
+      question.partition_columns = question.columns;
+      question.where_partition = question.where;
       continue;
     }
     if (!options.columns.empty() && std::ranges::find(options.columns, column.name) == options.columns.end()) continue;
@@ -83,11 +90,16 @@ using Row = std::vector<std::optional<Bytes>>;
 // The table in one of the clusters.
 class Side {
  public:
-  static Result<Side> open(const ComparedTable& table, const Question& question, int silent_seconds_max) {
-    TRY(CqlClient client, CqlClient::connect(table.target, silent_seconds_max));
+  static Result<Side> open(const ComparedTable& table, const Question& question, const ComparisonOptions& options) {
+    TRY(CqlClient client, CqlClient::connect(table.target, options.silent_seconds_max));
     Side side(std::move(client), question);
-    const std::string select = "SELECT " + question.columns + " FROM " + TableName::parse(table.name)->cql();
-    TRY(side.all_, side.client_.prepare(select));
+    const std::string from = " FROM " + TableName::parse(table.name)->cql(),
+                      select = "SELECT " + question.columns + from;
+    TRY(side.all_, side.client_.prepare(options.site.empty() ? select : select + " WHERE " + question.where_partition));
+    if (!options.site.empty()) {
+      TRY(side.partitions_, side.client_.prepare("SELECT DISTINCT " + question.partition_columns +
+                                                 (question.site.empty() ? "" : ", site") + from));
+    }
     TRY(side.one_, side.client_.prepare(select + " WHERE " + question.where + " LIMIT 1"));
     side.asked_.page_size = kPageRows;
     side.asked_.consistency = kLocalQuorum;
@@ -99,10 +111,30 @@ class Side {
   const Row& row() const { return page_.rows[at_]; }
   const Bytes& place() const { return place_; }  // as the order of places is that of rows
 
-  Status begin() { return go_on(); }
+  Status begin(const Row& partition) {  // none: the whole table
+    partition_ = partition;
+    page_ = {};
+    at_ = 0;
+    began_ = at_end_ = false;
+    return go_on();
+  }
   Status next() {
     ++at_;
     return go_on();
+  }
+
+  Status for_each_partition(const std::function<Status(const Row&)>& visit) {
+    CqlOptions asked = asked_;
+    for (asked.paging_state.reset();;) {
+      TRY(CqlRows keys, rows_of(client_.execute(partitions_.id, {}, asked)));
+      for (Row& key : keys.rows) {
+        if (!question_->site.empty() && (key.empty() || key.back() != question_->site)) continue;
+        key.resize(question_->key.partition_key.size());
+        TRY_STATUS(visit(key));
+      }
+      if (!keys.paging_state) return {};
+      asked.paging_state = std::move(keys.paging_state);
+    }
   }
 
   // The row of that key, or nothing.
@@ -124,7 +156,7 @@ class Side {
       }
       began_ = true;
       asked_.paging_state = std::move(page_.paging_state);
-      TRY(page_, rows_of(client_.execute(all_.id, {}, asked_)));
+      TRY(page_, rows_of(client_.execute(all_.id, partition_, asked_)));
       at_ = 0;
     }
     return find_place();
@@ -148,7 +180,8 @@ class Side {
 
   CqlClient client_;
   const Question* question_;
-  CqlPrepared all_, one_;
+  CqlPrepared all_, one_, partitions_;
+  Row partition_;
   CqlOptions asked_;
   CqlRows page_;
   size_t at_ = 0;
@@ -160,7 +193,11 @@ class Comparer {
  public:
   Comparer(const Question& question, Side& here, Side& there) : question_(question), here_(here), there_(there) {}
 
-  Result<Comparison> run(Progress& progress) {
+  // `only_if_missing`: a partition that has rows here was compared already.
+  Status merge(const Row& partition, bool only_if_missing, Progress& progress) {
+    TRY_STATUS(here_.begin(partition));
+    if (only_if_missing && !here_.at_end()) return {};
+    TRY_STATUS(there_.begin(partition));
     while (!here_.at_end() || !there_.at_end()) {
       const bool is_here = there_.at_end() || (!here_.at_end() && here_.place() <= there_.place());
       const bool is_there = here_.at_end() || (!there_.at_end() && there_.place() <= here_.place());
@@ -171,6 +208,17 @@ class Comparer {
       if (is_here) TRY_STATUS(here_.next());
       if (is_there) TRY_STATUS(there_.next());
       if (found_.rows % kPageRows == 0) progress.update(0, 0, found_.rows);
+    }
+    return {};
+  }
+
+  // A site in the key changes the tokens, so the two tables have their partitions in different orders.
+  Result<Comparison> run(bool has_site, Progress& progress) {
+    if (has_site) {
+      TRY_STATUS(here_.for_each_partition([&](const Row& key) { return merge(key, false, progress); }));
+      TRY_STATUS(there_.for_each_partition([&](const Row& key) { return merge(key, true, progress); }));
+    } else {
+      TRY_STATUS(merge({}, false, progress));
     }
     for (int look = 0; look < kLooks && !differing_.empty(); ++look) {
       if (look > 0) ::sleep(1);
@@ -236,17 +284,20 @@ class Comparer {
 Result<Comparison> compare_tables(const ComparisonOptions& options) {
   Progress progress("compare", options.quiet);
   TRY(CqlClient client, CqlClient::connect(options.here.target, options.silent_seconds_max));
-  TRY(const Question question, question_about(client, options));
-  TRY(Side here, Side::open(options.here, question, options.silent_seconds_max));
-  auto opened = Side::open(options.there, question, options.silent_seconds_max);
+  TRY(const Question question, question_about(client, options, ""));
+  TRY(const Question question_there, question_about(client, options, options.site));
+  TRY(Side here, Side::open(options.here, question, options));
+  auto opened = Side::open(options.there, question_there, options);
+  if (!opened && options.site.empty() && opened.error().detail.contains("FILTERING"))
+    return fail(
+        opened.error().code,
+        "the table has another primary key in the other cluster. If an uplink with --site fills it, add --site NAME");
   if (!opened) return fail(of_other_cluster(opened.error()));
   Side& there = *opened;
   for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)
     if (auto same = check_type_there(here.columns()[i].name, *here.columns()[i].type, *there.columns()[i].type); !same)
       return fail(Errc::invalid, same.error().detail);
-  TRY_STATUS(here.begin());
-  TRY_STATUS(there.begin());
-  Result<Comparison> found = Comparer(question, here, there).run(progress);
+  Result<Comparison> found = Comparer(question, here, there).run(!options.site.empty(), progress);
   progress.clear();
   if (found) found->seconds = progress.seconds();
   return found;

@@ -19,6 +19,7 @@ struct ComparedTable {
 struct ComparisonOptions {
   ComparedTable here, there;
   std::vector<std::string> columns;  // beside those of the key; none: all that the table has here
+  std::string site;  // there, only the partitions whose key begins with it; those are compared one by one
   bool quiet = false;
   int silent_seconds_max = 0;  // of either side; then Errc::timeout
 };

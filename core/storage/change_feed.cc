@@ -12,6 +12,18 @@ Task<Status> set_change_feed(Engine& engine, TableId table, ChangeFeed* feed) {
   co_return Status{};
 }
 
+Task<Result<std::shared_ptr<const Memtable>>> memtable_with(Engine& engine, TableId table, Sequence mutation) {
+  const auto lock = co_await engine.lock_table(table);
+  std::shared_ptr<const Memtable> found;
+  if (!lock && lock.error().code != Errc::not_found) co_return fail(lock.error());
+  if (!lock) co_return found;
+  const auto holds = [mutation](const Memtable& one) { return one.oldest() <= mutation && mutation <= one.newest(); };
+  if (holds(*lock->store()->active)) found = lock->store()->active;
+  for (const auto& frozen : lock->store()->frozen)
+    if (holds(*frozen)) found = frozen;
+  co_return found;
+}
+
 Status link_flushed_file(Disk& disk, const std::vector<std::string>& folders, const TableId& table, FileId id) {
   const std::string path = sstable_path(table, id);
   for (const std::string& folder : folders) {

@@ -17,7 +17,7 @@ class Memtable;
 class ChangeFeed {
  public:
   // `mutation`: its body (core/data/logged_mutation.h), gone after the call. `end`: of its record; none where the table is not logged.
-  // `memtable` only identifies the writes that will end up in one file.
+  // `memtable` has just taken it, and identifies the writes that will end up in one file.
   virtual void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) = 0;
   // A memtable becomes a file now. Returns the folders that shall have a second name for it, on the medium before the manifest hears of
   // the file. Where that fails the flush goes on, and no link is there.
@@ -36,6 +36,9 @@ class ChangeFeed {
 // From now on `feed` reads behind the writers of the table; null: nobody does. It outlives the engine, or is taken away before it goes.
 // Errc::not_found: there is no such table.
 Task<Status> set_change_feed(Engine& engine, TableId table, ChangeFeed* feed);
+
+// The table's memtable that holds the mutation. Null: it was flushed or discarded, or the table was dropped.
+Task<Result<std::shared_ptr<const Memtable>>> memtable_with(Engine& engine, TableId table, Sequence mutation);
 
 // Second names, or copies on a file system without hard links, in these folders, which are made where they are missing, on the medium when this returns. Blocks.
 Status link_flushed_file(Disk& disk, const std::vector<std::string>& folders, const TableId& table, FileId id);

@@ -62,7 +62,8 @@ Task<Result<Json>> uplinks_with_future_data(Node& node, const std::vector<TableR
   Json all = Json::array();
   for (const Uplinks::Line& line : lines) {
     Json tables = Json::array();
-    for (const UplinkTable& wanted : line.settings->tables) {
+    const std::vector<UplinkTable> forwarded = forwarded_tables(*line.settings, *node.catalog().schema());
+    for (const UplinkTable& wanted : forwarded) {
       const TableRef table = node.catalog().schema()->table(wanted.keyspace, wanted.table);
       const auto is_it = [&table](const TableRef& other) { return other->id == table->id; };
       if (!table || (among != nullptr && std::ranges::none_of(*among, is_it))) continue;

@@ -36,6 +36,8 @@ void add_counts(const UplinkReport& report, Json& json) {
   json["refused_rows"] = report.refused_rows;
   json["lost_rows"] = report.losses.rows;
   json["expired_rows"] = report.expired_rows;
+  json["month_bytes"] = report.month_bytes;
+  json["over_budget"] = report.is_over_budget;
   if (report.oldest.raw != INT64_MAX) json["waiting_since_ms"] = report.oldest.raw / 1000;
   if (report.losses.rows > 0) {
     json["lost_from_ms"] = report.losses.first.raw / 1000;
@@ -72,6 +74,9 @@ Json uplink_json(const Uplinks::Line& line) {
                {"adds_columns", settings.adds_columns},
                {"bytes_per_second", settings.bytes_per_second},
                {"missing_columns", Json::array()}};
+  json["every_seconds"] = settings.every_seconds;
+  json["bytes_per_month"] = settings.bytes_per_month;
+  json["site"] = settings.site;
   add_counts(line.report, json);
   if (settings.paused && line.report.trouble.empty()) json.erase("trouble");  // waiting is no stall then
   std::string advice;
@@ -200,6 +205,13 @@ Status read_settings(const Json& json, UplinkSettings& settings) {
   settings.keep_bytes = keep_bytes.value_or(settings.keep_bytes);
   settings.is_keep_bytes_explicit |= keep_bytes.has_value();
   settings.bytes_per_second = rate.value_or(settings.bytes_per_second);
+  TRY(const auto every, count_of(json, "every_seconds"));
+  TRY(const auto budget, count_of(json, "bytes_per_month"));
+  settings.every_seconds = every.value_or(settings.every_seconds);
+  settings.bytes_per_month = budget.value_or(settings.bytes_per_month);
+  if (json.contains("site")) {
+    TRY(settings.site, string_of(json, "site"));
+  }
   if (keep_seconds) settings.keep_seconds = static_cast<int64_t>(std::min<uint64_t>(*keep_seconds, INT32_MAX));
   return {};
 }
@@ -247,7 +259,7 @@ Task<Status> change_settings(Uplinks& uplinks, std::string name, const Json& jso
     TRY_STATUS(read_settings(json, settings));
     omitted.clear();  // the edit runs again after a conflict
     for (const UplinkTable& table : before)
-      if (std::ranges::count(settings.tables, table.name(), &UplinkTable::name) == 0) omitted.push_back(table.name());
+      if (!forwarding_of(settings, table.name())) omitted.push_back(table.name());
     return {};
   };
   CO_TRY_STATUS(co_await uplinks.change(name, edit));
@@ -320,8 +332,10 @@ void add_uplink_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
           .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
-                   "date`, `sending`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, `failing_rows`, "
-                   "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows`, `missing_columns` (each "
+                   "date`, `sending`, `collecting`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, "
+                   "`failing_rows`, "
+                   "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows`, `month_bytes`, "
+                   "`over_budget`, `missing_columns` (each "
                    "with `to_table`, `columns` and `statement`) and, after an error, "
                    "`trouble`. In a ring these are totals, and `nodes` has each node's own."),
       [&node](const Request&, const Identity& who) {
@@ -337,7 +351,8 @@ void add_uplink_requests(Routes& routes, Node& node) {
           .field("name", "string", "Name of the uplink. Required.")
           .field("to", "list of objects", "Nodes of the target, each with `host` and `port` (default: 9042).")
           .field("tables", "list of objects",
-                 "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`.")
+                 "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`. "
+                 "The table `*` means all present and future ones.")
           .field("user", "string", "Role for the target.")
           .field("password", "string", "Its password.")
           .field("tls", "boolean", "Use TLS.")
@@ -355,6 +370,9 @@ void add_uplink_requests(Routes& routes, Node& node) {
                  "Size limit of each node's backlog. Default: 1 GiB, or a quarter of the disk if that is less.")
           .field("keep_seconds", "integer", "Age limit of the backlog. Default: 10 days.")
           .field("bytes_per_second", "integer", "Limit on the send rate. Default: 0, no limit.")
+          .field("every_seconds", "integer", "Collect rows and send them at this interval. Default: 0, at once.")
+          .field("bytes_per_month", "integer", "Limit on the ring's traffic with the target. Default: 0, no limit.")
+          .field("site", "string", "Value of a column `site` that leads the target's partition keys.")
           .field("paused", "boolean", "Pause or resume the uplink.")
           .field("copy", "boolean", "Also send the rows that are already stored.")
           .field("change", "boolean", "Change the settings that the request contains, and keep the backlog.")

@@ -7,12 +7,23 @@
 
 namespace ringlet::client {
 
+// Replaces a wildcard in `name` with the table.
+static std::string with_table(std::string_view name, std::string_view table) {
+  return name.ends_with(kAllTables) ? std::string(name.substr(0, name.size() - 1)).append(table) : std::string(name);
+}
+
 // `tables`: a map from a table's name there to that of the one here which it flows to.
 static bool brings_back(const Type& type, BytesView tables, const UplinkSettings& settings) {
   const auto names = split_elements(type, tables);
-  for (size_t i = 0; names && i + 1 < names->size(); i += 2)
-    for (const UplinkTable& ours : settings.tables)
-      if ((*names)[i] == ours.name_there() && (*names)[i + 1] == ours.name()) return true;
+  for (size_t i = 0; names && i + 1 < names->size(); i += 2) {
+    const BytesView from = (*names)[i].value_or(""), to = (*names)[i + 1].value_or("");
+    for (const UplinkTable& ours : settings.tables) {
+      const std::string_view table = ours.is_wildcard() ? to.substr(to.find('.') + 1) : std::string_view(ours.table);
+      if (with_table(from, table) == with_table(ours.name_there(), table) &&
+          with_table(to, table) == with_table(ours.name(), table))
+        return true;
+    }
+  }
   return false;
 }
 

@@ -22,6 +22,7 @@ constexpr uint64_t kBrieflyPinnedSeconds = 60;  // for so long, a file whose row
 constexpr uint64_t kStoreBytes = 1u << 20;      // what a crash makes us send again at most,
 constexpr Duration kStoreEvery = seconds(300);  // or what came in so long
 constexpr Duration kStoreWaitingEvery = seconds(3600);  // how long files have waited
+constexpr Duration kMonthLookEvery = seconds(600);
 
 bool takes_everything(const UplinkRoute& route) { return route.where.empty() && route.columns.empty(); }
 
@@ -38,10 +39,18 @@ UplinkBacklog::UplinkBacklog(UplinkShard& here, std::shared_ptr<UplinkShared> sh
                              UplinkProgress progress)
     : here_(here),
       shared_(std::move(shared)),
+      settings_(std::move(settings)),
       progress_(std::move(progress)),
+      stored_resend_id_(progress_.resend_id),
       counted_at_(here.env.clock.now()),
+      metered_at_(counted_at_),
       keeper_(here.env.clock, PeriodicTask::kOnDemand, [this] { return look_after_files(); }) {
-  change(std::move(settings), true);
+  shared_->month_bytes += progress_.meter.bytes;
+  for (const UplinkTable& wanted : forwarded_tables(*settings_, *here_.catalog.schema())) lane_for(wanted.name());
+  for (const auto& [name, cursor] : progress_.cursors) lane_for(name);  // a wildcard's tables that were dropped
+  progress_.periods.clear();                                            // the ledgers have them
+  publish_holds();
+  keeper_.wake();
 }
 
 void UplinkBacklog::start() {
@@ -58,7 +67,8 @@ Task<void> UplinkBacklog::stop() {
 
 void UplinkBacklog::change(UplinkSettingsRef settings, bool replaces_sender) {
   const Instant now = here_.env.clock.now();
-  const bool was_paused = settings_ && settings_->paused;
+  const bool was_paused = settings_->paused;
+  follow_time();
   settings_ = std::move(settings);
   keeper_.wake();
   if (was_paused)
@@ -66,29 +76,17 @@ void UplinkBacklog::change(UplinkSettingsRef settings, bool replaces_sender) {
   if (!replaces_sender) return;
   ++rewinds_;
   reading_ = {};
-  std::vector<TableLane> before = std::exchange(tables_, {});
-  const size_t near_bytes = here_.near_bytes / settings_->tables.size();
-  for (const UplinkTable& wanted : settings_->tables) {
-    const auto known = std::ranges::find(before, wanted.name(), [](const TableLane& of) { return of->wanted.name(); });
-    if (known == before.end()) {
-      tables_.push_back(std::make_shared<OfTable>(wanted, UplinkLane(near_bytes, progress_.cursors[wanted.name()]),
-                                                  PeriodLedger(std::exchange(progress_.periods[wanted.name()], {}))));
-    } else {
-      tables_.push_back(*known);
-      before.erase(known);
-    }
-    OfTable& of = *tables_.back();
-    of.wanted = wanted;
-    of.filtered = nullptr;
-    of.progress_at = now;
-    of.lane.limit_near(near_bytes);
-    of.lane.rewind();
-    of.periods.void_pass();
+  std::vector<TableLane> omitted;
+  for (TableLane& of : std::exchange(tables_, {})) {
+    const std::optional<UplinkTable> wanted = forwarding_of(*settings_, of->wanted.name());
+    if (wanted) route_lane(*of, *wanted);
+    (wanted ? tables_ : omitted).push_back(std::move(of));
   }
-  progress_.periods.clear();  // the ledgers have them
+  for (const UplinkTable& wanted : forwarded_tables(*settings_, *here_.shard.schema)) lane_for(wanted.name());
+  share_memory();
   publish_holds();
   store_by(now);
-  for (const TableLane& gone : before) {
+  for (const TableLane& gone : omitted) {
     UplinkLosses owed = gone->lane.waiting();
     owed.add(gone->periods.waiting());
     count_loss(owed, gone->wanted.name() + " is no longer one of its tables");
@@ -107,8 +105,14 @@ void UplinkBacklog::rewind(OfTable& of) {
 
 UplinkBacklog::OfTable* UplinkBacklog::find(const Table& table) const {
   for (const TableLane& of : tables_)
-    if (of->wanted.table == table.name && of->wanted.keyspace == table.keyspace) return of.get();
+    if (of->wanted.table == table.name && of->wanted.keyspace == table.keyspace)
+      return !of->is_of_wildcard || of->filtered.get() == &table || fits_wildcard(table) ? of.get() : nullptr;
   return nullptr;
+}
+
+TableRef UplinkBacklog::definition_of(const OfTable& of) const {
+  TableRef table = here_.shard.schema->table(of.wanted.keyspace, of.wanted.table);
+  return table && of.is_of_wildcard && !fits_wildcard(*table) ? nullptr : table;
 }
 
 PlacementRef UplinkBacklog::placement_of(const OfTable& of) const {
@@ -124,8 +128,7 @@ void UplinkBacklog::wake_sender() const {
 
 void UplinkBacklog::add(const LeftFile& left) {
   const Instant now = here_.env.clock.now();
-  for (const TableLane& of : tables_) {
-    if (of->wanted.keyspace != left.keyspace || of->wanted.table != left.table) continue;
+  if (OfTable* const of = lane_for(left.keyspace + "." + left.table)) {
     WaitingFile file = left.file;
     if (file.owed.from.raw == INT64_MIN && file.owed.position == 0 && !file.has_static_rows &&
         takes_everything(of->wanted.route))
@@ -134,7 +137,7 @@ void UplinkBacklog::add(const LeftFile& left) {
     if (of->is_idle()) of->progress_at = now;
     of->lane.add(file, now);
     store_by(now);
-    return wake_sender();
+    wake_sender();
   }
 }
 
@@ -162,8 +165,13 @@ void UplinkBacklog::written(const TableRef& table, const Memtable* memtable, Byt
   rows.rows -= has_static_row && has_row ? 1 : 0;  // shown_rows.h
   const Instant now = here_.env.clock.now();
   if (of->is_idle()) of->progress_at = now;
-  of->lane.written({table, memtable, mutation, end, changes.token(), rows, now});
-  if (rows.rows > 0) wake_sender();
+  if (memtable->mutations() == 1)
+    if (const UplinkLosses lost = of->lane.forget_discarded(memtable, memtable->oldest()); lost.rows > 0)
+      count_emptied(*of, lost);
+  const bool collects = settings_->every_seconds > 0;
+  of->lane.written(
+      {table, memtable, mutation, end, changes.token(), rows, now, collects ? memtable->newest() : Sequence{0}});
+  if (rows.rows > 0 && !collects) wake_sender();
   unchecked_bytes_ += mutation.size();
   if (unchecked_bytes_ < kLookAfterBytes) return;
   unchecked_bytes_ = 0;
@@ -177,7 +185,7 @@ void UplinkBacklog::flushed(const TableRef& table, const Memtable* memtable, con
 }
 
 Instant UplinkBacklog::cover(const TableLane& table) {
-  const auto waits = [](const auto& one) { return one.second.has_spilled && !one.second.is_file(); };
+  const auto waits = [](const auto& one) { return one.second.needs_flush(); };
   if (keeper_.is_stopping() || std::ranges::none_of(table->lane.parts(), waits)) return kNever;
   if (here_.env.clock.now() >= table->cover_at) {
     table->cover_at = kNever;
@@ -191,13 +199,13 @@ Task<void> UplinkBacklog::flush_spilled(TableLane table) {
   const Instant began = here_.env.clock.now();
   std::map<TableId, std::vector<UplinkLane::Number>> spilled;
   for (const auto& [number, part] : table->lane.parts())
-    if (part.has_spilled && !part.is_file()) spilled[part.file.table].push_back(number);
+    if (part.needs_flush()) spilled[part.file.table].push_back(number);
   for (const auto& [id, numbers] : spilled) {
     const Status flushed = co_await here_.shard.engine.flush(id);
     if (!flushed && flushed.error().code != Errc::not_found) continue;
     for (const UplinkLane::Number number : numbers)
       if (const UplinkLane::Part* part = table->lane.part(number); part != nullptr && !part->is_file())
-        count_loss(table->lane.forget_spilled(number), table->wanted.name() + " was emptied or dropped");
+        count_emptied(*table, table->lane.forget_spilled(number));
   }
   table->cover_at = began + kCoverEvery;
   wake_sender();
@@ -233,6 +241,7 @@ bool UplinkBacklog::note_refused() {
 
 void UplinkBacklog::settle_file(OfTable& of, UplinkLane::Number part) {
   of.lane.settle_file(part);
+  store_by(here_.env.clock.now() + kStoreEvery);
   keeper_.wake();
 }
 
@@ -251,6 +260,10 @@ void UplinkBacklog::count_loss(const UplinkLosses& rows, const std::string& why)
   progress_.losses.add(rows);
   here_.env.log.warning(
       "uplink", settings_->name + " dropped " + counted(rows.rows, "row") + " from its queue without sending: " + why);
+}
+
+void UplinkBacklog::count_emptied(const OfTable& of, const UplinkLosses& rows) {
+  count_loss(rows, of.wanted.name() + " was emptied or dropped");
 }
 
 void UplinkBacklog::forget_losses() {
@@ -279,6 +292,8 @@ void UplinkBacklog::check_limits_now() {
 Task<void> UplinkBacklog::look_after_files() {
   const Clock& clock = here_.env.clock;
   count_waiting_time();
+  follow_time();
+  if (settings_->has_fleet_options()) keeper_.run_by(clock.now() + kMonthLookEvery);
   for (const TableLane& of : tables_)
     for (const WaitingFile& file : of->lane.take_unneeded()) discarded_.push_back(file);
   if (co_await make_room())
@@ -347,8 +362,9 @@ Task<Status> UplinkBacklog::read_owed(WaitingFile file, TableLane of, const Take
 }
 
 void UplinkBacklog::count_waiting_time() {
-  const int64_t elapsed = (here_.env.clock.now() - counted_at_).nanos / seconds(1).nanos;
+  int64_t elapsed = (here_.env.clock.now() - counted_at_).nanos / seconds(1).nanos;
   counted_at_ = counted_at_ + seconds(elapsed);
+  if (is_over_budget()) elapsed = 0;  // or the age limit would drop what the budget holds back
   for (const TableLane& of : tables_) of->periods.pass_time(static_cast<uint64_t>(elapsed));
   const auto before = std::exchange(progress_.waited_seconds, {});
   for (const FilePart& one : files()) {
@@ -480,7 +496,8 @@ Task<Status> UplinkBacklog::store() {
   for (const TableLane& of : tables_) progress_.cursors[of->wanted.name()] = of->lane.cursor();
   for (const FilePart& one : files()) progress_.files[one.file.key()] = one.table->lane.progress_of(one.number);
   for (const TableLane& of : tables_) progress_.periods[of->wanted.name()] = of->periods.stored();
-  unstored_bytes_ = 0;
+  const uint64_t resend_id = progress_.resend_id;
+  unstored_bytes_ = unstored_wire_bytes_ = 0;
   store_at_ = kNever;
   Bytes record = encode_progress(progress_, here_.catalog.format());
   progress_.periods.clear();
@@ -488,6 +505,7 @@ Task<Status> UplinkBacklog::store() {
   for (const auto& [key, owed] : progress_.files) listed.insert(key);
   const Status stored =
       co_await here_.local.set_setting(progress_setting(shared_->store, here_.shard.id), std::move(record));
+  if (stored) stored_resend_id_ = resend_id;
   if (stored)
     listed_ = std::move(listed);
   else
@@ -501,7 +519,9 @@ UplinkReport UplinkBacklog::report() const {
                       .refused_rows = progress_.refused_rows,
                       .losses = progress_.losses,
                       .expired_rows = progress_.expired_rows,
-                      .keep_bytes = shared_->keep_bytes};
+                      .keep_bytes = shared_->keep_bytes,
+                      .month_bytes = progress_.meter.bytes,
+                      .is_over_budget = is_over_budget()};
   for (const TableLane& of : tables_) {
     UplinkLosses waiting = of->lane.waiting();
     waiting.add(of->periods.waiting());
@@ -516,8 +536,8 @@ UplinkReport UplinkBacklog::report() const {
     if (waiting.rows == 0) continue;
     report.oldest = std::min(report.oldest, waiting.first);
     if (of->is_idle()) continue;  // its rows wait for columns
-    const auto idle = static_cast<uint64_t>((here_.env.clock.now() - of->progress_at).nanos / seconds(1).nanos);
-    report.stalled_seconds = std::max(report.stalled_seconds, idle);
+    const int64_t overdue = (here_.env.clock.now() - (of->progress_at + interval())).nanos / seconds(1).nanos;
+    if (overdue > 0) report.stalled_seconds = std::max(report.stalled_seconds, static_cast<uint64_t>(overdue));
   }
   return report;
 }
@@ -529,7 +549,7 @@ DutyStatus UplinkBacklog::duty_status(const OfTable& of) const {
     for (const auto state : {UplinkPeriod::State::due, UplinkPeriod::State::in_pass})
       status.spilled.add(of.periods.rows_in(state));
   for (const auto& [number, part] : of.lane.parts()) {
-    if (!part.has_spilled || part.stage >= UplinkLane::Stage::own_rows_sent) continue;
+    if (!part.has_spilled || part.is_held() || part.stage >= UplinkLane::Stage::own_rows_sent) continue;
     if (part.file.is_copy)
       status.is_copying = true;
     else

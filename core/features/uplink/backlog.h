@@ -46,16 +46,19 @@ struct UplinkShard {
 // What the shards of one uplink share.
 struct UplinkShared {
   UplinkShared(Env& env, std::string name)
-      : store(std::move(name)), receipts(env, uplink_folder(store) + "/receipts"), needed_from(env.shards.size()) {}
+      : store(std::move(name)),
+        receipts(env, uplink_folder(store) + "/receipts"),
+        needed_from(env.shards.size()),
+        phase(env.rng.stream("uplink rounds " + store)->below(INT64_MAX)) {}
   const std::string store;  // UplinkMark::store
   UplinkReceipts receipts;
-  std::atomic<uint64_t> keep_bytes{0}, file_bytes{0};
-  std::atomic<uint64_t> accepted_tables{
-      0};  // a bit for each table that has passed a check, or whose rows were accepted
+  std::atomic<uint64_t> keep_bytes{0}, file_bytes{0}, month_bytes{0};
+  std::atomic<uint64_t> accepted_tables{0};  // by entry: the table has passed a check, or its rows were accepted
   struct Needed {
     std::atomic<int64_t> timestamp{INT64_MAX};
   };
-  std::vector<std::array<Needed, kUplinkTablesMax>> needed_from;  // by shard and table: what max_age has to wait for
+  std::vector<std::array<Needed, kUplinkTablesMax>> needed_from;  // by shard and entry: what max_age has to wait for
+  const uint64_t phase;  // random; all shards begin their rounds together, so that a modem wakes once
 };
 
 using UplinkSettingsRef = std::shared_ptr<const UplinkSettings>;
@@ -73,6 +76,9 @@ class UplinkBacklog {
     uint64_t settled = 0;
     bool has_sent_own_rows = false;  // of the pass, so that the other replicas need not wait
     std::string alter_refusal{};     // why the target did not add the missing columns
+    size_t entry = 0;                // of the settings' tables
+    bool is_of_wildcard = false;
+    bool is_accepted = false;  // replaces its bit in UplinkShared::accepted_tables if it is of a wildcard
     bool is_idle() const { return lane.is_empty() && !periods.has_work(); }
   };
   using TableLane = std::shared_ptr<OfTable>;
@@ -92,9 +98,7 @@ class UplinkBacklog {
   const UplinkSettings& settings() const { return *settings_; }
   const std::vector<TableLane>& tables() const { return tables_; }
   OfTable* find(const Table& table) const;
-  TableRef definition_of(const OfTable& of) const {
-    return here_.shard.schema->table(of.wanted.keyspace, of.wanted.table);
-  }
+  TableRef definition_of(const OfTable& of) const;
   PlacementRef placement_of(const OfTable& of) const;  // null: this node sends all its rows by itself
 
   void start();  // the engine runs
@@ -121,6 +125,7 @@ class UplinkBacklog {
   void note_expired(const RowTimes& times);
   bool note_refused();  // true for the first one
   void settle_file(OfTable& of, UplinkLane::Number part);
+  void count_emptied(const OfTable& of, const UplinkLosses& rows);  // as lost, because their memtable was discarded
   void give_up_unreadable(OfTable& of, UplinkLane::Number part, const Error& error);
   void rewind(OfTable& of);  // what the sender has taken is void
 
@@ -133,6 +138,20 @@ class UplinkBacklog {
   Task<Status> review(TableLane of);  // counts the rows of periods that the table may have removed as lost
   void end_pass(OfTable& of);         // REQUIRES: a review has followed the last page
 
+  // --- tables, budget and restored targets (fleet/backlog_options.cc) --------------------------------------------------
+  void adopt(const Table& table);                              // gives it a lane if a wildcard covers it
+  uint64_t tables_version() const { return tables_version_; }  // changes with tables()
+  bool is_accepted(const OfTable& of) const;
+  void set_accepted(OfTable& of, bool is_accepted);
+  Duration interval() const { return seconds(static_cast<int64_t>(settings_->every_seconds)); }
+  void count_bytes(uint64_t bytes);  // on the wire; it also brings the month up to date
+  uint64_t budget() const;           // this node's share
+  bool is_over_budget() const { return shared_->month_bytes >= budget(); }
+  void remember_sent(OfTable& of, UplinkPeriod row, Token token);
+  uint64_t resend_id() const { return progress_.resend_id; }
+  void resend(uint64_t id, Duration ago);  // REQUIRES: the sender is replaced next
+  bool is_resend_stored() const { return stored_resend_id_ == progress_.resend_id; }
+
   UplinkReport report() const;
   DutyStatus duty_status(const OfTable& of) const;
   void forget_losses();
@@ -144,6 +163,11 @@ class UplinkBacklog {
     WaitingFile file;
     bool has_spilled;
   };
+  OfTable* lane_for(const std::string& name);  // makes it if it is missing; null: the uplink does not forward the table
+  void route_lane(OfTable& of, UplinkTable wanted);
+  void share_memory();
+  void forget_dropped_tables();
+  void follow_time();
   std::vector<FilePart> files() const;  // oldest first, copies last
   Task<void> flush_spilled(TableLane table);
   Task<void> look_after_files();
@@ -176,8 +200,8 @@ class UplinkBacklog {
   std::set<UplinkFileKey> listed_;      // in the stored record
   uint64_t sent_rows_ = 0, sent_bytes_ = 0, unstored_bytes_ = 0, unchecked_bytes_ = 0;
   uint64_t file_bytes_ = 0;  // this shard's part of UplinkShared::file_bytes
-  uint64_t rewinds_ = 0;
-  Instant store_at_ = kNever, counted_at_;
+  uint64_t rewinds_ = 0, tables_version_ = 0, unstored_wire_bytes_ = 0, stored_resend_id_;
+  Instant store_at_ = kNever, counted_at_, metered_at_;
   Instant short_since_ = kNever, full_since_ = kNever, gives_way_until_;  // of the disk
   PeriodicTask keeper_;
   TaskGroup flushes_;

@@ -97,22 +97,25 @@ bool UplinkBacklog::withhold(OfTable& of, UplinkPeriod row, Token token, bool is
   row.spans_shards = here_.shards.owner_of(token) != here_.shard.id;
   if (here_.env.clock.now() - counted_at_ >= seconds(1)) count_waiting_time();  // the row has not waited until now
   of.periods.withhold(row);
-  const auto index = static_cast<size_t>(
-      std::ranges::find(tables_, &of, [](const TableLane& one) { return one.get(); }) - tables_.begin());
-  std::atomic<int64_t>& published = shared_->needed_from.at(here_.shard.id.raw).at(index).timestamp;
+  std::atomic<int64_t>& published = shared_->needed_from.at(here_.shard.id.raw).at(of.entry).timestamp;
   if (row.rows.first.raw < published) published = of.periods.needed_from(Timestamp{published}).raw;
   return true;
 }
 
 void UplinkBacklog::publish_holds() {
   auto& published = shared_->needed_from.at(here_.shard.id.raw);
-  for (size_t i = 0; i < tables_.size() && i < published.size(); ++i) {
-    const OfTable& of = *tables_[i];
-    published[i].timestamp = of.periods.is_empty() ? INT64_MAX : of.periods.needed_from(of.lane.waiting().first).raw;
+  for (size_t entry = 0; entry < settings_->tables.size() && entry < published.size(); ++entry) {
+    int64_t oldest = INT64_MAX;  // the tables of a wildcard share one hold
+    for (const TableLane& of : tables_)
+      if (of->entry == entry && !of->periods.is_empty())
+        oldest = std::min(oldest, of->periods.needed_from(of->lane.waiting().first).raw);
+    published[entry].timestamp = oldest;
   }
 }
 
 void UplinkBacklog::add_periods_to(UplinkReport& report, const OfTable& of) const {
+  for (const UplinkPeriod& sent : of.periods.stored().sent)
+    report.newest_sent = std::max(report.newest_sent, sent.rows.last);
   // A period is owed even if all of its rows are counted as lost. Other nodes learn only from this flag that one waits for columns.
   report.is_checked = report.is_checked && of.periods.stored().all.empty();
   const std::vector<std::string>& missing = of.periods.stored().missing_columns;
@@ -127,6 +130,7 @@ void UplinkBacklog::add_periods_to(UplinkReport& report, const OfTable& of) cons
 
 // The next review may come too late to see a grace that is raised again soon.
 void UplinkBacklog::follow_schema() {
+  forget_dropped_tables();
   for (const TableLane& of : tables_) {
     const TableRef table = definition_of(*of);
     if (!table || !keeps_periods()) continue;

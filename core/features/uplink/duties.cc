@@ -50,6 +50,10 @@ bool Duties::is_active(const RingNode& node) const {
   return may_have_backlog(node) && (peer == peers_.end() || peer->second.is_active);
 }
 
+bool Duties::are_all_active() const {
+  return std::ranges::all_of(peers_, [](const auto& one) { return one.second.is_active; });
+}
+
 std::optional<NodeId> Duties::sender_of(const Placement& placement, Token token) const {
   for (const NodeIndex owner : placement.replicas_of(token).owners) {
     const RingNode& node = placement.ring().node(owner);

@@ -8,7 +8,8 @@
 
 namespace ringlet {
 
-static constexpr size_t kChangeBytes = 160;  // that a write takes besides its mutation
+static constexpr size_t kChangeBytes = 160;    // that a write takes besides its mutation
+static constexpr size_t kUnreadSlicesMax = 8;  // in a ring they wait for the rounds of the other replicas
 
 std::map<UplinkLane::Number, UplinkLane::Part>::iterator UplinkLane::part_of(const Memtable* memtable) {
   MUST(memtable != nullptr);
@@ -22,16 +23,31 @@ UplinkLane::Part* UplinkLane::part(Number number) {
   return found == parts_.end() ? nullptr : &found->second;
 }
 
+UplinkLosses UplinkLane::forget_discarded(const Memtable* memtable, Sequence oldest) {
+  UplinkLosses lost;
+  for (auto at = part_of(memtable); at != parts_.end(); at = part_of(memtable)) {
+    const Sequence first = at->second.first_collected;
+    if (first.raw == 0 || first >= oldest) break;
+    lost.add(forget_spilled(at->first));
+  }
+  return lost;
+}
+
 void UplinkLane::written(const Write& write) {
   if (write.end != LogPosition{} && write.end <= replayed_) return;
   const LogPosition before = std::exchange(newest_, std::max(newest_, write.end));
   if (write.rows.rows == 0) return;
   auto at = part_of(write.memtable);
-  if (at == parts_.end()) at = parts_.emplace(++last_number_, Part{.memtable = write.memtable}).first;
+  const bool collects = write.collected.raw != 0;
+  if (at == parts_.end() || at->second.is_slice() || at->second.is_held() != collects) {
+    Part next{
+        .memtable = write.memtable, .first_collected = write.collected, .held_since = collects ? write.at : kNever};
+    at = parts_.emplace(++last_number_, std::move(next)).first;
+  }
   Part& part = at->second;
   part.file.table = write.table->id;
   const size_t bytes = write.mutation.size() + kChangeBytes;
-  if (!part.has_spilled && near_bytes_ + bytes <= near_bytes_max_) {
+  if (!collects && !part.has_spilled && near_bytes_ + bytes <= near_bytes_max_) {
     near_bytes_ += bytes;
     ++part.in_near;
     near_.emplace(++last_number_,
@@ -44,12 +60,56 @@ void UplinkLane::written(const Write& write) {
 }
 
 bool UplinkLane::begin_flush(const Memtable* memtable) {
-  const auto at = part_of(memtable);
+  auto at = part_of(memtable);
+  if (at == parts_.end() && links_every_flush_) at = parts_.emplace(++last_number_, Part{.memtable = memtable}).first;
   if (at != parts_.end()) at->second.is_flushing = true;
   return at != parts_.end();
 }
 
+// The merged part has a new number, which voids the rows that were read from the slices. It is held unless one of them was due.
+void UplinkLane::merge_parts_of(const Memtable* memtable) {
+  const auto is_of_it = [memtable](const auto& one) { return one.second.memtable == memtable; };
+  const auto last = part_of(memtable);
+  if (last == parts_.end() || (last->second.first_collected.raw == 0 && std::ranges::count_if(parts_, is_of_it) == 1))
+    return;
+  Part merged{.memtable = memtable};
+  bool is_due = false;
+  for (const auto& [number, part] : parts_) {
+    if (part.memtable != memtable) continue;
+    merged.file.owed.rows.add(part.file.owed.rows);
+    merged.in_near += part.in_near;
+    merged.has_spilled |= part.has_spilled;
+    merged.held_since = std::min(merged.held_since, part.held_since);
+    is_due |= part.has_spilled && !part.is_held();
+  }
+  if (is_due) merged.held_since = kNever;
+  ++last_number_;
+  for (auto& [number, change] : near_)
+    if (parts_.at(change.part).memtable == memtable) change.part = last_number_;
+  std::erase_if(parts_, is_of_it);
+  parts_.emplace(last_number_, std::move(merged));
+}
+
+// During an outage the writes go on collecting in one part, because each slice costs a pass over its memtable.
+bool UplinkLane::release(Instant now) {
+  size_t unread = 0;
+  bool is_behind = false, are_all_released = true;
+  for (auto& [number, part] : parts_) {
+    if (part.is_slice() && part.has_spilled && part.stage != Stage::all_read)
+      is_behind |= part.stage == Stage::waiting || ++unread >= kUnreadSlicesMax;
+    if (!part.is_held()) continue;
+    if (is_behind && !part.is_file()) {
+      are_all_released = false;
+      continue;
+    }
+    part.held_since = kNever;
+    if (!part.is_file()) part.flushed_at = now;
+  }
+  return are_all_released;
+}
+
 bool UplinkLane::flushed(const Memtable* memtable, const WaitingFile& file, Instant now) {
+  merge_parts_of(memtable);
   const auto at = part_of(memtable);
   if (at == parts_.end()) return false;
   Part& part = at->second;
@@ -102,9 +162,10 @@ void UplinkLane::keep_link_for(Number change) {
 
 void UplinkLane::settle_file(Number number) {
   Part& part = parts_.at(number);
-  MUST(part.is_file());
+  MUST(part.is_readable());
   part.has_spilled = false;
   part.file.owed = {.from = Timestamp{INT64_MAX}};
+  if (part.is_slice() && !part.is_flushing) parts_.erase(number);
 }
 
 void UplinkLane::rewind() {
@@ -112,6 +173,7 @@ void UplinkLane::rewind() {
   for (auto& [number, part] : parts_) {
     part.stage = Stage::waiting;
     part.kept_from = UINT64_MAX;
+    part.own_cursor = part.read_cursor = {};
     part.own_position = part.read_position = part.file.owed.position;
     part.file.owed.is_counted = false;
   }
@@ -189,6 +251,11 @@ uint64_t UplinkLane::waiting_bytes() const {
   uint64_t bytes = near_bytes_ - near_.size() * kChangeBytes;
   for (const auto& [number, part] : parts_) bytes += part.has_spilled ? part.file.bytes : 0;
   return bytes;
+}
+
+bool UplinkLane::has_due_rows() const {
+  const auto is_due = [](const auto& one) { return one.second.has_spilled && !one.second.is_held(); };
+  return !near_.empty() || std::ranges::any_of(parts_, is_due);
 }
 
 bool UplinkLane::is_empty() const {

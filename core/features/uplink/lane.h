@@ -5,6 +5,9 @@
 //
 // A write that does not fit into near spills: from then on its part is sent from the sstable, and later writes to that memtable spill too.
 //
+// An uplink with an interval collects instead: its writes spill into a held part. Each round releases that part as a slice, which is read
+// from the memtable, in partition order and without a flush. A flush merges the memtable's parts into one.
+//
 // Always holds
 //   - each write since the uplink was added is settled, given up, in near, or in a part that has spilled
 //   - a part with writes in near keeps its file, which is all that a crash leaves of them
@@ -46,6 +49,7 @@ class UplinkLane {
     Token token;
     UplinkLosses rows;  // those that the uplink takes
     Instant at;
+    Sequence collected{0};  // its number in the memtable, if it is to wait for the next round
   };
   struct Change {
     TableRef table;
@@ -68,12 +72,19 @@ class UplinkLane {
     bool has_spilled = false, is_flushing = false;
     bool needs_link = false;  // even if all of its writes are settled
     LogPosition before;       // the cursor up to the first spilled write
-    Instant flushed_at;
+    Instant flushed_at;       // or released, if it is a slice
     Stage stage = Stage::waiting;
     uint64_t own_position = 0, read_position = 0;  // where the first and the second reading continue
     uint64_t kept_from = UINT64_MAX;  // the first row that waits here for columns, because the table has removed it
     bool takes_space = false;         // its table no longer uses the file
-    UplinkLosses owed() const;        // of the spilled writes
+    Sequence first_collected{0};      // 0: its writes were not collected, or it is a file
+    Instant held_since = kNever;
+    TableCursor own_cursor{}, read_cursor{};  // of a slice, for its two readings
+    bool is_held() const { return held_since != kNever; }
+    bool is_slice() const { return first_collected.raw != 0 && !is_held(); }
+    bool is_readable() const { return has_spilled && !is_held() && (is_file() || is_slice()); }
+    bool needs_flush() const { return has_spilled && !is_file() && first_collected.raw == 0; }
+    UplinkLosses owed() const;  // of the spilled writes
     bool is_file() const { return memtable == nullptr; }
     bool is_unneeded() const { return is_file() && !has_spilled && in_near == 0; }
   };
@@ -82,8 +93,12 @@ class UplinkLane {
   UplinkLane(size_t near_bytes_max, LogPosition cursor)
       : near_bytes_max_(near_bytes_max), newest_(cursor), replayed_(cursor) {}
   void limit_near(size_t bytes) { near_bytes_max_ = bytes; }
+  // From now on every flush is linked until the record is stored, which may have to say something about writes that are settled.
+  void link_every_flush() { links_every_flush_ = true; }
 
   // --- what happens to the table (core/storage/change_feed.h) ---------------------------------------------------------
+  // Returns the collected rows of a discarded memtable whose address a new one has, which begins with the mutation `oldest`.
+  UplinkLosses forget_discarded(const Memtable* memtable, Sequence oldest);
   void written(const Write& write);
   bool begin_flush(const Memtable* memtable);  // false: nothing of the memtable is owed, so its file needs no link
   bool flushed(const Memtable* memtable, const WaitingFile& file, Instant now);  // the same
@@ -97,6 +112,7 @@ class UplinkLane {
   void settle_near(Number change, uint64_t rows, uint64_t uncounted = 0);
   // Call it before settling a write for which a period is not stored yet. A flush ends the write's replay, so its file is linked until then.
   void keep_link_for(Number change);
+  bool release(Instant now);                 // the held parts; false: some have to wait for earlier slices
   void settle_file(Number part);             // all of its spilled rows
   void rewind();                             // a new sender starts with what is not settled
   UplinkLosses give_up(Number part);         // returns its rows, those in near included
@@ -108,15 +124,18 @@ class UplinkLane {
   UplinkLosses waiting() const;
   uint64_t waiting_bytes() const;
   bool is_empty() const;
+  bool has_due_rows() const;  // that are not held
 
  private:
   std::map<Number, Part>::iterator part_of(const Memtable* memtable);
   std::map<Number, Change>::iterator erase(std::map<Number, Change>::iterator change);
+  void merge_parts_of(const Memtable* memtable);
 
   size_t near_bytes_max_, near_bytes_ = 0;
   std::map<Number, Change> near_;
   std::map<Number, Part> parts_;
   Number last_number_ = 0;
+  bool links_every_flush_ = false;
   LogPosition newest_;
   const LogPosition replayed_;
 };

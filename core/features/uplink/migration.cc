@@ -7,7 +7,7 @@ namespace ringlet {
 namespace {
 
 std::set<std::string> destination_of(const UplinkSettings& settings) {
-  std::set<std::string> parts{settings.tls ? "tls" : "plain"};
+  std::set<std::string> parts{settings.tls ? "tls" : "plain", "site " + settings.site};
   for (const UplinkHost& host : settings.to) parts.insert("to " + host.host + " " + std::to_string(host.port));
   for (const UplinkTable& table : settings.tables) {
     parts.insert("table " + table.name() + "=" + table.name_there() + " " + table.route.where);

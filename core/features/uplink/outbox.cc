@@ -23,7 +23,7 @@ constexpr uint8_t kUnansweredMax = 3;  // connections that broke with only this 
 constexpr size_t kEvidenceBytesMax = 64u << 10;
 constexpr Duration kEvidenceAge =
     seconds(3600);  // an older row may have been deleted on the target, and its tombstone purged
-constexpr Duration kBackoffLeast = seconds(1), kBackoffMost = seconds(60);
+constexpr Duration kBackoffLeast = seconds(1);
 
 bool breaks_connections(const UplinkRow& row) { return row.unanswered >= kUnansweredMax; }
 
@@ -83,12 +83,15 @@ void Outbox::Room::use(const UplinkRow& row) {
   bytes -= std::min(bytes, row.bytes);
 }
 
-Outbox::Outbox(size_t tables)
-    : rows_max_(std::max(kWindowRowsLeast, kWindowRowsMost / tables)),
-      bytes_max_(std::max(kWindowBytesLeast, kWindowBytesMost / tables)),
-      window_bytes_(kWindowBytesLeast),
-      rows_at_once_(rows_max_),
-      backoff_(kBackoffLeast) {}
+Outbox::Outbox(size_t tables) : window_bytes_(kWindowBytesLeast), backoff_(kBackoffLeast) { share_among(tables); }
+
+void Outbox::share_among(size_t tables) {
+  const bool is_unrestrained = rows_at_once_ >= rows_max_;
+  rows_max_ = std::max(kWindowRowsLeast, kWindowRowsMost / tables);
+  bytes_max_ = std::max(kWindowBytesLeast, kWindowBytesMost / tables);
+  window_bytes_ = std::min(window_bytes_, bytes_max_);
+  if (is_unrestrained) rows_at_once_ = rows_max_;
+}
 
 Outbox::Room Outbox::room() const {
   Room fresh{rows_max_, window_bytes_}, failed{kFailedRowsMax, bytes_max_};
@@ -292,7 +295,7 @@ void Outbox::adapt(const Tally& tally, Instant now) {
     retry_at_ = now;
   } else if (tally.has_retried || !tally.had_failed_rows) {
     retry_at_ = now + backoff_;
-    backoff_ = std::min(kBackoffMost, Duration{backoff_.nanos * 2});
+    backoff_ = std::min(backoff_most_, Duration{backoff_.nanos * 2});
   }
 }
 

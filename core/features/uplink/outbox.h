@@ -33,8 +33,8 @@ Blame blame_for(const Error& rejection);
 
 struct UplinkRow {
   std::vector<cassandra::Statement> statements;
-  TableRef table;  // there
-  Bytes partition_key;
+  TableRef table;       // there
+  Bytes partition_key;  // there
   Token token;
   RowTimes times;
   uint64_t hash = 0;
@@ -85,6 +85,7 @@ class Outbox {
   };
 
   explicit Outbox(size_t tables);  // so many outboxes share the memory
+  void share_among(size_t tables);
 
   struct Room {
     size_t rows = 0, bytes = 0;
@@ -98,6 +99,7 @@ class Outbox {
   Selection select(Instant now) const;  // what is due
   Instant retry_at() const { return failed_rows() == 0 ? kNever : retry_at_; }
   void retry_now();
+  void allow_backoff(Duration most) { backoff_most_ = most; }  // instead of 60 s
   Exchange prepare(const Selection& selection, Instant now, Seconds wall) const;
   // `link`: how the connection fared while the exchange was sent.
   Outcome settle(const Exchange& exchange, const Status& link, Instant now);
@@ -118,11 +120,11 @@ class Outbox {
   void note_unanswered(const Exchange& exchange, const Error& error, Tally& tally);
   void adapt(const Tally& tally, Instant now);
 
-  const size_t rows_max_, bytes_max_;
+  size_t rows_max_ = 0, bytes_max_ = 0;
   std::vector<UplinkRow> rows_;
-  size_t window_bytes_, rows_at_once_, batch_statements_ = kUplinkBatchStatementsMax;
+  size_t window_bytes_, rows_at_once_ = 0, batch_statements_ = kUplinkBatchStatementsMax;
   Instant retry_at_;
-  Duration backoff_;
+  Duration backoff_, backoff_most_ = seconds(60);
   bool is_recovering_ = false, is_passing_ = false;
   std::optional<UplinkRow> accepted_;
   Instant accepted_at_;

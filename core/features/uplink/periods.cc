@@ -132,7 +132,9 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
     const Timestamp removed =
         removed_through(std::exchange(stored_.removal_mark, facts.removal_mark), facts.removal_mark);
     stored_.doubted_through = std::max(stored_.doubted_through, std::min(owed.last, removed));
+    doubt_sent(removed);
   }
+  if (facts.has_lost_rows || facts.truncated_through > stored_.truncated_through) doubt_sent(Timestamp{INT64_MAX});
   if (owed.first > owed.last) {
     stored_.doubted_through = kNoTimestamp;
     stored_.grace_seconds = UINT64_MAX;
@@ -150,6 +152,7 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
   };
   const Seconds gc_before{
       stored_.grace_seconds > UINT32_MAX ? INT64_MIN : facts.now.raw - static_cast<int64_t>(stored_.grace_seconds)};
+  for (UplinkPeriod& period : stored_.sent) period.is_doubted |= period.deleted <= gc_before;
   Losses losses;
   for (UplinkPeriod& period : stored_.all) {
     const Timestamp first = period.rows.first;

@@ -21,6 +21,8 @@ namespace ringlet {
 inline constexpr size_t kUplinkPeriodsMax = 128;
 inline constexpr uint64_t kMissingColumnsHoldSeconds = 86400;  // for so long, max_age waits for the target's columns
 
+inline constexpr uint64_t kSentHistorySeconds = uint64_t{90} * 86400;  // older acknowledgements share one period
+
 UplinkPeriod period_of_row(const TableId& table, const RowTimes& times, bool counts);
 
 // Sorts the rows of a file into short periods, so that a retention horizon within the file makes only the older ones count as lost.
@@ -72,6 +74,12 @@ class PeriodLedger {
   uint64_t pass_number() const { return pass_number_; }
   void void_pass() { ++pass_number_; }
 
+  // --- what was sent, for a target that is restored (fleet/sent_history.cc) ---------------------------------------------
+  void note_sent(UplinkPeriod rows, size_t periods_max);
+  void age_sent(uint64_t seconds);
+  // Owes again what was acknowledged within so many seconds. Returns the rows among them that the table may have removed.
+  UplinkLosses owe_again(uint64_t seconds);
+
   bool has(UplinkPeriod::State state) const;
   std::vector<UplinkPeriod> in_state(UplinkPeriod::State state) const;
   UplinkLosses rows_in(UplinkPeriod::State state) const;
@@ -83,6 +91,7 @@ class PeriodLedger {
 
  private:
   void merge_closest();
+  void doubt_sent(Timestamp through);
   void cover_lowered_timestamps(Seconds now);
 
   UplinkPeriods stored_;

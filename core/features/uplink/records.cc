@@ -9,9 +9,12 @@
 //   time, vint seconds waited, u8 state, u8 flags (bit 0 copy, 1 for columns, 2 spans shards)), the cursor as vint shard, prefix and
 //   position, vint missing columns x name, vint seconds missing, vint segment and offset of the truncation, signed vint doubted through).
 //   Version 5 appends to each of these tables: the removal mark, vint seconds of grace.
+//   Version 6 appends to each of these tables the periods that were sent (flag bit 3: doubted), and to the record: vint month, bytes,
+//   seconds, other month, other bytes and resend ID. It is written only if one of them is set.
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
 //   Version 2 appends: u8 flags (bit 0 adds columns, bit 1 append only). It is written only if a flag is set.
+//   Version 3 appends: vint seconds between rounds, vint bytes a month, site. It is written only with one of them, or with a table "*".
 // Marks, version 1: u8 version, vint n, n x (u64 id, store, vint copies).
 #include "core/features/uplink/records.h"
 
@@ -43,14 +46,14 @@ static void fields_of(Fields& f, UplinkLosses& l) { f(l.rows, l.first, l.last); 
 static void fields_of(Fields& f, UplinkPeriod& p) {
   f(p.table, p.rows, p.expires, p.deleted, p.waited_seconds);
   f.choice(p.state, UplinkPeriod::State::awaits_columns);
-  f.flags({&p.is_copy, &p.is_for_columns, &p.spans_shards});
+  f.flags({&p.is_copy, &p.is_for_columns, &p.spans_shards, &p.is_doubted});
 }
 
 namespace {
 
 constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kPeriodsProgressVersion = 4;
-constexpr uint8_t kRemovalsProgressVersion = 5;
-constexpr uint8_t kEntryWithFlagsVersion = 2;
+constexpr uint8_t kRemovalsProgressVersion = 5, kFleetProgressVersion = 6;
+constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3;
 constexpr size_t kNameBytesMax = 48;
 
 template <class T>
@@ -61,19 +64,21 @@ void list_fields(Fields& f, std::vector<T>& all) {
 
 void entry_fields(Fields& f, UplinkSettings& s) {
   const uint8_t written = s.adds_columns || s.is_append_only ? kEntryWithFlagsVersion : kVersion;
-  const uint8_t version = f.version(written, kVersion, kEntryWithFlagsVersion);
+  const uint8_t version = f.version(s.has_fleet_options() ? kFleetEntryVersion : written, kVersion, kFleetEntryVersion);
   f(s);
   f.big_endian(s.id);
   f(s.certificate, s.key, s.consistency, s.is_keep_bytes_explicit, s.copies);
   f.secret(!s.key.empty(), "the client key of uplink ", s.name);
   for (UplinkTable& table : s.tables) f(table.route.key_names);
-  if (version == kEntryWithFlagsVersion) f.flags({&s.adds_columns, &s.is_append_only});
+  if (version >= kEntryWithFlagsVersion) f.flags({&s.adds_columns, &s.is_append_only});
+  if (version >= kFleetEntryVersion) f(s.every_seconds, s.bytes_per_month, s.site);
+  f.require(s.every_seconds <= kUplinkEverySecondsMax && (s.site.empty() || is_uplink_name(s.site)));
   f.require(s.id != 0 && is_uplink_name(s.name) && !s.to.empty());
   f.require(!s.tables.empty() && s.tables.size() <= kUplinkTablesMax);
 }
 
 void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
-  const uint8_t version = f.version(written, kVersion, kRemovalsProgressVersion);
+  const uint8_t version = f.version(written, kVersion, kFleetProgressVersion);
   f(p.shard_count, p.cursors, p.losses, p.refused_rows);
   if (version < kProgressVersion) return;
   f(p.waited_seconds);
@@ -91,7 +96,10 @@ void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
     f(table, of.all, of.cursor.shard, of.cursor.prefix, of.cursor.position, of.missing_columns, of.missing_seconds);
     f(of.truncated_through, of.doubted_through);
     if (version >= kRemovalsProgressVersion) f(of.removal_mark, of.grace_seconds);
+    if (version >= kFleetProgressVersion) f(of.sent);
   });
+  if (version < kFleetProgressVersion) return;
+  f(p.meter.month, p.meter.bytes, p.meter.seconds, p.meter.other_month, p.meter.other_bytes, p.resend_id);
 }
 
 void restore_uplinks(const EntryRestore& restore) {
@@ -104,6 +112,9 @@ void restore_uplinks(const EntryRestore& restore) {
       notes.push_back("left the existing uplink " + name + " unchanged");
     } else if (!uplink || uplink->name != name) {
       notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
+    } else if (restore.active < kUplinkPeriodsFormat && uplink->has_fleet_options()) {
+      notes.push_back("the uplink " + name + " was not restored, because its options need format version " +
+                      to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then add it again");
     } else if (count >= kUplinksMax) {
       notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
                       counted(count, "uplink"));
@@ -127,6 +138,7 @@ void restore_uplinks(const EntryRestore& restore) {
 // After a change of the number of shards, any shard may hold a period's rows.
 void reset_for_other_shards(UplinkPeriods& periods) {
   periods.cursor = {};
+  for (UplinkPeriod& period : periods.sent) period.spans_shards = true;
   for (UplinkPeriod& period : periods.all) {
     period.state = UplinkPeriod::State::due;
     period.spans_shards = true;
@@ -138,6 +150,14 @@ void add_doubts(const UplinkPeriods& other, UplinkPeriods& into) {
   into.doubted_through = std::max(into.doubted_through, other.doubted_through);
   into.grace_seconds = std::min(into.grace_seconds, other.grace_seconds);
   if (into.removal_mark != other.removal_mark) into.removal_mark.clear();
+}
+
+void inherit(const UplinkPeriods& other, UplinkPeriods& into) {
+  into.all.insert(into.all.end(), other.all.begin(), other.all.end());
+  for (const UplinkPeriod& period : other.sent) {
+    const auto is_younger = [&period](const UplinkPeriod& one) { return one.waited_seconds < period.waited_seconds; };
+    into.sent.insert(std::ranges::find_if(into.sent, is_younger), period);
+  }
 }
 
 }  // namespace
@@ -168,6 +188,7 @@ void UplinkPeriod::add(const UplinkPeriod& more) {
   waited_seconds = std::max(waited_seconds, more.waited_seconds);
   is_for_columns = is_for_columns || more.is_for_columns;
   spans_shards = spans_shards || more.spans_shards;
+  is_doubted = is_doubted || more.is_doubted;
 }
 
 bool UplinkSettings::has_fleet_options() const {
@@ -214,9 +235,17 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
     heir.losses.add(one.losses);
     heir.refused_rows += one.refused_rows;
     heir.expired_rows += one.expired_rows;
+    if (s < shards) {
+      heir.meter = one.meter;
+      heir.resend_id = one.resend_id;
+    } else {
+      heir.meter.bytes += one.meter.bytes;
+      if (heir.resend_id != one.resend_id) heir.resend_id = 0;
+    }
     for (const auto& [table, periods] : one.periods)
-      if (const auto [at, is_new] = heir.periods.try_emplace(table, periods); !is_new)
-        at->second.all.insert(at->second.all.end(), periods.all.begin(), periods.all.end());
+      if (const auto [at, is_new] = heir.periods.try_emplace(table, periods); !is_new) inherit(periods, at->second);
+    for (const auto& [table, at] : one.cursors)
+      least.try_emplace(table);  // the first shard has not stored a new table yet
     for (auto& [table, at] : least) {
       const auto of_one = one.cursors.find(table);
       at = of_one == one.cursors.end() ? LogPosition{} : std::min(at, of_one->second);
@@ -266,7 +295,10 @@ Result<std::vector<UplinkMark>> decode_marks(BytesView bytes) {
 }
 
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
-  const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : kRemovalsProgressVersion;
+  bool is_of_fleet = progress.meter != UplinkMeter{} || progress.resend_id != 0;
+  for (const auto& [table, periods] : progress.periods) is_of_fleet |= !periods.sent.empty();
+  const uint8_t newest = is_of_fleet ? kFleetProgressVersion : kRemovalsProgressVersion;
+  const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : newest;
   const uint8_t version = format < kRingUplinksFormat ? kProgressVersion : ring_version;
   return encode_record(progress, [version](Fields& f, UplinkProgress& p) { progress_fields(f, p, version); });
 }

@@ -19,6 +19,9 @@ void UplinkReport::add(const UplinkReport& more) {
   failing_rows += more.failing_rows;
   losses.add(more.losses);
   expired_rows += more.expired_rows;
+  month_bytes += more.month_bytes;
+  is_over_budget = is_over_budget || more.is_over_budget;
+  newest_sent = std::max(newest_sent, more.newest_sent);
   if (keep_bytes == 0) keep_bytes = more.keep_bytes;
   if (!host_id) host_id = more.host_id;
   is_checked = is_checked && more.is_checked;

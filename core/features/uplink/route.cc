@@ -30,6 +30,25 @@ Status check_route(const Table& table, const UplinkRoute& route) {
   return {};
 }
 
+constexpr std::string_view kSiteKeyName = "site", kRenamedSuffix = "::tag";
+
+std::string name_beside_site(const std::string& column) {
+  std::string_view stem = column;
+  while (stem.ends_with(kRenamedSuffix)) stem.remove_suffix(kRenamedSuffix.size());
+  return stem == kSiteKeyName ? column + std::string(kRenamedSuffix) : column;
+}
+
+static void put_site_first(Table& table) {
+  for (std::vector<Column>* columns : {&table.partition_key, &table.clustering, &table.statics, &table.regulars})
+    for (Column& column : *columns) column.name = name_beside_site(column.name);
+  for (Column& column : table.partition_key) ++column.position;
+  table.partition_key.insert(
+      table.partition_key.begin(),
+      Column{table.next_column_id, std::string(kSiteKeyName), native_type(TypeKind::text), ColumnKind::partition_key});
+  ++table.next_column_id.raw;
+  table.indexes.clear();
+}
+
 Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route, std::span<const std::string> withheld) {
   TRY_STATUS(check_table(*table));
   TRY(KeyFilter filter, KeyFilter::make(*table, route.where, route.key_names));
@@ -41,14 +60,16 @@ Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route, 
   };
   const auto is_withheld = [&withheld](const Column& column) { return std::ranges::count(withheld, column.name) > 0; };
   std::vector<ColumnId> withheld_ids;
+  for (std::vector<Column>* columns : {&there->statics, &there->regulars}) std::erase_if(*columns, is_left_out);
+  if (!route.site.empty()) put_site_first(*there);
   for (std::vector<Column>* columns : {&there->statics, &there->regulars}) {
-    std::erase_if(*columns, is_left_out);
     for (const Column& column : *columns)
       if (is_withheld(column)) withheld_ids.push_back(column.id);
     std::erase_if(*columns, is_withheld);
   }
   RouteTeller teller(std::move(table), std::move(there), std::move(filter));
   teller.withheld_ = std::move(withheld_ids);
+  teller.site_ = route.site;
   return teller;
 }
 
@@ -58,6 +79,21 @@ RouteTeller::RouteTeller(TableRef here, TableRef there, KeyFilter filter)
       hidden_(hidden_columns(*here_)),
       statements_(std::move(there)) {
   statements_.keep_expired();
+}
+
+// The site may make the key too long. Then the target rejects that row, and the table goes on.
+Bytes RouteTeller::partition_key_there(BytesView partition_key) const {
+  if (site_.empty()) return Bytes(partition_key);
+  std::vector<BytesView> components = split_partition_key(*here_, partition_key);
+  components.insert(components.begin(), site_);
+  Bytes key;
+  ByteWriter out(key);
+  for (const BytesView component : components) {
+    out.big(static_cast<uint16_t>(component.size()));
+    out.bytes(component);
+    out.u8(0);
+  }
+  return key;
 }
 
 bool RouteTeller::takes_columns_of(const RowChange& change) const {
@@ -85,7 +121,7 @@ bool RouteTeller::withholds_part_of(const RowChange& change) const {
 Status RouteTeller::add(const RowChange& change, Seconds now, std::vector<cassandra::Statement>& out) {
   using Kind = RowChange::Kind;
   Bytes prefix;
-  append_partition_prefix(change.token, change.partition_key, prefix);
+  append_partition_prefix(change.token, partition_key_there(change.partition_key), prefix);
   const Deletion of_partition = change.kind == Kind::partition_deletion ? change.deletion : Deletion{};
   TRY_STATUS(statements_.add({.prefix = prefix, .deletion = of_partition}, now, out));
   if (change.kind == Kind::partition_deletion) return {};

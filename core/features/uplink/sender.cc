@@ -19,7 +19,7 @@ namespace {
 constexpr Duration kDialAfterLeast = seconds(1), kDialAfterMost = seconds(60);
 constexpr Duration kAnswerWithin = seconds(20);
 constexpr int64_t kBytesPerSecondLeast = 8u << 10;  // on the worst link that still counts as one
-constexpr Duration kBlocked = seconds(60);          // until a table is tried again that the target did not take
+constexpr Duration kLoginAfterLeast = seconds(600), kLoginAfterMost = seconds(3600);
 constexpr Duration kPollLeast = millis(250), kPollMost = seconds(30);
 constexpr Duration kIdleIsFailing = seconds(120);
 constexpr size_t kPartitionTextMax = 200;
@@ -44,6 +44,11 @@ std::string as_statements(const UplinkRow& row, const char* remark) {
   for (const cassandra::Statement& statement : row.statements)
     text += to_text(statement, row.table) + ";  -- " + remark + why + "\n";
   return text;
+}
+
+std::string retried_every(Duration pause) {
+  const int64_t minutes = pause.nanos / seconds(60).nanos;
+  return minutes == 1 ? "retried every minute" : "retried every " + std::to_string(minutes) + " minutes";
 }
 
 std::string partition_text(const UplinkRow& row) {
@@ -74,10 +79,8 @@ UplinkSender::UplinkSender(std::shared_ptr<UplinkBacklog> backlog, std::unique_p
       target_(std::move(target)),
       backoff_(kDialAfterLeast),
       rng_(backlog_->here().env.rng.stream("uplink " + settings().name)) {
-  for (const UplinkBacklog::TableLane& of : backlog_->tables()) {
-    lanes_.push_back(std::make_unique<Lane>(of, uint64_t{1} << (lanes_.size() % 64), Outbox(backlog_->tables().size()),
-                                            Duties(backlog_->here().self)));
-  }
+  follow_tables();
+  round_at_ = next_round(clock().now());
   backlog_->on_work([this] { wake(); });
 }
 
@@ -88,6 +91,7 @@ void UplinkSender::wake() {
 
 void UplinkSender::stop() {
   if (std::exchange(is_stopping_, true)) return;
+  count_wire_bytes();
   backlog_->on_work({});
   target_->stop();
   stopped_.notify_all();
@@ -95,6 +99,7 @@ void UplinkSender::stop() {
 }
 
 void UplinkSender::retry_now() {
+  if (round_at_ != kNever) round_at_ = std::min(round_at_, last_round_ + seconds(1));
   dial_at_ = {};
   for (const auto& lane : lanes_) {
     lane->blocked_until = lane->check_at = lane->poll_at = lane->read_at = lane->pass_at = {};
@@ -114,7 +119,10 @@ void UplinkSender::skip_failing_rows() {
 Task<void> UplinkSender::run() {
   while (!is_stopping_) {
     is_woken_ = false;
-    const Instant next = co_await step();
+    follow_tables();
+    follow_rounds();
+    const Instant due = co_await step(), next = std::min(due, round_at_);
+    if (!is_stopping_) count_wire_bytes();
     if (is_woken_ || next <= clock().now())
       co_await Executor::current()->yield();
     else
@@ -146,6 +154,7 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
     co_return now;
   }
   if (settings().paused) co_return kNever;
+  prepare_turn(lane);
   if (is_checked(lane)) lane.mismatch = {};
   follow_missing_columns(lane);
   const Instant match_at = std::max(dial_at_, match_due_at(lane));
@@ -164,7 +173,7 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
     co_await check(lane);
     co_return now;
   }
-  if (lane.of->is_idle()) {
+  if (!lane.of->lane.has_due_rows() && !lane.of->periods.has_work()) {
     lane.blocked = {};
     lane.has_outdated_rows = false;
     co_return check_at;
@@ -186,6 +195,8 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   if (is_stopping_) co_return now;
   has_read |= co_await read_file(lane, placement);
   if (is_stopping_) co_return now;
+  if (settings().every_seconds > 0 && has_read && backlog_->reading().table == lane.of && lane.outbox.room().any())
+    co_return now;  // a full exchange costs fewer bytes
 
   Outbox::Selection selection = can_send ? lane.outbox.select(now) : Outbox::Selection{};
   if (selection.empty() && has_read) co_return now;
@@ -223,21 +234,26 @@ std::vector<UplinkRow> UplinkSender::take_skipped(Lane& lane) {
 // --- the target -------------------------------------------------------------------------------------------------------
 
 Task<bool> UplinkSender::connect() {
+  if (!is_within_budget()) co_return false;
   const Status connected = co_await target_->connect();
   if (!connected) note_link_failure(connected.error());
+  if (connected) login_backoff_ = {};
   co_return connected.has_value() && !is_stopping_;
 }
 
 void UplinkSender::note_link_failure(const Error& error) {
   link_.set(error.detail, clock());
+  Duration pause = backoff_;
+  if (error.code == Errc::bad_credentials && !is_stopping_ && !settings().site.empty())
+    pause = login_backoff_ = std::clamp(Duration{login_backoff_.nanos * 2}, kLoginAfterLeast, kLoginAfterMost);
   dial_at_ =
-      clock().now() + backoff_ + Duration{static_cast<int64_t>(rng_->below(static_cast<uint64_t>(backoff_.nanos / 2)))};
+      clock().now() + pause + Duration{static_cast<int64_t>(rng_->below(static_cast<uint64_t>(pause.nanos / 2)))};
   backoff_ = std::min(kDialAfterMost, Duration{backoff_.nanos * 2});
 }
 
 // Shard 0 checks for all shards.
 bool UplinkSender::is_checked(const Lane& lane) const {
-  return backlog_->here().shard.id.raw != 0 || (backlog_->shared().accepted_tables & lane.bit) != 0;
+  return backlog_->here().shard.id.raw != 0 || backlog_->is_accepted(*lane.of);
 }
 
 // A table that differs is not blocked: rows that use only the columns it has are accepted.
@@ -258,16 +274,16 @@ Task<void> UplinkSender::check(Lane& lane) {
   }
   link_ = {};
   backoff_ = kDialAfterLeast;
-  if (fits) backlog_->shared().accepted_tables |= lane.bit;
-  lane.check_at = clock().now() + kBlocked;
+  if (fits) backlog_->set_accepted(*lane.of, true);
+  lane.check_at = clock().now() + retry_pause();
   if (!fits) lane.mismatch.set(fits.error().detail, clock());
 }
 
 void UplinkSender::block(Lane& lane, const std::string& why) {
-  lane.blocked_until = clock().now() + kBlocked;
+  lane.blocked_until = clock().now() + retry_pause();
   if (lane.blocked.set(why, clock()))
     backlog_->here().env.log.warning("uplink", settings().name + " cannot send " + lane.of->wanted.name() + ": " + why +
-                                                   ". It is retried every minute");
+                                                   ". It is " + retried_every(retry_pause()));
 }
 
 Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
@@ -291,7 +307,7 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
     backoff_ = kDialAfterLeast;
   }
   if (!link && !outcome.has_row_broken_link) note_link_failure(link.error());
-  if (!outcome.sent.empty()) backlog_->shared().accepted_tables |= lane.bit;
+  if (!outcome.sent.empty()) backlog_->set_accepted(*lane.of, true);
   if (outcome.table_error) {
     block(lane, outcome.table_error->detail);
     lane.match_at = {};  // the target may have lost a column
@@ -406,11 +422,12 @@ bool UplinkSender::is_failing(const Lane& lane) const {
 
 DutyStatus UplinkSender::duty_status(const UplinkBacklog::OfTable& of) const {
   const auto found = std::ranges::find(lanes_, &of, [](const auto& one) { return one->of.get(); });
-  MUST(found != lanes_.end());
+  if (found == lanes_.end()) return backlog_->duty_status(of);  // the table is new
   const Lane& lane = **found;
   const Instant now = clock().now();
   DutyStatus status = backlog_->duty_status(of);
-  status.is_failing = is_failing(lane) || (!of.is_idle() && now - of.progress_at > kIdleIsFailing);
+  status.is_failing =
+      is_failing(lane) || (!of.is_idle() && now - (of.progress_at + backlog_->interval()) > kIdleIsFailing);
   // A row that fails while others pass is left to the other replicas, too, or it would hold up all of their rows.
   Instant oldest = std::min(now, finishing_since_);
   for (const UplinkRow& row : lane.outbox.rows())
@@ -420,6 +437,7 @@ DutyStatus UplinkSender::duty_status(const UplinkBacklog::OfTable& of) const {
     if (change.arrived >= oldest) break;
     if (!change.is_taken && !(placement && lane.duties.sender_of(*placement, change.token))) oldest = change.arrived;
   }
+  for (const auto& [number, part] : of.lane.parts()) oldest = std::min(oldest, part.held_since);
   status.near_age = now - oldest;
   return status;
 }
@@ -434,6 +452,7 @@ void UplinkSender::add_to(UplinkReport& report) const {
     report.add(more);
   };
   report.host_id = target_->host_id();
+  report.is_checked = report.is_checked && tables_version_ == backlog_->tables_version();
   if (!link_.why.empty()) add(link_, link_.why, false);
   for (const auto& lane : lanes_) {
     const std::string table = lane->of->wanted.name() + ": ";
@@ -445,7 +464,10 @@ void UplinkSender::add_to(UplinkReport& report) const {
     if (!link_.why.empty()) continue;  // the rest may be out of date
     const Trouble& of_table = lane->blocked.why.empty() && !is_checked(*lane) ? lane->mismatch : lane->blocked;
     if (!of_table.why.empty()) {
-      add(of_table, table + of_table.why + " (retried every minute)", true);
+      add(of_table,
+          table + (lane->create_refusal.empty() ? of_table.why : lane->create_refusal) + " (" +
+              retried_every(retry_pause()) + ")",
+          true);
     } else if (const auto misfit = std::ranges::find(lane->outbox.rows(), true, &UplinkRow::is_misfit);
                misfit != lane->outbox.rows().end() && !lane->failing.why.empty()) {
       add(lane->failing, table + describe_misfits(lane->misfit_advice.empty() ? misfit->why : lane->misfit_advice),

@@ -7,6 +7,7 @@
 //   - a row that was sent without some columns is settled only together with a period for it, and has another receipt than the whole row
 //   - an exchange holds rows of one table, so a table that fails does not stop the others
 //   - the target is dialed again after 1 s, doubling to 60 s; the first success ends that
+//   - a site whose login is rejected waits 10 to 90 minutes, and a node that has used its share of the month's bytes does not dial
 //   - after stop() it does not touch the backlog, so the next sender can start while this one still waits for its connection
 // Everything runs on the shard's executor, except that files are read and written on the background executor.
 #pragma once
@@ -54,13 +55,13 @@ class UplinkSender {
   };
   struct Lane {
     UplinkBacklog::TableLane of;
-    uint64_t bit;  // in UplinkShared::accepted_tables
     Outbox outbox;
     Duties duties;
     std::optional<RouteTeller> teller{};  // of near
     Trouble blocked{}, mismatch{}, failing{};
     Instant blocked_until{}, check_at{}, poll_at{}, read_at{}, others_at{};
     bool wants_skip = false;
+    bool is_round_due = false;
     Pass pass{};
     Trouble unreadable{};  // the table
     Instant pass_at{};
@@ -69,8 +70,9 @@ class UplinkSender {
     std::vector<std::string> withheld{};  // the columns that the outbox's rows lack
     bool has_outdated_rows = false;       // they were taken before `matched`
     bool wants_misfit_match = false;
-    std::string misfit_advice{};  // how to add the columns that the misfits need
-    std::set<TableId> skipped{};  // dropped tables whose misfits an operator has given up
+    std::string misfit_advice{};   // how to add the columns that the misfits need
+    std::string create_refusal{};  // why the target did not create the table
+    std::set<TableId> skipped{};   // dropped tables whose misfits an operator has given up
   };
 
   const Clock& clock() const { return backlog_->here().env.clock; }
@@ -90,8 +92,21 @@ class UplinkSender {
   Task<void> finish(Lane& lane, Outbox::Outcome outcome);
   Task<void> set_aside(const std::vector<UplinkRow>& rows);
 
+  // fleet/sender_rounds.cc
+  void follow_tables();
+  Instant next_round(Instant after) const;
+  void follow_rounds();
+  void prepare_turn(Lane& lane);
+  bool is_within_budget();
+  void count_wire_bytes();
+  Duration retry_pause() const;
+  Task<bool> read_slice(Lane& lane, PlacementRef placement, UplinkBacklog::Reading reading);
+  Status take_slice_page(Lane& lane, const Placement* placement, const UplinkBacklog::Reading& reading,
+                         const Memtable& memtable);
+
   // sender_intake.cc
   void take_near(Lane& lane, const Placement* placement);
+  Status choose_teller(Lane& lane, const TableRef& written);
   Status take_change(Lane& lane, UplinkLane::Number number, Outbox::Room& room);
   UplinkBacklog::Reading next_reading(const Lane& lane, const Placement* placement) const;
   Task<bool> read_file(Lane& lane, PlacementRef placement);
@@ -117,8 +132,10 @@ class UplinkSender {
   size_t turn_ = 0;
   Trouble link_;
   Instant dial_at_;
+  Instant round_at_, last_round_;
+  uint64_t tables_version_ = 0, counted_bytes_ = 0;
   Instant finishing_since_ = kNever;  // arrival of the oldest row that has left its outbox and has no receipt yet
-  Duration backoff_;
+  Duration backoff_, login_backoff_;
   const std::unique_ptr<Rng> rng_;
   bool is_stopping_ = false, is_woken_ = false;
   Event woken_, stopped_;

@@ -19,7 +19,7 @@ constexpr Duration kOthersEvery = millis(100);  // other replicas' rows are gath
 Result<UplinkRow> UplinkSender::row_of(RouteTeller& teller, const OwedChange& owed, Seconds now, uint64_t copy) {
   const RowChange& change = owed.change;
   UplinkRow row{.table = teller.table_there(),
-                .partition_key = Bytes(change.partition_key),
+                .partition_key = teller.partition_key_there(change.partition_key),
                 .token = change.token,
                 .times = owed.times,
                 .hash = hash_of(change, teller.table()->id, copy),
@@ -40,6 +40,7 @@ Result<UplinkRow> UplinkSender::row_of(RouteTeller& teller, const OwedChange& ow
 void UplinkSender::admit(Lane& lane, std::vector<UplinkRow> rows) {
   std::vector<UplinkRow> empty;
   for (UplinkRow& row : rows) {
+    row.hash ^= backlog_->resend_id();  // receipts from before the target was restored are void
     if (row.statements.empty())
       empty.push_back(std::move(row));
     else
@@ -65,16 +66,20 @@ void UplinkSender::take_near(Lane& lane, const Placement* placement) {
 }
 
 // An error: the table was created again, in a form that the route does not fit.
-Status UplinkSender::take_change(Lane& lane, UplinkLane::Number number, Outbox::Room& room) {
-  UplinkLane::Change& write = lane.of->lane.near().at(number);
+Status UplinkSender::choose_teller(Lane& lane, const TableRef& written) {
   const TableRef current = backlog_->definition_of(*lane.of);
-  const TableRef table =
-      current && current->id == write.table->id ? current : without_dropped_columns(write.table, current);
+  const TableRef table = current && current->id == written->id ? current : without_dropped_columns(written, current);
   if (!lane.teller || lane.teller->table() != table) {
     TRY(RouteTeller made,
         RouteTeller::make(table, lane.of->wanted.route, table == current ? lane.withheld : std::vector<std::string>{}));
     lane.teller.emplace(std::move(made));
   }
+  return {};
+}
+
+Status UplinkSender::take_change(Lane& lane, UplinkLane::Number number, Outbox::Room& room) {
+  UplinkLane::Change& write = lane.of->lane.near().at(number);
+  TRY_STATUS(choose_teller(lane, write.table));
   RouteTeller& teller = *lane.teller;
   std::vector<UplinkRow> rows;
   MutationChanges changes(write.mutation);
@@ -103,7 +108,7 @@ UplinkBacklog::Reading UplinkSender::next_reading(const Lane& lane, const Placem
   for (const bool is_copy : {false, true}) {
     UplinkLane::Number early = 0;
     for (const auto& [number, part] : lane.of->lane.parts()) {
-      if (!part.is_file() || !part.has_spilled || !part.file.owed.is_counted || part.file.is_copy != is_copy ||
+      if (!part.is_readable() || (part.is_file() && !part.file.owed.is_counted) || part.file.is_copy != is_copy ||
           part.stage == Stage::all_read)
         continue;
       if (placement == nullptr ||
@@ -133,6 +138,7 @@ Task<bool> UplinkSender::read_file(Lane& lane, PlacementRef placement) {
     if (!reading.table) co_return false;
   }
   const UplinkLane::Part& before = lane.of->lane.parts().at(reading.part);
+  if (before.is_slice()) co_return co_await read_slice(lane, std::move(placement), std::move(reading));
   WaitingFile file = before.file;
   file.owed.position = reading.is_early ? before.own_position : before.read_position;
   const UplinkRoute route = lane.of->wanted.route;
@@ -204,6 +210,8 @@ void UplinkSender::settle(Lane& lane, const std::vector<UplinkRow>& rows) {
     if (row.is_early) continue;
     UplinkLane::Part* const part = of.lane.part(row.part);
     const uint64_t counted = row.counts ? 1 : 0;
+    if (!settings().site.empty())
+      backlog_->remember_sent(of, period_of_row(row.table_id, row.times, row.counts), row.token);
     if (row.is_partial &&
         !backlog_->withhold(of, period_of_row(row.table_id, row.times, *counts_as_partial++), row.token,
                             row.change != 0 ? of.lane.near().contains(row.change) : part != nullptr)) {
@@ -211,7 +219,7 @@ void UplinkSender::settle(Lane& lane, const std::vector<UplinkRow>& rows) {
     } else if (row.change != 0) {
       if (row.is_partial) of.lane.keep_link_for(row.change);
       of.lane.settle_near(row.change, counted, 1 - counted);
-    } else if (part != nullptr) {
+    } else if (part != nullptr && part->is_file()) {  // a slice may be read again from its start
       part->file.owed.rows.rows -= std::min(counted, part->file.owed.rows.rows);
     } else if (row.is_from_table()) {
       of.periods.note_settled(counted);
@@ -245,9 +253,10 @@ void UplinkSender::follow_outbox(Lane& lane) {
     }
   }
   lane.outbox.take(obsolete);
-  for (const auto& [number, each] : books.parts()) {
+  for (auto at = books.parts().begin(); at != books.parts().end();) {
+    const UplinkLane::Number number = (at++)->first;  // a settled slice is erased
     UplinkLane::Part& part = *books.part(number);
-    if (!part.is_file() || !part.has_spilled) continue;
+    if (!part.is_readable()) continue;
     if (part.stage == Stage::own_rows_read && !sending_own.contains(number)) part.stage = Stage::own_rows_sent;
     const auto open = first_open.find(number);
     part.file.owed.position = std::min(part.kept_from, part.read_position);

@@ -11,7 +11,6 @@
 namespace ringlet {
 namespace {
 
-constexpr Duration kMatchEvery = seconds(60);  // while the target lacks columns
 constexpr Duration kPassRetry = seconds(10);
 
 }  // namespace
@@ -33,9 +32,12 @@ Task<void> UplinkSender::match_columns(Lane& lane) {
   if (!co_await connect()) co_return;
   const TableRef table = backlog_->definition_of(*lane.of);
   Result<ColumnMatch> match = ColumnMatch{};
-  if (table)
-    if (const auto teller = RouteTeller::make(table, lane.of->wanted.route))
-      match = co_await match_target_columns(*target_, teller->table_there(), settings().adds_columns);
+  Status created;
+  if (const auto teller = table ? RouteTeller::make(table, lane.of->wanted.route) : fail(Errc::not_found, "")) {
+    const bool creates = settings().adds_columns && (lane.of->is_of_wildcard || !settings().site.empty());
+    match = co_await match_target_columns(*target_, teller->table_there(), settings().adds_columns);
+    if (match && match->lacks_table && creates) created = co_await target_->create(teller->table_there());
+  }
   if (is_stopping_) co_return;
   if (!match) {
     note_link_failure(match.error());
@@ -43,7 +45,8 @@ Task<void> UplinkSender::match_columns(Lane& lane) {
   }
   log_added_columns(lane, match->added);
   const bool has_changed = std::exchange(lane.matched, table) != table || !match->added.empty();
-  lane.match_at = match->missing.empty() ? kNever : clock().now() + kMatchEvery;
+  lane.match_at = match->missing.empty() && created ? kNever : clock().now() + retry_pause();
+  lane.create_refusal = created ? "" : "the table cannot be created on the target: " + created.error().detail;
   lane.of->alter_refusal = match->refusal;
   backlog_->set_missing_columns(*lane.of, std::move(match->missing));
   follow_missing_columns(lane);

@@ -104,28 +104,47 @@ class TablePageReader {
   Deletion of_partition_, range_;
 };
 
+ReadRange range_from(const TableCursor& from) {
+  ReadRange range{.first_prefix = from.prefix};
+  if (!from.position.empty()) range.slices_of_first = {Slice{from.position}};
+  return range;
+}
+
+// False: the stream is blocked. Otherwise the page is complete.
+Result<bool> fill_page(FragmentStream& stream, TablePageReader& reader, std::optional<TableCursor>& next) {
+  while (!next) {
+    Fragment fragment;
+    TRY(const Step step, stream.next(fragment));
+    if (step == Step::blocked) return false;
+    if (step == Step::end) break;
+    TRY(next, reader.add(fragment));
+    if (!next && !reader.takes_partition()) stream.skip_partition();
+  }
+  reader.end_partition();
+  return true;
+}
+
 }  // namespace
 
 Task<Result<std::optional<TableCursor>>> read_table_page(Shard& shard, const Clock& clock, TablePage page) {
-  ReadRange range{.first_prefix = page.from.prefix};
-  if (!page.from.position.empty()) range.slices_of_first = {Slice{page.from.position}};
+  const ReadRange range = range_from(page.from);
   const RequestContext context{.clock = clock, .deadline = clock.now() + kPageWithin, .priority = Priority::background};
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(page.teller.table()->id, range, context));
   TablePageReader reader(page);
-  for (;;) {
-    Fragment fragment;
-    CO_TRY(const Step step, read->stream().next(fragment));
-    if (step == Step::end) break;
-    if (step == Step::blocked) {
-      CO_TRY_STATUS(co_await read->stream().load(context));
-      continue;
-    }
-    CO_TRY(std::optional<TableCursor> next, reader.add(fragment));
-    if (next) co_return next;
-    if (!reader.takes_partition()) read->stream().skip_partition();
+  for (std::optional<TableCursor> next;;) {
+    CO_TRY(const bool is_complete, fill_page(read->stream(), reader, next));
+    if (is_complete) co_return next;
+    CO_TRY_STATUS(co_await read->stream().load(context));
   }
-  reader.end_partition();
-  co_return std::nullopt;
+}
+
+Result<std::optional<TableCursor>> read_memtable_page(const Memtable& memtable, Sequence first, const TablePage& page) {
+  const ReadRange range = range_from(page.from);
+  TablePageReader reader(page);
+  std::optional<TableCursor> next;
+  TRY(const bool is_complete, fill_page(*memtable.stream_since(range, first), reader, next));
+  MUST(is_complete);
+  return next;
 }
 
 }  // namespace ringlet

@@ -24,5 +24,7 @@ struct TablePage {
 
 // On the shard's executor. Returns where the next page begins, or nullopt after the shard's last row.
 Task<Result<std::optional<TableCursor>>> read_table_page(Shard& shard, const Clock& clock, TablePage page);
+// The same for the rows of one memtable that the mutation `first` or a later one has written.
+Result<std::optional<TableCursor>> read_memtable_page(const Memtable& memtable, Sequence first, const TablePage& page);
 
 }  // namespace ringlet

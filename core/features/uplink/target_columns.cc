@@ -33,7 +33,7 @@ std::string joined_with(const std::vector<std::string>& texts, const char* separ
 Task<Result<ColumnMatch>> match_target_columns(UplinkTarget& target, TableRef table, bool adds) {
   CO_TRY(const std::vector<TargetColumn> before, co_await target.columns(table));
   const std::vector<std::string> wanted = columns_missing_from(before, *table);
-  if (wanted.empty() || !adds) co_return ColumnMatch{.missing = wanted};
+  if (wanted.empty() || !adds) co_return ColumnMatch{.missing = wanted, .lacks_table = before.empty()};
   ColumnMatch match;
   const std::vector<std::string> statements = add_column_statements(*table, wanted);
   for (const std::string& statement : statements) {

@@ -15,6 +15,7 @@ namespace ringlet {
 struct ColumnMatch {
   std::vector<std::string> added, missing;
   std::string refusal;  // why the target did not add the missing ones; empty: it was not asked to
+  bool lacks_table = false;
 };
 
 // `table` is RouteTeller::table_there(). The target is connected, and stays so unless this fails. An error is the connection's.

@@ -20,10 +20,9 @@ Task<void> UplinkFeature::before_rows_are_removed(std::vector<TableRef> tables) 
   const auto lines = co_await uplinks_.report();
   if (!lines) co_return;
   for (const TableRef& table : tables) {
-    const auto is_it = [&](const UplinkTable& one) {
-      return one.keyspace == table->keyspace && one.table == table->name;
+    const auto forwards = [&](const Uplinks::Line& line) {
+      return forwarding_of(*line.settings, table->keyspace, table->name).has_value();
     };
-    const auto forwards = [&](const Uplinks::Line& line) { return std::ranges::any_of(line.settings->tables, is_it); };
     auto flush = [&table](Shard& shard) -> Task<void> { std::ignore = co_await shard.engine.flush(table->id); };
     if (std::ranges::any_of(*lines, forwards)) co_await shards_.visit_all(flush);
   }

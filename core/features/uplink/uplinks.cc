@@ -36,7 +36,7 @@ UplinkSettingsRef with_omitted_tables(const UplinkSettings& settings, const std:
   for (const UplinkProgress& of_shard : progress)
     for (const auto& [name, cursor] : of_shard.cursors) {
       const size_t dot = name.find('.');
-      if (dot == std::string::npos || std::ranges::count(wider.tables, name, &UplinkTable::name) > 0) continue;
+      if (dot == std::string::npos || forwarding_of(wider, name)) continue;
       const std::string keyspace = name.substr(0, dot), table = name.substr(dot + 1);
       wider.tables.push_back({keyspace, table, {keyspace, table, {}}});
     }
@@ -72,12 +72,10 @@ Timestamp Uplinks::needed_from(const TableId& table) const {
   const TableRef definition = shards_[ShardId{0}].schema->table(table);
   if (!definition) return oldest;
   for (const RunningRef& uplink : all_) {
-    const std::vector<UplinkTable>& tables = uplink->settings->tables;
-    for (size_t i = 0; i < tables.size() && i < kUplinkTablesMax; ++i) {
-      if (tables[i].keyspace != definition->keyspace || tables[i].table != definition->name) continue;
-      for (const auto& of_shard : uplink->shared->needed_from)
-        oldest = std::min(oldest, Timestamp{of_shard[i].timestamp});
-    }
+    const size_t entry = entry_index(*uplink->settings, definition->keyspace, definition->name);
+    if (entry >= std::min(uplink->settings->tables.size(), kUplinkTablesMax)) continue;
+    for (const auto& of_shard : uplink->shared->needed_from)
+      oldest = std::min(oldest, Timestamp{of_shard[entry].timestamp});
   }
   return oldest;
 }
@@ -186,6 +184,7 @@ Task<Status> Uplinks::store() {
 
 Task<void> Uplinks::table_made(Shard& shard, TableRef table) {
   OfShard& here = *of_shards_[shard.id.raw];
+  for (const OfShard::One& one : here.all) one.backlog->adopt(*table);
   if (here.wants(*table)) (void)co_await set_change_feed(shard.engine, table->id, &here);
 }
 
@@ -380,7 +379,7 @@ Task<Status> Uplinks::attach(RunningRef uplink) {
     here.all.push_back({backlogs[shard.id.raw], nullptr});
     if (is_started_) here.all.back().backlog->start();
     here.replace_sender(here.all.back(), dialer_);
-    co_await here.update_feeds(backlogs[shard.id.raw]->settings().tables);
+    co_await here.update_feeds(backlogs[shard.id.raw]->settings());
   };
   co_await shards_.visit_all(give);
   co_return Status{};
@@ -413,8 +412,8 @@ Task<void> Uplinks::apply(RunningRef uplink, UplinkSettings settings) {
       co_return;
     }
     here.replace_sender(*one, dialer_);
-    co_await here.update_feeds(before->tables);
-    co_await here.update_feeds(after->tables);
+    co_await here.update_feeds(*before);
+    co_await here.update_feeds(*after);
   };
   co_await shards_.visit_all(tell);
 }
@@ -428,7 +427,7 @@ Task<void> Uplinks::detach(RunningRef uplink) {
     here.replace_sender(*one, {});
     const std::shared_ptr<UplinkBacklog> backlog = one->backlog;
     here.all.erase(here.all.begin() + (one - here.all.data()));
-    co_await here.update_feeds(uplink->settings->tables);
+    co_await here.update_feeds(*uplink->settings);
     co_await backlog->stop();
   };
   co_await shards_.visit_all(end);

@@ -27,10 +27,14 @@ bool Uplinks::OfShard::wants(const Table& table) const {
 }
 
 // A table that is dropped meanwhile needs no feed.
-Task<void> Uplinks::OfShard::update_feeds(std::vector<UplinkTable> tables) {
-  for (const UplinkTable& wanted : tables)
-    if (const TableRef table = here.shard.schema->table(wanted.keyspace, wanted.table))
-      (void)co_await set_change_feed(here.shard.engine, table->id, wants(*table) ? this : nullptr);
+Task<void> Uplinks::OfShard::update_feeds(const UplinkSettings& settings) {
+  const std::vector<UplinkTable> tables = forwarded_tables(settings, *here.shard.schema);
+  for (const UplinkTable& wanted : tables) {
+    const TableRef table = here.shard.schema->table(wanted.keyspace, wanted.table);
+    if (!table) continue;
+    for (const One& one : all) one.backlog->adopt(*table);
+    (void)co_await set_change_feed(here.shard.engine, table->id, wants(*table) ? this : nullptr);
+  }
 }
 
 void Uplinks::OfShard::written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) {

@@ -22,7 +22,7 @@ class Uplinks::OfShard final : public ChangeFeed {
   One* find(const Running& uplink);
   void replace_sender(One& one, const UplinkDialer& dialer);  // with none if the dialer is empty
   Task<void> update_feeds(
-      std::vector<UplinkTable> tables);  // after one of them was added to an uplink or removed from it
+      const UplinkSettings& settings);  // after its tables were added to an uplink or removed from it
   bool wants(const Table& table) const;
 
   void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) override;

@@ -102,7 +102,7 @@ void Memtable::note_timestamps(BytesView row) {
 void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
   MUST(newest_ < at);
   newest_ = at;
-  ++mutations_;
+  if (mutations_++ == 0) oldest_ = at;
   Partition& partition = partition_of(prefix);
   if (!mutation.partition_deletion.none()) delete_partition(partition, mutation.partition_deletion, at, newest_pin);
   for (const RangeWrite& range : mutation.ranges) delete_range(partition, range, at, newest_pin);
@@ -117,7 +117,7 @@ void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Se
 void Memtable::apply(MutationReader& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
   MUST(newest_ < at);
   newest_ = at;
-  ++mutations_;
+  if (mutations_++ == 0) oldest_ = at;
   Partition& partition = partition_of(prefix);
   if (!mutation.partition_deletion.none()) delete_partition(partition, mutation.partition_deletion, at, newest_pin);
   for (RangeWrite range; mutation.next_range(range);) delete_range(partition, range, at, newest_pin);
@@ -233,8 +233,9 @@ namespace {
 // Walks partitions forwards and, in each, the slices in the asked direction, rows and range boundaries side by side.
 class MemtableStream final : public FragmentStream {
  public:
-  MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at, bool is_gated)
-      : range_(range), at_(at), node_(first), is_gated_(is_gated) {
+  MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at, bool is_gated,
+                 Sequence since = Sequence{0})
+      : range_(range), at_(at), since_(since), node_(first), is_gated_(is_gated) {
     if (!range_.one_partition && node_ != nullptr && past_end()) node_ = nullptr;
   }
 
@@ -407,10 +408,10 @@ class MemtableStream final : public FragmentStream {
     return range_.reversed ? marker > row_->key() : marker <= row_->key();
   }
 
-  // The row as of at_, into out.row; false when it was written later.
+  // The row as of at_, into out.row; false when it was written later, or not since since_.
   bool visible(const Memtable::Version* version, Fragment& out) {
     while (version != nullptr && version->at > at_) version = version->older;
-    if (version == nullptr) return false;
+    if (version == nullptr || version->at < since_) return false;
     out.prefix = node_->key();
     if (is_gated_ && bytes_of_versions(version) >= kLargeRowBytes) [[unlikely]]
       large_ = std::make_unique<LargeRow>(version);
@@ -430,7 +431,7 @@ class MemtableStream final : public FragmentStream {
   }
 
   const ReadRange& range_;
-  const Sequence at_;
+  const Sequence at_, since_;
   const Memtable::Partitions::Node* node_;
   const bool is_gated_;
   std::unique_ptr<LargeRow> large_;
@@ -458,6 +459,11 @@ std::unique_ptr<FragmentStream> Memtable::stream(const ReadRange& range, Sequenc
   const Partitions::Node* node = range.one_partition ? find(range.first_prefix) : partitions_.seek(range.first_prefix);
   if (range.one_partition && node == nullptr) return nullptr;
   return std::make_unique<MemtableStream>(node, range, at, large == LargeRows::gated && largest_row_bytes_ != 0);
+}
+
+std::unique_ptr<FragmentStream> Memtable::stream_since(const ReadRange& range, Sequence first) const {
+  MUST(!range.one_partition);
+  return std::make_unique<MemtableStream>(partitions_.seek(range.first_prefix), range, newest_, false, first);
 }
 
 }  // namespace ringlet

@@ -12,6 +12,21 @@ namespace {
 
 constexpr int kProposalsMax = 16;  // each conflict means that another change has succeeded
 
+Status check_wildcard(const UplinkTable& wanted) {
+  if (!wanted.is_wildcard() || wanted.route.table != kAllTables)
+    return fail(Errc::invalid,
+                wanted.name() + " cannot be sent to " + wanted.name_there() + ": use * on both sides or on neither");
+  for (const std::string& keyspace : {wanted.keyspace, wanted.route.keyspace})
+    if (!is_uplink_name(keyspace) || keyspace.contains('-') || is_system_keyspace(keyspace))
+      return fail(Errc::invalid,
+                  "'" + keyspace + "' cannot be forwarded: name one keyspace that is not a system keyspace");
+  if (!wanted.route.columns.empty() || !wanted.route.where.empty())
+    return fail(
+        Errc::invalid,
+        wanted.name() + " cannot have --columns or --where, because its tables differ: name the tables instead");
+  return {};
+}
+
 // `before`: tables that the uplink has already are not checked again, so that one that was dropped does not prevent other changes.
 Status check_settings(const UplinkSettings& settings, const Schema& schema,
                       const std::vector<UplinkTable>& before = {}) {
@@ -20,13 +35,22 @@ Status check_settings(const UplinkSettings& settings, const Schema& schema,
   if (settings.to.empty()) return fail(Errc::invalid, "an uplink needs an address to send to");
   if (settings.tables.empty() || settings.tables.size() > kUplinkTablesMax)
     return fail(Errc::invalid, "an uplink must have 1 to " + std::to_string(kUplinkTablesMax) + " tables");
+  if (!settings.site.empty() && !is_uplink_name(settings.site))
+    return fail(Errc::invalid, "a site's name may contain only letters, digits, - and _, and at most 48 characters");
+  if (settings.every_seconds > kUplinkEverySecondsMax ||
+      (!settings.is_append_only && static_cast<int64_t>(settings.every_seconds) * 2 > settings.keep_seconds))
+    return fail(Errc::invalid, "--every can be at most 12h, and at most half of --keep-days");
   for (const UplinkTable& wanted : settings.tables) {
     if (std::ranges::count(before, wanted) > 0) continue;
-    const TableRef table = schema.table(wanted.keyspace, wanted.table);
-    if (!table) return fail(Errc::invalid, "there is no table " + wanted.name());
     if (std::ranges::count(settings.tables, wanted.name(), &UplinkTable::name) > 1)
       return fail(Errc::invalid,
                   wanted.name() + " is listed twice: to send a table to two places, add a second uplink");
+    if (wanted.is_wildcard() || wanted.route.table == kAllTables) {
+      TRY_STATUS(check_wildcard(wanted));
+      continue;
+    }
+    const TableRef table = schema.table(wanted.keyspace, wanted.table);
+    if (!table) return fail(Errc::invalid, "there is no table " + wanted.name());
     TRY_STATUS(check_route(*table, wanted.route));
   }
   return {};
@@ -35,13 +59,16 @@ Status check_settings(const UplinkSettings& settings, const Schema& schema,
 // --create-table is older than the record of it, and still acts once where it cannot be recorded.
 Status fit_to_format(UplinkSettings& settings, FormatVersion format) {
   if (format >= kUplinkPeriodsFormat) return {};
+  if (settings.has_fleet_options())
+    return require_format(format, kUplinkPeriodsFormat,
+                          "an uplink with --every, --monthly-bytes, --site or KEYSPACE.*");
   settings.adds_columns = false;
   return settings.is_append_only ? require_format(format, kUplinkPeriodsFormat, "an append-only uplink") : Status{};
 }
 
 Status check_fits_node_record(const UplinkSettings& settings, FormatVersion format) {
   if (settings.certificate.empty() && settings.consistency == kUplinkConsistency && !settings.adds_columns &&
-      !settings.is_append_only)
+      !settings.is_append_only && !settings.has_fleet_options())
     return {};
   TRY_STATUS(require_format(format, kRingUplinksFormat, "a client certificate or a consistency level for an uplink"));
   return fail(Errc::busy, "the uplink " + settings.name +
@@ -49,6 +76,10 @@ Status check_fits_node_record(const UplinkSettings& settings, FormatVersion form
 }
 
 Result<Uplinks::Added> compare_with_existing(const UplinkSettings& existing, UplinkSettings wanted) {
+  if (existing.site != wanted.site)
+    return fail(Errc::already_exists,
+                "the uplink " + wanted.name +
+                    " already exists with another --site: change it with `ringlet uplink set`, or choose another name");
   if (!has_same_destination(existing, wanted))
     return fail(Errc::already_exists,
                 "the uplink " + wanted.name +
@@ -70,6 +101,27 @@ Status check_room_for_one_more(size_t uplinks) {
 }
 
 uint64_t new_uplink_id(Env& env) { return load_big<uint64_t>(env.rng.secret(sizeof(uint64_t)).data()) | 1; }
+
+// A wildcard without tables stands for itself, so that the connection is checked and a misspelled keyspace is noticed.
+std::vector<Uplinks::TableCheck> tables_to_check(const UplinkSettings& settings, const Schema& schema) {
+  const std::vector<UplinkTable> tables = forwarded_tables(settings, schema);
+  std::vector<Uplinks::TableCheck> checks;
+  checks.reserve(tables.size());
+  for (const UplinkTable& table : tables) checks.push_back({.table = table});
+  for (const UplinkTable& entry : settings.tables)
+    if (entry.is_wildcard() && std::ranges::count(tables, entry.keyspace, &UplinkTable::keyspace) == 0)
+      checks.push_back({.table = entry, .detail = entry.name() + " matches no table here yet"});
+  return checks;
+}
+
+// The sender repeats the check of a table that has failed it, and reports why.
+void note_checks(const std::vector<Uplinks::TableCheck>& checks, UplinkBacklog& backlog) {
+  using Finding = Uplinks::TableCheck::Finding;
+  for (const Uplinks::TableCheck& check : checks)
+    for (const UplinkBacklog::TableLane& of : backlog.tables())
+      if (of->wanted == check.table)
+        backlog.set_accepted(*of, check.finding == Finding::ok || check.finding == Finding::created);
+}
 
 // Appends the definitions, as the target would need them, of dropped tables that had this name and still have rows in the backlog.
 // The sender reports a file that cannot be read.
@@ -296,12 +348,18 @@ Task<Status> Uplinks::remove_locked(std::string name) {
   co_return removed;
 }
 
+void Uplinks::count_bytes(const std::string& name, uint64_t bytes) {
+  if (const auto uplink = find(name))
+    if (const OfShard::One* const first = of_shards_.front()->find(**uplink)) first->backlog->count_bytes(bytes);
+}
+
 // --- the target's tables ------------------------------------------------------------------------------------------------
 
 // An error is the connection's.
 Task<Status> Uplinks::check_table(UplinkTarget& target, const UplinkSettings& settings, TableCheck& check,
                                   bool creates) {
   using Finding = TableCheck::Finding;
+  if (check.table.is_wildcard()) co_return co_await target.connect();
   const TableRef table = catalog_.schema()->table(check.table.keyspace, check.table.table);
   const auto teller = table ? RouteTeller::make(table, check.table.route)
                             : fail(Errc::invalid, "there is no table " + check.table.name() + " here");
@@ -347,8 +405,7 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
   std::ignore = co_await follow_catalog();  // another node may have just changed the tables
   CO_TRY(const RunningRef uplink, find(name));
   const SettingsRef settings = uplink->settings;
-  std::vector<TableCheck> checks;
-  for (const UplinkTable& table : settings->tables) checks.push_back({.table = table});
+  std::vector<TableCheck> checks = tables_to_check(*settings, *catalog_.schema());
   std::vector<std::vector<TableRef>> dropped(checks.size());
   ShardVisit count = [&](Shard& shard) -> Task<void> {
     auto counts = shard.engine.table_counts();
@@ -376,12 +433,10 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
     one.detail = link.error().detail;
   }
   std::erase(checking_, target.get());
-  // The sender repeats the check of a table that has failed it, and reports why.
-  uint64_t accepted = 0;
-  for (size_t i = 0; i < checks.size(); ++i)
-    if (checks[i].finding == TableCheck::Finding::ok || checks[i].finding == TableCheck::Finding::created)
-      accepted |= uint64_t{1} << (i % 64);
-  if (uplink->settings == settings) uplink->shared->accepted_tables = accepted;
+  count_bytes(name, target->wire_bytes());
+  if (const OfShard::One* const first = of_shards_.front()->find(*uplink);
+      first != nullptr && uplink->settings == settings)
+    note_checks(checks, *first->backlog);
   (void)co_await retry(name);
   co_return checks;
 }

@@ -58,7 +58,8 @@ Task<Status> Uplinks::queue_requested_copies() {
   for (const RunningRef& uplink : all_) {
     const SettingsRef settings = uplink->settings;
     if (uplink->copies >= settings->copies || is_stopping_) continue;
-    for (const UplinkTable& wanted : settings->tables) CO_TRY_STATUS(co_await copy_table(uplink, wanted));
+    const std::vector<UplinkTable> tables = forwarded_tables(*settings, *catalog_.schema());
+    for (const UplinkTable& wanted : tables) CO_TRY_STATUS(co_await copy_table(uplink, wanted));
     uplink->copies = settings->copies;
     CO_TRY_STATUS(co_await save());
   }
@@ -90,13 +91,15 @@ Task<Status> Uplinks::copy_table(RunningRef uplink, UplinkTable wanted) {
 // --- restores -----------------------------------------------------------------------------------------------------------
 
 Task<Status> Uplinks::find_restores() {
-  for (const RunningRef& uplink : all_)
-    for (const UplinkTable& table : uplink->settings->tables) {
+  for (const RunningRef& uplink : all_) {
+    const std::vector<UplinkTable> tables = forwarded_tables(*uplink->settings, *catalog_.schema());
+    for (const UplinkTable& table : tables) {
       CO_TRY(const auto mark, co_await local_.setting(restore_mark_setting(table.keyspace, table.table)));
       if (!mark) continue;
       CO_TRY(const auto queued, co_await local_.setting(queued_restore_setting(table.name())));
       if (mark != queued) restores_[table.name()] = *mark;
     }
+  }
   co_return Status{};
 }
 
@@ -104,9 +107,8 @@ Task<Status> Uplinks::queue_restored_tables() {
   for (const auto& [name, mark] : std::map(restores_)) {
     if (is_stopping_) break;
     for (const RunningRef& uplink : all_) {
-      const SettingsRef settings = uplink->settings;
-      const auto wanted = std::ranges::find(settings->tables, name, &UplinkTable::name);
-      if (wanted != settings->tables.end()) CO_TRY_STATUS(co_await copy_table(uplink, *wanted));
+      if (const auto wanted = forwarding_of(*uplink->settings, name))
+        CO_TRY_STATUS(co_await copy_table(uplink, *wanted));
     }
     CO_TRY_STATUS(co_await local_.set_setting(queued_restore_setting(name), mark));
     if (restores_.at(name) == mark) restores_.erase(name);  // otherwise another restore has ended meanwhile
@@ -115,8 +117,35 @@ Task<Status> Uplinks::queue_restored_tables() {
 }
 
 bool Uplinks::is_copy_due(const Running& uplink) const {
-  const auto is_restored = [this](const UplinkTable& table) { return restores_.contains(table.name()); };
-  return uplink.copies < uplink.settings->copies || std::ranges::any_of(uplink.settings->tables, is_restored);
+  const auto is_forwarded = [&uplink](const auto& one) {
+    return forwarding_of(*uplink.settings, one.first).has_value();
+  };
+  return uplink.copies < uplink.settings->copies || std::ranges::any_of(restores_, is_forwarded);
+}
+
+// --- a restore of the target --------------------------------------------------------------------------------------------
+
+Task<Status> Uplinks::resend(std::string name, uint64_t id, Duration ago) {
+  const Instant asked = env_.clock.now();
+  CO_TRY(const RunningRef uplink, find(name));
+  if (uplink->settings->site.empty())
+    co_return fail(Errc::invalid, "the uplink " + name + " has no site, so it does not record what it has sent");
+  Status stored;
+  ShardVisit owe = [&](Shard& shard) -> Task<void> {
+    OfShard& here = *of_shards_[shard.id.raw];
+    OfShard::One* const one = here.find(*uplink);
+    if (one == nullptr) co_return;  // it was removed meanwhile
+    if (one->backlog->resend_id() != id) {
+      const int64_t waited = (env_.clock.now() - asked).nanos;
+      one->backlog->resend(id, Duration{std::min(ago.nanos, INT64_MAX - waited) + waited});
+      here.replace_sender(*one, dialer_);
+    }
+    if (stored && !one->backlog->is_resend_stored()) stored = co_await one->backlog->store();
+  };
+  co_await applying_.acquire();
+  co_await shards_.visit_all(owe);
+  applying_.release();
+  co_return stored;
 }
 
 }  // namespace ringlet

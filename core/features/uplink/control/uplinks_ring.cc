@@ -60,7 +60,9 @@ Task<Bytes> Uplinks::answer(PeerRequest request) {
 Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestion question, NodeId asker) {
   UplinkAnswer answer{.is_known = true};
   if (question.kind == Kind::settled) {
-    for (uint64_t& hash : question.receipts.hashes) hash = receipt_for(self_, hash);
+    const OfShard::One* const first = of_shards_.front()->find(*uplink);
+    const uint64_t resend_id = first != nullptr ? first->backlog->resend_id() : 0;
+    for (uint64_t& hash : question.receipts.hashes) hash = receipt_for(self_, hash ^ resend_id);
     co_await uplink->shared->receipts.add(std::move(question.receipts.hashes), question.receipts.bounds);
     co_return answer;
   }
@@ -244,7 +246,7 @@ Task<void> Uplinks::before_copy(NodeId to, const std::vector<Mutation>& mutation
       const SettingsRef settings = uplink->settings;
       if (!keyspace || !ring.ring() || settings->id == 0) continue;
       UplinkQuestion question{.uplink = settings->id, .table = table->keyspace + "." + table->name};
-      if (std::ranges::count(settings->tables, question.table, &UplinkTable::name) == 0) continue;
+      if (!forwarding_of(*settings, question.table)) continue;
       const PlacementRef placement = ring.placement(keyspace->replication);
       const auto own = co_await answer_here(uplink, question, self_);
       if (!own || !placement) continue;
