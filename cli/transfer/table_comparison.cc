@@ -288,10 +288,9 @@ Result<Comparison> compare_tables(const ComparisonOptions& options) {
   TRY(const Question question_there, question_about(client, options, options.site));
   TRY(Side here, Side::open(options.here, question, options));
   auto opened = Side::open(options.there, question_there, options);
-  if (!opened && options.site.empty() && opened.error().detail.contains("FILTERING"))
-    return fail(
-        opened.error().code,
-        "the table has another primary key in the other cluster. If an uplink with --site fills it, add --site NAME");
+  if (!opened && options.site.empty() &&
+      (opened.error().detail.contains("site") || opened.error().detail.contains("FILTERING")))
+    opened.error().detail += ". If an uplink with --site fills the table, add --site NAME";
   if (!opened) return fail(of_other_cluster(opened.error()));
   Side& there = *opened;
   for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)

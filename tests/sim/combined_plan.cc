@@ -126,6 +126,10 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "uplink append-only", {kUnset, kUnset, "yes"}, "uplink"},
       {kScene, "uplink create-table", {kUnset, "yes", "yes", "without permission"}, "uplink"},
       {kScene, "uplink rate", {kUnset, "1000000"}, "uplink"},
+      {kScene, "uplink every seconds", {kUnset, kUnset, "2", "60"}, "uplink"},
+      {kScene, "uplink monthly bytes", {kUnset, kUnset, "100000"}, "uplink"},
+      {kScene, "uplink site", {kUnset, "north"}, "uplink"},
+      {kScene, "uplink wildcard", {kUnset, "if it creates tables"}, "uplink"},
       {kScene, "target", {"steady", "outages", "outages", "lossy link", "full at times"}, "uplink"},
 
       {kScene, "backup", {kUnset, "snapshot", "incremental", "remote", "remote, encrypted"}},

@@ -84,6 +84,17 @@ class UplinkFeature final : public Feature {
     return scene_.insist("uplink copy", [](Node& node) { return node.service<Uplinks>().copy(kUplink); });
   }
 
+  bool has_wildcard() const { return plan_.has("uplink wildcard") && plan_["uplink create-table"] == "yes"; }
+
+  Task<void> raise_budget() {
+    return scene_.insist("uplink set", [](Node& node) {
+      return node.service<Uplinks>().change(kUplink, [](UplinkSettings& settings) {
+        settings.bytes_per_month *= 2;
+        return Status{};
+      });
+    });
+  }
+
   Task<void> add() {
     UplinkSettings settings{.name = kUplink, .to = {{"target", 9042}}, .tables = {{"k", "t", {"k", "t", {}}}}};
     if (plan_.has("uplink keep-bytes")) settings.keep_bytes = static_cast<uint64_t>(plan_.number("uplink keep-bytes"));
@@ -91,6 +102,10 @@ class UplinkFeature final : public Feature {
     settings.bytes_per_second = static_cast<uint64_t>(plan_.number("uplink rate"));
     settings.adds_columns = plan_.has("uplink create-table");
     settings.is_append_only = plan_.has("uplink append-only");
+    settings.every_seconds = static_cast<uint64_t>(plan_.number("uplink every seconds"));
+    settings.bytes_per_month = static_cast<uint64_t>(plan_.number("uplink monthly bytes"));
+    if (plan_.has("uplink site")) settings.site = plan_["uplink site"];
+    if (has_wildcard()) settings.tables = {{"k", "*", {"k", "*", {}}}};
     scene_.trace("uplink add");
     co_await scene_.insist("uplink add", [&settings](Node& node) -> Task<Status> {
       CO_TRY_STATUS(co_await node.service<Uplinks>().add(settings));
@@ -104,13 +119,14 @@ class UplinkFeature final : public Feature {
 
   Task<void> add_rollup() {
     const std::string name = rollup_table(plan_);
+    tables_.push_back(name);
+    if (has_wildcard()) co_return;
     const Uplinks::Edit edit = [&name](UplinkSettings& settings) {
       if (settings.tables.size() == 1) settings.tables.push_back({"k", name, {"k", name, {}}});
       return Status{};
     };
     scene_.trace("the uplink takes " + name);
     co_await scene_.insist("uplink set", [&edit](Node& node) { return node.service<Uplinks>().change(kUplink, edit); });
-    tables_.push_back(name);
     co_await create_tables();
     co_await copy();
   }
@@ -141,6 +157,7 @@ class UplinkFeature final : public Feature {
       co_await add_columns_at_target();
       co_await scene_.insist("uplink", ask);
       if (scene_.has_failed() || std::string_view(line.state()) == "up to date") co_return line.report;
+      if (line.report.is_over_budget) co_await raise_budget();
       if (step % 2 == 1) co_await scene_.skip(seconds(15));
       co_await scene_.sleep(millis(700));
     }
@@ -158,6 +175,7 @@ class UplinkFeature final : public Feature {
     const Status read = co_await select_on(cloud_.site.node.node(), {std::move(query)}, records);
     co_await caller.hop();
     if (!read) scene_.violate("the target can be read", read.error().detail);
+    for (auto& record : records) record.erase("site");
     co_return scene_.rows_in(records, scene_.model);
   }
 

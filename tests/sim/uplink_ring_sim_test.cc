@@ -385,6 +385,40 @@ TEST_CASE("sim: a ring's uplink sends the rows of a restore that replaces its ta
   });
 }
 
+TEST_CASE("sim: a ring with an interval sends each row once, and once more to a restored target") {
+  play_ring(1, {.shards = 2}, [](UplinkRing& ring) -> Task<void> {
+    co_await ring.begin();
+    co_await ring.cloud.site.cql.must("DROP TABLE k.t");
+    co_await ring.with(0, [](Uplinks& uplinks) -> Task<Status> {
+      UplinkSettings settings = uplink_to("t");
+      settings.adds_columns = true;
+      settings.every_seconds = 150;  // longer than replicas wait for one that makes no progress
+      settings.site = "north";
+      CO_TRY_STATUS(co_await uplinks.add(settings));
+      co_return Status{};
+    });
+    for (size_t step = 0; step < 12; ++step) {
+      co_await ring.write(20, 10, Consistency::all);
+      if (step == 7) co_await ring.flush(1);
+      co_await ring.cloud.site.sleep(seconds(30));
+    }
+    CHECK_GE(co_await ring.cloud.rows("k.t"), 7 * 20);
+    co_await ring.check_arrived(0);
+
+    co_await ring.cloud.site.cql.must("TRUNCATE k.t");
+    ring.cloud.accepted_statements = 0;
+    for (const size_t machine : {0, 1, 2}) {
+      co_await ring.with(machine, [](Uplinks& uplinks) { return uplinks.resend("cloud", 7, seconds(3600)); });
+      co_await ring.cloud.site.sleep(seconds(5));
+    }
+    co_await ring.check_arrived(0);
+
+    co_await ring.write(30, 10, Consistency::all);
+    co_await ring.cluster.crash(2);
+    co_await ring.check_arrived(10);
+  });
+}
+
 TEST_CASE("sim: a ring adds an uplink once, and sends each row once") {
   for (const uint64_t seed : seeds(2)) play_ring(seed, {.shards = 2}, ring_is_healthy);
 }

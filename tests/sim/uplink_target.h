@@ -27,6 +27,7 @@ struct Weather {
   bool refusal_breaks_link = false;
   std::set<int> cut_off = {};  // callers that cannot reach the target, by their argument of dialer()
   bool denies_alter = false;   // the uplink's role may not change the schema
+  bool rejects_login = false;
 };
 
 class SimTarget {
@@ -45,6 +46,7 @@ class SimTarget {
   Site site;
   Weather weather;
   uint64_t accepted_statements = 0;  // duplicates included
+  uint64_t batches = 0, dials = 0;
 
  private:
   // Its batches are carried out by the target's own processor.
@@ -54,6 +56,8 @@ class SimTarget {
 
     Task<Status> connect() override {
       if (!is_connected_) co_await site_.sleep(millis(20));
+      target_.dials += is_connected_ ? 0 : 1;
+      if (!is_connected_ && target_.weather.rejects_login) co_return fail(Errc::bad_credentials, "wrong password");
       is_connected_ = is_connected_ || is_reachable();
       co_return is_connected_ ? Status{} : fail(Errc::io, "the link is down");
     }
@@ -62,6 +66,8 @@ class SimTarget {
       const Weather& weather = target_.weather;
       for (UplinkBatch& batch : batches) {
         co_await site_.sleep(micros(static_cast<int64_t>(roll(dice_, 2000))));
+        wire_bytes_ += batch.bytes;
+        ++target_.batches;
         if (!is_reachable() || roll(dice_, 100) < weather.cut_percent) co_return broken("the link is cut");
         if (weather.refusal_breaks_link && has_refused_value(batch))
           co_return broken("the target closed the connection");
@@ -100,6 +106,7 @@ class SimTarget {
         if (!co_await site_.run(statement)) co_return fail(Errc::invalid, "the target rejected " + statement);
       co_return Status{};
     }
+    uint64_t wire_bytes() const override { return wire_bytes_; }
     void stop() override { is_stopped_ = true; }
 
    private:
@@ -159,6 +166,7 @@ class SimTarget {
     Site& site_;
     const int caller_;
     Dice dice_;
+    uint64_t wire_bytes_ = 0;
     bool is_connected_ = false, is_stopped_ = false;
   };
 

@@ -122,7 +122,7 @@ Task<void> UplinkSender::run() {
     follow_tables();
     follow_rounds();
     const Instant due = co_await step(), next = std::min(due, round_at_);
-    if (!is_stopping_) count_wire_bytes();
+    if (!is_stopping_ && settings().has_fleet_options()) count_wire_bytes();
     if (is_woken_ || next <= clock().now())
       co_await Executor::current()->yield();
     else

@@ -117,6 +117,7 @@ class UplinkSender {
 
   // sender_periods.cc
   Instant match_due_at(const Lane& lane) const;
+  bool creates_table(const Lane& lane) const;
   Task<void> match_columns(Lane& lane);
   Task<void> match_misfits(Lane& lane);
   void log_added_columns(const Lane& lane, const std::vector<std::string>& added);

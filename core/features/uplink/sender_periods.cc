@@ -28,15 +28,19 @@ Instant UplinkSender::match_due_at(const Lane& lane) const {
   return is_matched ? lane.match_at : Instant{};
 }
 
+// Nobody is there to run `uplink check` when a wildcard finds a new table, or a site's hub has lost one.
+bool UplinkSender::creates_table(const Lane& lane) const {
+  return !is_stopping_ && settings().adds_columns && (lane.of->is_of_wildcard || !settings().site.empty());
+}
+
 Task<void> UplinkSender::match_columns(Lane& lane) {
   if (!co_await connect()) co_return;
   const TableRef table = backlog_->definition_of(*lane.of);
   Result<ColumnMatch> match = ColumnMatch{};
   Status created;
   if (const auto teller = table ? RouteTeller::make(table, lane.of->wanted.route) : fail(Errc::not_found, "")) {
-    const bool creates = settings().adds_columns && (lane.of->is_of_wildcard || !settings().site.empty());
     match = co_await match_target_columns(*target_, teller->table_there(), settings().adds_columns);
-    if (match && match->lacks_table && creates) created = co_await target_->create(teller->table_there());
+    if (match && match->lacks_table && creates_table(lane)) created = co_await target_->create(teller->table_there());
   }
   if (is_stopping_) co_return;
   if (!match) {
@@ -74,6 +78,9 @@ Task<void> UplinkSender::match_misfits(Lane& lane) {
     log_added_columns(lane, match->added);
     if (!match->added.empty()) lane.outbox.retry_now();
     if (!match->missing.empty()) advice = describe_missing_columns(settings().name, *table, *match).advice;
+    if (!match->lacks_table || !creates_table(lane)) continue;
+    if (!co_await target_->create(table)) break;  // the connection may be closed
+    lane.outbox.retry_now();
   }
   lane.misfit_advice = std::move(advice);
   lane.wants_misfit_match = false;

@@ -27,6 +27,7 @@ bool keeps_sender(UplinkSettings before, const UplinkSettings& after) {
   before.keep_seconds = after.keep_seconds;
   before.adds_columns = after.adds_columns;
   before.is_append_only = after.is_append_only;
+  if (before.has_fleet_options()) before.bytes_per_month = after.bytes_per_month;  // its sender counts bytes
   return before == after;
 }
 

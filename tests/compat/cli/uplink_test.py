@@ -107,6 +107,30 @@ def uplink_checks():
 
 
 @test
+def uplink_sites() -> None:
+    """Two sites send the same keys of a keyspace's future tables without colliding, and `compare` tells them apart."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        admin = ["--http-port", a.http_port]
+        flags = ["--to", f"127.0.0.1:{b.port}", "--table", "k.*", "--create-table", *admin]
+        for wrong, words in (("--every=2d", "12h"), ("--every=10", "--every"), ("--site=a b", "letters"), ("--columns=v", "name the tables")):
+            refused(ringlet("uplink", "add", "wrong", *flags, wrong), words)
+        for site in ("north", "south"):
+            assert "no table here yet" in one_line(ringlet("uplink", "add", site, *flags, "--site", site, "--every", "12h", "--monthly-bytes", "1M"))
+        done(a.cql(SCHEMA + "ALTER TABLE k.t ADD site text static; " +
+                   "".join(f"INSERT INTO k.t (p, c, site) VALUES ({i % 7}, {i}, 'hall'); " for i in range(30)) + "DELETE FROM k.t WHERE p = 0"))
+        for site in ("north", "south"):
+            assert "of 1.0 MiB this month" in one_line(ringlet("uplink", "check", site, *admin))
+        until("both have sent their rows", lambda: len(rows(b)) == 50)
+        assert done(b.cql("""SELECT "site::tag" AS tag FROM k.t WHERE site = 'south' AND p = 1 LIMIT 1""", "--json")).rows() == [{"tag": "hall"}]
+        compare = ["compare", "k.t", "--host", f"127.0.0.1:{a.port}", "--with", f"127.0.0.1:{b.port}"]
+        done(b.cql("INSERT INTO k.t (site, p, s) VALUES ('south', 77, 1)"))
+        assert "25 rows of k.t, identical" in done(ringlet(*compare, "--site", "north")).out
+        assert "1 only there" in ringlet(*compare, "--site", "south").out
+        refused(ringlet(*compare), "--site NAME")
+        assert "loop forever" in one_line(ringlet("uplink", "add", "back", "--to", f"127.0.0.1:{a.port}", "--table", "k.t", "--http-port", b.http_port))
+
+
+@test
 def uplink_on_terminal():
     """On a terminal, `uplink add` offers to create the table and to send the older rows."""
     with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:

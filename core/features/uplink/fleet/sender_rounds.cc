@@ -130,7 +130,6 @@ Status UplinkSender::take_slice_page(Lane& lane, const Placement* placement, con
 // --- the budget ---------------------------------------------------------------------------------------------------------
 
 void UplinkSender::count_wire_bytes() {
-  if (!settings().has_fleet_options()) return;
   const uint64_t total = target_->wire_bytes();
   backlog_->count_bytes(total - std::exchange(counted_bytes_, total));
 }
