@@ -59,11 +59,12 @@ ringlet_folder(core/features/ingest LINKS core/node)
 ringlet_folder(core/features/influxql LINKS core/influxql core/features/ingest core/features/rollup)
 ringlet_folder(core/features/fleet/intake LINKS core/features/ingest core/features/uplink)
 ringlet_folder(core/features/jobs LINKS core/node)
-ringlet_folder(core/features/backup LINKS core/features/jobs core/features/stores thirdparty::sodium)
 ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/stores)
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
 ringlet_folder(core/features/health LINKS core/features/uplink)
 ringlet_folder(core/features/alerts LINKS core/features/health core/features/influxql)
+ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/health core/features/jobs thirdparty::mbedtls)
+ringlet_folder(core/features/backup LINKS core/features/fleet core/features/stores thirdparty::sodium)
 ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/alerts core/features/rollup core/features/fleet/intake core/features/backup core/features/dataset
                                               core/features/health core/features/influxql)
 

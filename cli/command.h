@@ -28,6 +28,8 @@ void add_verify(CommandLine& line);
 void add_clock(CommandLine& line);
 void add_role(CommandLine& line);
 void add_token(CommandLine& line);
+void add_site(CommandLine& line);
+void add_hub(CommandLine& line);
 void add_cert(CommandLine& line);
 void add_snapshot(CommandLine& line);
 void add_backup(CommandLine& line);

@@ -14,6 +14,7 @@ namespace {
 
 struct CertWork {
   AdminOptions admin;
+  bool strands_sites = false;
   std::string action;
 };
 
@@ -38,6 +39,10 @@ void print_certificates(const Json& json) {
   for (const Json& address : json.at("pending_nodes"))
     std::printf("node %s has not stored the newest CA yet, and will when it reaches the ring\n",
                 printable(address.get<std::string>()).c_str());
+  for (const Json& site : json.value("pending_sites", Json::array()))
+    std::printf(
+        "site %s lacks the newest CA, and %s\n", printable(site.get<std::string>()).c_str(),
+        text(json, "next_sha256").empty() ? "needs `ringlet site invite --replace`" : "gets it with its next report");
   for (const Json& secret : json.at("exposed_secrets"))
     std::printf("exposed by a removed node, so change it: %s\n", printable(secret.get<std::string>()).c_str());
 }
@@ -108,9 +113,10 @@ int run(const CertWork& work) {
                       "the CA was not changed: `ringlet cert prepare-ca` lets clients trust the next one first",
                       {}});
   if (work.action == "authority") return print_answer(fetch_authority(work.admin), work.admin.json, print_authority);
-  const auto answer = work.action.empty() ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
-                                          : ask_admin(work.admin.address, "POST", "/api/v1/certificates",
-                                                      Json{{"action", work.action}}.dump());
+  const auto answer = work.action.empty()
+                          ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
+                          : ask_admin(work.admin.address, "POST", "/api/v1/certificates",
+                                      Json{{"action", work.action}, {"strand_sites", work.strands_sites}}.dump());
   return print_answer(answer, work.admin.json, work.action == "rotate-ca" ? print_rotation : print_certificates);
 }
 
@@ -128,6 +134,8 @@ void add_cert(CommandLine& line) {
           "authority: print the CA certificate that clients must trust, without a login (default: show the "
           "certificate)")
       ->one_of({"renew", "reload", "authority", "prepare-ca", "rotate-ca"});
+  command->add_flag("--strand-sites", work->strands_sites,
+                    "for rotate-ca on a hub: do not wait until the online sites have the next CA");
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });
 }

@@ -8,6 +8,8 @@
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/dataset/data_sets.h"
 #include "core/features/fleet/intake/intake.h"
+#include "core/features/fleet/sites/hub.h"
+#include "core/features/fleet/sites/hub_client.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/jobs/ring_jobs.h"
@@ -88,7 +90,7 @@ EntryKinds entry_kinds() {
   static const std::array kinds{
       token_entries(),           uplink_entries(),          ingest::rule_entries(),    backup_job_entries(),
       backup_schedule_entries(), data_set_source_entries(), data_set_follow_entries(), alerts::destination_entries(),
-      alerts::rule_entries()};
+      alerts::rule_entries(),    fleet::hub_link_entries()};
   return kinds;
 }
 
@@ -128,8 +130,14 @@ void add_services(Node& node, ServiceOptions options) {
   serve_intake(node);
   health.watch_rejections([&node, &points] { return recent_rejections(points, node.env().clock.now()); });
 
-  node.services().add_steps(
-      {.start = [&node, dialer = std::move(options.dial_uplink)] { return start_uplinks(node, dialer); }});
+  node.services().add_steps({.start = [&node, dialer = options.dial_uplink] { return start_uplinks(node, dialer); }});
+
+  auto& hub = node.add_service(std::make_unique<fleet::Hub>(node));
+  auto& hub_client = node.add_service(std::make_unique<fleet::HubClient>(node, options.dial_uplink));
+  health.watch_fleet([&hub, &hub_client](HealthFacts& facts) {
+    facts.sites = hub.facts();
+    facts.hub_trouble = hub_client.lasting_trouble();
+  });
 }
 
 }  // namespace ringlet

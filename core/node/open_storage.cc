@@ -288,6 +288,7 @@ Task<Status> run_engines(NodeParts& node, OpenedStorage& storage) {
 Task<Result<OpenedStorage>> open_storage(NodeParts& node, std::function<void()> make_features) {
   OpenedStorage storage;
   node.info.memory_bytes = node.options.memory_bytes;
+  node.info.is_restored = node.options.is_restored;
   CO_TRY(node.memory, plan_memory(node.options.memory_bytes, static_cast<uint16_t>(node.env.shards.size())));
   CO_TRY_STATUS(co_await open_directory(node));
   CO_TRY_STATUS(co_await load_identity(node));

@@ -20,6 +20,7 @@
 #include "net/admin/ring_requests.h"
 #include "net/admin/rollup_requests.h"
 #include "net/admin/session_requests.h"
+#include "net/admin/site_requests.h"
 #include "net/admin/status_requests.h"
 #include "net/admin/table_requests.h"
 #include "net/admin/token_requests.h"
@@ -83,6 +84,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Sessions and certificates");
   add_session_requests(routes_, gate_);
   add_token_requests(routes_, node);
+  add_site_requests(routes_, node, certificates);
   add_certificate_requests(routes_, certificates, node, health);
   routes_.begin_section("Gateway firmware");
   add_firmware_requests(routes_, node.env());

@@ -2,6 +2,7 @@
 #include "net/admin/certificate_requests.h"
 
 #include "core/base/json.h"
+#include "core/features/fleet/sites/hub.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "net/admin/answers.h"
@@ -35,10 +36,11 @@ struct CertificateParts {
   CertificateKeeper& keeper;
   RingKeys& keys;
   const HealthMonitor& health;
+  fleet::Hub* hub;  // null on a witness
 };
 
 Response show(const CertificateParts& parts, const std::vector<std::string>& exposed_secrets) {
-  const auto& [keeper, keys, health] = parts;
+  const auto& [keeper, keys, health, hub] = parts;
   const CertificateState& state = keeper.state();
   Json json = {{"node", facts_json(state.node)}, {"authority", authority_json(state)}};
   if (!state.authority_text.empty()) json["authority"]["file"] = state.authority_file;
@@ -50,11 +52,15 @@ Response show(const CertificateParts& parts, const std::vector<std::string>& exp
   for (const RingNode& node : keys.list().members())
     if (!keys.list().nodes.empty() && !keys.list().is_up_to_date(node.id)) pending.push_back(node.address);
   json["pending_nodes"] = pending;
+  json["pending_sites"] = hub != nullptr ? hub->facts().without_ca : std::vector<std::string>();
   json["exposed_secrets"] = exposed_secrets;
   return {.body = dump(json)};
 }
 
-Task<Response> answer_show(CertificateParts parts) { co_return show(parts, parts.health.exposed_secrets()); }
+Task<Response> answer_show(CertificateParts parts) {
+  if (parts.hub != nullptr) (void)co_await parts.hub->list();
+  co_return show(parts, parts.health.exposed_secrets());
+}
 
 Task<Response> act(const Request& request, CertificateParts parts) {
   const Json json = parse_json(request.body);
@@ -62,26 +68,30 @@ Task<Response> act(const Request& request, CertificateParts parts) {
   if (action != "renew" && action != "reload" && action != "prepare-ca" && action != "rotate-ca")
     co_return refuse(400, R"(the body must be {"action": ACTION} with "renew", "reload", "prepare-ca" or "rotate-ca")");
   const std::vector<std::string> exposed = parts.health.exposed_secrets();  // a rotation clears the list
+  if (action == "rotate-ca" && parts.hub != nullptr && json.value("strand_sites", Json()) != true)
+    if (const Status ready = co_await parts.hub->prepare_rotation(); !ready) co_return refuse(ready.error());
   Task<Status> work = action == "renew"        ? parts.keeper.renew()
                       : action == "reload"     ? parts.keeper.reload()
                       : action == "prepare-ca" ? parts.keys.prepare_authority()
                                                : parts.keys.rotate_authority();
   const Status done = co_await std::move(work);
   if (!done) co_return refuse(done.error());
+  if (parts.hub != nullptr) (void)co_await parts.hub->list();
   co_return show(parts, exposed);
 }
 
 }  // namespace
 
 void add_certificate_requests(Routes& routes, CertificateKeeper& keeper, Node& node, const HealthMonitor& health) {
-  const CertificateParts parts{keeper, node.membership().keys(), health};
+  const CertificateParts parts{keeper, node.membership().keys(), health, node.find_service<fleet::Hub>()};
   routes.add(
       RouteSpec("GET", "/api/v1/certificates", Need::login, "Describes the node's TLS certificate and its CA.")
           .returns("`node` and `authority` (null without a CA of the node's own), each with `subject`, `hosts`, "
                    "`valid_until`, `valid_until_ms` and `sha256`. `authority.pem` is the certificate that "
                    "clients must trust. `brought` is true for a certificate from `--tls-cert`, `file` is its "
                    "path, and `trouble` says why a newer one was not loaded. `authority.next_pem` and `next_sha256` "
-                   "describe a prepared CA, or are empty. `pending_nodes` have not stored the newest CA yet. "
+                   "describe a prepared CA, or are empty. `pending_nodes` and `pending_sites` have not stored the "
+                   "newest CA yet. "
                    "`exposed_secrets` names the stored secrets if a node was removed since the CA was changed."),
       [parts](const Request&) { return answer_show(parts); });
   routes.add(RouteSpec("GET", "/api/v1/certificates/authority", Need::nothing,
@@ -95,6 +105,7 @@ void add_certificate_requests(Routes& routes, CertificateKeeper& keeper, Node& n
           .field("action", "string",
                  "`renew` issues a new certificate; `reload` reads the certificate files again; `prepare-ca` creates "
                  "the ring's next CA; `rotate-ca` switches to it, and creates it first if necessary. Required.")
+          .field("strand_sites", "boolean", "Rotates although sites that are online lack the next CA.")
           .example(R"({"action": "reload"})")
           .returns("The same as GET."),
       [parts](const Request& request) { return act(request, parts); });

@@ -55,7 +55,7 @@ PlainAccess plain_access(std::string_view peer, const std::optional<Subnet>& dev
   if (!devices) return PlainAccess::none;
   const std::string host = host_of(peer);
   return is_in_subnet(ip_bytes(host.substr(0, host.find('%'))), *devices) ? PlainAccess::device_tokens
-                                                                               : PlainAccess::none;
+                                                                          : PlainAccess::none;
 }
 
 }  // namespace ringlet

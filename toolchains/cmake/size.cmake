@@ -3,7 +3,7 @@
 set(RINGLET_COLD_FOLDERS
     cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
     core/features/dataset core/features/health core/features/jobs core/features/lake core/features/retention core/features/stores core/formats/cassandra
-    core/features/fleet/intake
+    core/features/fleet
     cli/serve core/features/uplink/control core/features/uplink/fleet core/features/influxql core/influxql
     core/catalog/sites core/legacy core/membership core/node core/query/ddl core/query/system core/snapshot core/storage/metadata core/features/alerts)
 # Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,

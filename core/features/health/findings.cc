@@ -425,6 +425,54 @@ Found backups_failing(Facts facts) {
       "Run `ringlet backup status`. Fix the cause, then repeat `ringlet backup schedule` to retry immediately.");
 }
 
+// It quotes nothing that a site has reported.
+Found about_sites(const std::vector<std::string>& sites, const char* what, const char* todo) {
+  if (sites.empty()) return {};
+  Finding found =
+      finding(HealthLevel::warn, counted(sites.size(), "site") + (sites.size() == 1 ? " is " : " are ") + what,
+              "Affected: " + name_list(sites) + ".", todo);
+  found.action_label = "Show the sites";
+  found.action_way = "sites";
+  found.is_local = false;
+  found.subjects = sites;
+  return found;
+}
+
+Found sites_silent(Facts facts) {
+  return about_sites(facts.sites.silent, "silent.", "Check the site's power and network. Its rows wait there.");
+}
+
+Found sites_unhealthy(Facts facts) {
+  return about_sites(facts.sites.unhealthy, "unhealthy.", "`ringlet site list` shows each site's findings.");
+}
+
+Found sites_cloned(Facts facts) {
+  return about_sites(facts.sites.cloned, "running on two boxes, which can overwrite each other's rows.",
+                     "Run `ringlet hub leave` on the copy, and invite it under a name of its own.");
+}
+
+Found sites_lack_ca(Facts facts) {
+  return about_sites(facts.sites.without_ca, "without the hub's newest CA.",
+                     "A site gets a prepared CA with its next report. After the rotation, it needs `ringlet site "
+                     "invite --replace`.");
+}
+
+Found sites_need_review(Facts facts) {
+  if (!facts.sites.need_review) return {};
+  Finding found =
+      finding(HealthLevel::warn, "The hub was restored, so its sites need a review.",
+              "Boxes and tokens that were revoked, replaced or used after the backup may have access again.",
+              "Check `ringlet site list`, revoke them again, and run `ringlet site reviewed`.");
+  found.is_local = false;
+  return found;
+}
+
+Found hub_unreachable(Facts facts) {
+  if (facts.hub_trouble.empty()) return {};
+  return finding(HealthLevel::warn, "This site cannot join its hub or report to it.", facts.hub_trouble + ".",
+                 "Fix the cause. The node keeps trying, and `ringlet hub report` tries at once.");
+}
+
 Found memory_near_cap(Facts facts) {
   if (!facts.memory_resident || *facts.memory_resident < facts.memory_limit / 100 * kMemoryShareMost) return {};
   return finding(HealthLevel::warn, "The node is at its memory limit.",
@@ -482,6 +530,12 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"rollups_stopped", rollups_stopped},
      {"rollups_lack_columns", rollups_lack_columns},
      {"points_rejected", points_rejected},
+     {"sites_cloned", sites_cloned, true},
+     {"sites_silent", sites_silent, true},
+     {"sites_unhealthy", sites_unhealthy, true},
+     {"sites_lack_ca", sites_lack_ca, true},
+     {"sites_need_review", sites_need_review, true},
+     {"hub_unreachable", hub_unreachable, true},
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},
      {"memory_near_cap", memory_near_cap, true},

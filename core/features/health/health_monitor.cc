@@ -383,6 +383,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   if (failing_destinations_) facts.failing_destinations = failing_destinations_();
   if (rollup_gaps_) facts.rollup_gaps = rollup_gaps_();
   if (rejections_) facts.rejections = rejections_();
+  if (add_fleet_facts_) add_fleet_facts_(facts);
   if (backup_problems_) facts.backup_problems = backup_problems_();
   for (const KeyList& keys = node_.membership().keys().list(); const auto& [id, key] : keys.nodes) {
     if (!keys.is_removed(id)) continue;

@@ -13,22 +13,29 @@
 
 namespace ringlet::fleet {
 
-inline constexpr const char* kFleetKeyspace = "ringlet_fleet";
 inline constexpr uint64_t kInvitationHours = 168;
+
+struct SiteLimits {
+  std::optional<uint64_t> bytes_per_day, connections;
+};
 
 struct Invitation {
   SiteToken token;  // without the secret and the hub's own CAs
   uint64_t hours = kInvitationHours;
   bool replaces = false;
+  SiteLimits limits = {};
 };
 
 class Hub final : public PeriodicService {
  public:
   explicit Hub(Node& node);
   Task<Status> start() override;
+  Task<Status> join() override;
 
   Task<Result<std::string>> invite(Invitation invitation);  // returns the token
-  Task<Status> revoke(std::string site);
+  Task<Status> set_limits(std::string site, SiteLimits limits);
+  Task<Status> revoke(std::string site);  // its name stays, so that a restore does not bring it back
+  Task<Status> remove(std::string site);
   Task<Status> end_review();
   Task<Result<std::vector<SiteLine>>> list();  // in the order of the names
   HubRestores restores() const;
@@ -43,11 +50,18 @@ class Hub final : public PeriodicService {
   Task<Result<Bytes>> enrol(const Call& call);
   Task<Result<Bytes>> take_report(const Call& call);
   Task<Result<Timestamp>> store(std::string site, uint32_t login, SiteReport report);
-  Task<Status> ensure_table();
+  using Edit = std::function<Status(SiteRole&)>;
+  Task<Status> change(std::string site, bool creates, Edit edit);
+  Task<Status> ensure_tables();
+  Task<Status> add_traffic(std::vector<SiteLine>& lines);
+  Task<void> store_traffic();
   std::vector<std::string> authorities() const;
 
   Node& node_;
   HealthFacts::Sites facts_;
+  MonthlyTraffic traffic_;  // of month 0 until it is loaded
+  bool is_traffic_stored_ = true;
+  Instant store_traffic_at_{};
   size_t enrolling_ = 0;
 };
 

@@ -8,6 +8,7 @@
 // On shard 0's executor.
 #pragma once
 
+#include "core/catalog/catalog_command.h"
 #include "core/env/periodic_task.h"
 #include "core/features/fleet/sites/records.h"
 #include "core/features/uplink/target.h"
@@ -64,12 +65,16 @@ class HubClient final : public NodeService {
   Task<void> run();
   Task<Status> begin_join(JoinRequest request);
   Task<Status> finish_join();
-  Task<Status> enrol(const HubLinkEntry& entry);
+  Task<Status> enrol(UplinkSettings settings, std::string invitation);
+  Task<Status> set_entries(std::vector<CatalogChange> changes);
   Task<Status> remove_link();
   Task<Status> report();
-  Task<Status> follow(ReportAnswer answer, Timestamp unsent_from);
-  Task<Status> connect(UplinkSettings settings);
-  Task<Status> exchange(CallKind kind, Bytes& message);
+  Task<Status> send_report();
+  Task<Status> follow(ReportAnswer answer);
+  void read_entries();
+  bool is_joined() const;
+  Result<HubLinkEntry> plan_join(const JoinRequest& request) const;
+  Task<Status> exchange(std::optional<UplinkSettings> settings, CallKind kind, Bytes& message);
   std::optional<UplinkSettings> uplink() const;
   void schedule(Attempts& attempts, const Status& outcome);
   Duration around(uint64_t whole_seconds);
@@ -82,7 +87,7 @@ class HubClient final : public NodeService {
   std::unique_ptr<UplinkTarget> target_;
   UplinkSettings dialed_;
   Attempts joins_, reports_;
-  Checkpoints checkpoints_;
+  uint64_t known_restore_ = 0, counted_bytes_ = 0;
   uint32_t run_ = 0;
   Timestamp last_answer_{0};
   std::string reported_findings_;

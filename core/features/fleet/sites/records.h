@@ -17,8 +17,7 @@ inline constexpr const char* kRestoresEntry = "fleet/restores";
 inline constexpr uint64_t kReportSeconds = 900, kReportSecondsMax = 86400;
 inline constexpr size_t kReportBytesMax = 4096, kSiteRunsMax = 8;
 
-std::string role_of_site(std::string_view site);
-std::string role_of_invitation(std::string_view site);
+inline constexpr const char* kFleetKeyspace = "ringlet_fleet";
 
 struct SiteToken {
   std::string site, secret;
@@ -51,10 +50,10 @@ struct SiteReport {
   Timestamp last_answer{0};     // ReportAnswer::at of this run's last report
   uint64_t next_seconds = 0;    // the next report is due within that time
   std::vector<uint32_t> authorities;
-  uint64_t known_restore = 0;
+  uint64_t known_restore = 0;  // 0: this node has never had an answer
   std::string version;
   Timestamp newest{0};
-  uint64_t backlog_rows = 0, lost_rows = 0, month_bytes = 0, disk_free_bytes = 0, disk_total_bytes = 0;
+  uint64_t backlog_rows = 0, lost_rows = 0, disk_free_bytes = 0, disk_total_bytes = 0;
   std::vector<SiteFinding> findings;
   std::optional<UpdateStatus> update;  // from one node of the site
 };
@@ -62,7 +61,7 @@ uint32_t short_hash(BytesView bytes);
 void limit_report(SiteReport& report);
 
 struct HubRestore {
-  uint64_t id = 0;
+  uint64_t id = 0;  // the hub's time of the restore
   Timestamp to{0};  // the hub may have lost what it acknowledged after this time of its own
 };
 struct HubRestores {
@@ -74,7 +73,7 @@ struct HubRestores {
 struct ReportAnswer {
   Timestamp at{0};                       // the hub's time
   std::vector<std::string> authorities;  // the current and the prepared CA; none: the site has them
-  HubRestore restore;                    // with the ID 0 if the site knows them all
+  HubRestore restore;                    // see restores_since()
   UpdateOffer update;
 };
 
@@ -88,15 +87,21 @@ struct SiteRecord {
   std::vector<SiteRun> runs;
 };
 
-// In metadata.db of a site's node. What the hub acknowledged after its time `first` has the site's timestamps from `second` on.
-struct Checkpoints {
-  uint64_t known_restore = 0;
-  std::vector<std::pair<Timestamp, Timestamp>> all;
+// In SiteRole::record.
+struct SiteTimes {
+  Timestamp invitation_expires{0}, joined{0};
+};
+
+// The bytes that one node of the hub has exchanged with each site.
+struct MonthlyTraffic {
+  uint64_t month = 0;
+  std::map<std::string, uint64_t> bytes;
 };
 
 // In a backup's manifest.
 struct SavedHub {
   Timestamp began{0};
+  HubRestores restores;
   std::vector<std::pair<std::string, std::string>> authorities;  // certificates and keys, if it is encrypted
 };
 
@@ -106,7 +111,8 @@ void fields_of(Fields& f, SiteReport& report);
 void fields_of(Fields& f, HubRestores& restores);
 void fields_of(Fields& f, ReportAnswer& answer);
 void fields_of(Fields& f, SiteRecord& record);
-void fields_of(Fields& f, Checkpoints& checkpoints);
+void fields_of(Fields& f, SiteTimes& times);
+void fields_of(Fields& f, MonthlyTraffic& traffic);
 void fields_of(Fields& f, SavedHub& saved);
 
 template <class T>
@@ -124,6 +130,5 @@ T entry_or_empty(const CatalogEntries& entries, std::string_view name) {
 }
 
 EntryKind hub_link_entries();
-EntryKind hub_restore_entries();
 
 }  // namespace ringlet::fleet

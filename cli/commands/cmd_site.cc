@@ -1,0 +1,220 @@
+// ringlet site, on a hub, and ringlet hub, on a site.
+#include <cstdio>
+
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "cli/sizes.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+#include "core/data/time_text.h"
+#include "net/client/whole_file.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct SiteWork {
+  AdminOptions admin;
+  std::string action = "list", name, ca_file, daily_limit;
+  std::vector<std::string> keyspaces, addresses;
+  std::optional<uint32_t> hours, connections;
+  bool replaces = false;
+  Json body;
+};
+
+struct HubWork {
+  AdminOptions admin;
+  std::string action = "status", token, every, report_every;
+  bool keeps_trying = false;
+  Json body;
+};
+
+std::string text_of(const Json& json, const char* name) { return printable(json.at(name).get<std::string>()); }
+
+std::string time_of(const Json& json, const char* name) {
+  return json.at(name).is_null()
+             ? "-"
+             : timestamp_text(json.at(name).get<int64_t>()).substr(0, sizeof "2027-01-01 00:00" - 1);
+}
+
+std::string list_of(const Json& json, const char* name) {
+  std::string text;
+  for (const Json& item : json.at(name)) text += (text.empty() ? "" : ", ") + printable(item.get<std::string>());
+  return text;
+}
+
+Result<std::string> ask(const AdminOptions& admin, const char* path, bool only_reads, const Json& body) {
+  if (only_reads) return ask_admin(admin.address, "GET", path);
+  return ask_admin(admin.address, "POST", path, body.dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
+void print_sites(const Json& json) {
+  std::vector<std::vector<std::string>> rows;
+  std::string notes;
+  for (const Json& site : json.at("sites")) {
+    const auto number = [&site](const char* name) { return site.at(name).get<uint64_t>(); };
+    const std::string name = text_of(site, "name");
+    rows.push_back({name, text_of(site, "state"), time_of(site, "last_contact_ms"), time_of(site, "newest_reading_ms"),
+                    grouped(number("backlog_rows")), grouped(number("lost_rows")),
+                    number("disk_total_bytes") == 0 ? "-" : byte_size(number("disk_free_bytes")),
+                    text_of(site, "version"), byte_size(number("month_bytes"))});
+    for (const Json& finding : site.at("findings"))
+      notes += name + " reports " + text_of(finding, "code") + ": " + text_of(finding, "title") + "\n";
+    if (site.at("lacks_ca").get<bool>()) notes += name + " lacks the hub's newest CA\n";
+    if (!site.at("invitation_expires_ms").is_null())
+      notes += name + " has an unused token, valid until " + time_of(site, "invitation_expires_ms") + " UTC\n";
+  }
+  if (json.at("needs_review").get<bool>())
+    notes += "the hub was restored: repeat any revocation since the backup, then run `ringlet site reviewed`\n";
+  const std::string table = text_table(
+      {"site", "state", "contact (UTC)", "newest reading", "backlog", "lost", "disk free", "version", "this month"},
+      rows);
+  std::printf("%s%s", rows.empty() ? "there are no sites: `ringlet site invite` adds one\n" : table.c_str(),
+              notes.c_str());
+}
+
+void print_site_answer(const SiteWork& work, const Json& json) {
+  if (work.action == "list") return print_sites(json);
+  if (work.action == "invite") {  // the token is alone on standard output, for scripts
+    std::puts(text_of(json, "token").c_str());
+    std::fflush(stdout);
+    std::fprintf(stderr, "run `ringlet hub join TOKEN` on the site by %s UTC; it will connect to %s\n",
+                 time_of(json, "expires_ms").c_str(), list_of(json, "addresses").c_str());
+  } else if (work.action == "reviewed") {
+    std::puts("the sites are marked as reviewed");
+  } else {
+    std::printf("the site %s %s\n", printable(work.name).c_str(),
+                work.action == "set" ? "has its new limits" : "has no access any more; its rows stay");
+  }
+}
+
+Status prepare(SiteWork& work) {
+  const bool invites = work.action == "invite", has_limits = work.connections || !work.daily_limit.empty();
+  if (work.name.empty() != (work.action == "list" || work.action == "reviewed"))
+    return fail(Errc::config, work.action + (work.name.empty() ? " needs the site's name" : " takes no name"));
+  if (invites && work.keyspaces.empty())
+    return fail(Errc::config, "--keyspace is required: it names what the site sends");
+  if (!invites &&
+      (!work.keyspaces.empty() || !work.addresses.empty() || !work.ca_file.empty() || work.hours || work.replaces))
+    return fail(Errc::config, "--keyspace, --address, --hub-ca, --hours and --replace apply only to invite");
+  if (!invites && has_limits != (work.action == "set"))
+    return fail(Errc::config, "set needs --daily-limit or --connections, which apply only to it and to invite");
+  work.body["action"] = work.action;
+  work.body["name"] = work.name;
+  work.body["replace"] = work.replaces;
+  for (const auto& [field, lists] : {std::pair("keyspaces", &work.keyspaces), std::pair("addresses", &work.addresses)})
+    for (const std::string& list : *lists)
+      for (const std::string& item : split_list(list)) work.body[field].push_back(item);
+  if (work.hours) work.body["hours"] = *work.hours;
+  if (work.connections) work.body["connections"] = *work.connections;
+  if (!work.daily_limit.empty()) {
+    TRY(work.body["daily_limit_bytes"], parse_rate(work.daily_limit));
+  }
+  if (!work.ca_file.empty()) {
+    TRY(work.body["ca"], read_whole_file(work.ca_file));
+  }
+  return {};
+}
+
+void print_hub(const Json& json) {
+  std::string text = "this node has no hub";
+  if (text_of(json, "state") != "none")
+    text = text_of(json, "state") + ": site " + text_of(json, "site") + " of the hub at " + list_of(json, "addresses") +
+           ", for " + list_of(json, "keyspaces");
+  if (!json.at("last_report_ms").is_null())
+    text += "\nlast report: " + time_of(json, "last_report_ms") + " UTC; `ringlet uplink` shows the rows";
+  if (!text_of(json, "trouble").empty()) text += "\n" + text_of(json, "trouble");
+  std::puts(text.c_str());
+}
+
+Status prepare(HubWork& work) {
+  if (work.action == "join" && work.token.empty())
+    return fail(Errc::config, "join needs the token that `ringlet site invite` prints on the hub");
+  if (work.action != "join" && (!(work.token + work.every + work.report_every).empty() || work.keeps_trying))
+    return fail(Errc::config, "a token, --every, --report-every and --keep-trying apply only to join");
+  work.body["action"] = work.action;
+  work.body["token"] = work.token;
+  work.body["keep_trying"] = work.keeps_trying;
+  for (const auto& [field, span] :
+       {std::pair("every_seconds", &work.every), std::pair("report_seconds", &work.report_every)}) {
+    if (span->empty()) continue;
+    TRY(work.body[field], parse_seconds(*span));
+  }
+  return {};
+}
+
+int run(const HubWork& work) {
+  if (work.action == "leave" && !work.admin.json &&
+      !operator_confirms("Waiting rows will not be sent, and joining again needs a new token. Leave the hub?"))
+    return fail_with({Errc::cancelled, "nothing was changed", {}});
+  return print_answer(ask(work.admin, "/api/v1/hub", work.action == "status", work.body), work.admin.json, print_hub);
+}
+
+}  // namespace
+
+void add_site(CommandLine& line) {
+  Verb* command = line.add_verb("site", "on a hub: invite, list and revoke the sites that send to it");
+  auto work = std::make_shared<SiteWork>();
+  command
+      ->add_option("action", &work->action,
+                   "list: list the sites, worst first; invite: print a token for one use; set: change a site's limits; "
+                   "revoke: end "
+                   "its access; remove: also take it off the list; reviewed: confirm the list after a restore")
+      ->preset("list")
+      ->one_of({"list", "invite", "set", "revoke", "remove", "reviewed"});
+  command->add_option("name", &work->name, "the site's name")->type_name("NAME");
+  command->add_option("--keyspace", &work->keyspaces, "for invite: the keyspaces that the site sends")->type_name("KS");
+  command
+      ->add_option("--address", &work->addresses,
+                   "for invite: where the site reaches the hub's CQL port (default: the nodes' own addresses)")
+      ->type_name("HOST[:PORT]");
+  command
+      ->add_option("--hub-ca", &work->ca_file,
+                   "for invite: the issuer of the hub's --tls-cert, unless it is a public CA")
+      ->type_name("FILE");
+  command->add_option("--hours", &work->hours, "for invite: how long the token is valid (default: 168)");
+  command->add_flag("--replace", work->replaces,
+                    "for invite: the box that joins takes the name over from the present one");
+  command
+      ->add_option("--daily-limit", &work->daily_limit,
+                   "uncompressed bytes that the site may write to each node a day (default: 256M)")
+      ->type_name("SIZE");
+  command->add_option("--connections", &work->connections,
+                      "connections that the site may have to each node (default: 16)");
+  add_admin_options(*command, work->admin);
+  command->add_examples(
+      {{"ringlet site invite north --keyspace plant --user admin", "print a token for the site north"}});
+  command->checks([work] { return prepare(*work); });
+  command->runs([work] {
+    return print_answer(ask(work->admin, "/api/v1/sites", work->action == "list", work->body), work->admin.json,
+                        [&work](const Json& json) { print_site_answer(*work, json); });
+  });
+}
+
+void add_hub(CommandLine& line) {
+  Verb* command = line.add_verb("hub", "on a site: join a hub, or show the link to it");
+  auto work = std::make_shared<HubWork>();
+  command
+      ->add_option("action", &work->action,
+                   "status: show the link; join: send the invitation's keyspaces, including the stored rows; report: "
+                   "contact the "
+                   "hub now; leave: remove the link and its backlog")
+      ->preset("status")
+      ->one_of({"status", "join", "report", "leave"});
+  command->add_option("token", &work->token, "for join: from `ringlet site invite`")->type_name("TOKEN");
+  command->add_option("--every", &work->every, "for join: collect rows and send them this often (default: at once)")
+      ->type_name("TIME");
+  command
+      ->add_option("--report-every", &work->report_every,
+                   "for join: how often the site reports its health (default: 15m)")
+      ->type_name("TIME");
+  command->add_flag("--keep-trying", work->keeps_trying,
+                    "for join: if the hub is unreachable, succeed and join when it is back");
+  add_admin_options(*command, work->admin);
+  command->add_examples({{"ringlet hub join TOKEN --every 10m", "join, and send rows every ten minutes"}});
+  command->checks([work] { return prepare(*work); });
+  command->runs([work] { return run(*work); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,333 @@
+// Two nodes of a site may update its row at the same moment. One report is then lost until the next one, which is harmless.
+#include "core/features/fleet/sites/hub.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/base/numbers.h"
+#include "core/base/utf8.h"
+#include "core/catalog/catalog_retry.h"
+#include "core/catalog/logins/site_logins.h"
+#include "core/features/fleet/sites/hub_backup.h"
+#include "core/membership/membership.h"
+#include "core/membership/ring_keys.h"
+#include "core/node/own_tables.h"
+
+namespace ringlet::fleet {
+namespace {
+
+constexpr Duration kListPause = seconds(60), kTrafficPause = seconds(900);
+constexpr size_t kEnrollingMax = 16, kPageRows = 100, kSecretBytes = 16, kAddressesMax = 16;
+constexpr uint64_t kInvitationHoursMax = uint64_t{366} * 24;
+
+Status check(const Invitation& invitation) {
+  const SiteToken& token = invitation.token;
+  if (!is_uplink_name(token.site))
+    return fail(Errc::invalid, "a site's name must have 1 to 48 letters, digits, - and _");
+  if (token.keyspaces.empty()) return fail(Errc::invalid, "name the keyspaces that the site sends, with --keyspace");
+  for (const std::string& keyspace : token.keyspaces) {
+    if (!is_uplink_name(keyspace) || keyspace.contains('-') || std::ranges::count(token.keyspaces, keyspace) > 1)
+      return fail(Errc::invalid, "'" + printable(keyspace) + "' is no keyspace name, or is listed twice");
+    if (keyspace.starts_with("ringlet_") || keyspace == "telemetry")
+      return fail(Errc::invalid, "sites cannot write to " + keyspace + ", which is reserved for the hub's own tables");
+  }
+  if (token.hosts.empty() || token.hosts.size() > kAddressesMax)
+    return fail(Errc::invalid, "name 1 to 16 addresses of the hub, with --address");
+  if (invitation.hours == 0 || invitation.hours > kInvitationHoursMax)
+    return fail(Errc::invalid, "an invitation must last 1 to " + grouped(kInvitationHoursMax) + " hours");
+  if (!parse_site_token(token_text(token)))
+    return fail(Errc::invalid, "the CA is too large for a token: give only the root certificate");
+  return {};
+}
+
+Status apply_limits(const SiteLimits& limits, SiteRole& role) {
+  role.bytes_per_day = limits.bytes_per_day.value_or(role.bytes_per_day);
+  role.connections_max =
+      static_cast<uint32_t>(std::min<uint64_t>(limits.connections.value_or(role.connections_max), UINT32_MAX));
+  return {};
+}
+
+std::unexpected<Error> no_site(const std::string& name) {
+  return fail(Errc::not_found, "there is no site " + printable(name) + ": `ringlet site list` shows the names");
+}
+
+Status authorize(const Schema& schema, const Call& call, SiteRequest::Action action) {
+  if (!call.client.identity.site) return fail(Errc::unauthorized, "only a site can make this call");
+  return authorize_site(schema, *call.client.identity.site, {action});
+}
+
+uint64_t month_of(Timestamp time) {
+  const std::chrono::year_month_day day{std::chrono::sys_days{std::chrono::days{to_seconds(time).raw / 86400}}};
+  return static_cast<uint64_t>(int{day.year()}) * 12 + unsigned{day.month()};
+}
+
+SiteLine* find_line(std::vector<SiteLine>& lines, const std::string& name) {
+  const auto at = std::ranges::partition_point(lines, [&name](const SiteLine& line) { return line.role->name < name; });
+  return at != lines.end() && at->role->name == name ? &*at : nullptr;
+}
+
+// Old reports are better than none while the hub has no quorum.
+Task<Result<std::vector<Bytes>>> query(Node& node, std::string statement, std::vector<Bytes> values = {}) {
+  auto cells = co_await run_as_node(node, statement, values);
+  if (cells || cells.error().code != Errc::unavailable) co_return cells;
+  co_return co_await run_as_node(node, std::move(statement), std::move(values), Consistency::one);
+}
+
+}  // namespace
+
+Hub::Hub(Node& node) : PeriodicService(node.env().clock, kListPause, PeriodicTask::FirstRun::now), node_(node) {
+  node.calls().handle(CallKind::enrol, [this](const Call& call) { return enrol(call); });
+  node.calls().handle(CallKind::report, [this](const Call& call) { return take_report(call); });
+}
+
+// An older copy of a lone hub has everything up to its last contact. In a ring, the other nodes have the rest.
+Task<Status> Hub::start() {
+  if (node_.info().is_restored && node_.is_alone() && !sites_in(node_.catalog().schema()->access).empty()) {
+    SavedHub saved;
+    if (const auto lines = co_await list())
+      for (const SiteLine& line : *lines) saved.began = std::max(saved.began, line.last_contact);
+    std::vector<std::string> notes;
+    CO_TRY_STATUS(co_await announce_restore(node_, saved, {}, notes));
+  }
+  co_return co_await PeriodicService::start();
+}
+
+Task<Status> Hub::join() {
+  CO_TRY_STATUS(co_await PeriodicService::join());
+  co_await store_traffic();
+  co_return Status{};
+}
+
+Task<void> Hub::run() {
+  const auto sites = static_cast<int64_t>(sites_in(node_.catalog().schema()->access).size());
+  if (sites > 0) (void)co_await ensure_tables();
+  (void)co_await list();  // after a failure, the findings stay as they were
+  const Instant now = node_.env().clock.now();
+  if (sites > 0) task().run_by(now + millis(5000 + 50 * sites));
+  if (now >= store_traffic_at_) co_await store_traffic();
+}
+
+Task<Status> Hub::ensure_tables() {
+  CO_TRY_STATUS(co_await ensure_own_keyspace(node_, kFleetKeyspace));
+  for (const std::string table : {"reports", "traffic"})
+    if (!node_.catalog().schema()->table(kFleetKeyspace, table))
+      CO_TRY_STATUS(co_await run_as_node(
+          node_, "CREATE TABLE IF NOT EXISTS ringlet_fleet." + table + " (name text PRIMARY KEY, record blob)"));
+  co_return Status{};
+}
+
+std::vector<std::string> Hub::authorities() const {
+  const RingKeys& keys = node_.membership().keys();
+  const auto& listed = keys.list().authority;
+  std::vector<std::string> all{listed ? listed->current : keys.held().current.certificate, listed ? listed->next : ""};
+  std::erase(all, "");
+  return all;
+}
+
+// --- the operator's commands --------------------------------------------------------------------------------------------
+
+// An edit that clears the name removes the site.
+Task<Status> Hub::change(std::string site, bool creates, Edit edit) {
+  CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
+    const SiteRoleRef before = find_site(schema, site);
+    if (!before && !creates) return no_site(site);
+    const auto after = std::make_shared<SiteRole>(before ? *before : SiteRole{site});
+    TRY_STATUS(edit(*after));
+    return CatalogCommand{schema.version, {after->name.empty() ? CatalogChange(DropSite{site}) : PutSite{after}}};
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(plan)));
+  task().run_by(node_.env().clock.now() + seconds(2));
+  co_return Status{};
+}
+
+Task<Result<std::string>> Hub::invite(Invitation invitation) {
+  SiteToken& token = invitation.token;
+  CO_TRY_STATUS(require_format(node_.catalog().format(), kSitesFormat, "a site"));
+  CO_TRY_STATUS(check(invitation));
+  if (!node_.catalog().schema()->access)
+    co_return fail(Errc::invalid,
+                   "a hub needs passwords, or any site could act as another: restart it with --admin-password-file");
+  token.secret = to_hex(node_.env().rng.secret(kSecretBytes));
+  if (token.follows_ca) token.authorities = authorities();
+  const Timestamp expires{node_.env().clock.wall().raw + static_cast<int64_t>(invitation.hours) * 3'600'000'000};
+  Edit edit = [&](SiteRole& role) -> Status {
+    if (!role.secret_hash.empty() && !invitation.replaces)
+      return fail(Errc::exists,
+                  "the site " + role.name + " has joined already: --replace lets another box take its name over");
+    role.keyspaces = token.keyspaces;
+    role.invitation_hash = site_secret_hash(token.secret);
+    role.record = to_bytes(SiteTimes{expires, times_of(role).joined});
+    return apply_limits(invitation.limits, role);
+  };
+  CO_TRY_STATUS(co_await ensure_tables());
+  CO_TRY_STATUS(co_await change(token.site, true, std::move(edit)));
+  co_return token_text(token);
+}
+
+Task<Status> Hub::set_limits(std::string site, SiteLimits limits) {
+  return change(std::move(site), false, [limits](SiteRole& role) { return apply_limits(limits, role); });
+}
+
+Task<Status> Hub::revoke(std::string site) {
+  return change(std::move(site), false, [](SiteRole& role) {
+    role.secret_hash = role.invitation_hash = "";
+    return Status{};
+  });
+}
+
+Task<Status> Hub::remove(std::string site) {
+  Edit edit = [](SiteRole& role) {
+    role.name.clear();
+    return Status{};
+  };
+  CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
+  (void)co_await query(node_, "DELETE FROM ringlet_fleet.reports WHERE name = ?", {site});  // list() ignores it anyway
+  co_return Status{};
+}
+
+HubRestores Hub::restores() const { return entry_or_empty<HubRestores>(*node_.catalog().entries(), kRestoresEntry); }
+
+Task<Status> Hub::end_review() {
+  return propose_with_retry(node_.catalog(), [this](const Schema& schema) -> Result<CatalogCommand> {
+    CatalogCommand command{schema.version, {}};
+    if (HubRestores known = restores(); std::exchange(known.needs_review, false))
+      command.changes.emplace_back(SetEntry{kRestoresEntry, to_bytes(known)});
+    return command;
+  });
+}
+
+Task<Status> Hub::prepare_rotation() {
+  if (sites_in(node_.catalog().schema()->access).empty()) co_return Status{};
+  const KeyList& keys = node_.membership().keys().list();
+  if (authorities().size() < 2 || keys.authority->excluded != keys.removed())
+    CO_TRY_STATUS(co_await node_.membership().keys().prepare_authority());
+  CO_TRY(const std::vector<SiteLine> lines, co_await list());
+  std::vector<std::string> awaited;
+  for (const SiteLine& line : lines)
+    if (line.lacks_ca ? line.state != SiteState::silent : line.state == SiteState::ok && line.nodes == 0)
+      awaited.push_back(line.role->name);
+  if (awaited.empty()) co_return Status{};
+  co_return fail(Errc::busy, "the next CA is prepared, but has not reached these sites: " + name_list(awaited) +
+                                 ". Repeat the command after their next report, or lock them out with --strand-sites");
+}
+
+// --- the list -----------------------------------------------------------------------------------------------------------
+
+Task<Result<std::vector<SiteLine>>> Hub::list() {
+  const SchemaRef schema = node_.catalog().schema();
+  const Clock& clock = node_.env().clock;
+  std::vector<SiteLine> lines;
+  for (const SiteRoleRef& role : sites_in(schema->access)) lines.push_back(summarize(role, {}, 0, clock.wall()));
+  if (!lines.empty() && schema->table(kFleetKeyspace, "traffic")) {
+    const uint32_t newest_ca = authorities().empty() ? 0 : short_hash(authorities().back());
+    for (std::vector<Bytes> after;;) {
+      std::string select = "SELECT name, record FROM ringlet_fleet.reports";
+      select += (after.empty() ? " LIMIT " : " WHERE token(name) > token(?) LIMIT ") + std::to_string(kPageRows);
+      CO_TRY(const std::vector<Bytes> cells, co_await query(node_, std::move(select), after));
+      for (size_t i = 0; i < cells.size(); i += 2)
+        if (SiteLine* line = find_line(lines, cells[i]))
+          *line = summarize(line->role, from_bytes<SiteRecord>(cells[i + 1]).value_or(SiteRecord{}), newest_ca,
+                            clock.wall());
+      if (cells.size() < 2 * kPageRows) break;
+      after = {cells[cells.size() - 2]};
+    }
+    CO_TRY_STATUS(co_await add_traffic(lines));
+  }
+  facts_ = facts_of(lines);
+  co_return lines;
+}
+
+HealthFacts::Sites Hub::facts() const {
+  HealthFacts::Sites facts = facts_;
+  facts.need_review = restores().needs_review;
+  return facts;
+}
+
+// Each node of the hub writes only its own row.
+Task<Status> Hub::add_traffic(std::vector<SiteLine>& lines) {
+  CO_TRY(const std::vector<Bytes> cells,
+         co_await query(node_, "SELECT name, record FROM ringlet_fleet.traffic LIMIT 100"));
+  const uint64_t month = month_of(node_.env().clock.wall());
+  const auto add = [&lines](const MonthlyTraffic& traffic) {
+    for (const auto& [site, bytes] : traffic.bytes)
+      if (SiteLine* line = find_line(lines, site)) line->month_bytes += bytes;
+  };
+  for (size_t i = 0; i < cells.size(); i += 2) {
+    auto stored = from_bytes<MonthlyTraffic>(cells[i + 1]);
+    if (!stored || stored->month != month) continue;
+    if (cells[i] != to_string(node_.info().host_id))
+      add(*stored);
+    else if (traffic_.month != month)
+      traffic_ = *std::move(stored);
+  }
+  if (traffic_.month != month) traffic_ = {month, {}};
+  for (const SiteTraffic& recent : node_.logins().sites().take_traffic()) {
+    traffic_.bytes[recent.site] += recent.bytes;
+    is_traffic_stored_ = false;
+  }
+  add(traffic_);
+  co_return Status{};
+}
+
+Task<void> Hub::store_traffic() {
+  if (std::exchange(is_traffic_stored_, true)) co_return;
+  store_traffic_at_ = node_.env().clock.now() + kTrafficPause;
+  std::vector<Bytes> row{to_string(node_.info().host_id), to_bytes(traffic_)};
+  if (!co_await run_as_node(node_, "INSERT INTO ringlet_fleet.traffic (name, record) VALUES (?, ?) USING TTL 3000000",
+                            std::move(row), Consistency::one))
+    is_traffic_stored_ = false;
+}
+
+// --- the sites' calls ---------------------------------------------------------------------------------------------------
+
+// The payload is the hash of the secret that the site has chosen. A site that has logged in with that secret only gets a confirmation.
+Task<Result<Bytes>> Hub::enrol(const Call& call) {
+  CO_TRY_STATUS(authorize(*node_.catalog().schema(), call, SiteRequest::Action::enrol));
+  const SiteLogin& login = *call.client.identity.site;
+  if (!login.is_invitation) co_return Bytes();
+  if (call.payload.size() != kSiteHashBytes || call.payload == login.hash)
+    co_return fail(Errc::invalid, "an enrolment must hold the SHA-256 of a new secret");
+  if (enrolling_ == kEnrollingMax) co_return fail(Errc::overloaded, "too many sites are joining at once");
+  Edit edit = [&](SiteRole& role) -> Status {
+    const Timestamp now = node_.env().clock.wall();
+    if (role.invitation_hash != login.hash || times_of(role).invitation_expires < now)
+      return fail(Errc::unauthorized, "the invitation has expired or was used");
+    role.secret_hash = call.payload;
+    role.invitation_hash.clear();
+    role.record = to_bytes(SiteTimes{.joined = now});
+    return {};
+  };
+  ++enrolling_;
+  const Status done = co_await change(login.name, false, std::move(edit));
+  --enrolling_;
+  CO_TRY_STATUS(done);
+  node_.env().log.info("fleet", "the site " + login.name + " has joined from " + call.client.address);
+  co_return Bytes();
+}
+
+Task<Result<Timestamp>> Hub::store(std::string site, uint32_t login, SiteReport report) {
+  CO_TRY(const auto cells, co_await query(node_, "SELECT record FROM ringlet_fleet.reports WHERE name = ?", {site}));
+  SiteRecord record = from_bytes<SiteRecord>(cells.empty() ? "" : cells.front()).value_or(SiteRecord{});
+  const Timestamp at = add_report(record, login, std::move(report), node_.env().clock.wall());
+  std::vector<Bytes> row{std::move(site), to_bytes(record)};
+  CO_TRY_STATUS(
+      co_await query(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)", std::move(row)));
+  co_return at;
+}
+
+Task<Result<Bytes>> Hub::take_report(const Call& call) {
+  CO_TRY_STATUS(authorize(*node_.catalog().schema(), call, SiteRequest::Action::call));
+  const SiteRoleRef role = find_site(*node_.catalog().schema(), call.client.identity.site->name);
+  const auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
+  if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
+  ReportAnswer answer{.at = node_.env().clock.wall(),
+                      .authorities = authorities(),
+                      .restore = restores_since(restores(), report->known_restore, times_of(*role).joined)};
+  if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
+    answer.authorities.clear();
+  answer.at = (co_await store(role->name, short_hash(role->secret_hash), *report)).value_or(answer.at);
+  if (report->update && offer_update) answer.update = co_await offer_update(role->name, *report->update);
+  co_return to_bytes(answer);
+}
+
+}  // namespace ringlet::fleet

@@ -1,0 +1,74 @@
+// A manifest's own time is that of its commit, which can be hours after the snapshots.
+#include "core/features/fleet/sites/hub_backup.h"
+
+#include <algorithm>
+
+#include "core/catalog/catalog_retry.h"
+#include "core/membership/membership.h"
+#include "core/membership/ring_keys.h"
+
+namespace ringlet::fleet {
+
+Task<Timestamp> time_of_snapshot(Node& node, std::string name) {
+  if (sites_in(node.catalog().schema()->access).empty()) co_return Timestamp{0};
+  if (const auto snapshots = co_await node.ring_snapshots().list())
+    for (const SnapshotOfRing& snapshot : *snapshots)
+      if (snapshot.all.name == name) co_return snapshot.all.taken_at;
+  co_return Timestamp{0};
+}
+
+void save_hub(Node& node, Timestamp began, bool with_keys, CatalogEntries& manifest, std::vector<std::string>& notes) {
+  if (sites_in(node.catalog().schema()->access).empty()) return;
+  SavedHub saved{began, entry_or_empty<HubRestores>(*node.catalog().entries(), kRestoresEntry), {}};
+  const HeldKeys& held = node.membership().keys().held();
+  if (with_keys && !held.current.key.empty())
+    saved.authorities = {{held.current.certificate, held.current.key}, {held.next.certificate, held.next.key}};
+  else
+    notes.emplace_back("the backup lacks the CA that the sites trust, which only a full backup with --key-file holds");
+  manifest[kSavedHubEntry] = to_bytes(saved);
+}
+
+Task<Status> restore_authorities(Node& node, const SavedHub& saved, std::vector<std::string>& notes) {
+  if (saved.authorities.size() != 2) {
+    if (saved.began.raw != 0)
+      notes.emplace_back("the backup has no CA, so each site needs `ringlet site invite --replace`");
+    co_return Status{};
+  }
+  const auto authority = [&saved](size_t i) {
+    return RingAuthority{saved.authorities[i].first, saved.authorities[i].second, {}};
+  };
+  if (const Status done = co_await node.membership().keys().adopt_authorities(authority(0), authority(1)); !done)
+    co_return fail(done.error().code,
+                   "the tables were restored, but the CA and the roles were not: " + done.error().detail);
+  notes.emplace_back("restored the CA that the sites trust; other TLS clients need certs/ca.pem again");
+  co_return Status{};
+}
+
+bool restores_sites(const Schema& schema, const RestoreReport& report, const RestoreRequest& request) {
+  if (!request.as_table.empty() && request.as_table != request.table) return false;
+  for (const SiteRoleRef& site : sites_in(schema.access))
+    for (const SnapshotTable& table : report.tables)
+      if (table.keyspace == kFleetKeyspace || std::ranges::count(site->keyspaces, table.keyspace) > 0) return true;
+  return false;
+}
+
+Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestamp> until,
+                              std::vector<std::string>& notes) {
+  // A snapshot takes its time after it has flushed, and the hub's nodes do not share a clock.
+  constexpr int64_t kMarginMicros = 300'000'000;
+  const Timestamp to{std::max(std::min(saved.began, until.value_or(saved.began)).raw, kMarginMicros) - kMarginMicros};
+  EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<SetEntry> {
+    HubRestores restores =
+        entries.contains(kRestoresEntry) ? entry_or_empty<HubRestores>(entries, kRestoresEntry) : saved.restores;
+    add_restore(restores, {static_cast<uint64_t>(node.env().clock.wall().raw), to});
+    return SetEntry{kRestoresEntry, to_bytes(restores)};
+  };
+  if (const Status done = co_await change_entry(node.catalog(), "a hub", std::move(plan)); !done)
+    co_return fail(done.error().code,
+                   "the sites cannot be asked for their newer rows, so repeat the restore: " + done.error().detail);
+  notes.emplace_back(
+      "the sites will send their newer rows again; check `ringlet site list` for revocations that were undone");
+  co_return Status{};
+}
+
+}  // namespace ringlet::fleet

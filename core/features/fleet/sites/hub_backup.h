@@ -1,0 +1,24 @@
+// What backups and restores do for a hub. Each step can be repeated, and appends sentences for the operator to `notes`. On shard 0's executor.
+//
+// Always holds
+//   - a CA's key enters only an encrypted backup of a ring that has sites
+//   - the announced time is not later than any node's snapshot
+#pragma once
+
+#include "core/features/fleet/sites/site_list.h"
+#include "core/node/node.h"
+#include "core/snapshot/ring_snapshots.h"
+
+namespace ringlet::fleet {
+
+inline constexpr const char* kSavedHubEntry = "fleet/saved";  // of a manifest, never of the catalog
+
+Task<Timestamp> time_of_snapshot(Node& node, std::string name);  // 0 if it is unknown, or the ring has no sites
+void save_hub(Node& node, Timestamp began, bool with_keys, CatalogEntries& manifest, std::vector<std::string>& notes);
+
+Task<Status> restore_authorities(Node& node, const SavedHub& saved, std::vector<std::string>& notes);
+bool restores_sites(const Schema& schema, const RestoreReport& report, const RestoreRequest& request);
+Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestamp> until,
+                              std::vector<std::string>& notes);
+
+}  // namespace ringlet::fleet

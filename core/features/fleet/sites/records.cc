@@ -1,0 +1,174 @@
+// A token is a prefix and the Base64 of its record and of a checksum. It holds whole CAs, so the first connection is verified like any other.
+#include "core/features/fleet/sites/records.h"
+
+#include <mbedtls/base64.h>
+
+#include <algorithm>
+
+#include "core/base/checksum.h"
+#include "core/base/utf8.h"
+
+namespace ringlet::fleet {
+namespace {
+
+constexpr std::string_view kTokenPrefix = "site-", kPemBegin = "-----BEGIN CERTIFICATE-----\n";
+constexpr size_t kFindingsMax = 5, kCodeBytesMax = 32, kTitleBytesMax = 100, kPeersMax = 16, kPemLineBytes = 48;
+constexpr size_t kAuthorityBytesMax = 8192;
+
+// Empty if the input is invalid.
+std::string recode(decltype(mbedtls_base64_encode)* convert, std::string_view from) {
+  std::string to(from.size() * 2 + 8, '\0');
+  size_t size = 0;
+  const int error = convert(reinterpret_cast<unsigned char*>(to.data()), to.size(), &size,
+                            reinterpret_cast<const unsigned char*>(from.data()), from.size());
+  to.resize(error == 0 ? size : 0);
+  return to;
+}
+
+std::string pem_of(BytesView der) {
+  std::string pem(kPemBegin);
+  for (size_t at = 0; at < der.size(); at += kPemLineBytes)
+    pem += recode(mbedtls_base64_encode, der.substr(at, kPemLineBytes)) + "\n";
+  return pem + "-----END CERTIFICATE-----\n";
+}
+
+// As DER where that gives the same text again, which shortens a token by a third.
+void authority_fields(Fields& f, std::vector<std::string>& authorities) {
+  f.list(authorities, [&f](std::string& pem) {
+    const std::string_view body = std::string_view(pem).substr(std::min(pem.size(), kPemBegin.size()));
+    Bytes der = recode(mbedtls_base64_decode, body.substr(0, body.find('-')));
+    bool is_der = pem_of(der) == pem;
+    f(is_der);
+    f(is_der ? der : pem);
+    if (is_der && f.is_reading()) pem = pem_of(der);
+    f.require(!pem.empty() && pem.size() <= kAuthorityBytesMax);
+  });
+  f.require(authorities.size() <= 2);
+}
+
+void limit_text(std::string& text, size_t bytes_max) {
+  text = printable(text).substr(0, bytes_max);
+  text.resize(valid_utf8_prefix(text));
+}
+
+template <class T>
+void optional_field(Fields& f, std::optional<T>& value) {
+  bool is_present = value.has_value();
+  f(is_present);
+  f.optional(value, is_present);
+}
+
+}  // namespace
+
+uint32_t short_hash(BytesView bytes) { return checksum32(bytes, 0); }
+
+std::string token_text(const SiteToken& token) {
+  Bytes bytes = to_bytes(token);
+  ByteWriter(bytes).big(short_hash(bytes));
+  return std::string(kTokenPrefix) + recode(mbedtls_base64_encode, bytes);
+}
+
+Result<SiteToken> parse_site_token(std::string_view text) {
+  std::string compact(text.substr(0, 4 * kAuthorityBytesMax));
+  std::erase_if(compact, [](unsigned char c) { return c <= ' '; });
+  if (!compact.starts_with(kTokenPrefix))
+    return fail(Errc::invalid, "this is not a site's token: get one with `ringlet site invite` on the hub");
+  const Bytes bytes = recode(mbedtls_base64_decode, compact.substr(kTokenPrefix.size()));
+  const BytesView record = BytesView(bytes).substr(0, bytes.size() - std::min(bytes.size(), sizeof(uint32_t)));
+  if (record.empty() || load_big<uint32_t>(bytes.data() + record.size()) != short_hash(record))
+    return fail(Errc::invalid, "the token is incomplete or was changed: copy the whole line again");
+  if (auto token = from_bytes<SiteToken>(record)) return token;
+  return fail(Errc::invalid, "this release cannot read the token: upgrade it to the hub's release");
+}
+
+void limit_report(SiteReport& report) {
+  constexpr uint64_t kCountMax = uint64_t{1} << 50;
+  constexpr Timestamp kEndOfYear9999{253'402'300'799'000'000};
+  report.peers.resize(std::min(report.peers.size(), kPeersMax));
+  report.authorities.resize(std::min<size_t>(report.authorities.size(), 2));
+  report.findings.resize(std::min(report.findings.size(), kFindingsMax));
+  for (SiteFinding& finding : report.findings) {
+    limit_text(finding.code, kCodeBytesMax);
+    limit_text(finding.title, kTitleBytesMax);
+  }
+  limit_text(report.version, kCodeBytesMax);
+  report.next_seconds = std::min(report.next_seconds, kReportSecondsMax);
+  report.newest = std::clamp(report.newest, Timestamp{0}, kEndOfYear9999);
+  for (uint64_t* count : {&report.backlog_rows, &report.lost_rows, &report.disk_free_bytes, &report.disk_total_bytes})
+    *count = std::min(*count, kCountMax);
+}
+
+void fields_of(Fields& f, SiteToken& token) {
+  f.version(1);
+  f(token.site, token.secret, token.keyspaces, token.follows_ca);
+  f.list(token.hosts, [&f](UplinkHost& host) { f(host.host, host.port); });
+  authority_fields(f, token.authorities);
+  f.require(is_uplink_name(token.site) && !token.hosts.empty() && !token.keyspaces.empty());
+}
+
+void fields_of(Fields& f, HubLinkEntry& entry) {
+  f.version(1);
+  f(entry.token, entry.new_secret, entry.report_seconds);
+  optional_field(f, entry.every_seconds);
+  f.require(entry.report_seconds > 0 && entry.report_seconds <= kReportSecondsMax);
+}
+
+void fields_of(Fields& f, SiteReport& report) {
+  f.version(1);
+  f(report.node, report.run, report.peers, report.last_answer, report.next_seconds, report.authorities,
+    report.known_restore, report.version, report.newest, report.backlog_rows, report.lost_rows, report.disk_free_bytes,
+    report.disk_total_bytes);
+  f.list(report.findings, [&f](SiteFinding& finding) {
+    f(finding.code, finding.title);
+    f.choice(finding.level, HealthLevel::bad);
+  });
+  optional_field(f, report.update);
+  if (f.is_reading()) limit_report(report);
+}
+
+void fields_of(Fields& f, HubRestores& restores) {
+  f.version(1);
+  f(restores.needs_review);
+  f.list(restores.all, [&f](HubRestore& restore) { f(restore.id, restore.to); });
+}
+
+void fields_of(Fields& f, ReportAnswer& answer) {
+  f.version(1);
+  f(answer.at, answer.restore.id, answer.restore.to, answer.update);
+  authority_fields(f, answer.authorities);
+}
+
+void fields_of(Fields& f, SiteRecord& record) {
+  f.version(1);
+  f(record.login);
+  f.list(record.runs, [&f](SiteRun& run) { f(run.first_contact, run.last_contact, run.report); });
+  f.require(record.runs.size() <= kSiteRunsMax);
+}
+
+void fields_of(Fields& f, SiteTimes& times) {
+  f.version(1);
+  f(times.invitation_expires, times.joined);
+}
+
+void fields_of(Fields& f, MonthlyTraffic& traffic) {
+  f.version(1);
+  f(traffic.month, traffic.bytes);
+}
+
+void fields_of(Fields& f, SavedHub& saved) {
+  f.version(1);
+  f(saved.began, saved.restores, saved.authorities);
+}
+
+EntryKind hub_link_entries() {
+  const auto restore = [](const EntryRestore& r) {
+    const auto saved = r.backup.find(kHubLinkEntry);
+    if (saved == r.backup.end() || r.existing.contains(kHubLinkEntry) || r.active < kSitesFormat) return;
+    r.changes.emplace_back(SetEntry{kHubLinkEntry, saved->second});
+    r.notes.emplace_back(
+        "this ring is now the backup's site at its hub; if the original still runs, run `ringlet hub leave`");
+  };
+  return {.prefix = kHubLinkEntry, .restore = restore, .sends_rows = true};
+}
+
+}  // namespace ringlet::fleet

@@ -1,0 +1,145 @@
+// Only the hub's clock decides anything here, because a site's may be in 1970.
+#include "core/features/fleet/sites/site_list.h"
+
+#include <algorithm>
+
+namespace ringlet::fleet {
+namespace {
+
+constexpr int64_t kSecondMicros = 1'000'000;
+constexpr size_t kRestoresMax = 16;
+
+bool has(const std::vector<uint32_t>& hashes, uint32_t hash) { return std::ranges::count(hashes, hash) > 0; }
+
+// After three missed reports. A contact far in the future is no sign of life either: the hub's clock was set back since.
+bool is_silent(Timestamp contact, uint64_t report_seconds, Timestamp now) {
+  const int64_t patience = static_cast<int64_t>(3 * report_seconds + 5) * kSecondMicros;
+  return contact.raw < now.raw - patience || contact.raw > now.raw + patience;
+}
+
+// Each run has received an answer from after the other's first report, so both were running at once. A report that is delayed past a
+// restart cannot show that. Of runs that overlap, only different nodes of one ring are legitimate.
+bool are_clones(const SiteRun& a, const SiteRun& b) {
+  return a.report.last_answer >= b.first_contact && b.report.last_answer >= a.first_contact &&
+         !has(a.report.peers, b.report.node) && !has(b.report.peers, a.report.node);
+}
+
+void add_node(const SiteReport& node, SiteReport& total) {
+  total.newest = std::max(total.newest, node.newest);
+  total.backlog_rows += node.backlog_rows;
+  total.lost_rows += node.lost_rows;
+  if (total.version.empty() || node.version < total.version) total.version = node.version;
+  if (total.disk_total_bytes == 0 || (node.disk_total_bytes > 0 && node.disk_free_bytes < total.disk_free_bytes)) {
+    total.disk_free_bytes = node.disk_free_bytes;
+    total.disk_total_bytes = node.disk_total_bytes;
+  }
+  for (const SiteFinding& finding : node.findings)
+    if (std::ranges::count(total.findings, finding.code, &SiteFinding::code) == 0)
+      total.findings.insert(finding.level == HealthLevel::bad ? total.findings.begin() : total.findings.end(), finding);
+  limit_report(total);
+}
+
+}  // namespace
+
+const char* name_of(SiteState state) {
+  constexpr const char* kNames[] = {"cloned", "silent", "unhealthy", "expired", "invited", "ok", "revoked"};
+  return kNames[static_cast<size_t>(state)];
+}
+
+std::span<const SiteRoleRef> sites_in(const AccessRef& access) {
+  return access ? std::span(access->sites) : std::span<const SiteRoleRef>();
+}
+
+SiteTimes times_of(const SiteRole& role) { return from_bytes<SiteTimes>(role.record).value_or(SiteTimes{}); }
+
+Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Timestamp now) {
+  std::vector<SiteRun>& runs = record.runs;
+  const bool was_set_back = !runs.empty() && runs.back().last_contact.raw > now.raw + 5 * kSecondMicros;
+  if (std::exchange(record.login, login) != login || was_set_back) runs.clear();
+  const Timestamp at = runs.empty() ? now : std::max(now, Timestamp{runs.back().last_contact.raw + 1});
+  if (report.last_answer >= at) report.last_answer = Timestamp{0};
+  const auto known = std::ranges::find(runs, report.run, [](const SiteRun& run) { return run.report.run; });
+  const Timestamp first = known == runs.end() ? at : known->first_contact;
+  if (known != runs.end() || runs.size() == kSiteRunsMax) runs.erase(known != runs.end() ? known : runs.begin());
+  report.update.reset();
+  runs.push_back({first, at, std::move(report)});
+  return at;
+}
+
+SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_ca, Timestamp now) {
+  using enum SiteState;
+  const SiteTimes times = times_of(*role);
+  SiteLine line{.role = role, .last_contact = times.joined};
+  if (!role->invitation_hash.empty()) line.invitation_expires = times.invitation_expires;
+  if (role->secret_hash.empty()) {
+    line.state = role->invitation_hash.empty() ? revoked : times.invitation_expires < now ? expired : invited;
+    line.last_contact = record.runs.empty() ? times.joined : record.runs.back().last_contact;
+    return line;
+  }
+  line.state = is_silent(times.joined, kReportSeconds, now) ? silent : ok;
+  if (record.runs.empty() || record.login != short_hash(role->secret_hash)) return line;
+
+  const SiteReport& newest = record.runs.back().report;
+  line.last_contact = record.runs.back().last_contact;
+  line.lacks_ca = !newest.authorities.empty() && !has(newest.authorities, newest_ca);
+  std::vector<uint32_t> nodes;
+  bool is_cloned = false;
+  for (size_t i = record.runs.size(); i-- > 0;) {
+    const SiteRun& run = record.runs[i];
+    for (const SiteRun& later : std::span(record.runs).subspan(i + 1))
+      is_cloned |= !is_silent(run.last_contact, run.report.next_seconds, now) && are_clones(run, later);
+    if (has(nodes, run.report.node) || (!nodes.empty() && !has(newest.peers, run.report.node))) continue;
+    nodes.push_back(run.report.node);
+    add_node(run.report, line.total);
+  }
+  line.nodes = nodes.size();
+  line.state = line.total.findings.empty() && line.total.lost_rows == 0 ? ok : unhealthy;
+  if (is_silent(line.last_contact, newest.next_seconds, now)) line.state = silent;
+  if (is_cloned) line.state = cloned;
+  return line;
+}
+
+std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines) {
+  std::vector<const SiteLine*> sorted;
+  sorted.reserve(lines.size());
+  for (const SiteLine& line : lines) sorted.push_back(&line);
+  std::ranges::sort(sorted, {}, [](const SiteLine* line) {
+    const int64_t silent_since = line->state == SiteState::silent ? line->last_contact.raw : 0;
+    return std::tuple(line->state, silent_since, !line->has_bad_finding(), ~line->total.lost_rows, line);
+  });
+  return sorted;
+}
+
+// A site that falls silent stays unhealthy, or that alert would be resolved without a reason.
+HealthFacts::Sites facts_of(const std::vector<SiteLine>& lines) {
+  HealthFacts::Sites facts;
+  for (const SiteLine& line : lines) {
+    if (line.state == SiteState::silent) facts.silent.push_back(line.role->name);
+    if (line.state == SiteState::cloned) facts.cloned.push_back(line.role->name);
+    if (!line.total.findings.empty() || line.total.lost_rows > 0) facts.unhealthy.push_back(line.role->name);
+    if (line.lacks_ca) facts.without_ca.push_back(line.role->name);
+  }
+  return facts;
+}
+
+void add_restore(HubRestores& restores, HubRestore restore) {
+  std::vector<HubRestore>& all = restores.all;
+  restore.id = std::max<uint64_t>(restore.id, all.empty() ? 2 : all.back().id + 1);
+  all.push_back(restore);
+  restores.needs_review = true;
+  if (all.size() <= kRestoresMax) return;
+  all[1].to = std::min(all[0].to, all[1].to);
+  all.erase(all.begin());
+}
+
+// The last restore counts for a site that knows another one even if its ID is lower, because a rebuilt hub's clock may be behind.
+HubRestore restores_since(const HubRestores& restores, uint64_t known, Timestamp joined) {
+  HubRestore sum{restores.all.empty() ? 1 : restores.all.back().id, Timestamp{INT64_MAX}};
+  for (const HubRestore& restore : restores.all)
+    if (known == 0 ? std::cmp_greater(restore.id, joined.raw)
+                   : restore.id > known || (restore.id == sum.id && known != sum.id))
+      sum.to = std::min(sum.to, restore.to);
+  return sum;
+}
+
+}  // namespace ringlet::fleet

@@ -1,0 +1,252 @@
+// Each request is a call of core/features/fleet/sites. A witness has neither service, and lists nothing.
+#include "net/admin/site_requests.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "core/features/fleet/sites/hub.h"
+#include "core/features/fleet/sites/hub_client.h"
+#include "core/membership/membership.h"
+#include "core/membership/ring_keys.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+#include "net/client/node_address.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = JsonBody;
+using namespace fleet;
+
+constexpr const char* kNoDataNode = "this node stores no rows: run the command on a data node";
+
+Json millis_or_null(Timestamp time) { return time.raw > 0 ? Json(time.raw / 1000) : Json(); }
+
+Json addresses_json(const std::vector<UplinkHost>& hosts) {
+  Json json = Json::array();
+  for (const UplinkHost& host : hosts) json.push_back(cli::join_host_port(host.host, host.port));
+  return json;
+}
+
+Result<std::vector<std::string>> strings_of(const Json& json, const char* name) {
+  const Json list = json.value(name, Json::array());
+  std::vector<std::string> strings;
+  for (const Json& item : list)
+    if (item.is_string()) strings.push_back(item.get<std::string>());
+  if (list.is_array() && list.size() == strings.size()) return strings;
+  return fail(Errc::invalid, "\"" + std::string(name) + "\" must be a list of strings");
+}
+
+Json site_json(const SiteLine& line) {
+  constexpr const char* kLevels[] = {"bad", "bad", "warn", "warn", "quiet", "good", "quiet"};  // by SiteState
+  Json json;
+  json["name"] = line.role->name;
+  json["state"] = name_of(line.state);
+  json["level"] = line.has_bad_finding() ? "bad" : kLevels[static_cast<size_t>(line.state)];
+  json["keyspaces"] = line.role->keyspaces;
+  json["last_contact_ms"] = millis_or_null(line.last_contact);
+  json["newest_reading_ms"] = millis_or_null(line.total.newest);
+  json["invitation_expires_ms"] = millis_or_null(line.invitation_expires);
+  json["version"] = line.total.version;
+  json["lacks_ca"] = line.lacks_ca;
+  const std::pair<const char*, uint64_t> counts[] = {{"nodes", line.nodes},
+                                                     {"backlog_rows", line.total.backlog_rows},
+                                                     {"lost_rows", line.total.lost_rows},
+                                                     {"disk_free_bytes", line.total.disk_free_bytes},
+                                                     {"disk_total_bytes", line.total.disk_total_bytes},
+                                                     {"month_bytes", line.month_bytes},
+                                                     {"daily_limit_bytes", line.role->bytes_per_day},
+                                                     {"connections", line.role->connections_max}};
+  for (const auto& [name, count] : counts) json[name] = count;
+  Json& findings = json["findings"] = Json::array();
+  for (const SiteFinding& finding : line.total.findings) {
+    Json& one = findings.emplace_back();
+    one["code"] = finding.code;
+    one["level"] = name_of(finding.level);
+    one["title"] = finding.title;
+  }
+  return json;
+}
+
+// Each site becomes text at once, because the tree of thousands would take megabytes.
+Result<std::string> sites_json(const Request& request, const std::vector<SiteLine>& lines,
+                               const HubRestores& restores) {
+  TRY(size_t left, number_of(request, "count", SIZE_MAX));
+  const std::string wanted = request.parameter("find").value_or("");
+  std::string sites;
+  Json json;
+  Json& states = json["states"] = Json::object();
+  for (const SiteLine* line : worst_first(lines)) {
+    states[name_of(line->state)] = states.value(name_of(line->state), uint64_t{0}) + 1;
+    if (left == 0 || !line->role->name.contains(wanted)) continue;
+    sites += (sites.empty() ? "" : ",") + dump(site_json(*line));
+    --left;
+  }
+  json["total"] = lines.size();
+  json["needs_review"] = restores.needs_review;
+  json["restored_to_ms"] = restores.all.empty() ? Json() : millis_or_null(restores.all.back().to);
+  return "{\"sites\":[" + sites + "]," + dump(json).substr(1);
+}
+
+Task<Response> list_sites(const Request& request, Hub* hub) {
+  if (hub == nullptr) co_return answer(sites_json(request, {}, {}));
+  const auto lines = co_await hub->list();
+  co_return lines ? answer(sites_json(request, *lines, hub->restores())) : refuse(lines.error());
+}
+
+// A token with an address that the certificate lacks would fail only at the site, far from whoever can correct it.
+Result<std::vector<UplinkHost>> hosts_in(const Json& json, const Node& node, const CertificateState* own_certificate) {
+  std::vector<UplinkHost> members, hosts;
+  for (const RingNode& member : node.membership().keys().list().members())
+    if (member.state == RingNode::State::normal) members.push_back({member.address, member.cql_port});
+  if (members.size() < 2) members = {{node.info().address, node.info().cql_port}};
+  TRY(const std::vector<std::string> addresses, strings_of(json, "addresses"));
+  for (const std::string& address : addresses) {
+    TRY(const cli::HostPort parsed, cli::parse_host_port(address));
+    if (own_certificate != nullptr && std::ranges::count(own_certificate->node.hosts, parsed.host) == 0 &&
+        std::ranges::count(members, parsed.host, &UplinkHost::host) == 0)
+      return fail(Errc::invalid, "the site would reject the hub's certificate, which is not valid for " + parsed.host +
+                                     ": restart the hub's nodes with --host-names " + parsed.host);
+    hosts.push_back({parsed.host, parsed.port.value_or(node.info().cql_port)});
+  }
+  return hosts.empty() ? members : hosts;
+}
+
+Status read_invitation(const Request& request, const Node& node, const CertificateState& certificate,
+                       std::string& action, Invitation& invitation) {
+  SiteToken& token = invitation.token;
+  TRY(const Json json, parse_body(request.body));
+  TRY(action, string_of(json, "action"));
+  TRY(token.site, string_of(json, "name"));
+  TRY(token.keyspaces, strings_of(json, "keyspaces"));
+  TRY(invitation.limits.bytes_per_day, count_of(json, "daily_limit_bytes"));
+  TRY(invitation.limits.connections, count_of(json, "connections"));
+  TRY(const auto hours, count_of(json, "hours"));
+  TRY(const auto replaces, flag_of(json, "replace"));
+  TRY(const std::string ca, string_of(json, "ca"));
+  invitation.hours = hours.value_or(kInvitationHours);
+  invitation.replaces = replaces.value_or(false);
+  if (!ca.empty() && (!read_certificate(ca) || ca.contains("PRIVATE KEY")))
+    return fail(Errc::invalid, "the CA must be a certificate in PEM, without a private key");
+  if (!ca.empty()) token.authorities = {ca};
+  token.follows_ca = ca.empty() && !certificate.brought;
+  TRY(token.hosts, hosts_in(json, node, token.follows_ca ? &certificate : nullptr));
+  // Sites try the addresses in order, so this spreads them over the hub's nodes.
+  std::ranges::rotate(token.hosts,
+                      token.hosts.begin() + static_cast<ptrdiff_t>(short_hash(token.site) % token.hosts.size()));
+  return {};
+}
+
+Response invited(const Node& node, const SiteToken& token, const std::string& text) {
+  const SiteRoleRef role = find_site(*node.catalog().schema(), token.site);
+  Json json;
+  json["name"] = token.site;
+  json["token"] = text;
+  json["expires_ms"] = role ? millis_or_null(times_of(*role).invitation_expires) : Json();
+  json["addresses"] = addresses_json(token.hosts);
+  return {.body = dump(json)};
+}
+
+Task<Response> change_sites(const Request& request, Node& node, const CertificateKeeper& keeper) {
+  Hub* const hub = node.find_service<Hub>();
+  if (hub == nullptr) co_return refuse(400, kNoDataNode);
+  std::string action;
+  Invitation invitation;
+  if (const Status read = read_invitation(request, node, keeper.state(), action, invitation); !read)
+    co_return refuse(read.error());
+  if (action == "invite") {
+    const auto token = co_await hub->invite(invitation);
+    co_return token ? invited(node, invitation.token, *token) : refuse(token.error());
+  }
+  if (action != "set" && action != "revoke" && action != "remove" && action != "reviewed")
+    co_return refuse(400, R"("action" must be "invite", "set", "revoke", "remove" or "reviewed")");
+  const std::string& site = invitation.token.site;
+  Task<Status> work = action == "set"      ? hub->set_limits(site, invitation.limits)
+                      : action == "revoke" ? hub->revoke(site)
+                      : action == "remove" ? hub->remove(site)
+                                           : hub->end_review();
+  const Status done = co_await std::move(work);
+  co_return done ? Response{.body = "{}"} : refuse(done.error());
+}
+
+Result<Task<Status>> plan_hub_action(const Request& request, HubClient* client) {
+  if (client == nullptr) return fail(Errc::invalid, kNoDataNode);
+  TRY(const Json json, parse_body(request.body));
+  TRY(const std::string action, string_of(json, "action"));
+  if (action == "report") return client->report_now();
+  if (action == "leave") return client->leave();
+  if (action != "join") return fail(Errc::invalid, R"("action" must be "join", "report" or "leave")");
+  TRY(std::string token, string_of(json, "token"));
+  TRY(const auto every, count_of(json, "every_seconds"));
+  TRY(const auto report, count_of(json, "report_seconds"));
+  TRY(const auto keeps_trying, flag_of(json, "keep_trying"));
+  return client->join_hub({std::move(token), every, report.value_or(kReportSeconds), keeps_trying.value_or(false)});
+}
+
+Response hub_status(const HubStatus& status) {
+  Json json;
+  json["state"] = status.state;
+  json["site"] = status.site;
+  json["addresses"] = addresses_json(status.hosts);
+  json["keyspaces"] = status.keyspaces;
+  json["last_report_ms"] = millis_or_null(status.last_report);
+  json["trouble"] = status.trouble;
+  return {.body = dump(json)};
+}
+
+Task<Response> answer_hub(const Request& request, HubClient* client) {
+  if (request.method == "POST") {
+    auto work = plan_hub_action(request, client);
+    if (!work) co_return refuse(work.error());
+    // With 403, a client would take the hub's rejection for one of its own login.
+    if (const Status done = co_await *std::move(work); !done)
+      co_return done.error().code == Errc::unauthorized ? refuse(400, done.error().detail) : refuse(done.error());
+  }
+  co_return hub_status(client != nullptr ? client->status() : HubStatus{});
+}
+
+}  // namespace
+
+void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keeper) {
+  routes.add(RouteSpec("GET", "/api/v1/sites", Need::administrator, "Lists a hub's [sites](fleet.md), worst first.")
+                 .parameter("find", "string", "Part of the name.")
+                 .parameter("count", "integer", "The most sites to return.")
+                 .returns("`total`, `states` (a count for each), `needs_review`, `restored_to_ms` and `sites`. Each "
+                          "has `name`, `state`, "
+                          "`level`, `keyspaces`, `last_contact_ms`, `invitation_expires_ms`, `month_bytes`, "
+                          "`daily_limit_bytes` and "
+                          "`connections`, and from its untrusted reports `nodes`, `newest_reading_ms`, `backlog_rows`, "
+                          "`lost_rows`, "
+                          "`findings`, `disk_free_bytes`, `disk_total_bytes`, `version` and `lacks_ca`."),
+             [&node](const Request& request) { return list_sites(request, node.find_service<Hub>()); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/sites", Need::administrator, "Invites or changes a site, as `ringlet site` does.")
+          .field("action", "string", "`invite`, `set`, `revoke`, `remove` or `reviewed`. Required.")
+          .field("name", "string", "The site's name.")
+          .field("keyspaces", "list of strings", "The keyspaces that it sends.")
+          .field("addresses", "list of strings", "`HOST:PORT` at which it reaches the hub. Default: the nodes' own.")
+          .field("ca", "string", "The issuer of `--tls-cert`, in PEM.")
+          .field("hours", "integer", "How long the token is valid. Default: 168.")
+          .field("replace", "boolean", "Lets another box take the name over.")
+          .field("daily_limit_bytes", "integer", "What it may write each day.")
+          .field("connections", "integer", "How many it may have open.")
+          .example(R"({"action": "invite", "name": "north", "keyspaces": ["plant"]})")
+          .returns("For `invite`: `name`, `token`, `expires_ms` and `addresses`."),
+      [&node, &keeper](const Request& request) { return change_sites(request, node, keeper); });
+  const auto hub = [&node](const Request& request) { return answer_hub(request, node.find_service<HubClient>()); };
+  routes.add(RouteSpec("GET", "/api/v1/hub", Need::login, "Describes a site's link to its hub.")
+                 .returns("`state` (`none`, `joining`, `joined` or `rejected`), `site`, `addresses`, `keyspaces`, "
+                          "`last_report_ms` and `trouble`."),
+             hub);
+  routes.add(RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")
+                 .field("action", "string", "`join`, `report` or `leave`. Required.")
+                 .field("token", "string", "The invitation.")
+                 .field("every_seconds", "integer", "How often rows are sent. Default: at once.")
+                 .field("report_seconds", "integer", "How often the site reports. Default: 900.")
+                 .field("keep_trying", "boolean", "Joins later if the hub is unreachable.")
+                 .example(R"({"action": "report"})")
+                 .returns("The same as GET."),
+             hub);
+}
+
+}  // namespace ringlet::http
