@@ -56,6 +56,8 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/mqtt/change", "change an MQTT rule"},
                             {"POST", "/api/v1/mqtt/listener", "change the MQTT listener"},
                             {"DELETE", "/api/v1/mqtt", "remove an MQTT rule"},
+                            {"POST", "/api/v1/sites", "change the site"},
+                            {"POST", "/api/v1/hub", "change the link to the hub"},
                             {"POST", "/api/v1/uplinks", "add the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
 
@@ -68,8 +70,8 @@ struct Member {
   std::string_view name, words;
 };
 // Secrets, members that are not worth a word, and those that what_of() says.
-constexpr std::string_view kUnsaid[] = {"password", "key",   "authority", "wait",  "paused", "copy",
-                                        "change",   "check", "skip",      "noted", "run",    "goes_on_with"};
+constexpr std::string_view kUnsaid[] = {"password", "key",  "authority", "wait", "paused",       "copy",  "change",
+                                        "check",    "skip", "noted",     "run",  "goes_on_with", "token", "ca"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
@@ -168,6 +170,10 @@ std::string details_of(const std::string& body) {
   if (const auto network = json.find("network"); network != json.end() && network->is_object())
     for (const auto& [name, value] : network->items())
       if (name.contains("pass")) value = "***";
+  if (json.value("action", Json()) == "invite" && json.value("replace", Json()) == true) {
+    json.erase("replace");
+    json["action"] = "invite a replacement";
+  }
   for (const char* told : {"name", "keyspace", "table"}) json.erase(told);
   for (const auto& [name, value] : json.items()) text += words_of(name, value);
   return text.size() > kDetailBytesMax ? text.substr(0, kDetailBytesMax) + "..." : text;

@@ -1,0 +1,123 @@
+"""Sites join a hub, and stay with it through a new CA and a rebuild."""
+
+import json
+import os
+import shutil
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from free_port import free_port
+from suite import Folder, Node, Outcome, done, refused, ringlet, run_all, test
+
+
+class Box(Node):
+    def __init__(self, data: Path, *flags: object) -> None:
+        self.peer_port = free_port()
+        self.login: list[object] = []
+        super().__init__(data, "--memory", "64M", "--shards", 1, "--peer-port", self.peer_port, *flags)
+
+    def ask(self, *words: object) -> Outcome:
+        return ringlet(*words, "--http-port", self.http_port, *self.login)
+
+    def write(self, row: int) -> None:
+        done(self.cql("CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
+                      f"CREATE TABLE IF NOT EXISTS k.t (k int PRIMARY KEY, v int); INSERT INTO k.t (k, v) VALUES ({row}, 1)"))
+
+
+class Hub(Box):
+    def __init__(self, folder: Path) -> None:
+        (folder / "password").write_text("a long secret")
+        super().__init__(folder / "hub", "--admin-password-file", folder / "password")
+        self.login = ["--user", "admin", "--password-file", folder / "password"]
+
+    def invite(self, name: str, *flags: object) -> str:
+        [token] = done(self.ask("site", "invite", name, "--keyspace", "k", *flags)).out.splitlines()
+        return str(token)
+
+    def sites(self) -> dict[str, Any]:
+        return {site["name"]: site for site in json.loads(done(self.ask("site", "list", "--json")).out)["sites"]}
+
+    def wait_for(self, *rows: tuple[str, int]) -> None:
+        until(lambda: sorted((row["site"], row["k"]) for row in self.cql("SELECT site, k FROM k.t", "--json", *self.login).rows()), list(rows))
+
+
+def until(read: Callable[[], object], expected: object) -> None:
+    end = time.monotonic() + 90
+    while (seen := read()) != expected:
+        assert time.monotonic() < end, f"{seen} is not {expected}"
+        time.sleep(0.5)
+
+
+@test
+def one_step() -> None:
+    """A token admits one box with its stored rows, a mistake says what to do, and a revocation holds at once"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box, Box(folder / "b") as other:
+        refused(box.ask("site", "invite", "north", "--keyspace", "k"), "--admin-password-file")
+        refused(hub.ask("site", "invite", "no rth", "--keyspace", "k"), "letters")
+        refused(hub.ask("site", "invite", "north", "--keyspace", "ringlet_fleet"), "reserved")
+        refused(hub.ask("site", "invite", "north", "--keyspace", "k", "--address", "hub.invalid"), "--host-names")
+        refused(hub.ask("site", "revoke", "north"), "no site north")
+        token = hub.invite("north")
+        refused(box.ask("hub", "join", token[:-8]), "incomplete")
+        refused(hub.ask("hub", "join", token), "on the site")
+        hub.stop()
+        refused(box.ask("hub", "join", token), "--keep-trying")
+        hub.start()
+        box.write(1)
+        for _ in range(2):
+            assert done(box.ask("hub", "join", token)).out.startswith("joined: site north")
+        assert token[:40] not in done(box.ask("log")).out
+        refused(other.ask("hub", "join", token), "was used")
+        hub.wait_for(("north", 1))
+        done(hub.ask("site", "set", "north", "--daily-limit", "1G"))
+        north = hub.sites()["north"]
+        assert north["month_bytes"] > 0 and north["version"] and north["daily_limit_bytes"] == 1 << 30, north
+        refused(hub.ask("site", "invite", "north", "--keyspace", "k"), "--replace")
+        done(hub.ask("site", "revoke", "north"))
+        refused(box.ask("hub", "report"), "revoked")
+        assert "no hub" in done(box.ask("hub", "leave")).out
+        done(hub.ask("site", "remove", "north"))
+        assert not hub.sites()
+
+
+@test
+def new_ca_and_rebuild() -> None:
+    """A site of two nodes is no clone, follows a new CA, and sends a rebuilt hub what its backup lacks"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
+        entry = ["--join", f"127.0.0.1:{box.peer_port}", "--token", done(box.ask("invite")).out.strip()]
+        with Box(folder / "b", *entry) as second:
+            until(lambda: second.ask("hub").code, 0)
+            box.write(1)
+            done(box.ask("hub", "join", hub.invite("north")))
+            for node in (second, box, second, box):
+                done(node.ask("hub", "report"))
+            north = hub.sites()["north"]
+            assert north["nodes"] == 2 and north["state"] != "cloned", north
+            refused(hub.ask("cert", "rotate-ca"), "north")
+            done(box.ask("hub", "report"))
+            assert "lacks" not in done(hub.ask("cert", "rotate-ca")).out
+            done(box.ask("hub", "report"))
+
+            (folder / "key").write_text(os.urandom(32).hex())
+            assert "lacks the CA" in repr(done(hub.ask("snapshot", "--name", "plain", "--to", folder / "plain")))
+            assert not any(b"PRIVATE KEY" in file.read_bytes() for file in (folder / "plain").rglob("*") if file.is_file())
+            done(hub.ask("snapshot", "--name", "monday", "--to", folder / "usb", "--key-file", folder / "key"))
+            box.write(2)
+            hub.wait_for(("north", 1), ("north", 2))
+            hub.kill()
+            shutil.rmtree(hub.data)
+            hub.start()
+            refused(box.ask("hub", "report"), "certificate")
+            done(hub.ask("restore", "monday", "--from", folder / "usb", "--key-file", folder / "key"))
+            for node in (box, second):
+                done(node.ask("hub", "report"))
+            hub.wait_for(("north", 1), ("north", 2))
+            assert "need a review" in hub.ask("status").out
+            done(hub.ask("site", "reviewed"))
+            assert "restored" not in done(hub.ask("site")).out
+
+
+if __name__ == "__main__":
+    run_all()

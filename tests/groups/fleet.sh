@@ -1,0 +1,11 @@
+#!/usr/bin/env bash
+# fleet: the tests of sites and hubs at their full size.
+set -euo pipefail
+source "$(dirname "$0")/../lib.sh"
+
+if RINGLET_SITES=${RINGLET_SITES:-1000} RINGLET_SIM_SEEDS=${RINGLET_SIM_SEEDS:-1} build/release/sim_tests -tc='sim: fleet: every*'; then
+  count 1 0
+else
+  count 0 1
+fi
+report

@@ -1,0 +1,88 @@
+// The records of sites, and what a hub concludes from them.
+#include <doctest/doctest.h>
+
+#include "core/features/fleet/sites/site_list.h"
+
+namespace ringlet::fleet {
+namespace {
+
+SiteToken north_token() {
+  return {
+      "north", "s", {{"hub", 443}}, {"plant"}, {"-----BEGIN CERTIFICATE-----\nAQID\n-----END CERTIFICATE-----\n", "x"}};
+}
+
+template <class T>
+std::string hex_of_record(const T& record) {
+  CHECK_EQ(to_bytes(from_bytes<T>(to_bytes(record)).value()), to_bytes(record));
+  return to_hex(to_bytes(record));
+}
+
+struct ReportedSite {
+  SiteRecord record;
+  Timestamp now{1'000'000'000};
+  void hears(SiteReport& report) {
+    now.raw += 1'000'000;
+    report.next_seconds = 10;
+    report.last_answer = add_report(record, short_hash("h"), report, now);
+  }
+  SiteLine line() const { return summarize(std::make_shared<SiteRole>(SiteRole{"north", {}, "h"}), record, 0, now); }
+};
+
+}  // namespace
+
+TEST_CASE("sites: the records keep their bytes") {
+  const SiteReport report{1, 2, {3}, Timestamp{4}, 5, {6}, 7, "v", Timestamp{8}, 9, 10, 11, 12, {{"c", "t"}}, {}};
+  CHECK_EQ(token_text(north_token()), "G0");
+  CHECK_EQ(hex_of_record(HubLinkEntry{north_token(), "n", 600, 900}), "G1");
+  CHECK_EQ(hex_of_record(SiteRecord{1, {{Timestamp{2}, Timestamp{3}, report}}}), "G2");
+  CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "G3");
+  CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}), "G4");
+  CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "G5");
+  CHECK_EQ(hex_of_record(MonthlyTraffic{1, {{"n", 2}}}), "G6");
+}
+
+TEST_CASE("sites: a token survives line breaks, and a shortened one is rejected") {
+  const std::string text = token_text(north_token());
+  CHECK(parse_site_token(" " + text.substr(0, 20) + "\r\n" + text.substr(20) + "\n") == north_token());
+  for (size_t size = 0; size + 2 < text.size(); ++size) CHECK_FALSE(parse_site_token(text.substr(0, size)));
+}
+
+TEST_CASE("sites: a report cannot hold control characters or long texts, or promise to stay away for ever") {
+  SiteReport sent{.next_seconds = UINT64_MAX, .version = "\x1b[2J\n\xff"};
+  sent.findings.assign(50, {"c", std::string(99, 'a') + "ä"});
+  const SiteReport report = from_bytes<SiteReport>(to_bytes(sent)).value();
+  CHECK_EQ(report.version.find_first_of("\x1b\n\xff"), std::string::npos);
+  CHECK_EQ(report.findings.size(), 5);
+  CHECK_EQ(report.findings[0].title, std::string(99, 'a'));
+  CHECK_EQ(report.next_seconds, 86400);
+}
+
+TEST_CASE("sites: neither a ring nor a report from before a restart is a clone, but a restored copy is") {
+  ReportedSite site;
+  SiteReport one{.node = 1, .run = 1, .peers = {2}, .backlog_rows = 3},
+      two{.node = 2, .run = 2, .peers = {1}, .backlog_rows = 4};
+  SiteReport restarted = one, copy{.node = 9, .run = 9};
+  restarted.run = 3;
+  for (SiteReport* report : {&one, &two, &one, &two, &restarted, &one, &restarted, &two, &restarted})
+    site.hears(*report);
+  CHECK_EQ(site.line().state, SiteState::ok);
+  CHECK_EQ(site.line().total.backlog_rows, 7);
+  for (SiteReport* report : {&copy, &two, &copy, &two}) site.hears(*report);
+  CHECK_EQ(site.line().state, SiteState::cloned);
+  two.findings = {{"disk_full", "The disk is full.", HealthLevel::bad}};
+  for (int i = 0; i < 40; ++i) site.hears(two);
+  CHECK_EQ(site.line().state, SiteState::unhealthy);
+  CHECK_EQ(facts_of({site.line()}).unhealthy.size(), 1);
+}
+
+TEST_CASE("sites: one that missed several restores goes back to the earliest, and one that joined later to none") {
+  HubRestores restores;
+  for (int64_t i = 1; i <= 30; ++i) add_restore(restores, {static_cast<uint64_t>(100 + i), Timestamp{i}});
+  CHECK_EQ(restores_since(restores, 1, {}).to.raw, 1);
+  CHECK_EQ(restores_since(restores, 128, {}).to.raw, 29);
+  CHECK_EQ(restores_since(restores, 500, {}).to.raw, 30);
+  CHECK_EQ(restores_since(restores, 130, {}).to.raw, INT64_MAX);
+  CHECK_EQ(restores_since(restores, 0, Timestamp{200}).to.raw, INT64_MAX);
+}
+
+}  // namespace ringlet::fleet
