@@ -432,7 +432,7 @@ Found about_sites(const std::vector<std::string>& sites, const char* what, const
       finding(HealthLevel::warn, counted(sites.size(), "site") + (sites.size() == 1 ? " is " : " are ") + what,
               "Affected: " + name_list(sites) + ".", todo);
   found.action_label = "Show the sites";
-  found.action_way = "sites";
+  found.action_way = "#/sites";
   found.is_local = false;
   found.subjects = sites;
   return found;
