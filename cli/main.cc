@@ -22,7 +22,7 @@ const Group kGroups[] = {
     {"Work with data",
      {add_cql, add_import, add_export, add_mqtt, add_dataset, add_sstable, add_lake, add_uplink, add_rollup,
       add_compare}},
-    {"Monitor a node", {add_status, add_ring, add_log, add_tables, add_clock, add_cert, add_inspect}},
+    {"Monitor a node", {add_status, add_alert, add_ring, add_log, add_tables, add_clock, add_cert, add_inspect}},
     {"Back up and restore", {add_snapshot, add_restore, add_backup, add_job}},
     {"Manage access", {add_role, add_token}},
     {"Maintain data files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},

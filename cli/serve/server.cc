@@ -16,6 +16,7 @@
 #include "core/membership/ring_keys.h"
 #include "core/node/drain.h"
 #include "net/admin/relay_message.h"
+#include "net/client/alert_sender.h"
 #include "net/transport/own_hosts.h"
 
 namespace ringlet::cli {
@@ -83,7 +84,8 @@ Task<Status> Server::start_services() {
                         .certificate = certificate,
                         .open_store = node_stores(config_.data, proxy_),
                         .dial_uplink = uplink_dialer(machine_, node_->info().host_id, proxy_),
-                        .transfers = &machine_.transfers()});
+                        .transfers = &machine_.transfers(),
+                        .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_)});
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};
   CO_TRY_STATUS(bind_ports());

@@ -76,7 +76,8 @@ Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode&
     };
     const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
     if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
-    if ((name == "ringlet_fleet" || name == "ringlet_alerts") && staying > 0 && down.empty()) continue;  // its factor follows the size of the ring
+    if ((name == "ringlet_fleet" || name == "ringlet_alerts") && staying > 0 && down.empty())
+      continue;  // its factor follows the size of the ring
     return fail(
         Errc::invalid,
         "keyspace " + name + " has a replication factor of " + std::to_string(copies) +

@@ -1,6 +1,7 @@
 // Adds every group's routes.
 #include "net/admin/admin_api.h"
 
+#include "net/admin/alert_requests.h"
 #include "net/admin/audit.h"
 #include "net/admin/certificate_requests.h"
 #include "net/admin/clock_requests.h"
@@ -64,6 +65,8 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_table_requests(routes_, reporter_);
   add_log_requests(routes_, node);
   add_reference_requests(routes_);
+  routes_.begin_section("Alerts");
+  add_alert_requests(routes_, node);
   routes_.begin_section("Maintenance");
   commands_.add_to(routes_);
   add_clock_requests(routes_, reporter_);

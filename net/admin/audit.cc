@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/features/alerts/settings.h"
 #include "core/features/stores/store_address.h"
 #include "net/admin/answers.h"
 #include "net/admin/relay.h"
@@ -47,6 +48,14 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/invitations", "create a join token"},
                             {"POST", "/api/v1/ring", "remove a node from the ring"},
                             {"POST", "/api/v1/restart", "restart the node"},
+                            {"POST", "/api/v1/alerts", "set the alert rule"},
+                            {"DELETE", "/api/v1/alerts", "remove the alert rule"},
+                            {"POST", "/api/v1/alerts/mute", "mute the alert rule"},
+                            {"POST", "/api/v1/alerts/dismiss", "dismiss series of the alert rule"},
+                            {"POST", "/api/v1/alerts/destinations", "set the alert destination"},
+                            {"DELETE", "/api/v1/alerts/destinations", "remove the alert destination"},
+                            {"POST", "/api/v1/alerts/destinations/pause", "change the alert destination"},
+                            {"POST", "/api/v1/alerts/destinations/test", "test the alert destination"},
                             {"POST", "/api/v1/rollups", "create the roll-up"},
                             {"DELETE", "/api/v1/rollups", "remove the roll-up"},
                             {"POST", "/api/v1/tokens", "create the API token"},
@@ -70,8 +79,9 @@ struct Member {
   std::string_view name, words;
 };
 // Secrets, members that are not worth a word, and those that what_of() says.
-constexpr std::string_view kUnsaid[] = {"password", "key",  "authority", "wait", "paused",       "copy",  "change",
-                                        "check",    "skip", "noted",     "run",  "goes_on_with", "token", "ca"};
+constexpr std::string_view kUnsaid[] = {"password", "key",          "authority", "wait", "paused",
+                                        "copy",     "change",       "check",     "skip", "noted",
+                                        "run",      "goes_on_with", "token",     "ca",   "authorization"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
@@ -151,6 +161,7 @@ std::string words_of(const std::string& name, const Json& value) {
   if (name == "certificate") return ", with a certificate";  // its PEM may contain the private key
   if (name == "store") return "";                            // credentials and keys
   if (name == "source" || name == "destination") return ", " + name + " " + without_secrets(text_of(value));
+  if (name == "url") return ", at " + alerts::masked_url(text_of(value));
   if (name == "as" && value.is_object()) return " as " + table_in(value);
   const auto known = std::ranges::find(kMembers, name, &Member::name);
   const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);
@@ -179,6 +190,16 @@ std::string details_of(const std::string& body) {
   return text.size() > kDetailBytesMax ? text.substr(0, kDetailBytesMax) + "..." : text;
 }
 
+// A rejected request about alerts may have a URL in any member.
+std::string alert_details(const Request& request, const Response& response) {
+  Json body = parse_json(request.body);
+  if (response.status >= 400 || !body.is_object()) return "";
+  body.erase("replace");
+  std::string text = details_of(dump(body));
+  if (request.path.ends_with("/pause")) text += body.value("paused", Json()) == false ? ": resume" : ": pause";
+  return text;
+}
+
 }  // namespace
 
 std::string audit_text(const Request& request, const Identity& who, const Response& response) {
@@ -186,8 +207,11 @@ std::string audit_text(const Request& request, const Identity& who, const Respon
   if (request.path == "/api/v1/mqtt/preview") return "";  // it changes nothing, and its body has values
   if (request.path.ends_with("/ring/lock")) return "";    // it is renewed every few seconds
   if (request.path.starts_with(kRelayPrefix) && request.path.ends_with("/firmware/update")) return "";
-  std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request) +
-                     (request.query.empty() ? "" : " " + request.query) + details_of(request.body);
+  std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request);
+  if (request.path.starts_with("/api/v1/alerts"))
+    text += alert_details(request, response);
+  else
+    text += (request.query.empty() ? "" : " " + request.query) + details_of(request.body);
   if (response.status < 400) return text;
   const Json json = Json::parse(response.body, nullptr, false);
   const bool says_why = json.is_object() && json.contains("error") && json["error"].is_string();

@@ -1,6 +1,7 @@
 // Every metric that the node exports. Names and labels are a public interface: add to them, but never rename or remove one.
 #include "net/admin/metric_table.h"
 #include "core/data/retention_limits.h"
+#include "core/features/alerts/alerts.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/storage/sstable/stray_files.h"
@@ -226,6 +227,37 @@ constexpr Metric kRollups[] = {
      [](Samples& m) { m.per_rollup([](const auto& r) { return uint64_t{!r.trouble.empty()}; }); }},
 };
 
+alerts::Overview alerts_of(const Samples& m) {
+  const auto* service = m.node.find_service<alerts::Alerts>();
+  return service == nullptr ? alerts::Overview{} : service->local_overview();
+}
+
+void per_alert_rule(Samples& m, uint64_t (*get)(const alerts::RuleStatus&)) {
+  const alerts::Overview overview = alerts_of(m);
+  for (const auto& status : overview.rules) m.add(get(status), {status.rule.name});
+}
+
+void per_alert_destination(Samples& m, uint64_t alerts::DestinationStatus::* count) {
+  const alerts::Overview overview = alerts_of(m);
+  for (const auto& status : overview.destinations) m.add(status.*count, {status.name});
+}
+
+constexpr Metric kAlerts[] = {
+    {"ringlet_alert_series", "gauge", "rule", "Series that the rule watches, on the evaluating node.",
+     [](Samples& m) { per_alert_rule(m, [](const auto& r) { return r.series; }); }},
+    {"ringlet_alert_firing", "gauge", "rule", "Firing alerts of the rule.",
+     [](Samples& m) { per_alert_rule(m, [](const auto& r) { return r.firing; }); }},
+    {"ringlet_alert_rule_failing", "gauge", "rule", "1 while the rule cannot be evaluated.",
+     [](Samples& m) { per_alert_rule(m, [](const auto& r) { return static_cast<uint64_t>(!r.error.empty()); }); }},
+    {"ringlet_alert_waiting_changes", "gauge", "destination", "Changes of state that wait for delivery.",
+     [](Samples& m) { per_alert_destination(m, &alerts::DestinationStatus::waiting); }},
+    {"ringlet_alert_delivered_changes_total", "counter", "destination", "Changes of state that were delivered.",
+     [](Samples& m) { per_alert_destination(m, &alerts::DestinationStatus::delivered); }},
+    {"ringlet_alert_dropped_changes_total", "counter", "destination",
+     "Changes of state that were dropped from a full queue.",
+     [](Samples& m) { per_alert_destination(m, &alerts::DestinationStatus::dropped); }},
+};
+
 constexpr Metric kShards[] = {
     {"ringlet_writes_total", "counter", "shard", "Mutations applied.",
      [](Samples& m) { m.per_shard([](const auto& s) { return s.engine.writes; }); }},
@@ -348,6 +380,7 @@ constexpr MetricSection kSections[] = {
      [](const NodeReport& report) { return !report.uplinks.empty(); }},
     {"Roll-ups", kRollups, "Present only while there is a roll-up.",
      [](const NodeReport& report) { return !report.rollups.empty(); }},
+    {"Alerts", kAlerts},
     {"Shards", kShards},
     {"Tables", kTables},
     {"Retention", kRetention, "Present only for tables that have, or have had, retention.",

@@ -1,0 +1,101 @@
+// Tables hold the short values. Errors and alerts follow as lines.
+#include "cli/commands/alert_text.h"
+
+#include "cli/client/text_table.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+#include "core/data/time_text.h"
+
+namespace ringlet::cli {
+namespace {
+
+std::string shown_member(const Json& json, const char* name) {
+  const Json& value = json.at(name);
+  if (value.is_string()) return printable(value.get<std::string>());
+  const std::string number = value.dump();
+  return number.ends_with(".0") ? number.substr(0, number.size() - 2) : number;
+}
+
+std::string shown_time(const Json& json, const char* name) { return timestamp_text(json.at(name).get<int64_t>()); }
+
+std::string shown_seconds(const Json& json, const char* name) {
+  const auto count = json.at(name).get<uint64_t>();
+  for (const auto& [length, unit] : {std::pair{86400U, 'd'}, {3600U, 'h'}, {60U, 'm'}})
+    if (count % length == 0) return std::to_string(count / length) + unit;
+  return std::to_string(count) + "s";
+}
+
+std::string alert_condition(const Json& rule) {
+  const std::string lasts = rule.at("for_seconds") == 0 ? "" : " for " + shown_seconds(rule, "for_seconds");
+  if (rule.contains("level")) return "health " + shown_member(rule, "level") + lasts;
+  std::string text = shown_member(rule, "keyspace") + "." + shown_member(rule, "table");
+  for (const auto& [name, value] : rule.at("tags").items())
+    text += printable(" " + name + "=" + value.get<std::string>());
+  if (!rule.contains("limit")) return text + " silent" + lasts;
+  for (const char* name : {"column", "kind", "limit"}) text += " " + shown_member(rule, name);
+  return text + lasts + (rule.at("clear").is_null() ? "" : ", clears at " + shown_member(rule, "clear"));
+}
+
+std::string alert_lines(const Json& changes) {
+  std::string text;
+  for (const Json& change : changes)
+    text += shown_time(change, "time_ms") + "  " + shown_member(change, "text") +
+            (change.at("muted") == true ? " (muted)\n" : "\n");
+  return text;
+}
+
+}  // namespace
+
+std::string alert_rules_text(const Json& overview) {
+  std::vector<std::vector<std::string>> rows;
+  std::string notes;
+  for (const Json& rule : overview.at("rules")) {
+    const std::string name = shown_member(rule, "name");
+    std::string to;
+    for (const Json& each : rule.at("to")) to += (to.empty() ? "" : ",") + printable(each.get<std::string>());
+    rows.push_back({name, alert_condition(rule), to.empty() ? "nobody" : to});
+    for (const char* count : {"series", "pending", "firing"})
+      rows.back().push_back(rule.at("evaluated_ms").is_null() ? "-" : shown_member(rule, count));
+    if (!rule.at("muted_until_ms").is_null())
+      notes += name + " is muted until " + shown_time(rule, "muted_until_ms") + "\n";
+    if (rule.at("error") != "") notes += name + " cannot be evaluated: " + shown_member(rule, "error") + "\n";
+  }
+  if (rows.empty()) return "there are no alert rules\n";
+  return text_table({"rule", "condition", "to", "series", "pending", "firing"}, rows) + notes +
+         alert_lines(overview.at("firing"));
+}
+
+std::string alert_destinations_text(const Json& overview) {
+  const std::vector<std::string> columns = {"name", "url", "format", "waiting", "delivered", "dropped"};
+  std::vector<std::vector<std::string>> rows;
+  std::string notes;
+  for (const Json& destination : overview.at("destinations")) {
+    rows.emplace_back();
+    for (const std::string& column : columns) rows.back().push_back(shown_member(destination, column.c_str()));
+    const std::string& name = rows.back().front();
+    const Json& attempts = destination.at("attempts");
+    if (destination.at("paused") == true)
+      notes.append(name).append(" is paused until you run: ringlet alert resume ").append(name).append("\n");
+    else if (!attempts.empty() && attempts.front().at("delivered") == false)
+      notes += name + " is failing: " + shown_member(attempts.front(), "error") + "\n";
+  }
+  if (rows.empty()) return "there are no destinations\n";
+  std::vector<std::string> header = columns;
+  header.front() = "destination";
+  return text_table(header, rows) + notes;
+}
+
+std::string alert_attempts_text(const Json& destination) {
+  std::string text;
+  for (const Json& attempt : destination.at("attempts"))
+    text += shown_time(attempt, "time_ms") + "  " + counted(attempt.at("changes").get<uint64_t>(), "change") + ", " +
+            shown_member(attempt, "took_ms") + " ms, " +
+            (attempt.at("delivered") == true ? "delivered" : "failed: " + shown_member(attempt, "error")) + "\n";
+  return text.empty() ? "there are no recent attempts\n" : text;
+}
+
+std::string alert_history_text(const Json& response) {
+  return response.at("history").empty() ? "the history is empty\n" : alert_lines(response.at("history"));
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,195 @@
+// A rule is written with the members of its kind only, and is rejected if it has others.
+#include "net/admin/alert_json.h"
+
+#include "core/base/json.h"
+#include "net/client/alert_sender.h"
+
+namespace ringlet::http {
+namespace {
+
+constexpr uint64_t kAlertSecondsMax = uint64_t{3650} * 86400;
+
+std::unexpected<Error> member_must(const char* name, const char* what) {
+  return fail(Errc::invalid, std::string("\"") + name + "\" must " + what);
+}
+
+JsonBody member_or_null(const JsonBody& body, const char* name) { return body.value(name, JsonBody()); }
+JsonBody null_if_zero(int64_t number) { return number == 0 ? JsonBody() : JsonBody(number); }
+JsonBody null_if_none(std::optional<double> number) { return number ? JsonBody(*number) : JsonBody(); }
+
+Status read_lists(const JsonBody& body, alerts::Rule& rule) {
+  const JsonBody to = member_or_null(body, "to"), tags = member_or_null(body, "tags");
+  for (const JsonBody& name : to) {
+    if (!to.is_array() || !name.is_string()) return member_must("to", "be a list of destinations' names");
+    rule.to.push_back(name.get<std::string>());
+  }
+  for (const auto& [name, value] : tags.items()) {
+    if (!tags.is_object() || !value.is_string()) return member_must("tags", "be an object with strings as values");
+    rule.tags[name] = value.get<std::string>();
+  }
+  return {};
+}
+
+Status read_limits(const JsonBody& body, alerts::Rule& rule) {
+  const JsonBody limit = member_or_null(body, "limit"), clear = member_or_null(body, "clear");
+  if (!limit.is_number()) return member_must("limit", "be a number");
+  if (!clear.is_number() && !clear.is_null()) return member_must("clear", "be a number");
+  rule.limit = limit.get<double>();
+  if (clear.is_number()) rule.clear = clear.get<double>();
+  return {};
+}
+
+JsonBody alert_tags_json(const alerts::Tags& tags) {
+  JsonBody json = JsonBody::object();
+  for (const auto& [name, value] : tags) json[name] = value;
+  return json;
+}
+
+JsonBody alert_rule_json(const alerts::Rule& rule) {
+  JsonBody json;
+  json["name"] = rule.name;
+  json["kind"] = name_of(rule.kind);
+  json["to"] = rule.to;
+  if (rule.kind == alerts::RuleKind::health) {
+    json["level"] = rule.level;
+  } else {
+    json["keyspace"] = rule.keyspace;
+    json["table"] = rule.table;
+    json["tags"] = alert_tags_json(rule.tags);
+    json["late_seconds"] = rule.late_ms / 1000;
+  }
+  if (rule.has_limit()) {
+    json["column"] = rule.column;
+    json["limit"] = rule.limit;
+    json["clear"] = null_if_none(rule.clear);
+  }
+  json["for_seconds"] = rule.for_ms / 1000;
+  json["every_seconds"] = rule.every_ms / 1000;
+  return json;
+}
+
+JsonBody alert_destination_json(const alerts::DestinationStatus& destination) {
+  JsonBody json;
+  json["name"] = destination.name;
+  json["url"] = destination.masked_url;
+  json["format"] = name_of(destination.format);
+  if (destination.format == alerts::Format::heartbeat) json["every_seconds"] = destination.every_ms / 1000;
+  json["paused"] = destination.is_paused;
+  json["waiting"] = destination.waiting;
+  json["delivered"] = destination.delivered;
+  json["dropped"] = destination.dropped;
+  json["attempts"] = JsonBody::array();
+  for (const alerts::Attempt& attempt : destination.attempts) json["attempts"].push_back(alert_json(attempt));
+  return json;
+}
+
+}  // namespace
+
+Status read_seconds(const JsonBody& body, const char* name, int64_t& into_ms) {
+  TRY(const auto count, count_of(body, name));
+  if (count > kAlertSecondsMax) return member_must(name, "be less than ten years");
+  if (count) into_ms = static_cast<int64_t>(*count) * 1000;
+  return {};
+}
+
+Result<alerts::Rule> read_alert_rule(const JsonBody& body) {
+  using enum alerts::RuleKind;
+  alerts::Rule rule;
+  std::string kind;
+  for (const auto& [name, into] : {std::pair{"name", &rule.name},
+                                   {"kind", &kind},
+                                   {"keyspace", &rule.keyspace},
+                                   {"table", &rule.table},
+                                   {"column", &rule.column},
+                                   {"level", &rule.level}}) {
+    TRY(std::string text, string_of(body, name));
+    if (!text.empty()) *into = std::move(text);
+  }
+  for (const alerts::RuleKind each : {above, below, silent, health})
+    if (kind == name_of(each)) rule.kind = each;
+  if (kind != name_of(rule.kind)) return member_must("kind", "be above, below, silent or health");
+  for (const auto& [name, into] :
+       {std::pair{"for_seconds", &rule.for_ms}, {"every_seconds", &rule.every_ms}, {"late_seconds", &rule.late_ms}})
+    TRY_STATUS(read_seconds(body, name, *into));
+  TRY_STATUS(read_lists(body, rule));
+  if (rule.has_limit()) TRY_STATUS(read_limits(body, rule));
+  const JsonBody used = alert_rule_json(rule);
+  for (const auto& [name, value] : body.items())
+    if (name != "replace" && !used.contains(name) && !value.empty() && value != "")
+      return member_must(name.c_str(), "be omitted for this kind of rule");
+  return rule;
+}
+
+Result<alerts::Destination> read_alert_destination(const JsonBody& body) {
+  using enum alerts::Format;
+  alerts::Destination destination;
+  std::string format;
+  for (const auto& [name, into] : {std::pair{"name", &destination.name},
+                                   {"url", &destination.url},
+                                   {"format", &format},
+                                   {"authorization", &destination.authorization},
+                                   {"ca", &destination.ca_pem}}) {
+    TRY(*into, string_of(body, name));
+  }
+  for (const alerts::Format each : {json, text, alertmanager, heartbeat})
+    if (format == name_of(each)) destination.format = each;
+  if (!format.empty() && format != name_of(destination.format))
+    return member_must("format", "be json, text, alertmanager or heartbeat");
+  TRY_STATUS(read_seconds(body, "every_seconds", destination.every_ms));
+  TRY_STATUS(client::prepare_destination(destination));
+  return destination;
+}
+
+JsonBody alert_json(const alerts::Attempt& attempt) {
+  JsonBody json;
+  json["time_ms"] = attempt.time_ms;
+  json["took_ms"] = attempt.took_ms;
+  json["key"] = attempt.key;
+  json["changes"] = attempt.changes;
+  json["status"] = null_if_zero(attempt.status);
+  json["delivered"] = attempt.error.empty();
+  json["error"] = attempt.error;
+  return json;
+}
+
+JsonBody alert_json(const std::vector<alerts::Change>& changes) {
+  JsonBody all = JsonBody::array();
+  for (const alerts::Change& change : changes) {
+    JsonBody json;
+    json["key"] = change.key;
+    json["rule"] = change.rule;
+    json["series"] = change.series;
+    json["tags"] = alert_tags_json(alerts::tags_of(change.series));
+    json["state"] = name_of(change.state);
+    json["value"] = null_if_none(change.value);
+    json["time_ms"] = change.time_ms;
+    json["since_ms"] = null_if_zero(change.since_ms);
+    json["text"] = change.text;
+    json["muted"] = change.is_muted;
+    all.push_back(std::move(json));
+  }
+  return all;
+}
+
+JsonBody alert_json(const alerts::Overview& overview) {
+  JsonBody all;
+  all["evaluator"] = overview.evaluator;
+  all["rules"] = JsonBody::array();
+  for (const alerts::RuleStatus& status : overview.rules) {
+    JsonBody json = alert_rule_json(status.rule);
+    json["muted_until_ms"] = null_if_zero(status.is_muted ? status.rule.muted_until_ms : 0);
+    json["evaluated_ms"] = null_if_zero(status.evaluated_ms);
+    json["series"] = status.series;
+    json["pending"] = status.pending;
+    json["firing"] = status.firing;
+    json["error"] = status.error;
+    all["rules"].push_back(std::move(json));
+  }
+  all["firing"] = alert_json(overview.firing);
+  all["destinations"] = JsonBody::array();
+  for (const auto& destination : overview.destinations)
+    all["destinations"].push_back(alert_destination_json(destination));
+  return all;
+}
+
+}  // namespace ringlet::http

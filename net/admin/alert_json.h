@@ -1,0 +1,17 @@
+// Alert rules, destinations and their state as the JSON of the admin API. Pure.
+#pragma once
+
+#include "core/features/alerts/status.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+
+Result<alerts::Rule> read_alert_rule(const JsonBody& body);
+Result<alerts::Destination> read_alert_destination(const JsonBody& body);
+Status read_seconds(const JsonBody& body, const char* name, int64_t& into_ms);  // a missing member changes nothing
+
+JsonBody alert_json(const alerts::Overview& overview);
+JsonBody alert_json(const std::vector<alerts::Change>& changes);
+JsonBody alert_json(const alerts::Attempt& attempt);
+
+}  // namespace ringlet::http
