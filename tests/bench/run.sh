@@ -5,7 +5,7 @@
 # writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|lake];
 # or column blocks beside InfluxDB: run.sh time_series [bytes|aggregates|reads].
 # run.sh ingest [ARGUMENTS] measures line protocol beside InfluxDB and VictoriaMetrics, and run.sh many_tables a node with 2,000 tables.
-# run.sh dashboard [ARGUMENTS] measures twenty InfluxQL panels beside InfluxDB.
+# run.sh dashboard [ARGUMENTS] measures twenty InfluxQL panels beside InfluxDB, and run.sh alert_cost 100 alert rules.
 # The first ends with "N passed, N failed": a run that could not be made is a failure; how fast it was is for a reader to judge.
 set -euo pipefail
 source "$(dirname "$0")/../../toolchains/lib.sh"
@@ -26,7 +26,7 @@ if [ "${1:-}" = language ]; then
   exec build/release/language
 fi
 cmake --build build/release --target ringlet load >/dev/null
-if [[ "${1:-}" =~ ^(memory|data_sets|indexes|lone_writer|many_tables|time_series)$ ]]; then
+if [[ "${1:-}" =~ ^(alert_cost|memory|data_sets|indexes|lone_writer|many_tables|time_series)$ ]]; then
   export RINGLET_BINARY=$root/build/release/ringlet RINGLET_LOAD=$root/build/release/load RINGLET_CACHE=$root/build/bench
   mkdir -p "$RINGLET_CACHE"
   exec python3 -B "tests/bench/$1.py" "${@:2}"

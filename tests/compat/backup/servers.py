@@ -63,7 +63,7 @@ def web_server(respond, certificate=None):
         def do_GET(self):
             respond(self)
 
-        do_PUT = do_DELETE = do_GET
+        do_PUT = do_POST = do_DELETE = do_GET
 
         def reply(self, status, body=b"", **headers):
             self.send_response(status)

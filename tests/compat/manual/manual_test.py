@@ -2,7 +2,9 @@
 
 import os
 import sys
+import threading
 from contextlib import closing
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 from examples import Command, Step, steps_of
@@ -10,6 +12,16 @@ from terminal import ExampleFailed, Terminal
 
 ROOT = Path(__file__).resolve().parents[3]
 TUTORIAL = ROOT / "web/docs/tutorial.md"
+WEBHOOK_PORTS = (8090, 9093)
+
+
+class Webhook(BaseHTTPRequestHandler):
+    """Stands for the reader's receiver of alerts."""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response_only(204)
+        self.end_headers()
 
 
 def tutorial_up_to(comment: str) -> list[Step]:
@@ -60,6 +72,8 @@ def main() -> int:
     if not os.environ.get("RINGLET_OWN_NETWORK"):
         print("SKIPPED: this machine does not allow a network namespace for the manual's examples")
         chosen = []
+    for port in WEBHOOK_PORTS if chosen else ():
+        threading.Thread(target=HTTPServer(("127.0.0.1", port), Webhook).serve_forever, daemon=True).start()
     results = [comparison_notices_differences(), *map(page_works, chosen)]
     print(f"{sum(results)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1

@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# alerts: messages to a receiver and to Debian's Alertmanager, and connections through Debian's tinyproxy, in a network of the suite's own.
+# RINGLET_ALERT_CYCLES adds the slow tests, with that many kills.
+set -euo pipefail
+# shellcheck source=tests/compat/lib.sh
+source "$(dirname "$0")/../lib.sh"
+
+python_with "$here/../python/requirements.txt" python
+need ip iproute2
+need iptables iptables
+need openssl openssl
+need tinyproxy tinyproxy-bin
+unpack prometheus-alertmanager usr/bin/prometheus-alertmanager
+export PATH=$PWD:$PATH PYTHONPATH=$here/..:$here/../backup
+
+tests=("$python" -B -W ignore "$here/alerts_test.py" "$@")
+if unshare --net --mount ip link set lo up 2>/dev/null; then
+  RINGLET_OWN_NETWORK=1 exec unshare --net --mount bash -c 'ip link set lo up && exec "$@"' alerts "${tests[@]}"
+fi
+exec "${tests[@]}"
