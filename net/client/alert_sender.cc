@@ -1,7 +1,6 @@
 // The TLS context is made for each request, because the system's CAs take most of a MiB once parsed.
 #include "net/client/alert_sender.h"
 
-#include "core/base/utf8.h"
 #include "core/data/time_text.h"
 #include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
@@ -72,8 +71,6 @@ std::shared_ptr<alerts::Sender> make_alert_sender(const Clock& clock, Proxy prox
 Status prepare_destination(alerts::Destination& destination) {
   TRY(const SecretUrl parsed, parse_secret_url(destination.url));
   TRY_STATUS(check_destination_address(parsed.url.host));
-  if (printable(destination.authorization) != destination.authorization)
-    return fail(Errc::config, "the authorization must be one line of text, such as Bearer TOKEN");
   if (!parsed.user.empty() || !parsed.password.empty()) {
     if (!destination.authorization.empty())
       return fail(Errc::config, "specify either a login in the URL or an authorization, not both");
