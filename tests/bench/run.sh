@@ -26,7 +26,7 @@ if [ "${1:-}" = language ]; then
   exec build/release/language
 fi
 cmake --build build/release --target ringlet load >/dev/null
-if [[ "${1:-}" =~ ^(alert_cost|memory|data_sets|indexes|lone_writer|many_tables|time_series)$ ]]; then
+if [[ "${1:-}" =~ ^(alert_cost|memory|data_sets|indexes|lone_writer|many_tables|site_bytes|time_series)$ ]]; then
   export RINGLET_BINARY=$root/build/release/ringlet RINGLET_LOAD=$root/build/release/load RINGLET_CACHE=$root/build/bench
   mkdir -p "$RINGLET_CACHE"
   exec python3 -B "tests/bench/$1.py" "${@:2}"

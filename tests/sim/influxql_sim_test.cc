@@ -86,6 +86,30 @@ class InfluxqlNode final : influxql::ResultSink {
 };
 
 TEST_SUITE("influxql") {
+  TEST_CASE("sim: at a hub, the site is a tag beside the gateways' own") {
+    run_sim(2, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start(
+          {"CREATE TABLE k.m (site text, series text, time timestamp, nanos int, \"site::tag\" text STATIC, v double, "
+           "\"v::bigint\" bigint, PRIMARY KEY ((site, series), time, nanos))",
+           "INSERT INTO k.m (site, series, time, nanos, \"site::tag\", v) VALUES ('north', 'site=a', 1000, 0, 'a', "
+           "1.5)",
+           "INSERT INTO k.m (site, series, time, nanos, \"site::tag\", \"v::bigint\") VALUES ('south', 'site=a', 2000, "
+           "0, 'a', 2)"},
+          "");
+      co_await node.expect({{"SHOW SERIES", "[] m,site=north,site::tag=a m,site=south,site::tag=a"},
+                            {"SHOW TAG VALUES WITH KEY = site", "[m] site,north site,south"},
+                            {"SELECT * FROM m", "[m] 1,north,a,1.5 2,south,a,2.0"},
+                            {"SELECT sum(v) FROM m GROUP BY site", "[m north] 0,1.5[m south] 0,2.0"},
+                            {"SELECT sum(v) FROM m GROUP BY \"site::tag\"", "[m a] 0,3.5"}});
+      // Only a scan of all series would find this row.
+      co_await node.cql(
+          "INSERT INTO k.m (site, series, time, nanos, \"site::tag\", v) VALUES ('south', 'x', 0, 0, 'a', 9)");
+      co_await node.expect({{"SELECT v FROM m WHERE site = 'south' AND \"site::tag\" = 'a'", "[m] 2,2.0"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: InfluxQL reads users' own tables, with their key columns as tags") {
     run_sim(2, [](SimWorld& world) -> Task<void> {
       InfluxqlNode node(world);

@@ -13,7 +13,8 @@ import time
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import create_test  # noqa: E402, F401  their tests run with these
+import blocks_test  # noqa: E402, F401  their tests run with these
+import create_test  # noqa: E402, F401
 import defaults_test  # noqa: E402, F401
 import files_test  # noqa: E402, F401
 import hints_test  # noqa: E402, F401

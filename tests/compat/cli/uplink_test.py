@@ -403,7 +403,7 @@ def uplink_with_certificate():
 
 
 class WithoutLz4:
-    """A way to a node that hides its offer of LZ4, and notes whether a request asks for compression or uses it."""
+    """A way to a node that hides its offers of LZ4 and of calls, and notes whether a request asks for either or uses it."""
 
     def __init__(self, port):
         self.listener, self.port, self.compressed = socket.create_server(("127.0.0.1", 0)), port, False
@@ -417,21 +417,21 @@ class WithoutLz4:
                 threading.Thread(target=self.relay, args=ends, daemon=True).start()
 
     def relay(self, source, sink):
-        startup, supported = 1, 6
+        startup, supported, call = 1, 6, 0x52
         frames = source.makefile("rb")
         try:
             while len(header := frames.read(9)) == 9:
                 _, flags, _, opcode, length = struct.unpack(">BBhBI", header)
                 body = frames.read(length)
-                self.compressed |= bool(flags & 1) or (opcode == startup and b"COMPRESSION" in body)
-                sink.sendall(header + (body.replace(b"lz4", b"zz9") if opcode == supported else body))
+                self.compressed |= bool(flags & 1) or opcode == call or (opcode == startup and b"COMPRESSION" in body)
+                sink.sendall(header + (body.replace(b"lz4", b"zz9").replace(b"CALLS", b"OTHER") if opcode == supported else body))
         except OSError:
             pass  # a node was killed at the end of the test
 
 
 @test
 def uplink_without_lz4():
-    """An uplink compresses only if the target offers LZ4."""
+    """An uplink uses LZ4 and column blocks only if the target offers them."""
     with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
         way = WithoutLz4(b.port)
         done(a.cql(SCHEMA))

@@ -1,0 +1,40 @@
+// IdleClose under simulated time.
+#include "net/client/idle_close.h"
+
+#include <doctest/doctest.h>
+
+#include "tests/sim/row_help.h"
+
+namespace ringlet::client {
+namespace {
+
+struct QuietStream final : Stream {
+  Result<std::optional<size_t>> try_read(std::span<char>) override { return std::nullopt; }
+  Result<size_t> try_write(BytesView) override { return 0; }
+  Task<Status> wait_readable() override { co_return Status{}; }
+  Task<Status> wait_writable() override { co_return Status{}; }
+  void keep_alive(Duration silence) override { is_probing = silence.nanos != 0; }
+  void end_write() override { is_open = false; }
+  void end_read() override {}
+  void stop() override {}
+  const std::string& peer() const override { return name; }
+
+  std::string name;
+  bool is_open = true, is_probing = true;
+};
+
+TEST_CASE("an unused connection is closed and no longer probed, and each use postpones that") {
+  sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
+    QuietStream stream;
+    std::optional<IdleClose> idle;
+    for (const int pause : {40, 40, 61}) {
+      CHECK(stream.is_open);
+      idle.emplace(stream, world.clock.now() + seconds(60));
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(pause));
+    }
+    CHECK((idle->has_closed() && !stream.is_open && !stream.is_probing));
+  });
+}
+
+}  // namespace
+}  // namespace ringlet::client
