@@ -7,6 +7,7 @@
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
 #include "core/data/custom_type.h"
+#include "net/client/dense_lz4.h"
 #include "net/cql/compression.h"
 #include "net/cql/protocol.h"
 
@@ -337,7 +338,14 @@ void append_call(int16_t stream, uint8_t kind, BytesView payload, Bytes& out) {
 
 void compress_request(Bytes& out, size_t begin) {
   Bytes scratch;
-  if (!wire::compress_body(out, begin + kCqlHeaderBytes, scratch)) return;
+  if (const BytesView body = BytesView(out).substr(begin + kCqlHeaderBytes); body.size() <= kDenseLz4BytesMax) {
+    ByteWriter(scratch).big(static_cast<uint32_t>(body.size()));
+    append_dense_lz4(body, scratch);
+    if (scratch.size() >= body.size()) return;
+    out.replace(begin + kCqlHeaderBytes, body.size(), scratch);
+  } else if (!wire::compress_body(out, begin + kCqlHeaderBytes, scratch)) {
+    return;
+  }
   out[begin + 1] = static_cast<char>(out[begin + 1] | kCompressedFlag);
   store_big(out.data() + begin + 5, static_cast<uint32_t>(out.size() - begin - kCqlHeaderBytes));
 }
