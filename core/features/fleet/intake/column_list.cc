@@ -53,8 +53,11 @@ std::string take_name(std::string_view& text) {
   std::string name;
   size_t end = std::min(text.size(), text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_"));
   if (text.front() == '"') {
-    for (end = 1; end < text.size(); name += text[end++])
-      if (text[end] == '"' && (++end == text.size() || text[end] != '"')) break;
+    for (end = 1; end < text.size(); name += text[end++]) {
+      if (text[end] != '"') continue;
+      ++end;
+      if (!text.substr(end).starts_with('"')) break;  // two quotes stand for one
+    }
   } else {
     name = text.substr(0, end);
   }
