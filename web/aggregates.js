@@ -25,10 +25,11 @@ const groupsMost = 1000;
 const windowsMost = 1500,
   windowsUsual = 120; // eight lines then fit one page, and each page reads the whole range
 
-/** The columns to group by: static columns, or other text if there are none, and then the key. @param {Layout} layout */
+/** The columns to group by: a hub's `site`, static columns, or other text if there are none, and then the key. @param {Layout} layout */
 export function tagsOf({ table, names }) {
   const statics = table.columns.filter((column) => column.kind === "static" && isPlain(column));
-  return [...(statics.length > 0 ? statics : table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type))), ...names];
+  const tags = statics.length > 0 ? statics : table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type));
+  return names.toSpliced(names[0]?.name === "site" ? 1 : 0, 0, ...tags);
 }
 
 /** @type {(range: Range, wanted: number, pace: number) => number} the wanted length unless that makes too many windows; 0 is automatic */

@@ -6,6 +6,7 @@
 // something was changed here.
 import { button, byId, choice, h, heading, icon, link, notice, prose, remember, say } from "./elements.js";
 import { accessView } from "./access.js";
+import { alertsView } from "./alerts.js";
 import { ask, beat, live, mayManage, mustLogIn } from "./node.js";
 import { backupsView, takeSnapshot } from "./backups.js";
 import { dialog } from "./dialog.js";
@@ -19,11 +20,15 @@ import { queryView } from "./query.js";
 import { redraw } from "./chart.js";
 import { ringView } from "./ring_view.js";
 import { seriesView } from "./series_view.js";
+import { sitesView } from "./sites.js";
 import { tablesView } from "./tables.js";
 
+// The label, the view, and its key after G if that is not the first letter.
 const places = {
   health: ["Health", health],
+  alerts: ["Alerts", alertsView, "E"],
   ring: ["Ring", ringView],
+  sites: ["Sites", sitesView],
   tables: ["Tables", tablesView],
   chart: ["Chart", seriesView],
   query: ["Query", queryView],
@@ -40,9 +45,10 @@ const icons = Object.fromEntries(
     return [level, h("img", { src: source, alt: "", width: 22, height: 22 })];
   }),
 );
-// Where there is something for this reader: the log is an administrator's, and a chart is reached through its table.
-const ways = () => Object.entries(places).filter(([id]) => id !== "chart" && (id !== "log" || mayManage()));
-const showKeys = () => keys(ways().map(([, [label]]) => label));
+// Where there is something for this reader: the log and the sites are an administrator's, and a chart is reached through its table.
+const ways = () => Object.entries(places).filter(([id]) => id !== "chart" && (!["log", "sites"].includes(id) || mayManage()));
+const keyOf = ([label, , key = label[0]]) => key;
+const showKeys = () => keys(ways().map(([, place]) => [keyOf(place), place[0]]));
 let view = { element: null },
   turn = 0; // of going somewhere: who went on meanwhile is not called back
 
@@ -198,7 +204,7 @@ document.addEventListener("keydown", (event) => {
   }
   const typing = event.target.closest("textarea, select, dialog, input:not([type=range], [type=radio], [type=checkbox])");
   if (event.ctrlKey || event.metaKey || event.altKey || typing || remember("letters") === false) return;
-  const [way] = ways().find(([id]) => id[0] === event.key.toLowerCase()) || [];
+  const [way] = ways().find(([, place]) => keyOf(place) === event.key.toUpperCase()) || [];
   if (Date.now() - (document.lastG || 0) < 1500 && way) location.hash = "#/" + way;
   else if (event.key === "/") byId("search") ? byId("search").focus() : palette();
   else if (event.key === "?") showKeys();

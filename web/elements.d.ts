@@ -12,5 +12,6 @@ export function link(to: string, attributes: Attributes, ...text: Child[]): HTML
 export function button(text: Child, run: () => unknown, kind?: string): HTMLButtonElement;
 export function heading(title: Child, lead?: Child, ...actions: Child[]): HTMLElement;
 export function choice<Value>(name: string, legend: string, options: [Value, string][], chosen: Value, change: (value: Value) => unknown): HTMLFieldSetElement;
+export function tabbed(tabs: Record<string, () => Node>): HTMLElement;
 export function notice(text: string): void;
 export function download(name: string, text: string): void;

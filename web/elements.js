@@ -36,6 +36,8 @@ export const prose = (text) => String(text).split(/`([^`]+)`/).map((part, i) => 
 const icons = {
   ring: "M12 3a9 9 0 1 0 9 9M15.5 3.7A9 9 0 0 1 20.3 8.5",
   health: "M3 12h4l3-7 4 14 3-7h4",
+  alerts: "M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zM10 20h4",
+  sites: "M9 4h6v5H9zM12 9v11M5 20v-6h14v6",
   tables: "M4 5h16v14H4zM4 10h16M10 10v9",
   query: "M5 7l5 5-5 5M12 18h7",
   flows: "M3 7h6c4 0 2 10 6 10h6M3 17h6c4 0 2-10 6-10h6M18 4l3 3-3 3M18 14l3 3-3 3",

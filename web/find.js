@@ -3,7 +3,7 @@ import { h, say } from "./elements.js";
 import { dialog } from "./dialog.js";
 import { schema } from "./schema.js";
 
-// views: the names of those that the reader has.
+// views: the keys and names of those that the reader has.
 export const keys = (views) =>
   dialog(
     "Keyboard shortcuts",
@@ -13,7 +13,7 @@ export const keys = (views) =>
       [
         ["Ctrl K", "search views, tables, actions and the manual"],
         ["/", "search in this view"],
-        [`G then ${views.map((name) => name[0]).join(" ")}`, `go to ${views.join(", ")}`],
+        [`G then ${views.map(([key]) => key).join(" ")}`, `go to ${views.map(([, name]) => name).join(", ")}`],
         ["Ctrl Enter", "run the selection, or all statements"],
         ["Ctrl Space", "complete the word"],
         ["Left, Right", "in a chart: move through time"],

@@ -1,9 +1,8 @@
 // The gateway's own system, where the node runs on one: its version, an update from a file, the way back, its network.
 import { dialog } from "./dialog.js";
 import { button, h, notice, prose, say } from "./elements.js";
-import { ask, mayManage } from "./node.js";
+import { ask, mayManage, pieceBytes } from "./node.js";
 
-const pieceBytes = 512 * 1024; // the node gives each request ten seconds to arrive
 const spares = {
   none: "",
   whole: "The other slot holds a fallback version, which boots if this one fails to start.",

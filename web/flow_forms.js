@@ -1,24 +1,24 @@
 // The forms that add a roll-up, and add or edit an uplink.
 import { h, notice, say } from "./elements.js";
-import { checkField, form, selectField, sideBySide, textField } from "./form.js";
+import { checkField, durationField, form, selectField, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
 import { schema } from "./schema.js";
 
 /**
  * @typedef {import("./readings.js").Table} Table
- * @typedef {{ keyspace: string, table: string }} TableName
- * @typedef {{ name: string, to: { host: string, port: number }[], tables: TableName[], tls: boolean, adds_columns: boolean, append_only: boolean }} Uplink
+ * @import { TableName, Uplink } from "./responses.js"
  */
 
-/** @returns {Promise<Table[]>} telemetry comes last */
-async function userTables() {
+/** @returns {Promise<Table[]>} the node's own come last */
+export async function userTables() {
   const isChangeLog = (/** @type {Table} */ { table, columns }) => table.endsWith("_cdc_log") && columns.some(({ name }) => name.startsWith("cdc$"));
   const all = [...(await schema()).values()].filter((table) => !table.keyspace.startsWith("system") && !isChangeLog(table));
-  return all.sort((a, b) => Number(a.keyspace === "telemetry") - Number(b.keyspace === "telemetry"));
+  const rank = (/** @type {Table} */ { keyspace }) => (keyspace.startsWith("ringlet_") ? 2 : Number(keyspace === "telemetry"));
+  return all.sort((a, b) => rank(a) - rank(b));
 }
 
 /** @param {TableName} table */
-const nameOf = ({ keyspace, table }) => `${keyspace}.${table}`;
+export const nameOf = ({ keyspace, table }) => `${keyspace}.${table}`;
 
 export async function addRollup() {
   const tables = (await userTables()).filter(({ columns }) => columns.some(({ kind, type }) => kind === "clustering" && /^(timestamp|timeuuid|bigint)$/.test(type)));
@@ -66,17 +66,22 @@ function connectionFields(uplink) {
 /** @param {Uplink} [uplink] the one to edit; its tables keep their filters and their names at the target */
 export async function uplinkForm(uplink) {
   const sent = uplink?.tables ?? [],
-    others = (await userTables()).filter((table) => !sent.some((one) => nameOf(one) === nameOf(table))).map(({ keyspace, table }) => ({ keyspace, table })),
-    tables = [...sent, ...others].map((table) => ({ table, ...checkField(say(nameOf(table)), sent.includes(table)) }));
+    all = await userTables(),
+    wildcards = [...new Set(all.map(({ keyspace }) => keyspace))].map((keyspace) => ({ keyspace, table: "*" })),
+    others = wildcards.flatMap((whole) => [whole, ...all.filter(({ keyspace }) => keyspace === whole.keyspace)]).filter((table) => !sent.some((one) => nameOf(one) === nameOf(table))).map(({ keyspace, table }) => ({ keyspace, table })),
+    tables = [...sent, ...others].map((table) => ({ table, ...checkField(say(nameOf(table) + (table.table === "*" ? " (all tables, also future ones)" : "")), sent.includes(table)) }));
   const name = textField("Name", { required: true, value: uplink?.name ?? "central" }),
     connection = connectionFields(uplink),
+    every = durationField("Send every", uplink?.every_seconds ?? 0, "Rows that are sent together need fewer bytes. 0 sends at once."),
+    budget = textField("MiB per month", { type: "number", min: 0, step: "any", value: (uplink?.bytes_per_month ?? 0) / 2 ** 20 || "", placeholder: "No limit" }, "Beyond it, rows wait."),
+    site = textField("Site", { value: uplink?.site, placeholder: "None" }, "It leads the key at the target, so that several sites can share a table."),
     create = checkField("Create missing tables and columns at the target", uplink?.adds_columns ?? true),
     appendOnly = checkField("Nobody deletes these rows, so let them wait for longer than 10 days", uplink?.append_only),
     copy = checkField("Also send the rows that are already stored", !uplink),
     loss = h("p", { class: "warned", role: "status", hidden: true }, "The waiting rows of a table that you remove are never sent.");
   const onchange = () => (loss.hidden = tables.slice(0, sent.length).every(({ control }) => control.checked));
   const list = h("fieldset", { class: "marks tables", onchange }, h("legend", {}, "Tables"), tables.map((one) => one.element));
-  const parts = [!uplink && name, ...connection.parts, list, loss, create, copy, appendOnly];
+  const parts = [!uplink && name, ...connection.parts, list, loss, sideBySide(every, budget), site, create, copy, appendOnly];
   form(uplink ? ["Edit ", say(uplink.name)] : "Add an uplink", parts, uplink ? "Save" : "Add uplink", async () => {
     const chosen = tables.filter(({ control }) => control.checked).map(({ table }) => table);
     if (chosen.length === 0) throw new Error("Choose at least one table.");
@@ -86,6 +91,9 @@ export async function uplinkForm(uplink) {
       change: Boolean(uplink),
       ...(await connection.settings()),
       tables: JSON.stringify(chosen) === JSON.stringify(sent) ? undefined : chosen,
+      every_seconds: every.seconds(),
+      bytes_per_month: Math.ceil(Number(budget.value()) * 2 ** 20),
+      site: site.value(),
       create_tables: create.control.checked,
       append_only: appendOnly.control.checked,
     });

@@ -1,4 +1,5 @@
-// Flows: how readings come in, are condensed by roll-ups, and go on through uplinks.
+// Flows: how readings come in, are condensed by roll-ups, go on through uplinks, and raise alerts.
+import { alertRulesPart } from "./alerts.js";
 import { h, heading, icon, link } from "./elements.js";
 import { lineProtocolPart, mqttPart } from "./inputs.js";
 import { mayManage } from "./node.js";
@@ -12,7 +13,7 @@ export async function flowsView(path) {
   if (path === "rejected") return rejectionsView();
   forgetSchema(); // the forms offer tables that writers may have created since
   const only = path === "mqtt" ? mqttPart : path === "line" ? lineProtocolPart : null;
-  const parts = await Promise.all((only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart]).map((make) => make()));
+  const parts = await Promise.all((only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart, alertRulesPart]).map((make) => make()));
   const steps = path === "mqtt" ? "Turn the listener on, add a rule, and publish." : "Send a point to this node.";
   const toRejected = mayManage() && link("flows/rejected", { class: "button" }, "Rejected points");
   const top = only

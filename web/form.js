@@ -1,6 +1,7 @@
-// Dialogs with labelled fields, and the parts that their results share. A form stays open and shows the error if its action fails.
+// Dialogs with labelled fields, and the sections that list their results. A form stays open and shows the error if its action fails.
 import { copy, dialog } from "./dialog.js";
-import { button, h, say } from "./elements.js";
+import { button, h, prose, say } from "./elements.js";
+import { duration, secondsOf } from "./words.js";
 
 /**
  * @typedef {import("./elements.js").Attributes} Attributes
@@ -11,7 +12,7 @@ let fieldsMade = 0;
 
 /**
  * @template {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement} Control
- * @param {string} label
+ * @param {Child} label
  * @param {Control} control
  * @param {string} hint
  */
@@ -23,7 +24,7 @@ function labelled(label, control, hint) {
 }
 
 /**
- * @param {string} label
+ * @param {Child} label
  * @param {Attributes} attributes
  */
 export const textField = (label, attributes = {}, hint = "") =>
@@ -42,6 +43,25 @@ export const areaField = (label, attributes) => labelled(label, h("textarea", { 
  */
 export const selectField = (label, options, chosen, hint = "") =>
   labelled(label, h("select", { required: options.length === 0 }, options.map(([value, text]) => h("option", { value, selected: value === chosen }, text))), hint);
+
+/**
+ * @param {string} label
+ * @param {number} seconds
+ */
+export function durationField(label, seconds, hint = "") {
+  const field = textField(label, { required: true, value: duration(seconds), pattern: "0|\\d{1,9} ?[smhd]", title: "For example 30s, 5m, 2h or 7d" }, hint);
+  return { ...field, seconds: () => secondsOf(field.value()) };
+}
+
+/** @param {{ value: () => string }} field with a list, separated by commas or spaces */
+export const wordsOf = (field) => field.value().split(/[\s,]+/).filter(Boolean);
+
+/** Fields that few people need. They open if one is invalid. @type {(summary: string, ...fields: { element: HTMLElement }[]) => HTMLElement} */
+export function folded(summary, ...fields) {
+  const element = h("details", { class: "folded" }, h("summary", {}, summary), h("div", { class: "fields below" }, fields.map((field) => field.element)));
+  element.addEventListener("invalid", () => (element.open = true), true);
+  return element;
+}
 
 /** @param {Child} label */
 export function checkField(label, checked = false) {
@@ -83,6 +103,10 @@ export const copyable = (text, label) => h("div", { class: "copyable" }, h("pre"
 export const section = (title, about, action, ...content) =>
   h("section", { class: "part", "aria-label": title }, h("header", {}, h("div", {}, h("h2", {}, title), h("p", { class: "quiet" }, about)), action), content);
 
+/** An item of such a list. @type {(key: string, title: string, about: string, trouble: string | undefined, actions: Child) => HTMLElement} */
+export const row = (key, title, about, trouble, actions) =>
+  h("li", { "data-key": key }, h("div", {}, h("h3", {}, say(title)), h("p", { class: "quiet" }, say(about)), trouble && h("p", { class: "failed" }, prose(trouble))), h("div", { class: "actions" }, actions));
+
 /**
  * @param {string} name
  * @param {string} consequence
@@ -90,3 +114,41 @@ export const section = (title, about, action, ...content) =>
  * @param {() => Promise<unknown>} action
  */
 export const confirmRemoval = (name, consequence, action, verb = "Remove") => form([`${verb} `, say(name), "?"], [h("p", {}, consequence)], verb, action, "danger");
+
+/**
+ * Keeps a section current. An older response never replaces a newer one.
+ * @template Status
+ * @param {() => Promise<Status>} read
+ * @param {(status: Status) => void} draw
+ */
+export function watch(read, draw, seconds = 3) {
+  const failure = h("p", { class: "failed", role: "alert", hidden: true });
+  let turn = 0,
+    due = 0;
+  async function refresh() {
+    const mine = ++turn,
+      started = performance.now();
+    due = Infinity;
+    const error = await read().then((status) => void (mine === turn && draw(status)), (/** @type {Error} */ thrown) => thrown.message);
+    if (mine !== turn) return;
+    failure.hidden = !error;
+    update(failure, h("span", {}, error && prose(`Not up to date: ${error}`)));
+    due = started + Math.max(seconds * 1000, Math.min(30000, 20 * (performance.now() - started))); // a slow node is asked less often
+  }
+  return { failure, refresh, tick: () => void (performance.now() >= due && refresh()) };
+}
+
+/**
+ * Replaces the content if it has changed. The focus stays on the same control of the row with the same `data-key`.
+ * @param {HTMLElement} parent
+ * @param {Child[]} content
+ */
+export function update(parent, ...content) {
+  const fresh = [...h("div", {}, content).childNodes],
+    idOf = (/** @type {Element} */ control) => `${control.closest("[data-key]")?.getAttribute("data-key")} ${control.textContent}`,
+    focused = parent.querySelector(":focus"),
+    id = focused && idOf(focused);
+  if (fresh.length === parent.childNodes.length && fresh.every((node, i) => node.isEqualNode(parent.childNodes[i]))) return;
+  parent.replaceChildren(...fresh);
+  for (const control of parent.querySelectorAll("a, button")) if (control instanceof HTMLElement && idOf(control) === id) control.focus({ preventScroll: true });
+}

@@ -1,6 +1,7 @@
 // Health: one sentence, five checks in words, then the last minutes as charts. The node makes the words (/api/v1/health).
 import { button, choice, h, icon, link, prose, say } from "./elements.js";
 import { ask, beat, live, load, mayCreate, mayManage, shownHistory } from "./node.js";
+import { firingPart } from "./alerts.js";
 import { latestBackup } from "./backup_targets.js";
 import { chart, flashChart, redraw } from "./chart.js";
 import { bytes, clock, many, millis, number, short, span, when } from "./words.js";
@@ -63,7 +64,7 @@ function words(found, isEmpty, address) {
       waysIn(address),
       h("div", { class: "actions below" }, mayCreate() && link("query/first", { class: "button" }, "Create a table"), link("manual/tutorial", { class: "button" }, "Read the tutorial")),
     ];
-  return [h("h1", {}, "The node is healthy."), h("p", { class: "lead" }, "No action is needed.")];
+  return [h("h1", {}, "The node is healthy."), h("p", { class: "lead calm" }, "No action is needed.")];
 }
 
 // The node's check covers only incremental backups.
@@ -161,7 +162,7 @@ export async function health() {
     latestBackup(),
   ]);
   const own = nodes.find((n) => n.memory_limit) || nodes[0];
-  const isEmpty = tables.every((t) => /^(telemetry|system.*)$/.test(t.keyspace)) && tables.length < 20;
+  const isEmpty = tables.every((t) => /^(telemetry|ringlet_(alerts|fleet)|system.*)$/.test(t.keyspace)) && tables.length < 20;
   const dial = ring(nodes, {
     requestsOf,
     told: `Ring of ${many(nodes.length, "node")}, ${nodes.filter((n) => n.state !== "down").length} of them up`,
@@ -178,6 +179,7 @@ export async function health() {
     "plain",
   );
   const top = h("section", { class: "verdict" });
+  const firing = firingPart();
   const judge = () => {
     top.className = `verdict ${worst()?.level || "good"}`;
     top.replaceChildren(...verdict(dial, isEmpty, own.address, backupAge !== null));
@@ -206,6 +208,7 @@ export async function health() {
     element: h(
       "div",
       { class: "health" },
+      firing.element,
       top,
       h(
         "section",
@@ -215,11 +218,13 @@ export async function health() {
       ),
     ),
     judged: judge,
+    refresh: firing.refresh,
     ready: () => {
       dial.draw();
       draw();
     },
     tick: () => {
+      firing.tick();
       const since = top.querySelector(".since");
       if (since && worst()) since.textContent = sinceWords(worst());
       if (live.lostSince === 0) dial.draw();

@@ -1,6 +1,6 @@
 // The ways in for sensors: the address for line protocol, and the MQTT rules.
 import { button, h, link, prose, say } from "./elements.js";
-import { confirmRemoval, copyable, form, section } from "./form.js";
+import { confirmRemoval, copyable, form, section, update, watch } from "./form.js";
 import { listenerSwitch, reachOf, readListener } from "./listener.js";
 import { ask, live, mayManage } from "./node.js";
 import { ruleForm } from "./rule_form.js";
@@ -9,8 +9,7 @@ import { many, number } from "./words.js";
 
 /** @typedef {import("./rule_form.js").Settings & { stored: number, rejected: number, stores_objects_as_text: boolean }} Rule */
 
-const path = "/api/v1/mqtt",
-  askEvery = 3; // seconds
+const path = "/api/v1/mqtt";
 
 export function lineProtocolPart() {
   const flags = (location.protocol === "https:" ? " --cacert ca.pem" : "") + (/** @type {{ state?: string }} */ (live.me).state === "open" ? "" : " -H 'Authorization: Token TOKEN'");
@@ -30,7 +29,7 @@ function ruleRow(rule) {
   const target = table ? link("tables/" + encodeURIComponent(JSON.stringify([keyspace, table])), {}, say(`${keyspace}.${table}`)) : say(`the tables of ${keyspace}`);
   return h(
     "li",
-    {},
+    { "data-key": filter },
     h("div", {}, h("h3", {}, say(filter)), h("p", { class: "quiet" }, "Into ", target, `. ${number(stored)} stored and ${number(rejected)} rejected since this node started.`)),
     mayManage() &&
       h(
@@ -50,18 +49,17 @@ export async function mqttPart() {
     list = h("ul", { class: "rows" }),
     inspect = link("flows/rejected", {});
   const actions = [listenerSwitch(listener), mayManage() && button("Add a rule…", () => ruleForm()), link("manual/devices", { class: "button" }, "Recipes")];
-  const element = section("MQTT", about, actions, list, inspect);
-  let ticks = 0;
-  async function show() {
-    /** @type {{ port: number | null, connections: number, rejected: number, skipped_members: number, rules: Rule[] }} */
-    const { port, connections, rejected, skipped_members, rules } = await ask(path);
+  const watcher = watch(() => ask(path), show);
+  const element = section("MQTT", about, actions, watcher.failure, list, inspect);
+  /** @param {{ port: number | null, connections: number, rejected: number, skipped_members: number, rules: Rule[] }} status */
+  function show({ port, connections, rejected, skipped_members, rules }) {
     const why = listener.trouble || listener.fixed;
     const state = port === null ? `The listener is off${why && `: ${why}`}.` : `Port ${port} has ${many(connections, "connection")}. ${reachOf(listener)}`;
     about.replaceChildren(...prose(`A rule stores the messages of some topics in a table. ${state}`));
-    list.replaceChildren(...rules.map(ruleRow));
+    update(list, rules.map(ruleRow));
     inspect.hidden = rejected + skipped_members === 0 || !mayManage();
     inspect.textContent = `Show ${many(rejected, "rejected message")}${skipped_members > 0 ? ` and ${many(skipped_members, "skipped member")}` : ""}`;
   }
-  await show();
-  return { element, tick: () => ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}) };
+  await watcher.refresh();
+  return { ...watcher, element };
 }

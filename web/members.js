@@ -28,7 +28,7 @@ async function keyspacesWithOneReplica() {
   /** @type {{ rows: [string, Record<string, string>][] }} */
   const { rows } = await ask("/api/v1/query", { text: "SELECT keyspace_name, replication FROM system_schema.keyspaces", format: "typed" });
   const factors = (/** @type {Record<string, string>} */ replication) => Object.entries(replication).flatMap(([key, value]) => (key === "class" ? [] : [value]));
-  return rows.filter(([name, replication]) => !/^(system.*|telemetry)$/.test(name) && String(factors(replication)) === "1").map(([name, replication]) => ({ name, replication }));
+  return rows.filter(([name, replication]) => !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name) && String(factors(replication)) === "1").map(([name, replication]) => ({ name, replication }));
 }
 
 /**

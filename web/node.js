@@ -4,6 +4,7 @@
 // for everybody. An answer that does not come within 10 seconds, or a connection refused, is a lost node; the page goes on asking.
 
 export const points = 300; // of each series
+export const pieceBytes = 512 * 1024; // of an update; the node gives each request ten seconds to arrive
 export const live = {
   me: {}, // /api/v1/session
   health: null, // /api/v1/health

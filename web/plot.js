@@ -8,6 +8,7 @@ import { runsOf } from "./silence.js";
 /**
  * @typedef {{ at: number, value: number, low: number, high: number, count: number, isState?: boolean, followsGap?: boolean }} Point a reading or a bucket
  * @typedef {{ name: string, points: Point[], silence?: string, pace?: number, interval?: number }} Line its points are in the order of time
+ * @typedef {{ name: string, value: number }} Limit a horizontal line, which the value axis includes unless the legend hides it
  * @typedef {{ from: number, to: number }} Range
  */
 
@@ -82,6 +83,8 @@ export function plot(label, move) {
     legend = h("ul", { class: "line-keys" });
   /** @type {Line[]} */
   let lines = [];
+  /** @type {Limit[]} */
+  let limits = [];
   /** @type {HTMLElement[]} */
   let figures = [];
   /** @type {Set<string>} */
@@ -110,9 +113,10 @@ export function plot(label, move) {
     const width = area.clientWidth || 600,
       height = area.clientHeight || 300,
       shown = visible(),
-      all = shown.flat();
-    const low = all.reduce((least, point) => Math.min(least, point.low), Infinity),
-      high = all.reduce((most, point) => Math.max(most, point.high), -Infinity);
+      all = shown.flat(),
+      levels = limits.filter(({ name }) => all.length > 0 && !hidden.has(name)).map(({ value }) => value);
+    const low = all.reduce((least, point) => Math.min(least, point.low), Math.min(...levels)),
+      high = all.reduce((most, point) => Math.max(most, point.high), Math.max(...levels));
     const values = all.length > 0 ? valueTicks(low, high, height / 56) : [];
     const left = 10 + characterWidth * Math.max(2, ...values.map((tick) => tick.label.length));
     box = { left, right: width - margin.right, bottom: height - margin.bottom, low: values[0]?.at ?? 0, high: values.at(-1)?.at ?? 1 };
@@ -123,6 +127,7 @@ export function plot(label, move) {
       s("path", { class: "axis", d: `M${left} ${box.bottom + 0.5}H${box.right}` + times.map((tick) => `M${Math.round(x(tick.at)) + 0.5} ${box.bottom}v5`).join("") }),
       s("g", { class: "values" }, values.map((tick) => s("text", { x: left - 8, y: y(tick.at) + 4 }, tick.label))),
       s("g", { class: "times" }, times.map((tick) => s("text", { x: Math.min(x(tick.at), width - (tick.label.length * characterWidth) / 2), y: height - 6 }, tick.label))),
+      ...levels.map((level) => s("path", { class: "limit", d: `M${left} ${y(level)}H${box.right}` })),
       ...shown.map((points, i) => s("g", { class: `colour-${i}` }, shapesOf(points, x, y, lines[i]))),
       s("text", { class: "empty", x: width / 2, y: height / 2 }, all.length === 0 && emptyText),
       overlay,
@@ -155,8 +160,8 @@ export function plot(label, move) {
 
   function drawLegend() {
     figures = lines.map(() => h("span", { class: "at-cursor" }));
-    const entry = (/** @type {Line} */ { name }, /** @type {number} */ i) => {
-      const toggle = h("button", { type: "button", class: `colour-${i}`, "aria-pressed": String(!hidden.has(name)) }, h("i", {}), say(name), figures[i]);
+    const entry = (/** @type {Line | Limit} */ { name }, /** @type {number} */ i) => {
+      const toggle = h("button", { type: "button", class: i < lines.length ? `colour-${i}` : "limit", "aria-pressed": String(!hidden.has(name)) }, h("i", {}), say(name), figures[i]);
       toggle.addEventListener("click", () => {
         if (!hidden.delete(name)) hidden.add(name);
         toggle.setAttribute("aria-pressed", String(!hidden.has(name)));
@@ -164,7 +169,7 @@ export function plot(label, move) {
       });
       return h("li", {}, toggle);
     };
-    legend.replaceChildren(...lines.map(entry));
+    legend.replaceChildren(...[...lines, ...limits].map(entry));
   }
 
   /** @param {number} from @param {number} to */
@@ -227,14 +232,17 @@ export function plot(label, move) {
      * @param {Line[]} newLines
      * @param {Range} newRange
      * @param {string} [activity] why the lines may be incomplete
+     * @param {Limit[]} newLimits
      */
-    show(newLines, { from, to }, activity) {
-      const isSame = newLines.length === lines.length && newLines.every((line, i) => line.name === lines[i].name);
+    show(newLines, { from, to }, activity, newLimits = []) {
+      const names = () => JSON.stringify([...lines, ...limits].map(({ name }) => name)),
+        before = names();
       lines = newLines;
+      limits = newLimits;
       range = to > from ? { from, to } : { from: from - 30000, to: from + 30000 };
       emptyText = activity ?? "No readings in this range.";
       isLoading = activity !== undefined;
-      if (!isSame) drawLegend();
+      if (names() !== before) drawLegend();
       draw();
     },
   };

@@ -25,7 +25,7 @@ const starts = {
 
 // A table to begin with, under a name that is free, in the reader's own keyspace if there is one.
 function firstTable(tables, nodes) {
-  const own = [...tables.values()].map((t) => t.keyspace).find((name) => !/^(system.*|telemetry)$/.test(name)),
+  const own = [...tables.values()].map((t) => t.keyspace).find((name) => !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name)),
     keyspace = quoted(own || "shop");
   let table = "orders";
   for (let n = 2; tables.has(`${keyspace}.${table}`); n++) table = `orders_${n}`;
@@ -139,7 +139,7 @@ export async function queryView(path) {
   // A database that is gone stays chosen, so that a statement fails instead of reading another one.
   async function offerDatabases() {
     const names = await listDatabases().catch(() => []); // running a statement shows the error
-    useDatabase(database || (names.find((name) => name !== "telemetry") ?? names[0] ?? ""));
+    useDatabase(database || (names.find((name) => !/^(telemetry|ringlet_(alerts|fleet))$/.test(name)) ?? names[0] ?? ""));
     databases.replaceChildren(...[...new Set([...names, database])].map((name) => h("option", { value: name, selected: name === database }, say(name || "No database").textContent)));
   }
 

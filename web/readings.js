@@ -51,11 +51,11 @@ export const columnsOf = (field) => (field.fractions ? [field.fractions, field] 
  * @param {Table} table
  * @returns {Layout | null}
  */
-export function layoutOf(table) {
+export function layoutOf(table, fieldsLeast = 1) {
   const key = table.columns.filter((column) => column.kind === "partition_key" || column.kind === "clustering");
   const time = key.find((column) => column.kind === "clustering" && /^time(stamp|uuid)$/.test(column.type));
   const fields = fieldsOf(table);
-  if (!time || fields.length === 0) return null;
+  if (!time || fields.length < fieldsLeast) return null;
   const before = key.slice(0, key.indexOf(time)),
     dayColumn = before.find((column) => column.kind === "partition_key" && column.type === "date");
   return before.every(isPlain) ? { table, names: before.filter((column) => column !== dayColumn), day: dayColumn, time, fields } : null;

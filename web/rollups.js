@@ -2,10 +2,8 @@
 import { button, h, prose, say } from "./elements.js";
 import { addRollup } from "./flow_forms.js";
 import { ask, mayManage } from "./node.js";
-import { confirmRemoval, section } from "./form.js";
+import { confirmRemoval, section, update, watch } from "./form.js";
 import { many, span } from "./words.js";
-
-const askEvery = 5; // seconds
 
 const remove = (r) =>
   confirmRemoval(`${r.keyspace}.${r.into}`, "The table and its rows stay, but it is no longer updated.", () => ask("/api/v1/rollups", { keyspace: r.keyspace, table: r.into }, "DELETE"), "Stop");
@@ -13,7 +11,7 @@ const remove = (r) =>
 const line = (r) =>
   h(
     "li",
-    {},
+    { "data-key": `${r.keyspace}.${r.into}` },
     h(
       "div",
       {},
@@ -29,12 +27,8 @@ const line = (r) =>
 
 export async function rollupsPart() {
   const list = h("ul", { class: "rows" });
-  const part = section("Roll-ups", "A roll-up keeps one row per minute, hour or day of a larger table.", mayManage() && button("Add a roll-up…", addRollup), list);
-  let ticks = 0;
-  async function show() {
-    const { rollups } = await ask("/api/v1/rollups");
-    list.replaceChildren(...rollups.map(line));
-  }
-  await show();
-  return { element: part, tick: () => list.childElementCount > 0 && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}) };
+  const watcher = watch(() => ask("/api/v1/rollups"), ({ rollups }) => update(list, rollups.map(line)), 5);
+  const element = section("Roll-ups", "A roll-up keeps one row per minute, hour or day of a larger table.", mayManage() && button("Add a roll-up…", addRollup), watcher.failure, list);
+  await watcher.refresh();
+  return { ...watcher, element };
 }

@@ -46,7 +46,7 @@ export async function seriesList(layout) {
     search = h("input", { type: "search", id: "search", placeholder: "Find a series", "aria-label": "Find a series", oninput: () => show(0) }),
     fields = h("select", { "aria-label": "Column", hidden: layout.fields.length === 1 }, layout.fields.map(({ name }) => h("option", {}, name))),
     compare = button("", () => (location.hash = "#/" + chartPath(layout, [...chosen.values()], [field.name])), "main"),
-    grouped = button("Chart by tag", () => (location.hash = "#/" + chartPath(layout, [], [field.name]))),
+    grouped = button(layout.names[0]?.name === "site" ? "Chart by site" : "Chart by tag", () => (location.hash = "#/" + chartPath(layout, [], [field.name]))),
     previous = button("Previous", () => show(first - pageSize)),
     next = button("Next", () => show(first + pageSize));
   fields.addEventListener("change", () => {

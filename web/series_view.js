@@ -2,10 +2,12 @@
 //
 // A preset range ends at the present, so that silence shows, and follows new readings. Zooming stops that.
 import { aggregates, aggregateStatement, extentOfGroup, filtersOf, listGroups, loadWindows, tagsOf, windowFor } from "./aggregates.js";
+import { alertForm, readLimits } from "./alerts.js";
 import { chartOptions } from "./chart_options.js";
 import { literal } from "./cql.js";
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
-import { ask } from "./node.js";
+import { watch } from "./form.js";
+import { ask, mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
 import { always, columnsOf, extentOf, layoutOf, listSeries, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
@@ -114,6 +116,12 @@ export async function seriesView(path) {
   let zoomed = null;
   /** @type {Loaded[]} */
   let loaded = [];
+  /** @type {Awaited<ReturnType<typeof readLimits>>} */
+  let rules = [];
+  const alerts = watch(() => readLimits(layout, chosen), (fresh) => {
+    rules = fresh;
+    if (!isBusy && failure.hidden && checkedAt > 0) draw();
+  }, 30);
 
   const chart = plot(`Chart of ${keyspace}.${name}`, (range) => show(span, range)),
     state = h("p", { class: "chart-state", role: "status" }),
@@ -159,6 +167,21 @@ export async function seriesView(path) {
     return sentences.filter(Boolean).join(" ");
   }
 
+  // A limit applies to single readings, so it says nothing about a sum, a count or an increase.
+  function limits() {
+    const inGroup = (/** @type {string | undefined} */ tag) => tag === undefined || subjects.some(({ value }) => value === tag);
+    return (/^(sum|count|increase)$/.test(options.aggregate) ? [] : rules)
+      .filter(({ column, tags, applies }) => fields.some((field) => field.name === column) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies))
+      .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: rule.limit }));
+  }
+
+  // The rule starts with the parts of the key that all lines share, except time buckets, which would end it.
+  function addAlert() {
+    const isBucket = (/** @type {Layout["time"]} */ column) => column.type === "timestamp" || /^(date|day|hour|month|week|year|(.*_)?bucket)$/.test(column.name);
+    const shared = isGrouped() ? [] : layout.names.flatMap((column, i) => (!isBucket(column) && chosen.every(({ key }) => key[i] === chosen[0].key[i]) ? [[column.name, chosen[0].key[i]]] : []));
+    return alertForm({ keyspace, table: name, column: fields[0].name, tags: Object.fromEntries(shared) });
+  }
+
   /** @param {string} [activity] */
   function draw(activity) {
     const nameFor = (/** @type {string} */ subject, /** @type {string} */ field) =>
@@ -172,7 +195,7 @@ export async function seriesView(path) {
     const { from, to } = range(),
       { newest } = extent();
     const starts = isAggregated() && !activity ? lines.map(({ points }) => points[0]?.at ?? from) : []; // the first window begins before the range
-    chart.show(lines, { from: Math.min(from, ...starts), to }, activity);
+    chart.show(lines, { from: Math.min(from, ...starts), to }, activity, limits());
     const health = silent === subjects.length ? `Last reading ${timeText(newest, day)}` : silent > 0 ? `Live, ${silent} silent` : "Live";
     const text = activity ?? (zoomed ? "Zoomed" : Number.isFinite(newest) ? health : "No current readings");
     if (state.textContent !== text) state.textContent = text;
@@ -334,7 +357,7 @@ export async function seriesView(path) {
     "div",
     {},
     link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(original.join("."))),
-    h("header", { class: "chart-heading" }, headline, state, button("Query", toQuery)),
+    h("header", { class: "chart-heading" }, headline, state, h("div", { class: "actions" }, mayManage() && button("Add an alert…", addAlert), button("Query", toQuery))),
     h("div", { class: "tools" }, ranges, ending),
     failure,
     chart.element,
@@ -345,8 +368,10 @@ export async function seriesView(path) {
   return {
     element,
     title: title(),
-    arrived: () => show(span, null),
+    arrived: () => (alerts.refresh(), show(span, null)),
+    refresh: alerts.refresh,
     tick() {
+      alerts.tick();
       // Aggregates are read whole each time, so they rest in proportion to their cost.
       const pause = Math.max(Math.min(minute, Math.max(second, ...loaded.map(({ interval }) => interval / 20))), isAggregated() ? 10 * took : 0);
       if (isBusy || zoomed || Date.now() - updatedAt < pause * (failure.hidden ? 1 : 5)) return;

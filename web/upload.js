@@ -235,7 +235,7 @@ function chooseFile(ownKeyspace) {
 export async function upload() {
   /** @type {[Run | null, { rows: string[][] }]} */
   const [earlier, { rows }] = await Promise.all([ask(path), ask("/api/v1/query", { text: "SELECT keyspace_name FROM system_schema.keyspaces" })]);
-  if (!earlier || earlier.dry_run || earlier.state === "receiving") return chooseFile(rows.flat().sort().find((name) => !/^(system.*|telemetry)$/.test(name)) ?? "data");
+  if (!earlier || earlier.dry_run || earlier.state === "receiving") return chooseFile(rows.flat().sort().find((name) => !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name)) ?? "data");
   const run = await watch(earlier);
   if (run) await conclude(run).then(refresh);
 }

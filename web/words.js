@@ -33,11 +33,18 @@ export function span(ms) {
     if (seconds >= size * 1.5 || seconds === size) return many(Math.round(seconds / size), one);
   return many(seconds, "second");
 }
+// Exact durations, as the command line writes them: "90s", "5m".
+const durationUnits = { d: 86400, h: 3600, m: 60, s: 1 };
+export function duration(seconds) {
+  const [unit, size] = Object.entries(durationUnits).find(([, size]) => seconds >= size && seconds % size === 0) ?? ["s", 1];
+  return `${seconds / size}${unit}`;
+}
+export const secondsOf = (text) => parseFloat(text) * (durationUnits[text.at(-1)] ?? 1);
 export const ago = (ms) => (Date.now() - ms < 1500 ? "now" : span(Date.now() - ms) + " ago");
 export const clock = (ms, exact) => new Date(ms).toTimeString().slice(0, exact ? 8 : 5);
 export const date = (ms) => new Date(ms).toLocaleDateString("en-GB", { day: "numeric", month: "short" });
 export const when = (ms, exact) =>
-  Date.now() - ms < 20 * 3600e3 && new Date(ms).getDate() === new Date().getDate()
+  Math.abs(Date.now() - ms) < 20 * 3600e3 && new Date(ms).getDate() === new Date().getDate()
     ? clock(ms, exact)
     : `${date(ms)}, ${clock(ms, exact)}`;
 

@@ -2,15 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { complaints, must, open, same, test } from "./browser.mjs";
-import { call, inspect, query, until, withNodes } from "./nodes.mjs";
+import { call, inspect, press, query, submit, until, withNodes } from "./nodes.mjs";
 
 const tablePath = `/#/tables/${encodeURIComponent('["plant","readings"]')}`;
-const press = (page, name) => page.getByRole("button", { name }).click();
-async function submit(page, name) {
-  const dialog = await page.getByRole("dialog").elementHandle();
-  await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
-  await dialog.waitForElementState("hidden");
-}
 const createKeyspace = (name, url) => query(`CREATE KEYSPACE ${name} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}`, {}, url);
 async function createReadings(url, keyspace = "plant") {
   await createKeyspace(keyspace, url);

@@ -66,3 +66,20 @@ export async function inspect(page, name) {
   const findings = await page.evaluate(async () => (await window.axe.run(document, { resultTypes: ["violations"] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`));
   same([name, findings], [name, []]);
 }
+
+// Inspects the page on a phone in the dark, and returns to the former size.
+export async function onDarkPhone(page, name) {
+  const size = page.viewportSize();
+  await page.setViewportSize({ width: 360, height: 780 });
+  await page.emulateMedia({ colorScheme: "dark" });
+  await inspect(page, `${name}-phone`);
+  await page.setViewportSize(size);
+  await page.emulateMedia({ colorScheme: "light" });
+}
+
+export const press = (page, name) => page.getByRole("button", { name }).click();
+export async function submit(page, name) {
+  const dialog = await page.getByRole("dialog").elementHandle();
+  await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+  await dialog.waitForElementState("hidden");
+}

@@ -11,6 +11,8 @@ import "./influxql.mjs";
 import "./forms.mjs";
 import "./imports.mjs";
 import "./inputs.mjs";
+import "./alerts.mjs";
+import "./sites.mjs";
 import "./login.mjs";
 import "./manual.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";
@@ -436,7 +438,7 @@ test("Every view fits a phone, in the dark, and has nothing that a screen reader
     const page = await open("/", { width, height, scheme });
     await page.getByRole("heading", { level: 1 }).waitFor();
     await page.evaluate(axe);
-    for (const view of ["health", "ring", "tables", "query", "flows", "backups", "access", "log", "manual/tutorial"]) {
+    for (const view of ["health", "alerts", "ring", "tables", "query", "flows", "backups", "access", "log", "manual/tutorial"]) {
       await page.goto(`${base}/#/${view}`);
       await page.waitForFunction((name) => document.body.dataset.at === name, view.split("/")[0]);
       const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
