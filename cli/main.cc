@@ -27,7 +27,7 @@ const Group kGroups[] = {
     {"Manage access", {add_role, add_token}},
     {"Maintain data files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},
     {"Manage a gateway", {add_firmware, add_gateway}},
-    {"Manage a fleet", {add_site, add_hub}},
+    {"Manage a fleet", {add_site, add_hub, add_rollout}},
     {"Help and configuration", {add_manual, add_words}},
 };
 

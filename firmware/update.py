@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """update.py BOARD VERSION SECONDS KEY.pem SLOT ROOT OUT [FORMATS]: a signed update of the slot's image SLOT, whose file system is ROOT.
 
-cli/gateway/update_file.h describes the bytes. SECONDS since 1970 is the commit's time, which gateways never go back behind.
+core/features/fleet/updates/update_file.h describes the bytes. SECONDS since 1970 is the commit's time, which gateways never go back behind.
 FORMATS: the oldest data format that the slot's program reads, and the one that it writes; left out: as this checkout has them.
 """
 

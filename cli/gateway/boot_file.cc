@@ -6,6 +6,7 @@
 #include "cli/client/text_input.h"
 #include "cli/commands/password_file.h"
 #include "cli/gateway/device.h"
+#include "cli/gateway/hub_order.h"
 #include "cli/gateway/network_trial.h"
 #include "cli/gateway/recovery_order.h"
 #include "cli/gateway/stored_settings.h"
@@ -99,6 +100,8 @@ Status take_boot_file(const std::string& path, const std::string& name) {
     text = http::network_text(settings);
   } else if (name == "ringlet.toml") {
     TRY_STATUS(check_settings(text, name));
+  } else if (name == kHubOrderFile) {
+    TRY_STATUS(read_hub_order(text));
   } else if (name == "admin-password.txt") {
     TRY(text, password_in(text, name));
   } else if (name == "certificate.pem" && !text.empty()) {
@@ -106,7 +109,7 @@ Status take_boot_file(const std::string& path, const std::string& name) {
   } else if (!text.empty() && !read_certificate(text)) {
     return fail(Errc::invalid, "the file contains no PEM certificate");
   }
-  if (name != "admin-password.txt") return store_setting(name, text);
+  if (name != "admin-password.txt" && name != kHubOrderFile) return store_setting(name, text);
   TRY_STATUS(replace_file("/data/" + name, text));
   sync();
   return {};

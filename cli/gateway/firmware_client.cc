@@ -7,9 +7,9 @@
 
 #include "cli/client/progress.h"
 #include "cli/gateway/device.h"
-#include "cli/gateway/update_file.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/features/fleet/updates/update_file.h"
 
 namespace ringlet::cli {
 namespace {
@@ -28,16 +28,16 @@ Result<std::string> FirmwareClient::status() const {
               "this node is not a gateway running the Ringlet firmware image, so it has no firmware to manage");
 }
 
-Status FirmwareClient::send_piece(uint64_t offset, const std::string& piece) const {
+Status FirmwareClient::send_piece(const std::string& target, const std::string& piece) const {
   for (int attempt = 1;; ++attempt) {
-    const auto answer = ask_("POST", "/firmware/update?at=" + std::to_string(offset), piece);
+    const auto answer = ask_("POST", target, piece);
     if (answer) return {};
     if (attempt == kAttemptsMax) return fail(answer.error());
     sleep(1);
   }
 }
 
-Status FirmwareClient::upload(const std::string& path) const {
+Status FirmwareClient::upload(const std::string& path, const std::string& route) const {
   TRY(const Device file, Device::open(path, O_RDONLY));
   const off_t end = lseek(file.descriptor(), 0, SEEK_END);
   if (end <= 0) return fail(Errc::invalid, path + " is empty");
@@ -48,7 +48,7 @@ Status FirmwareClient::upload(const std::string& path) const {
   for (uint64_t at = 0; at < static_cast<uint64_t>(end);) {
     TRY(const Bytes piece, file.read(at, kPieceBytes));
     if (piece.empty()) return fail(Errc::io, path + " became shorter while it was being sent");
-    TRY_STATUS(send_piece(at, piece));
+    TRY_STATUS(send_piece(route + "?at=" + std::to_string(at), piece));
     at += piece.size();
     progress.update(at, static_cast<uint64_t>(end), 0);
   }

@@ -108,7 +108,7 @@ Result<Firmware> read_firmware() {
 Status install(const Firmware& firmware, const std::string& path,
                const std::function<void(uint64_t, uint64_t)>& progress) {
   TRY(const std::string trusted_key, [&]() -> Result<std::string> {
-    TRY(const Device file, Device::open("/etc/signed-by.pem", O_RDONLY));
+    TRY(const Device file, Device::open(kTrustedKeyFile, O_RDONLY));
     return file.read(0, kBlockBytes);
   }());
   TRY(const Device update, Device::open(path, O_RDONLY));

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "cli/gateway/slot_state.h"
-#include "cli/gateway/update_file.h"
+#include "core/features/fleet/updates/update_file.h"
 
 namespace ringlet::cli {
 

@@ -27,11 +27,11 @@ struct Order {
   std::string action, text;  // the text is what stood behind the action's line
 };
 
-bool is_ordered() { return access(path_of(http::kFirmwareOrder).c_str(), F_OK) == 0; }
+bool is_ordered() { return access(path_of(kFirmwareOrder).c_str(), F_OK) == 0; }
 
 // Takes an order away. Where there is none that can be read it has no action.
 Order take_order() {
-  const std::string path = path_of(http::kFirmwareOrder);
+  const std::string path = path_of(kFirmwareOrder);
   const auto read = read_whole_file(path, http::kFirmwareOrderBytesMax);
   unlink(path.c_str());
   const std::string text = read.value_or("");
@@ -55,19 +55,19 @@ Status change_network(const Firmware& firmware, const std::string& settings) {
 
 Status install_update(const Firmware& firmware) {
   uint64_t told = 0;
-  const Status done = install(firmware, path_of(http::kFirmwareUpdate), [&](uint64_t written, uint64_t total) {
+  const Status done = install(firmware, path_of(kFirmwareUpdate), [&](uint64_t written, uint64_t total) {
     const uint64_t percent = written * 100 / total;
     if (percent == told) return;
     told = percent;
     (void)tell(firmware, "installing the update: " + std::to_string(percent) + "%");
   });
-  unlink(path_of(http::kFirmwareUpdate).c_str());
+  unlink(path_of(kFirmwareUpdate).c_str());
   return done;
 }
 
 Status carry_out(const Order& order, const Firmware& firmware) {
   if ((order.action == "install" || order.action == "rollback") && access(kKeyStickMissing, F_OK) == 0) {
-    unlink(path_of(http::kFirmwareUpdate).c_str());
+    unlink(path_of(kFirmwareUpdate).c_str());
     return fail(Errc::invalid, "the gateway needs its key stick to reboot: plug the stick in, and try again");
   }
   if (order.action == "install") return install_update(firmware);
@@ -100,7 +100,7 @@ Status tell(const Firmware& firmware, const std::string& doing, const std::strin
                                        {"trouble", trouble},
                                        {"network", http::network_json(network_in_use())},
                                        {"network_on_trial", is_network_on_trial()}};
-  return replace_file(path_of(http::kFirmwareStatus),
+  return replace_file(path_of(kFirmwareStatus),
                       json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 

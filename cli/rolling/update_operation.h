@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "cli/gateway/firmware_client.h"
-#include "cli/gateway/update_file.h"
 #include "cli/rolling/rolling.h"
+#include "core/features/fleet/updates/update_file.h"
 
 namespace ringlet::cli {
 

@@ -1,6 +1,7 @@
 // Shutdown, from first to last: drain and close MQTT and HTTP, the services of core/features, CQL, certificates, the peer port, the node's own parts.
 #include "cli/serve/server.h"
 
+#include "cli/gateway/hub_order.h"
 #include "cli/gateway/time_client.h"
 #include "cli/serve/code_pages.h"
 #include "cli/serve/node_stores.h"
@@ -8,6 +9,7 @@
 #include "cli/serve/uplink_dialer.h"
 #include "cli/version.h"
 #include "core/features/features.h"
+#include "core/features/fleet/updates/update_file.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/membership/membership.h"
@@ -17,6 +19,7 @@
 #include "core/node/drain.h"
 #include "net/admin/relay_message.h"
 #include "net/client/alert_sender.h"
+#include "net/client/whole_file.h"
 #include "net/transport/own_hosts.h"
 
 namespace ringlet::cli {
@@ -79,13 +82,16 @@ Task<Status> Server::start_services() {
     const CertificateState& shown = certificates_->state();
     return std::optional(HealthMonitor::Certificate{shown.node.valid_until, shown.brought});
   };
+  const std::string update_key = read_whole_file(kTrustedKeyFile).value_or("");
   add_services(*node_, {.probe = probe_,
                         .telemetry = config_.telemetry,
                         .certificate = certificate,
                         .open_store = node_stores(config_.data, proxy_),
                         .dial_uplink = uplink_dialer(machine_, node_->info().host_id, proxy_),
                         .transfers = &machine_.transfers(),
-                        .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_)});
+                        .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
+                        .update_key = update_key});
+  if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};
   CO_TRY_STATUS(bind_ports());

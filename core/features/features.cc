@@ -10,6 +10,8 @@
 #include "core/features/fleet/intake/intake.h"
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_client.h"
+#include "core/features/fleet/updates/rollouts.h"
+#include "core/features/fleet/updates/site_updates.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/jobs/ring_jobs.h"
@@ -77,6 +79,17 @@ void add_passive_services(Node& node, ServiceOptions options) {
   add_idle<ingest::MqttIngest>(node, add_idle<ingest::Ingest>(node));
 }
 
+void add_updates(Node& node, fleet::Hub& hub, fleet::HubClient& client) {
+  auto& rollouts = node.add_service(std::make_unique<Rollouts>(node));
+  hub.offer_update = std::bind_front(&Rollouts::take_status, &rollouts);
+  SiteUpdates::Link link{[&client] { return client.is_reporter(); },
+                         std::bind_front(&fleet::HubClient::call, &client, CallKind::update_chunk),
+                         [&client] { client.report_soon(); }};
+  auto& updates = node.add_service(std::make_unique<SiteUpdates>(node, std::move(link)));
+  client.update_status = [&updates] { return updates.status(); };
+  client.on_offer = std::bind_front(&SiteUpdates::take_offer, &updates);
+}
+
 // Uplinks start first, so that their holds are complete before retention raises a horizon.
 void make_early_features(Node& node, EarlyFeatures& features) {
   const auto holds = std::make_shared<RetentionHolds>();
@@ -100,6 +113,7 @@ Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options) {
 
 void add_services(Node& node, ServiceOptions options) {
   auto& jobs = node.add_service(std::make_unique<RingJobs>(node));
+  node.add_service(std::make_unique<UpdateInstaller>(node, options.update_key));
   if (node.info().is_witness || node.info().is_export_only) return add_passive_services(node, std::move(options));
   node.add_service(make_role_recovery(node.env(), node.local(), node.catalog()));
   if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
@@ -134,6 +148,8 @@ void add_services(Node& node, ServiceOptions options) {
 
   auto& hub = node.add_service(std::make_unique<fleet::Hub>(node));
   auto& hub_client = node.add_service(std::make_unique<fleet::HubClient>(node, options.dial_uplink));
+  add_updates(node, hub, hub_client);
+  health.watch_rollouts([&node] { return stopped_rollouts(node.catalog()); });
   health.watch_fleet([&hub, &hub_client](HealthFacts& facts) {
     facts.sites = hub.facts();
     facts.hub_trouble = hub_client.lasting_trouble();

@@ -19,6 +19,7 @@
 #include "net/admin/rejection_requests.h"
 #include "net/admin/remote_backup_requests.h"
 #include "net/admin/ring_requests.h"
+#include "net/admin/rollout_requests.h"
 #include "net/admin/rollup_requests.h"
 #include "net/admin/session_requests.h"
 #include "net/admin/site_requests.h"
@@ -73,6 +74,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Snapshots and backups");
   snapshots_.add_to(routes_);
   add_remote_backup_requests(routes_, node);
+  add_rollout_requests(routes_, node);
   add_job_requests(routes_, node, relay_);
   routes_.begin_section("Ring");
   add_ring_requests(routes_, node);

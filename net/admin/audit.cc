@@ -45,6 +45,8 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/certificates", "change certificates"},
                             {"POST", "/api/v1/firmware", "change the firmware"},
                             {"POST", "/api/v1/firmware/recovery-key", "read the recovery key"},
+                            {"POST", "/api/v1/rollouts", "change a rollout"},
+                            {"POST", "/api/v1/hub/updates", "set updates from the hub"},
                             {"POST", "/api/v1/invitations", "create a join token"},
                             {"POST", "/api/v1/ring", "remove a node from the ring"},
                             {"POST", "/api/v1/restart", "restart the node"},
@@ -71,8 +73,9 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
 
 // Work on files, table by table: what tables hold stays as it is. And the pieces of an update: that is told once it is installed.
-constexpr std::string_view kUntold[] = {"/api/v1/flush",   "/api/v1/compact", "/api/v1/cleanup",
-                                        "/api/v1/upgrade", "/api/v1/verify",  "/api/v1/firmware/update"};
+constexpr std::string_view kUntold[] = {"/api/v1/flush",        "/api/v1/compact", "/api/v1/cleanup",
+                                        "/api/v1/upgrade",      "/api/v1/verify",  "/api/v1/firmware/update",
+                                        "/api/v1/rollouts/file"};
 
 // Members of a body. Where one is a flag, the words stand for it if it is set; else its value follows them.
 struct Member {
@@ -168,6 +171,7 @@ std::string words_of(const std::string& name, const Json& value) {
   if (value.is_array()) return words + list_of(value, item_words);
   if (!value.is_boolean()) return words + text_of(value);
   if (value.get<bool>()) return words;
+  if (name == "allowed") return ", forbidden";
   if (name == "tls") return ", without TLS";
   return name == "on" ? " off" : name == "trusted" ? ": not trusted" : "";
 }

@@ -13,48 +13,23 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr uint64_t kUpdateBytesMax = 128u << 20;
 constexpr const char* kRecoveryKeyFile = "firmware/recovery-key";
-constexpr size_t kStatusBytesMax = 4096;
 
-Status expect_gateway(Disk& disk) {
-  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
-  if (is_gateway) return {};
-  return fail(Errc::not_found, "this machine is not a gateway running the Ringlet firmware image");
+Result<std::string> firmware_text(Disk& disk) {
+  TRY(const Json status, read_firmware_status(disk));
+  return dump(status);
 }
 
 Result<std::string> keep_piece(Disk& disk, uint64_t at, BytesView piece) {
-  TRY_STATUS(expect_gateway(disk));
-  if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
-    return fail(Errc::invalid, "the update exceeds the limit of 128 MiB; send the .update file, not the image");
-  TRY(const auto file, disk.open(kFirmwareUpdate, OpenMode::create_or_open));
-  TRY(const uint64_t size, file->size_now());
-  if (at > size)
-    return fail(Errc::busy, "an earlier part of the update is missing: the gateway has received " +
-                                std::to_string(size) + " bytes");
-  if (at < size) TRY_STATUS(file->truncate_now(at));
-  if (const Status written = file->write_now(at, piece); !written) {
-    (void)disk.remove(kFirmwareUpdate);  // orders and the status need the same space
-    if (written.error().code != Errc::no_space) return fail(written.error());
-    return fail(Errc::no_space,
-                "the file does not fit into the gateway's memory; check that it is this board's update");
-  }
+  TRY_STATUS(write_update_piece(disk, at, piece));
   return dump(Json{{"bytes", at + piece.size()}});
-}
-
-Result<std::string> read_small_file(Disk& disk, const char* path) {
-  TRY(const auto file, disk.open(path, OpenMode::read));
-  std::string text(kStatusBytesMax, '\0');
-  TRY(const size_t bytes, file->read_now(0, text));
-  text.resize(bytes);
-  return text;
 }
 
 Result<std::string> read_recovery_key(Disk& disk) {
   TRY_STATUS(expect_gateway(disk));
   TRY(const bool has_key, disk.exists(kRecoveryKeyFile));
   if (!has_key) return fail(Errc::not_found, "this gateway has no recovery key, because its data is not encrypted");
-  TRY(const std::string key, read_small_file(disk, kRecoveryKeyFile));
+  TRY(const std::string key, read_firmware_file(disk, kRecoveryKeyFile));
   return dump(Json{{"recovery_key", key}});
 }
 
@@ -71,7 +46,7 @@ Status empty_directory(Disk& disk, const std::string& path) {
 Result<std::string> clear_quarantine(Disk& disk) {
   TRY(const bool exists, disk.exists("quarantine"));
   if (exists) TRY_STATUS(empty_directory(disk, "quarantine"));
-  return read_firmware_status(disk);
+  return firmware_text(disk);
 }
 
 Result<std::string> leave_order(Disk& disk, const std::string& body) {
@@ -90,7 +65,7 @@ Result<std::string> leave_order(Disk& disk, const std::string& body) {
     order += "\n" + network_text(settings);
   }
   TRY_STATUS(write_firmware_order(disk, order));
-  return read_firmware_status(disk);
+  return firmware_text(disk);
 }
 
 // The disk may make these wait.
@@ -109,29 +84,6 @@ Task<Response> take_piece(const Request& request, Env& env) {
 
 }  // namespace
 
-Result<std::string> read_firmware_status(Disk& disk) {
-  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
-  if (!is_gateway) return dump(nullptr);
-  TRY(const std::string text, read_small_file(disk, kFirmwareStatus));
-  Json status = Json::parse(text, nullptr, false);
-  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
-  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
-  if (is_ordered) status["doing"] = "about to start";
-  status["encryption"] = read_small_file(disk, "firmware/encryption").value_or("");
-  status["usb"] = read_small_file(disk, "firmware/usb").value_or("");
-  status["port_state"] = read_small_file(disk, "firmware/port").value_or("");
-  status["uplink_state"] = read_small_file(disk, "firmware/uplink").value_or("");
-  return dump(status);
-}
-
-Status write_firmware_order(Disk& disk, const std::string& order) {
-  const std::string unfinished = std::string(kFirmwareOrder) + ".new";
-  TRY(const auto file, disk.open(unfinished, OpenMode::create_or_open));
-  TRY_STATUS(file->truncate_now(0));
-  TRY_STATUS(file->write_now(0, order));
-  return disk.rename(unfinished, kFirmwareOrder);
-}
-
 void add_firmware_requests(Routes& routes, Env& env) {
   routes.add(RouteSpec("GET", "/api/v1/firmware", Need::login, "Reports the state of a gateway's firmware.")
                  .returns("null if the node is not a gateway. Otherwise `version`, `board`, `built_s`, `slot`, `next`, "
@@ -142,7 +94,7 @@ void add_firmware_requests(Routes& routes, Env& env) {
                           "`port_state` and `uplink_state` (link and address in words, or empty), "
                           "`network_on_trial`, `encryption` (the cipher, or empty) and `usb` (the "
                           "directory of a backup stick, or empty)."),
-             [&env](const Request&) { return on_disk(env, read_firmware_status); });
+             [&env](const Request&) { return on_disk(env, firmware_text); });
   routes.add(RouteSpec("POST", "/api/v1/firmware/update", Need::administrator,
                        "Uploads part of an update file. The body is the raw bytes, at most 1 MiB. Send the parts in "
                        "order; repeating one is safe.")

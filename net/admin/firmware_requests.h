@@ -7,25 +7,16 @@
 //   POST /api/v1/firmware/update?at=N   the body is the piece of an update that begins at its byte N; the answer: {"bytes": how many there are}
 //   POST /api/v1/firmware               {"action": "install" that update, "rollback" to the other slot, "reset": erase all data,
 //                                       "network": try the settings in its member "network", "keep" them: whoever can still ask for it}
-//
-// The node may write no slot and start no machine. It leaves files in its data directory, and cli/gateway/orders.h, which runs as root there,
-// does what they say. An update is believed there for its signature alone. The image mounts a tmpfs on firmware/, so a full card hinders
-// none of this.
 #pragma once
 
 #include "core/env/env.h"
+#include "core/features/fleet/updates/firmware_files.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
 
-inline constexpr const char *kFirmwareStatus = "firmware/status", *kFirmwareUpdate = "firmware/update",
-                            *kFirmwareOrder = "firmware/order";
 inline constexpr const char* kFirmwareActions[] = {"install", "rollback", "reset", "network", "keep"};
 inline constexpr size_t kFirmwareOrderBytesMax = 2048;  // an action, and behind its line the network's settings as text
-
-// Both block. The status is "null" on a machine that is no gateway.
-Result<std::string> read_firmware_status(Disk& disk);
-Status write_firmware_order(Disk& disk, const std::string& order);
 
 void add_firmware_requests(Routes& routes, Env& env);  // which outlives them
 

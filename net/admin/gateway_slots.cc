@@ -7,8 +7,7 @@
 namespace ringlet::http {
 
 Result<FirmwareSlots::State> GatewaySlots::state(Disk& disk) {
-  TRY(const std::string text, read_firmware_status(disk));
-  auto status = nlohmann::ordered_json::parse(text, nullptr, false);
+  TRY(auto status, read_firmware_status(disk));
   if (!status.is_object()) return State::no_way_back;
   if (status["doing"] != "" || status["kept"] != true) return State::on_trial;
   return status["spare"] == "none" ? State::no_way_back : State::can_roll_back;

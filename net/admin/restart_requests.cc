@@ -2,10 +2,10 @@
 #include "net/admin/restart_requests.h"
 
 #include "core/base/json.h"
+#include "core/catalog/catalog.h"
 #include "core/env/run_on.h"
-#include "core/membership/missed_node.h"
-#include "core/replication/coordinator.h"
-#include "core/replication/replicas.h"
+#include "core/features/health/own_condition.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 
@@ -23,40 +23,20 @@ Json ids_json(const std::set<NodeId>& ids) {
   return json;
 }
 
-// Each shard coordinates requests by its own view of the peers.
-Task<std::set<NodeId>> unreachable_peers(Node& node) {
-  std::set<NodeId> all;
-  for (uint16_t shard = 0; shard < node.info().shards; ++shard) {
-    const auto look = [&] {
-      const Replicas* const replicas = node.coordinator(ShardId{shard}).replicas();
-      return replicas == nullptr ? std::vector<NodeId>() : replicas->health().silent();
-    };
-    const std::vector<NodeId> silent = co_await run_on(*node.env().shards[shard], look);
-    all.insert(silent.begin(), silent.end());
-  }
-  co_return all;
-}
-
 Task<Response> report(Node& node, HealthMonitor& health, const ProcessControl& process) {
-  const auto verdict = co_await health.look();
-  if (!verdict) co_return refuse(verdict.error());
+  const auto condition = co_await own_condition(node, health);
+  if (!condition) co_return refuse(condition.error());
   Json problems = Json::object();
-  for (const Finding& finding : verdict->findings)
-    if (finding.level == HealthLevel::bad) problems[finding.code] = finding.title;
-  const std::set<NodeId> unreachable = co_await unreachable_peers(node);
-  Replicas* const replicas = node.coordinator(ShardId{0}).replicas();
-  std::vector<NodeId> hinted;
-  if (replicas != nullptr) hinted = co_await replicas->member().hints.missed_by();
-  const bool serving = !node.missed_node().is_closed() && (replicas == nullptr || replicas->member().serves_clients);
+  for (const auto& [code, title] : condition->problems) problems[code] = title;
   const std::optional<NodeId> leader = node.catalog().leader();
   co_return Response{.body = dump(Json{{"run", run_of(node)},
                                        {"started_ms", node.info().started.raw / 1000},
                                        {"program", process.program},
-                                       {"serving", serving},
-                                       {"takes_writes", verdict->against_writes() == nullptr},
+                                       {"serving", condition->serving},
+                                       {"takes_writes", condition->takes_writes},
                                        {"problems", std::move(problems)},
-                                       {"unreachable", ids_json(unreachable)},
-                                       {"hints_for", ids_json({hinted.begin(), hinted.end()})},
+                                       {"unreachable", ids_json(condition->unreachable)},
+                                       {"hints_for", ids_json(condition->hints_for)},
                                        {"voters", ids_json(node.catalog().members().voters)},
                                        {"leader", leader ? Json(to_string(*leader)) : Json()}})};
 }

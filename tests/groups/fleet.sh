@@ -8,4 +8,7 @@ if RINGLET_SITES=${RINGLET_SITES:-1000} RINGLET_SIM_SEEDS=${RINGLET_SIM_SEEDS:-1
 else
   count 0 1
 fi
+run_counted tests/compat/gateway/rolling.sh --hub
+firmware/build.sh x86-64
+run_counted tests/compat/gateway/on_image.sh x86-64 fleet
 report

@@ -389,6 +389,18 @@ Found rollups_stopped(Facts facts) {
                                 "remove it with `ringlet rollup remove KEYSPACE.TABLE`."));
 }
 
+Found rollout_stopped(Facts facts) {
+  if (facts.stopped_rollouts.empty()) return {};
+  Finding found = finding(HealthLevel::warn, "The rollout of an update has stopped.",
+                          in_a_row(facts.stopped_rollouts) + ". No further site installs it.",
+                          "`ringlet rollout` lists the sites and their errors. Offer a newer update, or run "
+                          "`ringlet rollout resume` or `ringlet rollout remove`.");
+  found.action_label = "Show the sites";
+  found.action_way = "#/sites";
+  found.is_local = false;
+  return found;
+}
+
 Found rollups_lack_columns(Facts facts) {
   if (facts.rollup_gaps.empty()) return {};
   std::string means, advice;
@@ -527,6 +539,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
      {"uplinks_lack_columns", uplinks_lack_columns},
      {"uplink_losses", uplink_losses},
+     {"rollout_stopped", rollout_stopped},
      {"rollups_stopped", rollups_stopped},
      {"rollups_lack_columns", rollups_lack_columns},
      {"points_rejected", points_rejected},

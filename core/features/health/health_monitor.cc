@@ -379,6 +379,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
     facts.disk_seconds_left = static_cast<double>(facts.disk->free_bytes) / *pace;
   facts.failed_syncs = failed_syncs();
   ask_losses(facts);
+  if (stopped_rollouts_) facts.stopped_rollouts = stopped_rollouts_();
   if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
   if (failing_destinations_) facts.failing_destinations = failing_destinations_();
   if (rollup_gaps_) facts.rollup_gaps = rollup_gaps_();

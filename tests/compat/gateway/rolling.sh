@@ -1,12 +1,18 @@
 #!/usr/bin/env bash
 # rolling.sh: a ring of three gateways' user spaces on a network of their own, updated from the real binary of release
-# RINGLET_FROM (f9065c6). Needs root.
+# RINGLET_FROM (f9065c6). With --hub, they take updates from a hub instead. Needs root.
 set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
 : "${RINGLET_FROM:=f9065c6}"
-RINGLET_PREVIOUS=$("$here/../releases/build.sh" "$RINGLET_FROM")
+if [ "${1:-}" = --hub ]; then
+  shift
+  script=hub_updates_test.py RINGLET_PREVIOUS=
+else
+  script=rolling_test.py
+  RINGLET_PREVIOUS=$("$here/../releases/build.sh" "$RINGLET_FROM")
+fi
 export RINGLET_FROM RINGLET_PREVIOUS RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem} RINGLET_GATEWAY_NET=ringlet-gateway-$$
 "$root/toolchains/signing_key.sh" "$RINGLET_SIGNING_KEY"
 need busybox busybox-static
@@ -29,4 +35,4 @@ for number in 2 3 4; do
   ip -n "$other" link add "port$number" type veth peer name eth0 netns "$RINGLET_GATEWAY_NET-$number"
   ip -n "$other" link set "port$number" master lan up
 done
-PYTHONPATH=$here/..:$here/../rolling ip netns exec "$other" "$python" -B -W ignore "$here/rolling_test.py" "$@"
+PYTHONPATH=$here/..:$here/../rolling ip netns exec "$other" "$python" -B -W ignore "$here/$script" "$@"

@@ -4,6 +4,8 @@
 //   - no message can hold an address, so a site downloads only from the hub that it has joined
 //   - an offer is the update's signed head, so a site verifies it before it downloads anything
 //   - decoding rejects texts and lists that exceed their limits
+//
+// Encodings, version 1: as the field functions list them (core/base/fields.h).
 #pragma once
 
 #include <map>

@@ -78,6 +78,7 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.stuck_uplinks = {"cloud: no route to host"}; }), "uplinks_stuck");
     CHECK_EQ(codes_with([](Facts& f) { f.uplink_columns = {"cloud: k.t lacks z"}; }), "uplinks_lack_columns");
     CHECK_EQ(codes_with([](Facts& f) { f.uplink_losses = {"cloud: 3 rows lost, 0 refused"}; }), "uplink_losses");
+    CHECK_EQ(codes_with([](Facts& f) { f.stopped_rollouts = {"2.0 for box"}; }), "rollout_stopped");
     CHECK_EQ(codes_with([](Facts& f) { f.stopped_rollups = {"k.t_60s: no change log"}; }), "rollups_stopped");
     CHECK_EQ(codes_with([](Facts& f) { f.rollup_gaps = {{"k.t_60s: it lacks v", "Run it."}}; }),
              "rollups_lack_columns");

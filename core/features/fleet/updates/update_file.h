@@ -18,8 +18,10 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/catalog/format_version.h"
+#include "core/catalog/logins/sha256.h"
+#include "core/features/fleet/updates/messages.h"
 
-namespace ringlet::cli {
+namespace ringlet {
 
 struct UpdatePart {
   uint64_t offset_bytes = 0, bytes = 0;
@@ -33,10 +35,13 @@ struct UpdateManifest {
   uint64_t built_s = 0;
   uint64_t oldest_format_read = 1, format_written = 1, newest_format = 1;
   std::vector<UpdatePart> parts;
+
+  uint64_t file_bytes() const;
 };
 
 inline constexpr size_t kUpdateTextBytes = 4096, kUpdateHeadBytes = kUpdateTextBytes + 512;
-inline constexpr uint64_t kSlotBytes = 96 << 20;
+inline constexpr uint64_t kSlotBytes = 96 << 20, kUpdateBytesMax = 128 << 20;
+inline constexpr const char* kTrustedKeyFile = "/etc/signed-by.pem";
 
 // Errc::corrupt: no update, or a damaged one. Errc::unauthorized: not signed with the key whose public half (PEM) is `trusted_key`.
 Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key);
@@ -45,4 +50,22 @@ Result<UpdateManifest> read_unverified_update_head(BytesView head);  // for a cl
 // Errc::invalid, with why: for another board, older than what runs, or unable to work with data of the format `data`.
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data);
 
-}  // namespace ringlet::cli
+UpdateOffer offer_of(BytesView head);  // REQUIRES: kUpdateHeadBytes
+Bytes head_of(const UpdateOffer& offer);
+std::string id_of(const UpdateOffer& offer);  // 16 hexadecimal digits of the head's SHA-256
+
+// Compares a whole file, which it is given piece by piece, with the offer's head and the checksums in it.
+class UpdateChecker {
+ public:
+  explicit UpdateChecker(const UpdateOffer& offer);
+  void add(BytesView piece);
+  bool is_whole() const { return is_valid_ && part_ == parts_.size(); }
+
+ private:
+  std::vector<UpdatePart> parts_;  // the first is the head; `bytes` counts down
+  size_t part_ = 0;
+  std::optional<Sha256> hash_{std::in_place};
+  bool is_valid_ = false;
+};
+
+}  // namespace ringlet

@@ -1,5 +1,5 @@
 // The signature is checked before a word of the text is believed.
-#include "cli/gateway/update_file.h"
+#include "core/features/fleet/updates/update_file.h"
 
 #include <mbedtls/pk.h>
 #include <mbedtls/sha256.h>
@@ -8,7 +8,7 @@
 #include <array>
 #include <charconv>
 
-namespace ringlet::cli {
+namespace ringlet {
 namespace {
 
 struct PublicKey : mbedtls_pk_context {
@@ -71,7 +71,21 @@ bool read_line(std::string_view line, UpdateManifest& update) {
   return true;  // lines of later versions change nothing for this one
 }
 
+std::string sha256_of_head(const UpdateOffer& offer) {
+  Sha256 hash;
+  hash.add(head_of(offer));
+  return hash.finish_as_hex();
+}
+
+Bytes without_padding(BytesView bytes) { return Bytes(bytes.substr(0, bytes.find_last_not_of('\0') + 1)); }
+
 }  // namespace
+
+uint64_t UpdateManifest::file_bytes() const {
+  uint64_t bytes = kUpdateHeadBytes;
+  for (const UpdatePart& part : parts) bytes += part.bytes;
+  return bytes;
+}
 
 Result<UpdateManifest> read_unverified_update_head(BytesView head) {
   if (!is_update(head)) return fail(Errc::corrupt, "the file is not a Ringlet firmware update");
@@ -112,4 +126,39 @@ Status fits(const UpdateManifest& update, const std::string& board, uint64_t run
   return require_format(data, FormatVersion{static_cast<uint32_t>(needed)}, "this update");
 }
 
-}  // namespace ringlet::cli
+UpdateOffer offer_of(BytesView head) {
+  MUST(head.size() == kUpdateHeadBytes);
+  return {without_padding(head.substr(0, kUpdateTextBytes)), without_padding(head.substr(kUpdateTextBytes))};
+}
+
+Bytes head_of(const UpdateOffer& offer) {
+  Bytes head = offer.text;
+  head.resize(kUpdateTextBytes);
+  head.append(offer.signature).resize(kUpdateHeadBytes);
+  return head;
+}
+
+std::string id_of(const UpdateOffer& offer) { return sha256_of_head(offer).substr(0, 16); }
+
+UpdateChecker::UpdateChecker(const UpdateOffer& offer) {
+  const auto manifest = read_unverified_update_head(head_of(offer));
+  if (!manifest) return;
+  is_valid_ = true;
+  parts_.push_back({0, kUpdateHeadBytes, sha256_of_head(offer)});
+  for (const UpdatePart& part : manifest->parts) parts_.push_back(part);
+}
+
+void UpdateChecker::add(BytesView piece) {
+  for (; part_ < parts_.size() && hash_; ++part_, hash_.emplace()) {
+    UpdatePart& part = parts_[part_];
+    const BytesView taken = piece.substr(0, static_cast<size_t>(part.bytes));
+    hash_->add(taken);
+    piece.remove_prefix(taken.size());
+    part.bytes -= taken.size();
+    if (part.bytes > 0) return;
+    if (hash_->finish_as_hex() != part.sha256) is_valid_ = false;
+  }
+  if (!piece.empty()) is_valid_ = false;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,139 @@
+// ringlet rollout: offers a firmware update to a hub's sites, and gives or withdraws a site's permission.
+#include <cstdio>
+
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "cli/gateway/firmware_client.h"
+#include "cli/sizes.h"
+#include "core/base/json.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr const char *kRolloutsPath = "/api/v1/rollouts", *kHubUpdatesPath = "/api/v1/hub/updates";
+
+struct RolloutWork {
+  AdminOptions admin;
+  std::string action = "list", what, sites, silent;
+  std::optional<uint32_t> share, max_failed;
+};
+
+std::string rollout_word(const Json& json, const char* name) {
+  const Json& value = json.at(name);
+  return printable(value.is_string() ? value.get<std::string>() : value.dump());
+}
+
+void print_rollouts(const Json& json) {
+  if (json.at("rollouts").empty()) std::puts("this node offers no update");
+  for (const Json& rollout : json.at("rollouts")) {
+    std::string to = rollout.at("share") == 0 ? "" : rollout_word(rollout, "share") + "% of the sites";
+    for (const Json& site : rollout.at("listed")) to += (to.empty() ? "" : ", ") + printable(site.get<std::string>());
+    const std::string stopped = rollout_word(rollout, "stopped");
+    std::printf("version %s for %s %s%s\n", rollout_word(rollout, "version").c_str(),
+                rollout_word(rollout, "board").c_str(),
+                stopped.empty() ? "is offered to " : "is STOPPED: ", (stopped.empty() ? to : stopped).c_str());
+    std::vector<std::vector<std::string>> rows;
+    for (const Json& site : rollout.at("sites")) {
+      rows.emplace_back();
+      for (const char* name : {"site", "state", "percent", "detail"}) rows.back().push_back(rollout_word(site, name));
+    }
+    if (!rows.empty())
+      std::fputs(text_table({"site", "state", "% downloaded", "detail"}, rows).c_str(), stdout);
+    else if (stopped.empty())
+      std::puts("a site gets it with its next report, if it allows updates and runs an older system on that board");
+  }
+}
+
+void print_hub_updates(const Json& json) {
+  std::printf("this site %s updates from its hub\n", json.at("allowed") == true ? "installs" : "does not install");
+  if (json.at("version") != "")
+    std::printf("version %s: %s, %s%% downloaded. %s\n", rollout_word(json, "version").c_str(),
+                rollout_word(json, "state").c_str(), rollout_word(json, "percent").c_str(),
+                rollout_word(json, "detail").c_str());
+}
+
+Result<std::string> upload_to_hub(const RolloutWork& work) {
+  std::string id;
+  const FirmwareClient hub([&](const char* method, const std::string& path, const std::string& piece) {
+    auto answer = ask_admin(work.admin.address, method, "/api/v1" + path + "&id=" + id, piece);
+    if (answer) id = rollout_word(Json::parse(*answer), "id");
+    return answer;
+  });
+  TRY_STATUS(hub.upload(work.what, "/rollouts/file"));
+  return id;
+}
+
+Result<std::string> rollout_id(const RolloutWork& work) {
+  TRY(const std::string text, ask_admin(work.admin.address, "GET", kRolloutsPath));
+  if (work.action == "offer") return upload_to_hub(work);
+  const Json rollouts = Json::parse(text).at("rollouts");
+  if (work.what.empty() && rollouts.size() > 1)
+    return invalid("the hub offers several updates; name the board: ringlet rollout " + work.action + " BOARD");
+  for (const Json& rollout : rollouts)
+    if (work.what.empty() || rollout.at("board") == work.what) return rollout_word(rollout, "id");
+  return fail(Errc::not_found, "the hub offers no such update; `ringlet rollout` lists its updates");
+}
+
+Result<std::string> ask_for_rollout(const RolloutWork& work, const char* path) {
+  if (work.action == "list" || work.action == "status") return ask_admin(work.admin.address, "GET", path);
+  Json body;
+  if (work.action == "allow" || work.action == "forbid") {
+    body["allowed"] = work.action == "allow";
+  } else {
+    body["action"] = work.action;
+    TRY(body["id"], rollout_id(work));
+  }
+  if (work.share) body["share"] = *work.share;
+  if (work.max_failed) body["max_failed"] = *work.max_failed;
+  if (!work.silent.empty()) body["silent_s"] = parse_seconds(work.silent).value_or(0);
+  for (const std::string& site : split_list(work.sites)) body["sites"].push_back(printable(site));
+  return ask_admin(work.admin.address, "POST", path, body.dump());
+}
+
+int run(const RolloutWork& work) {
+  const bool has_target = work.share || !work.sites.empty();
+  const bool is_at_site = work.action == "allow" || work.action == "forbid" || work.action == "status";
+  if (work.action == "offer" && (work.what.empty() || !has_target))
+    return wrong_usage("offer requires a file, and --share or --sites: ringlet rollout offer FILE --share 10");
+  if (work.action != "offer" && (has_target || work.max_failed || !work.silent.empty()))
+    return wrong_usage("only offer takes --share, --sites, --max-failed and --silent");
+  if ((is_at_site || work.action == "list") && !work.what.empty())
+    return wrong_usage(work.action + " takes no argument");
+  if (!work.silent.empty() && !parse_seconds(work.silent))
+    return wrong_usage("--silent must be a time such as 30m or 2h");
+  return print_answer(ask_for_rollout(work, is_at_site ? kHubUpdatesPath : kRolloutsPath), work.admin.json,
+                      is_at_site ? print_hub_updates : print_rollouts);
+}
+
+}  // namespace
+
+void add_rollout(CommandLine& line) {
+  Verb* command = line.add_verb("rollout", "update the firmware of a hub's sites");
+  auto work = std::make_shared<RolloutWork>();
+  command
+      ->add_option("action", &work->action,
+                   "on a hub: list the updates and their sites, or offer, stop, resume or remove one; on a site: allow "
+                   "or forbid the hub's updates, or show their status")
+      ->one_of({"list", "offer", "stop", "resume", "remove", "allow", "forbid", "status"});
+  command->add_option("file", &work->what,
+                      "for offer, the update file; otherwise the board, if the hub offers several");
+  command->add_option("--share", &work->share, "offer it to this share of the sites")
+      ->type_name("PERCENT")
+      ->between(1, 100);
+  command->add_option("--sites", &work->sites, "offer it to these sites, separated by commas")->type_name("NAMES");
+  command->add_option("--max-failed", &work->max_failed, "stop when more of the sites that began to install fail")
+      ->type_name("PERCENT")
+      ->between(0, 100)
+      ->preset("10");
+  command->add_option("--silent", &work->silent, "a site that has not finished after this time has failed")
+      ->type_name("TIME")
+      ->preset("1h");
+  add_admin_options(*command, work->admin);
+  command->add_examples({{"ringlet rollout offer ringlet-x86-64.update --share 10", "update a tenth of the sites"},
+                         {"ringlet rollout allow", "let the hub update and reboot this site's gateways"}});
+  command->runs([work] { return run(*work); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,67 @@
+// An order is renamed into place, so root never reads half of one.
+#include "core/features/fleet/updates/firmware_files.h"
+
+#include "core/base/json.h"
+#include "core/features/fleet/updates/update_file.h"
+
+namespace ringlet {
+
+constexpr size_t kFirmwareFileBytesMax = 4096;
+
+Status expect_gateway(Disk& disk) {
+  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
+  if (is_gateway) return {};
+  return fail(Errc::not_found, "this machine is not a gateway running the Ringlet firmware image");
+}
+
+Status write_update_piece(Disk& disk, uint64_t at, BytesView piece) {
+  TRY_STATUS(expect_gateway(disk));
+  if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
+    return fail(Errc::invalid, "the update exceeds the limit of 128 MiB; send the .update file, not the image");
+  TRY(const auto file, disk.open(kFirmwareUpdate, OpenMode::create_or_open));
+  TRY(const uint64_t size, file->size_now());
+  if (at > size)
+    return fail(Errc::busy, "an earlier part of the update is missing: the gateway has received " +
+                                std::to_string(size) + " bytes");
+  if (at < size) TRY_STATUS(file->truncate_now(at));
+  if (const Status written = file->write_now(at, piece); !written) {
+    (void)disk.remove(kFirmwareUpdate);  // orders and the status need the same space
+    if (written.error().code != Errc::no_space) return fail(written.error());
+    return fail(Errc::no_space,
+                "the file does not fit into the gateway's memory; check that it is this board's update");
+  }
+  return {};
+}
+
+Result<std::string> read_firmware_file(Disk& disk, const char* path) {
+  TRY(const auto file, disk.open(path, OpenMode::read));
+  std::string text(kFirmwareFileBytesMax, '\0');
+  TRY(const size_t bytes, file->read_now(0, text));
+  text.resize(bytes);
+  return text;
+}
+
+Result<nlohmann::ordered_json> read_firmware_status(Disk& disk) {
+  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
+  if (!is_gateway) return nlohmann::ordered_json();
+  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));  // first: root sets `doing` before it removes the order
+  TRY(const std::string text, read_firmware_file(disk, kFirmwareStatus));
+  auto status = nlohmann::ordered_json::parse(text, nullptr, false);
+  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
+  if (is_ordered) status["doing"] = "about to start";
+  status["encryption"] = read_firmware_file(disk, "firmware/encryption").value_or("");
+  status["usb"] = read_firmware_file(disk, "firmware/usb").value_or("");
+  status["port_state"] = read_firmware_file(disk, "firmware/port").value_or("");
+  status["uplink_state"] = read_firmware_file(disk, "firmware/uplink").value_or("");
+  return status;
+}
+
+Status write_firmware_order(Disk& disk, const std::string& order) {
+  const std::string unfinished = std::string(kFirmwareOrder) + ".new";
+  TRY(const auto file, disk.open(unfinished, OpenMode::create_or_open));
+  TRY_STATUS(file->truncate_now(0));
+  TRY_STATUS(file->write_now(0, order));
+  return disk.rename(unfinished, kFirmwareOrder);
+}
+
+}  // namespace ringlet

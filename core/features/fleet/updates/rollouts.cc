@@ -1,0 +1,289 @@
+// A busy hub queues nothing: a site that is turned away asks again.
+#include "core/features/fleet/updates/rollouts.h"
+
+#include "core/base/utf8.h"
+#include "core/catalog/catalog_retry.h"
+#include "core/catalog/sites/site_access.h"
+#include "core/features/fleet/sites/hub.h"
+#include "core/node/node.h"
+#include "core/node/own_tables.h"
+
+namespace ringlet {
+namespace {
+
+constexpr const char *kRolloutPrefix = "rollout/", *kRolloutFeature = "offering an update";
+constexpr size_t kUpdateCallsMax = 32;  // at once
+constexpr Duration kJudgeRolloutsEvery = seconds(30);
+
+using Blobs = std::vector<Bytes>;
+
+// The @ stands for the hub's keyspace.
+Task<Result<Blobs>> run_in_fleet(Node& node, std::string statement, Blobs values = {}) {
+  statement.replace(statement.find('@'), 1, fleet::kFleetKeyspace);
+  return run_as_node(node, std::move(statement), std::move(values));
+}
+
+Bytes chunk_key(uint64_t number) {
+  Bytes key;
+  ByteWriter(key).big(static_cast<uint32_t>(number));
+  return key;
+}
+
+Task<Result<Blobs>> read_chunk(Node& node, const std::string& id, uint64_t number) {
+  return run_in_fleet(node, "SELECT data FROM @.update_chunks WHERE id = ? AND chunk = ?", {id, chunk_key(number)});
+}
+
+Task<Result<Blobs>> write_chunk(Node& node, const std::string& id, uint64_t number, BytesView data) {
+  return run_in_fleet(node, "INSERT INTO @.update_chunks (id, chunk, data) VALUES (?, ?, ?)",
+                      {id, chunk_key(number), Bytes(data)});
+}
+
+Task<Result<Blobs>> read_progress(Node& node, const std::string& id, const std::string& site) {
+  return run_in_fleet(node, "SELECT progress FROM @.update_sites WHERE id = ? AND name = ?", {id, site});
+}
+
+Task<Result<Blobs>> write_progress(Node& node, const std::string& id, const RolloutSite& site) {
+  return run_in_fleet(node, "INSERT INTO @.update_sites (id, name, progress) VALUES (?, ?, ?)",
+                      {id, site.name, encode_record(site, rollout_site_fields)});
+}
+
+RolloutSite progress_of(const std::string& name, BytesView cell) {
+  RolloutSite site = decode_record<RolloutSite>(cell, rollout_site_fields, "").value_or(RolloutSite{});
+  site.name = name;
+  return site;
+}
+
+Result<ListedRollout> find_rollout(const Catalog& catalog, const std::string& id) {
+  for (ListedRollout& rollout : list_rollouts(catalog))
+    if (rollout.id == id) return std::move(rollout);
+  return fail(Errc::not_found, "the hub offers no update with this ID; `ringlet rollout` lists its updates");
+}
+
+Result<ListedRollout> rollout_of_file(BytesView start) {
+  const BytesView head = start.substr(0, kUpdateHeadBytes);
+  auto update = read_unverified_update_head(head);
+  if (!update) return invalid(update.error().detail + "; use the file ringlet-BOARD.update");
+  for (const std::string& name : {update->board, update->version})
+    if (name.empty() || name.size() > kUpdateNameBytesMax || printable(name) != name)
+      return invalid("the update's manifest has no valid board or version; build it again");
+  ListedRollout rollout;
+  rollout.offer = offer_of(head);
+  if (rollout.offer.signature.empty()) return invalid("the update is not signed, so no gateway would install it");
+  rollout.id = id_of(rollout.offer);
+  rollout.update = *std::move(update);
+  return rollout;
+}
+
+Result<SetEntry> edited_entry(const Schema& schema, const ListedRollout& before, const Rollouts::Edit& edit) {
+  SetEntry entry{kRolloutPrefix + before.update.board, std::nullopt};
+  if (!edit) return entry;
+  ListedRollout after = before;
+  edit(after);
+  TRY_STATUS(check_rollout(after));
+  for (const std::string& site : after.listed)
+    if (!before.listed.contains(site) && !find_site(schema, site))
+      return invalid("this hub has no site '" + printable(site) + "'; `ringlet site list` shows its sites");
+  entry.value = encode_record<Rollout>(after, rollout_fields);
+  return entry;
+}
+
+size_t enrolled_sites(const Catalog& catalog) {
+  size_t count = 0;
+  if (const auto access = catalog.schema()->access)
+    for (const SiteRoleRef& site : access->sites) count += site->secret_hash.empty() ? 0 : 1;
+  return count;
+}
+
+}  // namespace
+
+std::vector<ListedRollout> list_rollouts(const Catalog& catalog) {
+  std::vector<ListedRollout> all;
+  for (const auto& [board, value] : entries_under(*catalog.entries(), kRolloutPrefix)) {
+    const auto rollout = decode_record<Rollout>(value, rollout_fields, "");
+    if (!rollout) continue;
+    if (auto update = read_unverified_update_head(head_of(rollout->offer)))
+      all.push_back({*rollout, id_of(rollout->offer), *std::move(update)});
+  }
+  return all;
+}
+
+std::vector<std::string> stopped_rollouts(const Catalog& catalog) {
+  std::vector<std::string> stopped;
+  for (const ListedRollout& rollout : list_rollouts(catalog))
+    if (!rollout.stopped.empty())
+      stopped.push_back("Version " + rollout.update.version + " for " + rollout.update.board + ": " + rollout.stopped);
+  return stopped;
+}
+
+Rollouts::Rollouts(Node& node)
+    : PeriodicService(node.env().clock, kJudgeRolloutsEvery, PeriodicTask::FirstRun::after_pause), node_(node) {
+  node.calls().handle(CallKind::update_chunk, [this](const Call& call) { return answer(call); });
+}
+
+Task<Result<std::string>> Rollouts::store(std::string id, uint64_t at, BytesView piece) {
+  CO_TRY_STATUS(require_format(node_.catalog().format(), kHubUpdatesFormat, kRolloutFeature));
+  if (at % kUpdateChunkBytes != 0 || at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
+    co_return invalid("each part of an update must begin at a multiple of 64 KiB, and end within 128 MiB");
+  if (at == 0) {
+    CO_TRY(const ListedRollout rollout, rollout_of_file(piece));
+    id = rollout.id;
+    CO_TRY_STATUS(co_await ensure_own_keyspace(node_, fleet::kFleetKeyspace));
+    for (const char* statement :
+         {"CREATE TABLE IF NOT EXISTS @.update_chunks (id text, chunk int, data blob, PRIMARY KEY (id, chunk))",
+          "CREATE TABLE IF NOT EXISTS @.update_sites (id text, name text, progress blob, PRIMARY KEY (id, name))"})
+      CO_TRY_STATUS(co_await run_in_fleet(node_, statement));
+    CO_TRY(const Blobs stored, co_await run_in_fleet(node_, "SELECT DISTINCT id FROM @.update_chunks LIMIT 100"));
+    for (const Bytes& other : stored)
+      if (!find_rollout(node_.catalog(), other)) CO_TRY_STATUS(co_await erase(other));
+  }
+  if (id.size() != 16) co_return invalid("'id' must be the ID that the hub returned for the first part");
+  if (find_rollout(node_.catalog(), id)) co_return id;  // a damaged copy must not replace the checked one
+  for (size_t i = 0; i < piece.size(); i += kUpdateChunkBytes)
+    CO_TRY_STATUS(co_await write_chunk(node_, id, (at + i) / kUpdateChunkBytes, piece.substr(i, kUpdateChunkBytes)));
+  co_return id;
+}
+
+Task<Status> Rollouts::erase(std::string id) {
+  seen_.erase(id);
+  for (const char* statement : {"DELETE FROM @.update_sites WHERE id = ?", "DELETE FROM @.update_chunks WHERE id = ?"})
+    CO_TRY_STATUS(co_await run_in_fleet(node_, statement, Blobs(1, id)));
+  co_return Status{};
+}
+
+Task<Status> Rollouts::offer(std::string id, Edit edit) {
+  Catalog& catalog = node_.catalog();
+  CO_TRY_STATUS(require_format(catalog.format(), kHubUpdatesFormat, kRolloutFeature));
+  if (find_rollout(catalog, id)) co_return co_await change(id, std::move(edit));
+  Result<Blobs> chunk = co_await read_chunk(node_, id, 0);
+  if (!chunk && chunk.error().code != Errc::invalid) co_return fail(chunk.error());
+  if (!chunk || chunk->empty()) co_return fail(Errc::not_found, "the hub has no update with this ID; upload it first");
+  CO_TRY(const ListedRollout rollout, rollout_of_file(chunk->front()));
+  UpdateChecker checker(rollout.offer);
+  for (uint64_t next = 1; chunk && !chunk->empty(); ++next) {
+    checker.add(chunk->front());
+    if (chunk->front().size() < kUpdateChunkBytes) break;
+    chunk = co_await read_chunk(node_, id, next);
+  }
+  if (!chunk) co_return fail(chunk.error());
+  if (!checker.is_whole()) co_return invalid("the update is truncated or corrupt (checksum mismatch); copy it again");
+  const std::vector<ListedRollout> before = list_rollouts(catalog);
+  EntryPlan plan = [&](const Schema& schema, const CatalogEntries&) {
+    return edited_entry(schema, find_rollout(catalog, id).value_or(rollout), edit);
+  };
+  CO_TRY_STATUS(co_await change_entry(catalog, kRolloutFeature, std::move(plan)));
+  for (const ListedRollout& earlier : before)
+    if (!find_rollout(catalog, earlier.id)) std::ignore = co_await erase(earlier.id);  // or the next upload does it
+  co_return Status{};
+}
+
+Task<Status> Rollouts::change(std::string id, Edit edit) {
+  EntryPlan plan = [&](const Schema& schema, const CatalogEntries&) -> Result<SetEntry> {
+    TRY(const ListedRollout rollout, find_rollout(node_.catalog(), id));
+    return edited_entry(schema, rollout, edit);
+  };
+  CO_TRY_STATUS(co_await change_entry(node_.catalog(), kRolloutFeature, std::move(plan)));
+  if (!edit) std::ignore = co_await erase(id);
+  co_return Status{};
+}
+
+// Whoever looks at the sites also stores the stop that they call for.
+Task<Result<std::vector<RolloutSite>>> Rollouts::sites(const ListedRollout& rollout) {
+  CO_TRY(const Blobs cells,
+         co_await run_in_fleet(node_, "SELECT name, progress FROM @.update_sites WHERE id = ? LIMIT 10000",
+                               Blobs(1, rollout.id)));
+  const Instant now = node_.env().clock.now();
+  Seen before = std::exchange(seen_[rollout.id], {cells.size() / 2, {}});
+  std::vector<RolloutSite> sites;
+  for (size_t i = 0; i + 1 < cells.size(); i += 2) {
+    RolloutSite& site = sites.emplace_back(progress_of(cells[i], cells[i + 1]));
+    if (site.round == 0 || site.state != UpdateState::installing) continue;
+    auto& since = seen_[rollout.id].installing[site.name] = before.installing[site.name];
+    if (since.first != site.round) since = {site.round, now};
+    site.is_silent = now - since.second > seconds(static_cast<int64_t>(rollout.silent_s));
+  }
+  Edit stop = [&sites](Rollout& newest) { newest.stopped = reason_to_stop(newest, sites); };
+  if (reason_to_stop(rollout, sites) != rollout.stopped) CO_TRY_STATUS(co_await change(rollout.id, std::move(stop)));
+  co_return sites;
+}
+
+Task<void> Rollouts::run() {
+  std::erase_if(seen_, [this](const auto& seen) { return !find_rollout(node_.catalog(), seen.first); });
+  for (const ListedRollout& rollout : list_rollouts(node_.catalog()))
+    if (rollout.stopped.empty() && !task().is_stopping()) std::ignore = co_await sites(rollout);
+}
+
+// A site with several boards gets their updates one after the other.
+Task<UpdateOffer> Rollouts::take_status(std::string site, UpdateStatus status) {
+  std::optional<UpdateOffer> first;
+  for (const ListedRollout& rollout : list_rollouts(node_.catalog())) {
+    if (!status.boards.contains(rollout.update.board)) continue;
+    const Result<bool> is_due = co_await follow(rollout, site, status);
+    if (!first && is_due.value_or(false))
+      first = status.id == rollout.id && has_ended(status.state) ? UpdateOffer{} : rollout.offer;
+  }
+  co_return first.value_or(UpdateOffer{});
+}
+
+// Stores the site's progress, and returns whether the update is due there.
+Task<Result<bool>> Rollouts::follow(const ListedRollout& rollout, const std::string& site, const UpdateStatus& status) {
+  const bool is_older = status.boards.at(rollout.update.board) < rollout.update.built_s;
+  const bool is_listed = rollout.listed.contains(site);
+  const bool is_open = rollout.stopped.empty() && (is_listed || rollout.share > 0);
+  CO_TRY(const Blobs row, co_await read_progress(node_, rollout.id, site));
+  if (row.empty() && !(is_open && is_older)) co_return false;
+  if (row.empty() && !is_listed && rollout.share < 100) {
+    if (!has_place(rollout, seen_[rollout.id].sites, enrolled_sites(node_.catalog()))) co_return false;
+    co_return co_await admit(rollout, progress_of(site, ""));
+  }
+  const RolloutSite before = progress_of(site, row.empty() ? "" : row.front());
+  const RolloutSite after = status.id == rollout.id ? after_report(before, status) : before;
+  if (row.empty() || after != before) CO_TRY_STATUS(co_await write_progress(node_, rollout.id, after));
+  if (after.has_failed() && !before.has_failed()) task().wake();
+  co_return is_open && (is_older || !has_ended(after.state));
+}
+
+// Stores the site's row if there is a place for it in the share or, for one that begins to install, in the wave.
+Task<Result<bool>> Rollouts::admit(const ListedRollout& rollout, RolloutSite site) {
+  if (std::exchange(is_admitting_, true)) co_return false;
+  const auto all = co_await sites(rollout);
+  bool admits = all && (site.round > 0 ? may_begin(rollout, *all)
+                                       : has_place(rollout, all->size(), enrolled_sites(node_.catalog())));
+  if (admits) admits = (co_await write_progress(node_, rollout.id, site)).has_value();
+  is_admitting_ = false;
+  if (!all) co_return fail(all.error());
+  co_return admits;
+}
+
+Task<Result<Bytes>> Rollouts::answer(const Call& call) {
+  const auto login = call.client.identity.site;
+  if (!login) co_return fail(Errc::unauthorized, "only a site may download an update");
+  CO_TRY_STATUS(authorize_site(*node_.catalog().schema(), *login, {SiteRequest::Action::call}));
+  auto request = decode_record<UpdateCall>(call.payload, update_call_fields, "the request for an update");
+  if (!request) co_return invalid(request.error().detail);
+  if (serving_ == kUpdateCallsMax) co_return fail(Errc::overloaded, "the hub is busy with other downloads");
+  ++serving_;
+  Result<Bytes> response = co_await serve(login->name, *std::move(request));
+  --serving_;
+  co_return response;
+}
+
+Task<Result<Bytes>> Rollouts::serve(std::string site, UpdateCall call) {
+  const auto rollout = find_rollout(node_.catalog(), call.id);
+  if (!rollout || !rollout->stopped.empty()) co_return invalid("the hub has stopped offering this update");
+  CO_TRY(const Blobs row, co_await read_progress(node_, call.id, site));
+  if (row.empty() || (rollout->share == 0 && !rollout->listed.contains(site)))
+    co_return invalid("the hub does not offer this update to this site");
+  if (call.chunk) {
+    CO_TRY(Blobs chunk, co_await read_chunk(node_, call.id, *call.chunk));
+    if (chunk.empty())
+      co_return invalid("the hub lacks this part of the update; remove the rollout, and offer it again");
+    co_return std::move(chunk.front());
+  }
+  const RolloutSite progress = progress_of(site, row.front());
+  if (progress.round == rollout->round && progress.state == UpdateState::installing) co_return Bytes("\1");
+  RolloutSite beginning{UpdateState::installing, 100, "", rollout->round, site};
+  CO_TRY(const bool begins, co_await admit(*rollout, std::move(beginning)));
+  co_return Bytes(1, begins ? '\1' : '\0');
+}
+
+}  // namespace ringlet

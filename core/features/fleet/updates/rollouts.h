@@ -1,0 +1,57 @@
+// Rollouts: stores signed updates on a hub, offers one per board to its sites, and stops when rollout_plan.h says so.
+//
+// Always holds
+//   - files and the sites' progress are in replicated tables, so every node of the hub serves every site
+//   - a file is offered only after it was read back and matched its checksums. The hub has no key, and only sites check the signature
+//   - a stop is stored in the catalog, and only an administrator ends it
+//   - silence is measured by each node's monotonic clock, so neither an outage of the hub nor a wrong date stops a rollout
+//   - each node admits one site at a time, so a hub of N nodes may exceed a share or a wave by N - 1 sites
+// On shard 0's executor.
+#pragma once
+
+#include "core/env/periodic_task.h"
+#include "core/features/fleet/updates/rollout_plan.h"
+#include "core/node/calls.h"
+
+namespace ringlet {
+
+struct ListedRollout : Rollout {
+  std::string id;
+  UpdateManifest update;
+};
+std::vector<ListedRollout> list_rollouts(const Catalog& catalog);
+std::vector<std::string> stopped_rollouts(const Catalog& catalog);  // a sentence each
+
+class Rollouts final : public PeriodicService {
+ public:
+  using Edit = std::function<void(Rollout&)>;
+  explicit Rollouts(Node& node);
+
+  // `at` is a multiple of kUpdateChunkBytes. Returns the ID, which the piece at 0 does not need. That piece deletes unoffered files.
+  Task<Result<std::string>> store(std::string id, uint64_t at, BytesView piece);
+  // Starts the rollout of a stored file in place of its board's earlier one, or edits the one that it has.
+  Task<Status> offer(std::string id, Edit edit);
+  Task<Status> change(std::string id, Edit edit);  // an empty `edit` removes the rollout and its file
+  Task<Result<std::vector<RolloutSite>>> sites(const ListedRollout& rollout);
+
+  Task<UpdateOffer> take_status(std::string site, UpdateStatus status);
+  Task<Result<Bytes>> serve(std::string site, UpdateCall call);
+
+ private:
+  struct Seen {
+    size_t sites = 0;
+    std::map<std::string, std::pair<uint32_t, Instant>> installing;  // by site: its round, and since when
+  };
+  Task<void> run() override;
+  Task<Result<Bytes>> answer(const Call& call);
+  Task<Result<bool>> follow(const ListedRollout& rollout, const std::string& site, const UpdateStatus& status);
+  Task<Result<bool>> admit(const ListedRollout& rollout, RolloutSite site);
+  Task<Status> erase(std::string id);
+
+  Node& node_;
+  std::map<std::string, Seen> seen_;  // by ID, as of the last sites()
+  size_t serving_ = 0;
+  bool is_admitting_ = false;
+};
+
+}  // namespace ringlet
