@@ -67,7 +67,7 @@ def evaluator(ring: Ring) -> Any:
 @test
 def one_node() -> None:
     """every format gets an alert through a cut network and kill -9, and a device's name reaches no header or terminal"""
-    sensor = 'a"\r\nX-Sensor: \x1b[2J'
+    sensor, escaped = 'a"\r\nX-Sensor: \x1b[2J', r'a"\x0d\x0aX-Sensor: \x1b[2J'
     with Ring(1) as ring, receiver() as hook, alertmanager(ring.path) as manager:
         node = watch(ring, json=hook.url, text=f"{hook.url}/text", alertmanager=manager)
         done(alert(node, "add quiet --to json --table plant.readings --tag sensor=door --silent 1s --every 1s"))
@@ -78,14 +78,14 @@ def one_node() -> None:
             until("a delivery has failed", lambda: has_failed(node))
             node.kill()
         node.start()
-        expect(hook, "warm", sensor, "firing")
+        expect(hook, "warm", escaped, "firing")
         until("Alertmanager has it", lambda: active_sensors(manager))
         assert "-3" in until("the text arrives", lambda: hook.at("/text"))[0].body
         assert 'ringlet_alert_firing{rule="warm"} 1' in http(f"http://{node.address}:8080/metrics")[1]
         listed = done(alert(node, "list")).out
         assert "X-Sensor" in listed and "\x1b" not in listed and "value above -15, clears at -17.5" in listed, listed
         write(node, sensor, -18)
-        expect(hook, "warm", sensor, "firing", "resolved")
+        expect(hook, "warm", escaped, "firing", "resolved")
         until("Alertmanager has resolved it", lambda: not active_sensors(manager))
         until("the history has both", lambda: [change["state"] for change in shown(node, "history warm")["history"]] == ["resolved", "firing"])
         expect(hook, "quiet", "door", "firing")
@@ -242,7 +242,8 @@ def proxy() -> None:
             wrong.chmod(0o600)
             node.start("--proxy", f"plant@{address}", "--proxy-password-file", wrong)
             refused(alert(node, "test ops"), "user and password of --proxy")
-            refused(node.ask("uplink", "check", "up"), "user and password of --proxy")
+            refused(outcome := node.ask("uplink", "check", "up"), "unreachable")
+            assert "user and password of --proxy" in outcome.out, outcome
             assert SECRET not in node.words() + done(node.ask("cql", "-e", "SELECT * FROM system_views.settings")).out
 
 
@@ -306,7 +307,7 @@ def takeover() -> None:
             until("a delivery has failed", lambda: has_failed(first))
             first.kill()
         expect(hook, "warm", "a", "firing")
-        until("the dead node is reported", lambda: any(first.address in c["text"] and "down" in c["series"] for c in hook.changes("health")), 180)
+        until("the dead node is reported", lambda: any(first.address in c["text"] and "nodes_silent" in c["series"] for c in hook.changes("health")), 180)
         last, second = sorted(others, key=lambda member: member.address in shown(member)["evaluator"])
         second.kill()
         write(last, "a", -20)

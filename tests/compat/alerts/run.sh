@@ -11,6 +11,11 @@ need iptables iptables
 need openssl openssl
 need tinyproxy tinyproxy-bin
 unpack prometheus-alertmanager usr/bin/prometheus-alertmanager
+for template in usr/share/prometheus/alertmanager/{default,email}.tmpl; do # Debian's build reads them from this path
+  [ ! -f "/$template" ] || continue
+  unpack prometheus-alertmanager "$template"
+  as_root install -D -m 644 "$(basename "$template")" "/$template"
+done
 export PATH=$PWD:$PATH PYTHONPATH=$here/..:$here/../backup
 
 tests=("$python" -B -W ignore "$here/alerts_test.py" "$@")
