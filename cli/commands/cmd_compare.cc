@@ -78,8 +78,9 @@ void add_compare(CommandLine& line) {
                    "comma-separated columns to compare in addition to the primary key (default: all)")
       ->type_name("COLUMN");
   command
-      ->add_option("--site", &work->site,
-                   "compare with the rows that an uplink with this --site has sent to the other cluster")
+      ->add_option(
+          "--site", &work->site,
+          "compare with the rows that an uplink with this --site has sent; ignores the timestamps of static columns")
       ->type_name("NAME");
   command->add_option("--with-user", &work->there.login.user, "role for the other cluster")->type_name("NAME");
   command->add_option("--with-password-file", &work->there.login.password_file, "file containing that role's password")

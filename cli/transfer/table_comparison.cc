@@ -79,7 +79,9 @@ Result<Question> question_about(CqlClient& client, const ComparisonOptions& opti
     }
     if (!options.columns.empty() && std::ranges::find(options.columns, column.name) == options.columns.end()) continue;
     further.push_back(quoted);
-    if (has_one_timestamp(*column.type)) further.push_back("writetime(" + quoted + ")");
+    // Each reading writes its tags again, so one that waits for its round would make all rows of its series differ.
+    const bool is_tag = !options.site.empty() && role != ColumnRole::regular;
+    if (has_one_timestamp(*column.type) && !is_tag) further.push_back("writetime(" + quoted + ")");
   }
   for (const std::string& one : further) question.columns += ", " + one;
   return question;

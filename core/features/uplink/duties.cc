@@ -50,8 +50,9 @@ bool Duties::is_active(const RingNode& node) const {
   return may_have_backlog(node) && (peer == peers_.end() || peer->second.is_active);
 }
 
-bool Duties::are_all_active() const {
-  return std::ranges::all_of(peers_, [](const auto& one) { return one.second.is_active; });
+bool Duties::are_all_active(const Ring& ring) const {
+  return std::ranges::all_of(ring.nodes(),
+                             [this](const RingNode& node) { return !may_have_backlog(node) || is_active(node); });
 }
 
 std::optional<NodeId> Duties::sender_of(const Placement& placement, Token token) const {

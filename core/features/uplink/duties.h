@@ -38,7 +38,7 @@ class Duties {
   // Whether the peer would have sent these rows by now, if it had them. `arrived`: when this node got the last of them.
   bool has_passed(const NodeId& node, const UplinkLosses& rows, Instant arrived, bool is_copy = false) const;
   bool have_all_passed(const Ring& ring, const UplinkLosses& rows, Instant arrived, bool is_copy) const;
-  bool are_all_active() const;
+  bool are_all_active(const Ring& ring) const;
 
  private:
   struct Peer {

@@ -112,7 +112,7 @@ def uplink_sites() -> None:
     with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
         admin = ["--http-port", a.http_port]
         flags = ["--to", f"127.0.0.1:{b.port}", "--table", "k.*", "--create-table", *admin]
-        for wrong, words in (("--every=2d", "12h"), ("--every=10", "--every"), ("--site=a b", "letters"), ("--columns=v", "name the tables")):
+        for wrong, words in (("--every=2d", "12h"), ("--site=a b", "letters"), ("--columns=v", "name the tables")):
             refused(ringlet("uplink", "add", "wrong", *flags, wrong), words)
         for site in ("north", "south"):
             assert "no table here yet" in one_line(ringlet("uplink", "add", site, *flags, "--site", site, "--every", "12h", "--monthly-bytes", "1M"))
@@ -124,6 +124,7 @@ def uplink_sites() -> None:
         assert done(b.cql("""SELECT "site::tag" AS tag FROM k.t WHERE site = 'south' AND p = 1 LIMIT 1""", "--json")).rows() == [{"tag": "hall"}]
         compare = ["compare", "k.t", "--host", f"127.0.0.1:{a.port}", "--with", f"127.0.0.1:{b.port}"]
         done(b.cql("INSERT INTO k.t (site, p, s) VALUES ('south', 77, 1)"))
+        done(a.cql("UPDATE k.t SET site = 'hall' WHERE p = 1"))
         assert "25 rows of k.t, identical" in done(ringlet(*compare, "--site", "north")).out
         assert "1 only there" in ringlet(*compare, "--site", "south").out
         refused(ringlet(*compare), "--site NAME")

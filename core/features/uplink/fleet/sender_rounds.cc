@@ -91,7 +91,7 @@ Status UplinkSender::take_slice_page(Lane& lane, const Placement* placement, con
   UplinkLane::Part& part = *lane.of->lane.part(reading.part);
   const bool is_first = reading.is_early || placement == nullptr;
   const bool takes_newer_rows = is_first && clock().now() < part.flushed_at + kSliceIsFresh;
-  const bool takes_newer_tags = is_first || !lane.duties.are_all_active();
+  const bool takes_newer_tags = is_first || !lane.duties.are_all_active(placement->ring());
   const Seconds now = to_seconds(clock().wall());
   Outbox::Room room = lane.outbox.room();
   std::vector<UplinkRow> rows;
