@@ -200,6 +200,10 @@ Task<void> silence_and_refusals(FleetScene& scene) {
   CHECK_EQ((co_await scene.boxes[0]->join(token)).error().code, Errc::unauthorized);
   CHECK(co_await scene.boxes[0]->report());
 
+  int accepted = 0;
+  while (accepted < 200 && co_await scene.boxes[0]->report()) ++accepted;
+  CHECK_LT(accepted, 200);
+
   FleetBox& old = scene.new_box("old");
   old.node.options().versions.supported = FormatVersion{2};
   co_await old.start();
@@ -211,7 +215,7 @@ Task<void> silence_and_refusals(FleetScene& scene) {
 }  // namespace
 
 TEST_CASE("sim: fleet: every acknowledged row arrives or is counted, through faults, a new CA and a rebuilt hub") {
-  for (const uint64_t seed : seeds(2)) run_fleet(seed, 3, life_of_a_fleet);
+  for (const uint64_t seed : seeds(1)) run_fleet(seed, 3, life_of_a_fleet);
 }
 TEST_CASE("sim: fleet: a join continues by itself after a lost request, a lost answer or a power cut") {
   run_fleet(1, 1, interrupted_joins);

@@ -28,6 +28,7 @@ class Box(Node):
 
 class Hub(Box):
     def __init__(self, folder: Path) -> None:
+        (folder / "password").touch(0o600)
         (folder / "password").write_text("a long secret")
         super().__init__(folder / "hub", "--admin-password-file", folder / "password")
         self.login = ["--user", "admin", "--password-file", folder / "password"]
@@ -100,6 +101,7 @@ def new_ca_and_rebuild() -> None:
             assert "lacks" not in done(hub.ask("cert", "rotate-ca")).out
             done(box.ask("hub", "report"))
 
+            (folder / "key").touch(0o600)
             (folder / "key").write_text(os.urandom(32).hex())
             assert "lacks the CA" in repr(done(hub.ask("snapshot", "--name", "plain", "--to", folder / "plain")))
             assert not any(b"PRIVATE KEY" in file.read_bytes() for file in (folder / "plain").rglob("*") if file.is_file())

@@ -17,7 +17,7 @@ namespace ringlet::fleet {
 namespace {
 
 constexpr Duration kListPause = seconds(60), kTrafficPause = seconds(900);
-constexpr size_t kEnrollingMax = 16, kPageRows = 100, kSecretBytes = 16, kAddressesMax = 16;
+constexpr size_t kEnrollingMax = 16, kRecentReportsMax = 60, kPageRows = 100, kSecretBytes = 16, kAddressesMax = 16;
 constexpr uint64_t kInvitationHoursMax = uint64_t{366} * 24;
 
 Status check(const Invitation& invitation) {
@@ -75,7 +75,10 @@ Task<Result<std::vector<Bytes>>> query(Node& node, std::string statement, std::v
 
 }  // namespace
 
-Hub::Hub(Node& node) : PeriodicService(node.env().clock, kListPause, PeriodicTask::FirstRun::now), node_(node) {
+Hub::Hub(Node& node)
+    : PeriodicService(node.env().clock, kListPause, PeriodicTask::FirstRun::now),
+      node_(node),
+      started_(node.env().clock.now()) {
   node.calls().handle(CallKind::enrol, [this](const Call& call) { return enrol(call); });
   node.calls().handle(CallKind::report, [this](const Call& call) { return take_report(call); });
 }
@@ -99,6 +102,7 @@ Task<Status> Hub::join() {
 }
 
 Task<void> Hub::run() {
+  recent_reports_.clear();
   const auto sites = static_cast<int64_t>(sites_in(node_.catalog().schema()->access).size());
   if (sites > 0) (void)co_await ensure_tables();
   (void)co_await list();  // after a failure, the findings stay as they were
@@ -203,9 +207,13 @@ Task<Status> Hub::prepare_rotation() {
     CO_TRY_STATUS(co_await node_.membership().keys().prepare_authority());
   CO_TRY(const std::vector<SiteLine> lines, co_await list());
   std::vector<std::string> awaited;
-  for (const SiteLine& line : lines)
-    if (line.lacks_ca ? line.state != SiteState::silent : line.state == SiteState::ok && line.nodes == 0)
-      awaited.push_back(line.role->name);
+  // Every site is silent after an outage or a restore of the hub itself.
+  const Duration listened = restores().needs_review ? Duration{} : node_.env().clock.now() - started_;
+  for (const SiteLine& line : lines) {
+    const bool is_away =
+        line.state == SiteState::silent && listened > seconds(3 * static_cast<int64_t>(line.total.next_seconds));
+    if (line.lacks_ca ? !is_away : line.state == SiteState::ok && line.nodes == 0) awaited.push_back(line.role->name);
+  }
   if (awaited.empty()) co_return Status{};
   co_return fail(Errc::busy, "the next CA is prepared, but has not reached these sites: " + name_list(awaited) +
                                  ". Repeat the command after their next report, or lock them out with --strand-sites");
@@ -318,6 +326,7 @@ Task<Result<Timestamp>> Hub::store(std::string site, uint32_t login, SiteReport 
 Task<Result<Bytes>> Hub::take_report(const Call& call) {
   CO_TRY_STATUS(authorize(*node_.catalog().schema(), call, SiteRequest::Action::call));
   const SiteRoleRef role = find_site(*node_.catalog().schema(), call.client.identity.site->name);
+  if (++recent_reports_[role->name] > kRecentReportsMax) co_return fail(Errc::overloaded, "the site reports too often");
   const auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
   ReportAnswer answer{.at = node_.env().clock.wall(),

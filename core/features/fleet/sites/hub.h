@@ -62,6 +62,8 @@ class Hub final : public PeriodicService {
   MonthlyTraffic traffic_;  // of month 0 until it is loaded
   bool is_traffic_stored_ = true;
   Instant store_traffic_at_{};
+  const Instant started_;
+  std::map<std::string, uint64_t> recent_reports_;  // by site, since the last run()
   size_t enrolling_ = 0;
 };
 

@@ -22,6 +22,15 @@ bool is_rejection(const Status& outcome) {
   return !outcome && (outcome.error().code == Errc::bad_credentials || outcome.error().code == Errc::unauthorized);
 }
 
+// A certificate that does not verify is no rejection by the hub, and the advice for an uplink's flags does not apply.
+Error connection_error(Error error) {
+  if (error.code != Errc::unauthorized) return error;
+  return {Errc::unavailable,
+          error.detail.substr(0, error.detail.find(" (check --to")) +
+              "; if the hub has changed its CA, get a token with `ringlet site invite --replace`",
+          {}};
+}
+
 std::unexpected<Error> not_joined() {
   return fail(Errc::invalid,
               "this node has not joined a hub: run `ringlet hub join` with a token from `ringlet site invite`");
@@ -249,7 +258,7 @@ Task<Status> HubClient::exchange(std::optional<UplinkSettings> settings, CallKin
   }
   Result<Bytes> answer;
   if (const Status connected = co_await target_->connect(); !connected) {
-    answer = fail(connected.error());
+    answer = fail(connection_error(connected.error()));
   } else {
     has_sent_secret_ |= kind == CallKind::enrol;
     answer = co_await target_->call(kind, message, node_.env().clock.now() + kCallTimeout);
@@ -355,6 +364,8 @@ Task<Status> HubClient::finish_join() {
   if (!done) co_return done;
   node_.env().log.info("fleet", "joined the hub as the site " + entry.token.site);
   (void)co_await report();
+  // That report has the stored rows as a backlog, which should not stay on the hub's list for a whole interval.
+  reports_.due = std::min(reports_.due, node_.env().clock.now() + around(2 * kFirstRetrySeconds));
   co_return done;
 }
 

@@ -32,13 +32,16 @@ struct ReportedSite {
 
 TEST_CASE("sites: the records keep their bytes") {
   const SiteReport report{1, 2, {3}, Timestamp{4}, 5, {6}, 7, "v", Timestamp{8}, 9, 10, 11, 12, {{"c", "t"}}, {}};
-  CHECK_EQ(token_text(north_token()), "G0");
-  CHECK_EQ(hex_of_record(HubLinkEntry{north_token(), "n", 600, 900}), "G1");
-  CHECK_EQ(hex_of_record(SiteRecord{1, {{Timestamp{2}, Timestamp{3}, report}}}), "G2");
-  CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "G3");
-  CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}), "G4");
-  CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "G5");
-  CHECK_EQ(hex_of_record(MonthlyTraffic{1, {{"n", 2}}}), "G6");
+  CHECK_EQ(token_text(north_token()), "site-AQVub3J0aAFzAQVwbGFudAEBA2h1YoG7AgEDAQIDAAF4TM/KYg==");
+  CHECK_EQ(hex_of_record(HubLinkEntry{north_token(), "n", 600, 900}),
+           "0101056e6f72746801730105706c616e7401010368756281bb020103010203000178016e8384018258");
+  CHECK_EQ(hex_of_record(SiteRecord{1, {{Timestamp{2}, Timestamp{3}, report}}}),
+           "010101040601010201030805010607017610090a0b0c01016301740100");
+  CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "01020206000001000178");
+  CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}),
+           "01020101010206010163016b");
+  CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "010204");
+  CHECK_EQ(hex_of_record(MonthlyTraffic{1, {{"n", 2}}}), "010101016e02");
 }
 
 TEST_CASE("sites: a token survives line breaks, and a shortened one is rejected") {
