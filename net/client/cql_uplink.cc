@@ -65,6 +65,10 @@ Result<Bytes> payload_of(CqlAnswer answer) {
 
 // Names the flags that help.
 Error with_remedy(Error error, const UplinkSettings& settings) {
+  if (settings.user.starts_with("site/") && (error.code == Errc::unauthorized || error.code == Errc::bad_credentials)) {
+    error.detail += " (if this lasts, get a new token with `ringlet site invite --replace` on the hub)";
+    return error;
+  }
   if (error.code == Errc::unauthorized)
     error.detail += settings.authority.empty()
                         ? " (name the target's CA with --to-ca, or a client certificate with --to-cert and --to-key)"

@@ -2,12 +2,12 @@
 #include "core/features/fleet/sites/hub.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/logins/site_logins.h"
+#include "core/data/time_text.h"
 #include "core/features/fleet/sites/hub_backup.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
@@ -57,8 +57,8 @@ Status authorize(const Schema& schema, const Call& call, SiteRequest::Action act
 }
 
 uint64_t month_of(Timestamp time) {
-  const std::chrono::year_month_day day{std::chrono::sys_days{std::chrono::days{to_seconds(time).raw / 86400}}};
-  return static_cast<uint64_t>(int{day.year()}) * 12 + unsigned{day.month()};
+  const auto day = civil_from_days(to_seconds(time).raw / 86400);
+  return static_cast<uint64_t>(day.year) * 12 + day.month;
 }
 
 SiteLine* find_line(std::vector<SiteLine>& lines, const std::string& name) {

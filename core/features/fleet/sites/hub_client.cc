@@ -22,15 +22,6 @@ bool is_rejection(const Status& outcome) {
   return !outcome && (outcome.error().code == Errc::bad_credentials || outcome.error().code == Errc::unauthorized);
 }
 
-// A certificate that does not verify is no rejection by the hub, and the advice for an uplink's flags does not apply.
-Error connection_error(Error error) {
-  if (error.code != Errc::unauthorized) return error;
-  return {Errc::unavailable,
-          error.detail.substr(0, error.detail.find(" (check --to")) +
-              "; if the hub has changed its CA, get a token with `ringlet site invite --replace`",
-          {}};
-}
-
 std::unexpected<Error> not_joined() {
   return fail(Errc::invalid,
               "this node has not joined a hub: run `ringlet hub join` with a token from `ringlet site invite`");
@@ -258,7 +249,9 @@ Task<Status> HubClient::exchange(std::optional<UplinkSettings> settings, CallKin
   }
   Result<Bytes> answer;
   if (const Status connected = co_await target_->connect(); !connected) {
-    answer = fail(connection_error(connected.error()));
+    answer = fail(connected.error());
+    // A certificate that does not verify is no rejection by the hub.
+    if (answer.error().code == Errc::unauthorized) answer.error().code = Errc::unavailable;
   } else {
     has_sent_secret_ |= kind == CallKind::enrol;
     answer = co_await target_->call(kind, message, node_.env().clock.now() + kCallTimeout);
