@@ -130,6 +130,7 @@ Status check_batch(BatchRequest::Kind kind, const std::vector<const cql::ModifyP
 
 Result<std::shared_ptr<PreparedStatement>> Processor::plan(std::string_view text, const std::string& keyspace,
                                                            const SiteLogin* site) {
+  if (site != nullptr) TRY_STATUS(authorize_site(*schema(), *site, {SiteRequest::Action::call}));
   TRY(cql::ParsedStatement parsed, cql::parse_statement(text));
   if (parsed.markers.size() > kBindValuesMax)
     return fail(Errc::invalid, "Too many markers(?). " + std::to_string(parsed.markers.size()) +

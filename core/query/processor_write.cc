@@ -97,8 +97,10 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   modify.serial_consistency = options.serial_consistency;
   modify.client_default = options.timestamp;
   const cql::Evaluation& own = *request.parts.front().evaluation;
-  cql::WriteDefaults defaults =
-      write_defaults(options, client.clock, std::ranges::any_of(request.parts, stamped_by_node));
+  const bool own_stamp = std::ranges::any_of(request.parts, stamped_by_node);
+  cql::WriteDefaults defaults = write_defaults(options, client.clock, own_stamp || client.identity.site);
+  // A site's default timestamp counts as USING TIMESTAMP, so that its clock has no influence on the timestamps of others.
+  if (client.identity.site && options.timestamp && !own_stamp) defaults.stamp = {.at = Timestamp{*options.timestamp}};
   CO_TRY(const Timestamp of_batch, cql::evaluate_timestamp(request.timestamp, defaults.stamp.at, own));
   if (std::exchange(defaults.stamp.at, of_batch) != of_batch) defaults.stamp.by = StampedBy::statement;
   Timestamp horizon = kNoTimestamp;

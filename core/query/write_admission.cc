@@ -55,7 +55,7 @@ Status WriteAdmission::check_permission(const Author& author, const Table& table
   TRY_STATUS(check_may_write(schema, author.who, write.table));
   TRY_STATUS(authorize_site(schema, login,
                             {.action = SiteRequest::Action::partition, .table = &write.table, .key = write.key}));
-  TRY_STATUS(check_timestamp(write));
+  TRY_STATUS(check_timestamp(write));  // what no waiting would help
   if (!write.is_stamped_by_node && write.at.raw > env_.clock.wall().raw + kAheadMicrosMax)
     return fail(Errc::overloaded, "a timestamp of site " + login.name +
                                       " is more than an hour ahead of the hub's clock, so its rows have to wait: "

@@ -27,7 +27,7 @@ struct SiteRequest {
   enum class Action : uint8_t {
     other,         // any other statement, and any other port
     enrol,         // the only action of an invitation
-    call,          // any other call; its handler asks again for each keyspace and partition
+    call,          // any other call, or planning a statement; each keyspace and partition is asked for again
     use_keyspace,  // `keyspace`: USE, or a list of columns
     read_table,    // `table`, before the keys are known
     write_table,

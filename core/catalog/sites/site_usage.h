@@ -1,7 +1,8 @@
 // SiteUsage: what one site has used of one node since the node started. Any thread may use it.
 //
 // A site may write one day's bytes at once, and its allowance refills evenly. A request is admitted while any allowance is left and is
-// charged afterwards, so that every request passes eventually, whatever its size.
+// charged afterwards, so that every request passes eventually, whatever its size. An exhausted site then waits until a quarter of an hour's
+// allowance is there, because each attempt that the hub takes only in part wastes bytes of a metered link.
 #pragma once
 
 #include <atomic>
@@ -25,6 +26,7 @@ class SiteUsage {
 
  private:
   std::atomic<int64_t> full_at_nanos_{INT64_MIN};  // when the allowance is complete again
+  std::atomic<int64_t> resume_at_nanos_{INT64_MIN};
   std::atomic<uint64_t> bytes_per_day_{1}, traffic_{0};
   std::atomic<bool> was_held_back_{false};
 };
