@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "core/catalog/catalog_command.h"
+#include "core/catalog/sites/site_role.h"
 #include "tests/unit/data/random_rows.h"
 
 namespace ringlet {
@@ -125,6 +126,35 @@ TEST_SUITE("access") {
     ByteWriter second_out(second);
     encode_access(**again, second_out);
     CHECK((second == bytes));
+  }
+
+  TEST_CASE("a site needs format version 3 and an administrator, and its bytes are frozen") {
+    const auto site = std::make_shared<SiteRole>(SiteRole{"n", {"ks"}, Bytes(32, '\x11'), "", 100, 4, "r"});
+    const std::string golden = "016e01026b7320" + std::string(64, '1') + "0064040172";
+    CatalogState state{.schema = three_roles(), .format = FormatVersion{2}};
+    const CatalogCommand command{state.schema->version, {PutSite{site}, DropSite{"n"}, PutSite{site}}};
+    CHECK(apply(state, command).error().detail.contains("ring finalize"));
+    CHECK(apply(Schema{}, {{}, {PutSite{site}}}).error().detail.contains("administrator"));
+    Bytes bytes;
+    ByteWriter out(bytes);
+    encode_command(command, out);
+    CHECK_EQ(to_hex(bytes), "03010310" + golden + "11016e10" + golden);
+    state.format = kSiteRolesFormat;
+    const SchemaRef with_site = apply(state, decode_command(bytes).value()).value().schema;
+    CHECK_FALSE(find_site(*state.schema, "n"));
+    bytes.clear();
+    encode_access(*with_site->access, out);
+    CHECK((bytes.front() == 2 && to_hex(bytes).ends_with("01" + golden)));
+    CHECK((*decode_access(bytes).value()->sites.at(0) == *site));
+  }
+
+  TEST_CASE("a full hub accepts changes of its sites but no new one, and a change copies no other site") {
+    const auto put = [](size_t n) { return PutSite{std::make_shared<SiteRole>(SiteRole{std::to_string(10000 + n)})}; };
+    std::vector<CatalogChange> all;
+    for (size_t n = 0; n < kSitesMax; ++n) all.emplace_back(put(n));
+    const SchemaRef full = applied(*three_roles(), all);
+    CHECK(apply(*full, {full->version, {put(kSitesMax)}}).error().detail.contains("at most 4000 sites"));
+    CHECK((find_site(*applied(*full, {put(7)}), "10008") == full->access->sites[8]));
   }
 
   TEST_CASE("a catalog snapshot has the roles, cut short it is corrupt, and damaged it is never read past") {

@@ -1,6 +1,7 @@
 // The formats and the pure decisions of remote backups.
 #include <doctest/doctest.h>
 
+#include "core/catalog/sites/site_role.h"
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/features/dataset/data_set_entries.h"
@@ -189,6 +190,20 @@ TEST_SUITE("remote_backup") {
                                 kNewestFormat, notes)
               .changes.empty());
     CHECK(notes.front().contains("asks for no password"));
+  }
+
+  TEST_CASE("a site is restored as a site or not at all, and never as a role") {
+    BackupManifest backup = manifest_with_roles();
+    const auto access = std::make_shared<Access>(*backup.access);
+    access->sites = {std::make_shared<SiteRole>(SiteRole{"north"})};
+    backup.access = access;
+    for (const FormatVersion active : {kCatalogEntriesFormat, kSiteRolesFormat}) {
+      std::vector<std::string> notes;
+      const CatalogCommand command = plan_settings_restore(entry_kinds(), backup, {}, {}, {}, active, notes);
+      const SchemaRef schema = apply(CatalogState{.format = active}, command).value().schema;
+      CHECK_EQ(schema->access->roles.size(), access->roles.size());
+      CHECK_EQ(find_site(*schema, "north") != nullptr, active == kSiteRolesFormat);
+    }
   }
 
   TEST_CASE("a restored uplink keeps its newer flags only in a ring whose nodes can all read them") {

@@ -1,0 +1,177 @@
+"""Real sites, each in a network namespace of its own: a third beside the hub, a third behind NAT and a third behind tinyproxy.
+
+The test creates every network that it uses, and none has a route to the machine's. Bytes are counted at each site's interface.
+"""
+
+import contextlib
+import ctypes
+import math
+import os
+import pathlib
+import random
+import subprocess
+import time
+from collections.abc import Iterator
+
+from answers import until
+from hub_kit import Server, running, start_hub
+from suite import Folder, Skip, run_all, test
+
+SITES = int(os.environ.get("RINGLET_REAL_SITES", "50"))
+SEND_SECONDS = int(os.environ.get("RINGLET_SEND_SECONDS", "600"))
+SENSORS, READINGS_PER_SEND, SENDS = 100, 60, 3
+SUBNETS = {"direct": "198.51.100", "nat": "192.0.2", "proxy": "203.0.113"}
+HUB, PROXY = SUBNETS["direct"] + ".1", SUBNETS["proxy"] + ".1"
+NO_NAMESPACES = "this machine does not allow a network namespace with iptables"
+OWN_NAMESPACE = "/proc/thread-self/ns/net"
+ETHERNET_HEADER_BYTES = 14
+LIBC, CLONE_NEWNET = ctypes.CDLL(None), 0x40000000
+
+
+def enter(namespace: int) -> None:
+    if LIBC.setns(namespace, CLONE_NEWNET) != 0:
+        raise Skip(NO_NAMESPACES)
+
+
+@contextlib.contextmanager
+def returning() -> Iterator[None]:
+    with pathlib.Path(OWN_NAMESPACE).open("rb") as home:
+        try:
+            yield
+        finally:
+            enter(home.fileno())
+
+
+class Network:
+    """A namespace, which ends with this process."""
+
+    def __init__(self) -> None:
+        with returning():
+            if LIBC.unshare(CLONE_NEWNET) != 0:
+                raise Skip(NO_NAMESPACES)
+            self.descriptor = os.open(OWN_NAMESPACE, os.O_RDONLY)
+            with contextlib.suppress(FileNotFoundError):
+                pathlib.Path("/proc/sys/net/ipv6/conf/default/disable_ipv6").write_text("1")
+        self.run("ip link set lo up")
+
+    @contextlib.contextmanager
+    def entered(self) -> Iterator[None]:
+        with returning():
+            enter(self.descriptor)
+            yield
+
+    def run(self, *commands: str) -> None:
+        with self.entered():
+            subprocess.run(["sh", "-ec", "\n".join(commands)], check=True)
+
+    def add_switch(self, subnet: str) -> None:
+        self.run("ip link add name lan gso_max_segs 1 type bridge", f"ip address add {subnet}.1/24 dev lan", "ip link set lan up")
+
+    def attach(self, subnet: str, number: int) -> "Network":
+        """A new machine on this one's switch. Without segmentation offload, the counters see the headers of every packet."""
+        machine = Network()
+        self.run(f"ip link add name port{number} type veth peer name wan netns /proc/{os.getpid()}/fd/{machine.descriptor}",
+                 f"ip link set port{number} master lan up")
+        machine.run(f"ip address add {subnet}.{number}/24 dev wan", "ip link set wan gso_max_segs 1 up")
+        return machine
+
+    def wire_bytes(self) -> int:
+        with self.entered():
+            counts = pathlib.Path("/proc/thread-self/net/dev").read_text().split("wan:")[1].split()
+        return sum(int(counts[at]) - ETHERNET_HEADER_BYTES * int(counts[at + 1]) for at in (0, 8))
+
+
+class Site:
+    def __init__(self, hub: Server, kind: str, number: int, router: Network) -> None:
+        self.name, self.kind, self.network = f"{kind}{number}", kind, router.attach(SUBNETS[kind], 10 + number)
+        self.random, self.tenths, self.count, self.sum = random.Random(number), [200 + 5 * n for n in range(SENSORS)], 0, 0
+        if kind == "nat":
+            self.network.run(f"ip route add default via {SUBNETS[kind]}.1")
+        token = hub.invite(self.name)
+        proxy = ["--proxy", f"http://site:secret@{PROXY}:3128"] if kind == "proxy" else []
+        with self.network.entered():
+            self.node = Server(hub.stack, hub.data.with_name(self.name), "--memory", "64M", "--shards", 1, *proxy)
+            self.node.api("hub", action="join", token=token, every_seconds=SEND_SECONDS)
+
+    def measure(self, at_ms: int) -> None:
+        """All sites use the same series and times, so their rows differ only in the site's name and the values."""
+        self.tenths = [value + self.random.randint(-5, 5) for value in self.tenths]
+        with self.network.entered():
+            self.node.write("\n".join(f"boiler,sensor=s{n},hall=a temp={value / 10} {at_ms}" for n, value in enumerate(self.tenths)))
+        self.count += SENSORS
+        self.sum += sum(self.tenths)
+
+
+def make_routers(hub: Server, internet: Network) -> dict[str, Network]:
+    nat, proxy = (internet.attach(SUBNETS["direct"], number) for number in (2, 3))
+    nat.add_switch(SUBNETS["nat"])
+    nat.run("echo 1 >/proc/sys/net/ipv4/ip_forward", "iptables -w -t nat -A POSTROUTING -o wan -j MASQUERADE")
+    proxy.add_switch(SUBNETS["proxy"])
+    settings, log = hub.data.with_name("tinyproxy.conf"), hub.data.with_name("tinyproxy.log")
+    settings.write_text(f"Listen {PROXY}\nPort 3128\nTimeout 600\nMaxClients 500\nBasicAuth site secret\nConnectPort {hub.port}\n")
+    with proxy.entered():
+        hub.stack.enter_context(running(log, "tinyproxy", "-d", "-c", settings))
+    until("the proxy listens", lambda: "Accepting connections" in log.read_text())
+    return {"direct": internet, "nat": nat, "proxy": proxy}
+
+
+def measure(sites: list[Site], times: int) -> None:
+    began = time.time()
+    for n in range(times):
+        due = began + n * SEND_SECONDS / READINGS_PER_SEND
+        time.sleep(max(0, due - time.time()))
+        for site in sites:
+            site.measure(int(due * 1000))
+
+
+def await_rows(hub: Server, sites: list[Site]) -> None:
+    def have_arrived() -> bool:
+        time.sleep(2)
+        return {name: count for name, (count, _) in hub.totals().items()} == {site.name: site.count for site in sites}
+
+    until("every reading is at the hub", have_arrived, 2 * SEND_SECONDS + 180)
+    totals = hub.totals()
+    assert all(math.isclose(totals[site.name][1], site.sum / 10) for site in sites), totals
+
+
+def check_bytes(hub: Server, sites: list[Site]) -> None:
+    before = {site.name: site.network.wire_bytes() for site in sites}
+    measure(sites, SENDS * READINGS_PER_SEND)
+    await_rows(hub, sites)
+    readings = SENDS * READINGS_PER_SEND * SENSORS
+    worst = {kind: max(site.network.wire_bytes() - before[site.name] for site in sites if site.kind == kind) / readings for kind in SUBNETS}
+    print("bytes per reading on the wire, at most:", ", ".join(f"{kind} {cost:.2f}" for kind, cost in worst.items()))
+    assert max(worst.values()) <= 6
+    listed = {line["name"]: line["month_bytes"] for line in hub.api("sites")["sites"]}
+    shares = [listed[site.name] / site.network.wire_bytes() for site in sites]
+    print(f"the hub has counted {min(shares):.0%} to {max(shares):.0%} of each site's bytes")
+    assert all(0.8 < share < 1.2 for share in shares)
+
+
+@test
+def fleet() -> None:
+    """every reading of sites behind NAT and a proxy arrives, for at most 6 bytes, and also after the hub and some sites were killed"""
+    internet = Network()
+    internet.add_switch(SUBNETS["direct"])
+    with internet.entered(), Folder() as folder, contextlib.ExitStack() as stack:
+        hub = start_hub(stack, folder, "--listen", HUB)
+        routers = list(make_routers(hub, internet).items())
+        sites = [Site(hub, routers[n % 3][0], n, routers[n % 3][1]) for n in range(SITES)]
+        measure(sites, 1)
+        await_rows(hub, sites)
+        check_bytes(hub, sites)
+
+        hub.process.kill()
+        hub.process.wait()
+        measure(sites, 3)
+        for site in sites[::2]:
+            site.node.process.kill()
+            site.node.process.wait()
+            with site.network.entered():
+                site.node.start()
+        hub.start()
+        await_rows(hub, sites)
+        assert [line["lost_rows"] for line in hub.api("sites")["sites"]] == [0] * SITES
+
+
+run_all()
