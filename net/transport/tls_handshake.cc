@@ -20,12 +20,15 @@ Task<Status> read_more(Stream& stream, Bytes& received) {
 
 }  // namespace
 
-Task<Status> shake_hands_over(Stream& stream, TlsChannel& channel, Bytes& received, Executor& worker) {
+Task<Status> shake_hands_over(Stream& stream, TlsChannel& channel, Bytes& received, Executor& worker,
+                              std::function<void(bool)> on_worker) {
   while (true) {
     Bytes reply;
     BytesView in = received;
     const auto shake = [&] { return channel.shake_hands(in, reply); };
+    if (on_worker) on_worker(true);
     const Result<bool> over = co_await run_on(worker, shake);
+    if (on_worker) on_worker(false);
     received.erase(0, received.size() - in.size());
     const Status sent = co_await stream.write_all(reply);
     if (!over) co_return fail(over.error());

@@ -1,6 +1,8 @@
 // The stages of a connection: nothing known, plain or shaking hands, secure.
 #include "net/transport/tls_stream.h"
 
+#include <algorithm>
+
 #include "core/base/limits.h"
 #include "net/transport/peer_deadline.h"
 #include "net/transport/tls_handshake.h"
@@ -91,7 +93,16 @@ Task<Status> TlsStream::begin() {
 
 Task<Status> TlsStream::shake_hands() {
   CO_TRY(std::unique_ptr<TlsChannel> channel, TlsChannel::make(server_.context(), ""));
-  CO_TRY_STATUS(co_await shake_hands_over(*inner_, *channel, received_, server_.worker()));
+  // The wait for the worker does not count as a stall. Otherwise a slow node would close every handshake of a crowd half done.
+  Duration peers_time{};
+  const auto on_worker = [this, &peers_time](bool is_computing) {
+    const auto own = std::ranges::find(part_.shaking, static_cast<Stream*>(this), &TlsServer::Handshake::stream);
+    if (own == part_.shaking.end()) return;
+    const Instant now = server_.clock().now();
+    if (is_computing) peers_time = now - own->begun;
+    own->begun = is_computing ? now + seconds(kTlsHandshakeSecondsMax) : now - peers_time;
+  };
+  CO_TRY_STATUS(co_await shake_hands_over(*inner_, *channel, received_, server_.worker(), on_worker));
   channel->lend(&part_.buffers);
   secure_.emplace(std::move(channel), std::exchange(received_, {}));
   co_return Status{};

@@ -21,6 +21,7 @@ class TlsStream final : public Stream {
   void end_read() override;
   void stop() override;
   const std::string& peer() const override { return inner_->peer(); }
+  uint64_t wire_bytes() const override { return inner_->wire_bytes(); }
   const TlsFacts* tls() const override { return secure_ ? &secure_->facts() : nullptr; }
 
  private:
