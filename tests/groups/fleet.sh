@@ -11,4 +11,6 @@ fi
 run_counted tests/compat/gateway/rolling.sh --hub
 firmware/build.sh x86-64
 run_counted tests/compat/gateway/on_image.sh x86-64 fleet
+RINGLET_CROWD=${RINGLET_CROWD:-1000} run_counted tests/compat/site_access/run.sh crowd
+run_counted tests/compat/site_access/networks.sh
 report

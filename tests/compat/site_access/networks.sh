@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# RINGLET_REAL_SITES (50) sites in network namespaces send to their hub every RINGLET_SEND_SECONDS (600). It needs root.
+# RINGLET_REAL_SITES (50) sites in network namespaces send to their hub every RINGLET_SEND_SECONDS (120). It needs root.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 

@@ -18,7 +18,7 @@ from hub_kit import Server, running, start_hub
 from suite import Folder, Skip, run_all, test
 
 SITES = int(os.environ.get("RINGLET_REAL_SITES", "50"))
-SEND_SECONDS = int(os.environ.get("RINGLET_SEND_SECONDS", "600"))
+SEND_SECONDS = int(os.environ.get("RINGLET_SEND_SECONDS", "120"))
 SENSORS, READINGS_PER_SEND, SENDS = 100, 60, 3
 SUBNETS = {"direct": "198.51.100", "nat": "192.0.2", "proxy": "203.0.113"}
 HUB, PROXY = SUBNETS["direct"] + ".1", SUBNETS["proxy"] + ".1"
@@ -88,7 +88,7 @@ class Site:
         if kind == "nat":
             self.network.run(f"ip route add default via {SUBNETS[kind]}.1")
         token = hub.invite(self.name)
-        proxy = ["--proxy", f"http://site:secret@{PROXY}:3128"] if kind == "proxy" else []
+        proxy = ["--proxy", f"http://site@{PROXY}:3128", "--proxy-password-file", hub.data.with_name("proxy-password")] if kind == "proxy" else []
         with self.network.entered():
             self.node = Server(hub.stack, hub.data.with_name(self.name), "--memory", "64M", "--shards", 1, *proxy)
             self.node.api("hub", action="join", token=token, every_seconds=SEND_SECONDS)
@@ -109,6 +109,9 @@ def make_routers(hub: Server, internet: Network) -> dict[str, Network]:
     proxy.add_switch(SUBNETS["proxy"])
     settings, log = hub.data.with_name("tinyproxy.conf"), hub.data.with_name("tinyproxy.log")
     settings.write_text(f"Listen {PROXY}\nPort 3128\nTimeout 600\nMaxClients 500\nBasicAuth site secret\nConnectPort {hub.port}\n")
+    password = hub.data.with_name("proxy-password")
+    password.touch(0o600)
+    password.write_text("secret")
     with proxy.entered():
         hub.stack.enter_context(running(log, "tinyproxy", "-d", "-c", settings))
     until("the proxy listens", lambda: "Accepting connections" in log.read_text())
