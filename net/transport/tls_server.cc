@@ -56,18 +56,25 @@ size_t whom_to_let_go(std::span<const std::string_view> hosts) {
   return static_cast<size_t>(oldest - hosts.begin());
 }
 
+// The worker's queue stays short. Behind a long one, a slow node would begin every handshake of a crowd and finish none in time.
 bool TlsServer::begin_handshake(Part& part, Stream& stream) {
   constexpr Duration kStalledAfter = seconds(3);
+  constexpr ptrdiff_t kOnWorkerMax = 4;
   const Instant now = clock_.now();
-  if (part.shaking.size() >= std::max<size_t>(kTlsHandshakesMax / parts_.size(), 1)) {
+  const auto is_on_worker = [now](const Handshake& one) { return one.begun > now; };  // see TlsStream::shake_hands()
+  const bool is_busy = std::ranges::count_if(part.shaking, is_on_worker) >= kOnWorkerMax;
+  const bool is_full = part.shaking.size() >= std::max<size_t>(kTlsHandshakesMax / parts_.size(), 1);
+  if (is_busy || is_full) {
     std::vector<std::string_view> hosts;
     for (const Handshake& other : part.shaking) hosts.push_back(host_of(*other.stream));
     const auto victim = part.shaking.begin() + static_cast<ptrdiff_t>(whom_to_let_go(hosts));
     const bool is_over_share =
         std::ranges::count(hosts, host_of(*victim->stream)) > std::ranges::count(hosts, host_of(stream)) + 1;
-    if (!is_over_share && now < victim->begun + kStalledAfter) return false;
-    victim->stream->stop();
-    part.shaking.erase(victim);
+    if (!is_over_share && (is_busy || now < victim->begun + kStalledAfter)) return false;
+    if (is_full) {
+      victim->stream->stop();
+      part.shaking.erase(victim);
+    }
   }
   part.shaking.push_back({&stream, now});
   return true;

@@ -93,7 +93,7 @@ Task<Status> TlsStream::begin() {
 
 Task<Status> TlsStream::shake_hands() {
   CO_TRY(std::unique_ptr<TlsChannel> channel, TlsChannel::make(server_.context(), ""));
-  // The wait for the worker does not count as a stall. Otherwise a slow node would close every handshake of a crowd half done.
+  // The wait for the worker does not count as a stall. Meanwhile `begun` lies in the future.
   Duration peers_time{};
   const auto on_worker = [this, &peers_time](bool is_computing) {
     const auto own = std::ranges::find(part_.shaking, static_cast<Stream*>(this), &TlsServer::Handshake::stream);
@@ -101,6 +101,7 @@ Task<Status> TlsStream::shake_hands() {
     const Instant now = server_.clock().now();
     if (is_computing) peers_time = now - own->begun;
     own->begun = is_computing ? now + seconds(kTlsHandshakeSecondsMax) : now - peers_time;
+    if (!is_computing && !part_.waiting.empty()) part_.waiting.back()->notify_all();
   };
   CO_TRY_STATUS(co_await shake_hands_over(*inner_, *channel, received_, server_.worker(), on_worker));
   channel->lend(&part_.buffers);
