@@ -75,7 +75,7 @@ target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_cr
                                                     LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
 ringlet_folder(net/peer LINKS core/peer net/transport)
 ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client LINKS core/os core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::mbedtls)
+ringlet_folder(net/client LINKS core/os core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::mbedtls)
 ringlet_folder(net/http LINKS net/transport thirdparty::llhttp)
 ringlet_folder(net/mqtt LINKS core/features/ingest net/transport)
 ringlet_folder(net/admin LINKS core/features net/client net/http)

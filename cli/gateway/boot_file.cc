@@ -48,8 +48,7 @@ Status check_settings(const std::string& text, const std::string& name) {
     if (!file.empty()) TRY_STATUS(read_settings_text(file));
   }
   if (!config.proxy_password_file.empty())
-    return fail(Errc::invalid,
-                "a gateway has no proxy-password-file: write proxy = \"http://USER:PASSWORD@HOST:PORT\"");
+    return fail(Errc::invalid, "a gateway has no proxy-password-file: write proxy = \"USER:PASSWORD@HOST:PORT\"");
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
   return check_role(config);

@@ -90,8 +90,7 @@ Result<client::Proxy> proxy_of(const ServeConfig& config) {
   TRY(client::Proxy proxy, client::parse_proxy(config.proxy, config.proxy_bypass));
   if (config.proxy_password_file.empty()) return proxy;
   if (proxy.user.empty() || !proxy.password.empty())
-    return fail(Errc::config,
-                "--proxy-password-file needs a --proxy with a user and no password: http://USER@HOST:PORT");
+    return fail(Errc::config, "--proxy-password-file needs a --proxy with a user and no password: USER@HOST:PORT");
   TRY(proxy.password, read_password_file(config.proxy_password_file));
   return proxy;
 }

@@ -59,7 +59,7 @@ constexpr Setting kSettings[] = {
      "listen on a non-loopback address without requiring TLS and passwords; without --http-listen, the monitoring "
      "routes of the HTTP port are then served on that address too"},
     {kReached, "proxy", &C::proxy, "URL",
-     "HTTP proxy for uplinks, backups, data sets and alerts, as http://USER@HOST:PORT; the user is optional, and the "
+     "HTTP proxy for uplinks, backups, data sets and alerts, as USER@HOST:PORT; the user is optional, and the "
      "configuration file also accepts USER:PASSWORD"},
     {kReached, "proxy-password-file", &C::proxy_password_file, "FILE", "file with the password of the proxy's user"},
     {kReached, "proxy-bypass", &C::proxy_bypass, "HOSTS",

@@ -1,7 +1,6 @@
 // The TLS context is made for each request, because the system's CAs take most of a MiB once parsed.
 #include "net/client/alert_sender.h"
 
-#include "core/data/time_text.h"
 #include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
 #include "net/client/http_client.h"
@@ -47,12 +46,8 @@ class AlertSender final : public alerts::Sender {
     const auto until = std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos);
     HttpClient client(
         {message.to.ca_pem, "--ca", {.cancelled = &stopped_, .deadline = until}, proxy_, check_destination_address});
-    const auto response = client.send(request);
-    if (response) return static_cast<unsigned>((*response)->head().status);
-    if (!response.error().detail.contains("not valid yet")) return fail(response.error());
-    return fail(Errc::unavailable, "this node's clock says " + timestamp_text(clock_.wall().raw / 1000) +
-                                       ", so the certificate of " + request.url.authority() +
-                                       " is not valid yet: set the clock, or give this machine a time server");
+    TRY(const auto response, client.send(request));
+    return static_cast<unsigned>(response->head().status);
   }
 
   const Clock& clock_;

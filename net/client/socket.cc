@@ -16,6 +16,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/error_payload.h"
 #include "core/os/resolver.h"
 #include "net/client/from_loopback.h"
 #include "net/client/interrupt.h"
@@ -167,7 +168,8 @@ Status ClientSocket::secure(const std::string& host, const std::shared_ptr<const
                             const char* advice, const SocketWaits* waits) {
   TRY(auto channel, TlsChannel::make(context, host));
   const auto no_tls = [&](const Error& why) {
-    return fail(Errc::io, "TLS handshake failed with " + peer_ + ": " + why.detail + " (" + advice + ")");
+    const std::string text = "TLS handshake failed with " + peer_ + ": " + why.detail;
+    return fail(Errc::io, why.payload.get<Advice>() != nullptr ? text : text + " (" + advice + ")");
   };
   Bytes received;
   while (true) {

@@ -12,6 +12,9 @@
 #include <cstring>
 #include <utility>
 
+#include <cstdio>
+#include <ctime>
+#include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "net/transport/tls_library.h"
 
@@ -168,8 +171,17 @@ int TlsChannel::send(void* self, const unsigned char* in, size_t bytes) {
 std::unexpected<Error> TlsChannel::broken(int error) {
   if (error == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return fail(alert_error(ssl_->in_msg[1]));
   if (error != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return fail(Errc::io, tls_words(error));
-  return fail(Errc::unauthorized,
-              "the peer's certificate was rejected: " + distrust_words(mbedtls_ssl_get_verify_result(ssl_.get())));
+  const uint32_t flags = mbedtls_ssl_get_verify_result(ssl_.get());
+  const std::string problem = "the peer's certificate was rejected: " + distrust_words(flags);
+  if ((flags & (MBEDTLS_X509_BADCERT_FUTURE | MBEDTLS_X509_BADCERT_EXPIRED)) != MBEDTLS_X509_BADCERT_FUTURE)
+    return fail(Errc::unauthorized, problem);
+  const std::time_t now = std::time(nullptr);  // the clock that the library reads
+  std::tm date{};
+  gmtime_r(&now, &date);
+  char advice[100];
+  std::snprintf(advice, sizeof advice, ": it says %d-%02d-%02d; set it, or use a time server", date.tm_year + 1900,
+                date.tm_mon + 1, date.tm_mday);
+  return fail(with_advice(Errc::unauthorized, problem, advice));
 }
 
 Result<bool> TlsChannel::shake_hands(BytesView& in, Bytes& reply) {

@@ -237,7 +237,8 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
     outcome.error = "the backup " + head.name + " was written, but it is incomplete: " + outcome.error;
   if (job.target.key.empty() && (manifest.access || !stored_secrets(kinds_, manifest.entries).empty()))
     outcome.notes.emplace_back(
-        "the backup is not encrypted and contains password hashes or uplink credentials; --key-file encrypts it");
+        "the backup is not encrypted and contains password hashes or credentials of uplinks or alerts; --key-file "
+        "encrypts it");
   co_return co_await prune(job, outcome);
 }
 

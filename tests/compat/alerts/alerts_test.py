@@ -181,7 +181,7 @@ def certificates() -> None:
             done(alert(node, f"destination add ops --replace --url {hook.url} --ca {ca}"))
             done(alert(node, "test ops"))
             done(alert(node, f"destination add early --url {early.url} --ca {future_ca}"))
-            refused(alert(node, "test early"), "this node's clock says 20", "set the clock")
+            refused(alert(node, "test early"), "clock is behind: it says 20", "time server")
             assert len(hook.requests) == 1 and not early.requests
 
 
@@ -211,9 +211,9 @@ def proxy() -> None:
                 return int((folder / "proxy.log").read_text().count(f"CONNECT {target.rpartition('/')[2]} "))
 
             hub, node = ring.members[0], ring.member()
-            outcome = ringlet("serve", "--data", node.data, "--proxy", f"http://plant:{SECRET}@{address}")
+            outcome = ringlet("serve", "--data", node.data, "--proxy", f"plant:{SECRET}@{address}")
             assert outcome.code == 2 and "--proxy-password-file" in outcome.err and SECRET not in outcome.err, outcome
-            (folder / "node.toml").write_text(f'proxy = "http://plant:{SECRET}@{address}"\nproxy-bypass = "localhost"\n')
+            (folder / "node.toml").write_text(f'proxy = "plant:{SECRET}@{address}"\nproxy-bypass = "localhost"\n')
             node.start("--config", folder / "node.toml")
             for words in (f"ops --url {hook.url} --ca {ca}", f"closed --url {closed.url}", f"near --url http://localhost:{port_of(closed.url)}"):
                 done(alert(node, f"destination add {words}"))
