@@ -16,7 +16,17 @@ using Json = nlohmann::ordered_json;
 constexpr const char* kRecoveryKeyFile = "firmware/recovery-key";
 
 Result<std::string> firmware_text(Disk& disk) {
-  TRY(const Json status, read_firmware_status(disk));
+  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
+  if (!is_gateway) return dump(nullptr);
+  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));  // first: root sets `doing` before it removes the order
+  TRY(const std::string text, read_firmware_file(disk, kFirmwareStatus));
+  auto status = Json::parse(text, nullptr, false);
+  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
+  if (is_ordered) status["doing"] = "about to start";
+  status["encryption"] = read_firmware_file(disk, "firmware/encryption").value_or("");
+  status["usb"] = read_firmware_file(disk, "firmware/usb").value_or("");
+  status["port_state"] = read_firmware_file(disk, "firmware/port").value_or("");
+  status["uplink_state"] = read_firmware_file(disk, "firmware/uplink").value_or("");
   return dump(status);
 }
 

@@ -66,6 +66,13 @@ class Signer {
 
 UpdateOffer offer_in(BytesView file) { return offer_of(file.substr(0, kUpdateHeadBytes)); }
 
+Task<void> form_ring(SimCluster& cluster) {
+  for (size_t machine = 0; machine < cluster.size(); ++machine) cluster.node(machine).set_log_segment_bytes(512 << 10);
+  co_await cluster.found({});
+  for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
+  if (cluster.size() > 1) co_await settle(cluster, cluster.size());
+}
+
 class NoHost final : public HostProbe {
   HostReading read_now() override { return {}; }
   std::optional<uint64_t> process_rss_bytes_now() override { return {}; }
@@ -133,7 +140,7 @@ struct Gateways {
   }
 
   Task<void> start(bool is_allowed = true) {
-    co_await cluster.start({});
+    co_await form_ring(cluster);
     for (size_t machine = 0; machine < slots.size(); ++machine) co_await boot(machine);
     if (is_allowed) require_ok(co_await allow(true));
   }
@@ -199,7 +206,7 @@ struct HubScene {
 
   Task<void> start() const {
     cluster.node(0).options().admin_password = "correct horse battery";
-    co_await cluster.start({});
+    co_await form_ring(cluster);
     const JobCommand enrol = [](Node& node) {
       return propose_with_retry(node.catalog(), [](const Schema& schema) {
         CatalogCommand command{schema.version, {}};

@@ -1,7 +1,9 @@
 // An order is renamed into place, so root never reads half of one.
 #include "core/features/fleet/updates/firmware_files.h"
 
-#include "core/base/json.h"
+#include <charconv>
+
+#include "core/data/json.h"
 #include "core/features/fleet/updates/update_file.h"
 
 namespace ringlet {
@@ -41,19 +43,25 @@ Result<std::string> read_firmware_file(Disk& disk, const char* path) {
   return text;
 }
 
-Result<nlohmann::ordered_json> read_firmware_status(Disk& disk) {
+// Root sets `doing` before it removes an order, so the order is looked for first.
+Result<RunningFirmware> read_running_firmware(Disk& disk) {
   TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
-  if (!is_gateway) return nlohmann::ordered_json();
-  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));  // first: root sets `doing` before it removes the order
-  TRY(const std::string text, read_firmware_file(disk, kFirmwareStatus));
-  auto status = nlohmann::ordered_json::parse(text, nullptr, false);
-  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
-  if (is_ordered) status["doing"] = "about to start";
-  status["encryption"] = read_firmware_file(disk, "firmware/encryption").value_or("");
-  status["usb"] = read_firmware_file(disk, "firmware/usb").value_or("");
-  status["port_state"] = read_firmware_file(disk, "firmware/port").value_or("");
-  status["uplink_state"] = read_firmware_file(disk, "firmware/uplink").value_or("");
-  return status;
+  if (!is_gateway) return RunningFirmware{};
+  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
+  TRY(const std::string file, read_firmware_file(disk, kFirmwareStatus));
+  const JsonValue status = parse_json(file).value_or(JsonValue{});
+  if (status.kind != JsonValue::Kind::object) return fail(Errc::busy, "the gateway is still starting; retry shortly");
+  std::map<std::string, std::string> text;
+  for (size_t i = 0; i < status.names.size(); ++i) text[status.names[i]] = status.items[i].text;
+  RunningFirmware firmware{.board = text["board"],
+                           .is_kept = text["kept"] == "true",
+                           .has_spare = text["spare"] != "none",
+                           .has_fallen_back = text["spare"] == "failed",
+                           .doing = is_ordered ? "about to start" : text["doing"],
+                           .trouble = text["trouble"]};
+  const std::string& built = text["built_s"];
+  std::from_chars(built.data(), built.data() + built.size(), firmware.built_s);
+  return firmware;
 }
 
 Status write_firmware_order(Disk& disk, const std::string& order) {

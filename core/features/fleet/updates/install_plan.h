@@ -9,7 +9,7 @@
 // Encodings, version 1: as the field functions list them (core/base/fields.h).
 #pragma once
 
-#include "core/env/disk.h"
+#include "core/features/fleet/updates/firmware_files.h"
 #include "core/features/fleet/updates/update_file.h"
 #include "core/replication/rules/restart_plan.h"
 
@@ -20,14 +20,6 @@ inline constexpr uint8_t kInstallAttemptsMax = 3;
 
 const char* name_of(UpdateState state);
 inline bool has_ended(UpdateState state) { return state >= UpdateState::done; }
-
-// The parts of firmware/status that matter here.
-struct RunningFirmware {
-  std::string board;  // empty: the machine is no gateway
-  uint64_t built_s = 0;
-  bool is_kept = true, has_fallen_back = false;
-  std::string doing, trouble;
-};
 
 // Each gateway stores this in metadata.db.
 struct InstallRecord {

@@ -1,7 +1,6 @@
 // A request to this node itself is encoded too, so that a lone gateway and a ring take the same path.
 #include "core/features/fleet/updates/installer.h"
 
-#include "core/base/json.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/env/run_on.h"
 #include "core/features/fleet/updates/firmware_files.h"
@@ -14,19 +13,6 @@ namespace {
 
 constexpr const char *kUpdatesAllowedEntry = "updates/allowed", *kInstallSetting = "update-install";
 constexpr Duration kInstallerTimeout = seconds(10);
-
-Status read_running_firmware(Disk& disk, RunningFirmware& firmware) {
-  TRY(auto status, read_firmware_status(disk));
-  if (status.is_null()) return {};
-  const auto text = [&status](const char* name) {
-    return status[name].is_string() ? status[name].get<std::string>() : "";
-  };
-  if (!status["built_s"].is_number_unsigned()) return fail(Errc::corrupt, "the firmware's status has no build time");
-  firmware = {text("board"),          status["built_s"].get<uint64_t>(),
-              status["kept"] == true, text("spare") == "failed",
-              text("doing"),          text("trouble")};
-  return {};
-}
 
 Bytes in_update_envelope(BytesView body) {
   Bytes bytes = begin_envelope(PeerTag::updates).append(body);
@@ -84,7 +70,7 @@ Task<Result<InstallResponse>> UpdateInstaller::carry_out(NodeId from, InstallReq
   RunningFirmware firmware;
   Result<UpdateManifest> update;
   const auto use_files = [&]() -> Status {
-    TRY_STATUS(read_running_firmware(env.disk, firmware));
+    TRY(firmware, read_running_firmware(env.disk));
     if (request.action != write) {
       update = read_update_head(head_of(request.offer), trusted_key_);
       return {};
