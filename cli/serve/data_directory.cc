@@ -42,7 +42,8 @@ Result<std::string> look_at_others(const std::string& path) {
   DIR* const directory = holds_node(path) ? nullptr : opendir(path.c_str());
   while (const dirent* entry = directory != nullptr ? readdir(directory) : nullptr) {
     const std::string_view name = entry->d_name;
-    if (name == "." || name == ".." || name == "lost+found" || name == "LOCK" || name == "firmware" || name == "FORMAT")
+    if (name == "." || name == ".." || name == "lost+found" || name == "LOCK" || name == "firmware" ||
+        name == "FORMAT" || name == "hub.txt")
       continue;
     if (++others <= 3) names += (names.empty() ? "" : ", ") + std::string(name);
   }
