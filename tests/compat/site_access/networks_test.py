@@ -22,6 +22,7 @@ SEND_SECONDS = int(os.environ.get("RINGLET_SEND_SECONDS", "120"))
 SENSORS, READINGS_PER_SEND, SENDS = 100, 60, 3
 SUBNETS = {"direct": "198.51.100", "nat": "192.0.2", "proxy": "203.0.113"}
 HUB, PROXY = SUBNETS["direct"] + ".1", SUBNETS["proxy"] + ".1"
+PROXY_USER = "site"
 NO_NAMESPACES = "this machine does not allow a network namespace with iptables"
 OWN_NAMESPACE = "/proc/thread-self/ns/net"
 ETHERNET_HEADER_BYTES = 14
@@ -88,7 +89,7 @@ class Site:
         if kind == "nat":
             self.network.run(f"ip route add default via {SUBNETS[kind]}.1")
         token = hub.invite(self.name)
-        proxy = ["--proxy", f"http://site@{PROXY}:3128", "--proxy-password-file", hub.data.with_name("proxy-password")] if kind == "proxy" else []
+        proxy = ["--proxy", f"http://{PROXY_USER}@{PROXY}:3128", "--proxy-password-file", hub.data.with_name("proxy-password")] if kind == "proxy" else []
         with self.network.entered():
             self.node = Server(hub.stack, hub.data.with_name(self.name), "--memory", "64M", "--shards", 1, *proxy)
             self.node.api("hub", action="join", token=token, every_seconds=SEND_SECONDS)
@@ -108,7 +109,7 @@ def make_routers(hub: Server, internet: Network) -> dict[str, Network]:
     nat.run("echo 1 >/proc/sys/net/ipv4/ip_forward", "iptables -w -t nat -A POSTROUTING -o wan -j MASQUERADE")
     proxy.add_switch(SUBNETS["proxy"])
     settings, log = hub.data.with_name("tinyproxy.conf"), hub.data.with_name("tinyproxy.log")
-    settings.write_text(f"Listen {PROXY}\nPort 3128\nTimeout 600\nMaxClients 500\nBasicAuth site secret\nConnectPort {hub.port}\n")
+    settings.write_text(f"Listen {PROXY}\nPort 3128\nTimeout 600\nMaxClients 500\nBasicAuth {PROXY_USER} secret\nConnectPort {hub.port}\n")
     password = hub.data.with_name("proxy-password")
     password.touch(0o600)
     password.write_text("secret")

@@ -177,9 +177,12 @@ def reconnect_all(hub: Server, logins: list[tuple[str, str]], revoked: tuple[str
     selector, waiting, timeouts, end = selectors.DefaultSelector(), len(logins), 0, time.monotonic() + 120
     for attempt in [Attempt(tls, login) for login in [*logins, revoked]]:
         attempt.dial(hub, selector)
+    again: list[tuple[str, str]] = []
     while waiting:
         assert time.monotonic() < end, f"{waiting} sites are still outside, after {timeouts} timeouts"
-        for key, _ in selector.select(1):
+        if again:  # one at a time, or this process would stall the handshakes that have begun
+            Attempt(tls, again.pop(0)).dial(hub, selector)
+        for key, _ in selector.select(0 if again else 1):
             attempt = key.data
             try:
                 if not (response := attempt.advance()):
@@ -194,7 +197,7 @@ def reconnect_all(hub: Server, logins: list[tuple[str, str]], revoked: tuple[str
                 waiting -= 1
             else:
                 attempt.socket.close()
-                Attempt(tls, attempt.login).dial(hub, selector)
+                again.append(attempt.login)
     return timeouts
 
 
