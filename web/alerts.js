@@ -260,7 +260,7 @@ export async function readLimits(layout, chosen) {
     known = chosen.map(({ key }) => key);
   for (const [i, series] of needsRows ? chosen.entries() : []) {
     const { where, slices } = slicesOf(layout, series, always);
-    for (const values of slices) if (known[i] === series.key) [known[i] = series.key] = await rowsOf(`SELECT ${names.map(quoted)} FROM ${tableOf(layout)} WHERE ${where} LIMIT 1`, values, 1);
+    for (const values of slices) if (known[i] === series.key) [known[i] = series.key] = await rowsOf(`SELECT ${[...names, layout.time.name].map(quoted)} FROM ${tableOf(layout)} WHERE ${where} LIMIT 1`, values, 1);
   }
   return rules.map((rule) => ({ ...rule, applies: known.some((values) => Object.entries(rule.tags ?? {}).every(([name, value]) => values[names.indexOf(name)] === value)) }));
 }
