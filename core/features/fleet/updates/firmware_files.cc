@@ -2,6 +2,8 @@
 #include "core/features/fleet/updates/firmware_files.h"
 
 #include <charconv>
+#include <map>
+#include <tuple>
 
 #include "core/data/json.h"
 #include "core/features/fleet/updates/update_file.h"
@@ -27,7 +29,7 @@ Status write_update_piece(Disk& disk, uint64_t at, BytesView piece) {
                                 std::to_string(size) + " bytes");
   if (at < size) TRY_STATUS(file->truncate_now(at));
   if (const Status written = file->write_now(at, piece); !written) {
-    (void)disk.remove(kFirmwareUpdate);  // orders and the status need the same space
+    std::ignore = disk.remove(kFirmwareUpdate);  // orders and the status need the same space
     if (written.error().code != Errc::no_space) return fail(written.error());
     return fail(Errc::no_space,
                 "the file does not fit into the gateway's memory; check that it is this board's update");
