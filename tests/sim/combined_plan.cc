@@ -115,6 +115,8 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "write ttl", {kUnset, kUnset, "20", "600"}},
       {kScene, "pause ms", {"0", "2"}},
 
+      {kScene, "alerts", {kUnset, kUnset, kUnset, "yes", "with outages"}},
+
       {kScene, "rollup", {kUnset, "from the start", "from the start", "later"}},
       {kScene, "rollup seconds", {"10", "60", "300"}, "rollup"},
       {kScene, "rollup columns", {"all", "all", "named"}, "rollup"},

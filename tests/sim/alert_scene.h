@@ -1,0 +1,122 @@
+// A simulated receiver of alerts, and a model of a rule with a limit. The model shares no code with the product.
+#pragma once
+
+#include "core/data/json.h"
+#include "core/data/time_text.h"
+#include "core/features/alerts/alerts.h"
+#include "tests/sim/sim_cluster.h"
+
+namespace ringlet::sim {
+
+struct ReceivedChange {
+  std::string rule, series, state;
+  int64_t time_ms = 0;
+  auto operator<=>(const ReceivedChange&) const = default;
+};
+
+// Takes JSON at the destination "ops". The destination "dead" never responds, and all others only count their requests.
+class AlertReceiver {
+ public:
+  enum class Link : uint8_t { works, down, loses_responses };
+
+  void connect(SimCluster& cluster) {
+    for (size_t m = 0; m < cluster.size(); ++m)
+      cluster.node(m).enable_services().alert_sender = std::make_shared<Port>(*this, cluster.world(m));
+  }
+
+  Link link = Link::works;
+  std::vector<ReceivedChange> changes;  // each key once
+  std::map<std::string, size_t> requests;
+  size_t duplicates = 0, dropped = 0;
+  std::string last_text;
+
+ private:
+  class Port final : public alerts::Sender {
+   public:
+    Port(AlertReceiver& receiver, SimWorld& world) : receiver_(receiver), world_(world) {}
+    Task<Result<unsigned>> send(alerts::Request request, Instant deadline) override {
+      const bool hangs = request.to.name == "dead";
+      if (co_await stopped_.wait_until(hangs ? deadline : world_.clock.now() + millis(20)) || hangs ||
+          world_.disk.crashed() || receiver_.link == Link::down)
+        co_return fail(Errc::unavailable, "no route");
+      receiver_.take(request);
+      co_return receiver_.link == Link::works ? 200u : 504u;
+    }
+    void stop() override { stopped_.notify_all(); }
+
+   private:
+    AlertReceiver& receiver_;
+    SimWorld& world_;
+    Event stopped_;
+  };
+
+  static const JsonValue& member(const JsonValue& object, const char* name) {
+    return object.items.at(static_cast<size_t>(std::ranges::find(object.names, name) - object.names.begin()));
+  }
+
+  void take(const alerts::Request& request) {
+    ++requests[request.to.name];
+    if (request.to.name != "ops") return;
+    const auto body = parse_json(request.body);
+    MUST(body);
+    last_text = member(*body, "text").text;
+    dropped += std::stoul(member(*body, "dropped").text);
+    for (const JsonValue& change : member(*body, "changes").items)
+      if (keys_.insert(member(change, "key").text).second)
+        changes.push_back({member(change, "rule").text, member(change, "series").text, member(change, "state").text,
+                           parse_timestamp_ms(member(change, "time").text).value_or(0)});
+      else
+        ++duplicates;
+  }
+
+  std::set<std::string> keys_;
+};
+
+// The rule "hot": above 90, clear at 80. Rows are added in the order of their times.
+class LimitModel {
+ public:
+  static alerts::Rule rule(std::string keyspace) {
+    return {.name = "hot",
+            .to = {"ops"},
+            .keyspace = std::move(keyspace),
+            .table = "t",
+            .column = "v",
+            .limit = 90,
+            .clear = 80,
+            .every_ms = 2000};
+  }
+
+  void add_row(const std::string& sensor, int64_t time_ms, double value) {
+    if (value > 80 && value <= 90) return;
+    const ReceivedChange change{"hot", "s=" + sensor, value > 90 ? "firing" : "resolved", time_ms};
+    causes_.insert(change);
+    if (std::exchange(is_firing_[sensor], value > 90) != (value > 90)) expected_.push_back(change);
+  }
+
+  // Each returns an example, or "". With `is_exact`, a row is a cause only if the state was different before it.
+  std::string without_cause(const AlertReceiver& receiver, bool is_exact) const {
+    for (const ReceivedChange& change : receiver.changes)
+      if (change.rule == "hot" && change.series != alerts::kFailureSeries &&
+          (is_exact ? std::ranges::count(expected_, change) != std::ranges::count(receiver.changes, change)
+                    : !causes_.contains(change)))
+        return text_of(change);
+    return {};
+  }
+  std::string unaccounted(const AlertReceiver& receiver) const {
+    size_t missing = 0;
+    for (const ReceivedChange& change : expected_)
+      if (std::ranges::count(receiver.changes, change) == 0 && ++missing > receiver.dropped) return text_of(change);
+    return {};
+  }
+
+ private:
+  static std::string text_of(const ReceivedChange& change) {
+    return change.series + ' ' + change.state + " at " + timestamp_text(change.time_ms);
+  }
+
+  std::map<std::string, bool> is_firing_;
+  std::set<ReceivedChange> causes_;
+  std::vector<ReceivedChange> expected_;
+};
+
+}  // namespace ringlet::sim

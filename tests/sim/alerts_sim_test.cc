@@ -1,0 +1,378 @@
+// Alerts on whole nodes, through power cuts, partitions, wrong clocks and a full disk.
+#include <doctest/doctest.h>
+
+#include "tests/sim/alert_scene.h"
+#include "tests/sim/ring_scene.h"
+
+namespace ringlet::sim {
+namespace {
+
+using alerts::Alerts;
+using alerts::Rule;
+using alerts::RuleKind;
+using Link = AlertReceiver::Link;
+
+Rule hot_rule() { return LimitModel::rule("k"); }
+Rule quiet_rule() {
+  return {.name = "quiet",
+          .kind = RuleKind::silent,
+          .to = {"ops"},
+          .keyspace = "k",
+          .table = "t",
+          .for_ms = 10'000,
+          .every_ms = 2000};
+}
+Rule health_rule() { return {.name = "health", .kind = RuleKind::health, .to = {"ops"}, .every_ms = 2000}; }
+
+struct AlertPlant {
+  SimCluster& cluster;
+  AlertReceiver receiver{};
+  size_t via = 0, read = 0;
+
+  Task<void> begin() {
+    receiver.connect(cluster);
+    co_await cluster.found({});
+    for (size_t m = 1; m < cluster.size(); ++m) co_await cluster.join(m);
+    if (cluster.size() > 1) co_await settle(cluster, cluster.size());
+    co_await cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
+                 std::to_string(cluster.size()) + "}");
+    co_await cql(
+        "CREATE TABLE k.t (s text, day int, at timestamp, v float, room text STATIC, PRIMARY KEY ((s, day), at)) "
+        "WITH CLUSTERING ORDER BY (at DESC)");
+    co_await add_destination("ops");
+  }
+  Task<void> ask(std::function<Task<Status>(Alerts&)> work) {
+    require_ok(co_await cluster.ask(via, [&](Node& node) { return work(node.service<Alerts>()); }));
+  }
+  Task<void> add_destination(std::string name, alerts::Format format = alerts::Format::json) {
+    const alerts::Destination to{
+        .name = std::move(name), .url = "http://receiver.test", .format = format, .every_ms = 2000};
+    co_await ask([&](Alerts& service) { return service.add_destination(to, false); });
+  }
+  Task<void> add(Rule rule) {
+    co_await ask([&](Alerts& service) { return service.add_rule(rule, true); });
+    co_await wait(1);
+  }
+  Task<void> cql(std::string text) {
+    const auto done = co_await cluster.query(via, std::move(text), Consistency::one);
+    require_ok(done ? Status{} : fail(done.error()));
+  }
+  int64_t now() const { return cluster.world(via).clock.wall().raw / 1000; }
+  static std::string insert(const std::string& sensor, int value, int64_t at, int day = 0) {
+    return "INSERT INTO k.t (s, day, at, v) VALUES ('" + sensor + "', " + std::to_string(day) + ", " +
+           std::to_string(at) + ", " + std::to_string(value) + ")";
+  }
+  Task<void> write(const std::string& sensor, int value, int64_t ahead_ms = 0, int day = 0) {
+    return cql(insert(sensor, value, now() + ahead_ms, day));
+  }
+  Task<void> wait(int64_t time) const {
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(time));
+  }
+  Task<void> cut_power(size_t machine) {
+    co_await cluster.crash(machine);
+    co_await cluster.wake(machine, 1);
+  }
+  // Waits, and returns the changes since the last call.
+  Task<std::string> news(int64_t time = 3) {
+    co_await wait(time);
+    std::string text;
+    for (; read < receiver.changes.size(); ++read)
+      text +=
+          receiver.changes[read].rule + ' ' + receiver.changes[read].series + ' ' + receiver.changes[read].state + ';';
+    co_return text;
+  }
+  Task<void> expect(std::string changes, int64_t time = 3, int line = __builtin_LINE()) {
+    const std::string received = co_await news(time);
+    CHECK_MESSAGE(received == changes, "line " << line);
+  }
+  Task<size_t> history_size() {
+    size_t size = 0;
+    co_await ask([&](Alerts& service) -> Task<Status> {
+      CO_TRY(const auto changes, co_await service.history("", 1000));
+      size = changes.size();
+      co_return Status{};
+    });
+    co_return size;
+  }
+  size_t evaluator() {
+    const std::string address = cluster.node(via).node().service<Alerts>().local_overview().evaluator;
+    MUST(!address.empty());
+    return static_cast<size_t>(address.back() - '0');
+  }
+  void isolate(size_t machine) {
+    for (size_t m = 0; m < cluster.size(); ++m) {
+      cluster.network.cut(cluster.world(m).net, cluster.world(machine).net);
+      cluster.network.cut(cluster.world(machine).net, cluster.world(m).net);
+    }
+  }
+};
+
+void run_plant(uint32_t machines, size_t seed_count, Task<void> (*story)(AlertPlant&)) {
+  for (const uint64_t seed : seeds(seed_count))
+    run_cluster(seed, {.machines = machines, .shards = 1 + seed % 2, .factor = machines},
+                [&](SimCluster& cluster) -> Task<void> {
+                  AlertPlant plant{cluster};
+                  co_await plant.begin();
+                  co_await story(plant);
+                  co_await cluster.stop();
+                });
+}
+
+Task<void> rows_that_count(AlertPlant& p) {
+  co_await p.write("old", 99, -9000);
+  co_await p.write("old", 20, -8000);
+  co_await p.write("warm", 99, -8000);
+  co_await p.add(hot_rule());
+  co_await p.expect("hot s=warm firing;");
+  co_await p.write("import", 99, -7'200'000);
+  co_await p.write("a", 99, 86'400'000);
+  co_await p.write("warm", 85);
+  co_await p.expect("");
+  for (int day = 0; day < 4; ++day) co_await p.write("a", day == 2 ? 99 : 20, 100 * day - 500, day);
+  co_await p.expect("hot s=a firing;hot s=a resolved;");
+  CHECK_EQ(p.receiver.requests["ops"], 2);
+  p.cluster.world(0).disk.plan({.kind = FaultKind::stall, .op = DiskOp::write, .path_contains = "metadata"});
+  co_await p.write("a", 21);
+  co_await p.expect("", 10);
+  CHECK_EQ(p.cluster.world(0).disk.faults_fired(), 0);  // nothing was stored
+  co_await p.cut_power(0);
+  co_await p.expect("");
+  CHECK_EQ(p.receiver.duplicates, 0);
+  const size_t recorded = co_await p.history_size();
+  CHECK_EQ(recorded, 3);
+}
+
+Task<void> tags_and_schema(AlertPlant& p) {
+  Rule rule = hot_rule();
+  rule.tags["room"] = "cellar";
+  rule.to = {"dead", "ops"};
+  co_await p.add_destination("dead");
+  co_await p.add(rule);
+  co_await p.cql("INSERT INTO k.t (s, day, room) VALUES ('b', 0, 'cellar')");
+  co_await p.write("a", 99);
+  co_await p.write("b", 99);
+  co_await p.expect("hot s=b firing;");
+  co_await p.cql("ALTER TABLE k.t DROP v");
+  co_await p.expect("hot (evaluation) firing;");
+  co_await p.cql("ALTER TABLE k.t ADD v float");
+  co_await p.expect("hot (evaluation) resolved;");
+  co_await p.cql("DROP TABLE k.t");
+  co_await p.expect("hot (evaluation) firing;");
+  co_await p.add(health_rule());
+  co_await p.expect("health finding=alerts_failing,node=node 0,severity=warn firing;", 40);
+}
+
+Task<void> lasting_silence(AlertPlant& p) {
+  co_await p.add(quiet_rule());
+  co_await p.cql(AlertPlant::insert("a", 1, p.now()) + " USING TTL 4");
+  co_await p.expect("", 6);
+  co_await p.cut_power(0);
+  co_await p.expect("", 8);
+  co_await p.expect("quiet s=a firing;", 6);
+  co_await p.cut_power(0);
+  co_await p.expect("", 14);
+  co_await p.write("a", 1, 0, 1);
+  co_await p.expect("quiet s=a resolved;quiet s=a firing;", 16);
+  co_await p.ask([](Alerts& service) -> Task<Status> {
+    CO_TRY_STATUS(co_await service.dismiss("quiet", "s=a"));
+    co_return Status{};
+  });
+  co_await p.cut_power(0);
+  co_await p.expect("quiet s=a dismissed;", 16);
+  co_await p.write("a", 1);
+  co_await p.expect("quiet s=a firing;", 16);
+}
+
+Task<void> clock_jumps(AlertPlant& p) {
+  co_await p.add(hot_rule());
+  co_await p.add(quiet_rule());
+  for (const int64_t jump : {0, 400 * 86400, -400 * 86400, -600, 600}) {
+    p.cluster.world(0).clock.jump_wall(seconds(jump));
+    co_await p.write("a", 99);
+    co_await p.expect("hot s=a firing;");
+    co_await p.write("a", 20);
+    co_await p.expect("hot s=a resolved;", 6);
+  }
+}
+
+Task<void> disk_fills(AlertPlant& p) {
+  SimDisk& disk = p.cluster.world(0).disk;
+  co_await p.add_destination("beat", alerts::Format::heartbeat);
+  co_await p.add(quiet_rule());
+  co_await p.write("a", 1);
+  co_await p.expect("");
+  disk.plan({.kind = FaultKind::no_space, .for_good = true});
+  co_await p.expect("quiet s=a firing;", 25);
+  CHECK_GT(std::exchange(p.receiver.requests["beat"], 0), 0);
+  co_await p.wait(6);
+  CHECK_EQ(p.receiver.requests["beat"], 0);
+  disk.clear_faults();
+  co_await p.wait(40);
+  CHECK_GT(p.receiver.requests["beat"], 0);
+  co_await p.cut_power(0);
+  co_await p.expect("", 15);
+  const size_t recorded = co_await p.history_size();
+  CHECK_EQ(recorded, 1);
+  CHECK_EQ(p.receiver.duplicates, 0);
+}
+
+Task<void> long_outage(AlertPlant& p) {
+  co_await p.add(hot_rule());
+  p.receiver.link = Link::down;
+  co_await p.write("first", 99);
+  for (int pass = 0; pass < 120; ++pass) {  // enough for the journal to start over
+    co_await p.wait(2);
+    std::string batch = "BEGIN UNLOGGED BATCH ";
+    for (int row = 0; row < 10; ++row)
+      batch += AlertPlant::insert("a", row % 2 == 0 ? 99 : 20, p.now() - 10 + row) + ';';
+    co_await p.cql(batch + "APPLY BATCH");
+  }
+  co_await p.cut_power(0);
+  co_await p.wait(4);
+  p.receiver.link = Link::works;
+  co_await p.wait(10);
+  CHECK_EQ(p.receiver.requests["ops"], 1);
+  CHECK_EQ(p.receiver.changes.size(), 1000);
+  CHECK_EQ(p.receiver.dropped, 201);
+  CHECK(p.receiver.last_text.contains("[firing] hot s=first"));
+}
+
+Task<void> takeovers(AlertPlant& p) {
+  co_await p.add(hot_rule());
+  co_await p.add(health_rule());
+  co_await p.write("a", 99);
+  co_await p.expect("hot s=a firing;");
+  p.receiver.link = Link::down;
+  co_await p.cql(AlertPlant::insert("gone", 99, p.now()) + " USING TTL 4");
+  co_await p.wait(3);
+  const size_t first = p.evaluator();
+  co_await p.cluster.crash(first);
+  p.receiver.link = Link::works;
+  p.via = (first + 1) % 3;
+  const auto down = [](size_t m) {
+    return "health finding=nodes_silent,severity=warn,subject=node " + std::to_string(m);
+  };
+  co_await p.expect("hot s=gone firing;" + down(first) + " firing;", 20);
+  const size_t second = p.evaluator();
+  co_await p.cluster.crash(second);
+  p.via = 3 - first - second;
+  co_await p.write("a", 20);
+  std::string news = co_await p.news(25);
+  CHECK_MESSAGE((news.contains("hot s=a resolved") && news.contains(down(second) + " firing")), news);
+  co_await p.cluster.heal();
+  news = co_await p.news(25);
+  CHECK_MESSAGE((news.contains(down(first) + " resolved") && !news.contains("s=")), news);
+  CHECK_EQ(p.receiver.duplicates, 0);
+}
+
+Task<void> minority_side(AlertPlant& p) {
+  co_await p.add(quiet_rule());
+  const size_t alone = p.evaluator();
+  p.via = (alone + 1) % 3;
+  std::string news;
+  for (int step = 0; step < 20; ++step) {
+    if (step == 2) p.isolate(alone);
+    if (step == 14) p.cluster.network.mend();
+    co_await p.write("a", 1);
+    news += co_await p.news();
+  }
+  CHECK_EQ(news, "quiet (evaluation) firing;quiet (evaluation) resolved;");
+  co_await p.expect("quiet s=a firing;", 15);
+  CHECK_EQ(p.receiver.duplicates, 0);
+}
+
+// One machine at a time is in trouble, so a quorum has every row.
+Task<void> random_trouble(AlertPlant& p) {
+  const auto dice = p.cluster.rng.stream("trouble");
+  LimitModel model;
+  co_await p.add(hot_rule());
+  for (int round = 0; round < 8; ++round) {
+    const size_t victim = dice->below(p.cluster.size());
+    SimDisk& disk = p.cluster.world(victim).disk;
+    p.via = (victim + 1) % p.cluster.size();
+    p.receiver.link = static_cast<Link>(dice->below(3));
+    const uint64_t trouble = dice->below(3);
+    if (trouble == 0) p.isolate(victim);
+    for (int row = 0; row < 4; ++row) {
+      co_await p.wait(1);
+      const std::string sensor = std::to_string(dice->below(4));
+      const int value = 70 + 5 * static_cast<int>(dice->below(8));
+      const std::string insert = AlertPlant::insert(sensor, value, p.now());
+      model.add_row(sensor, p.now(), value);
+      while (!co_await p.cluster.query(p.via, insert)) co_await p.wait(1);
+    }
+    if (trouble > 0)
+      disk.plan({.kind = trouble == 1 ? FaultKind::crash : FaultKind::no_space,
+                 .nth = 1 + dice->below(8),
+                 .for_good = true,
+                 .path_contains = "metadata"});
+    co_await p.wait(2);
+    if (trouble > 0) co_await p.cluster.crash(victim);
+    disk.clear_faults();
+    co_await p.wait(static_cast<int64_t>(dice->below(15)));
+    co_await p.cluster.heal();
+    co_await p.wait(4);
+  }
+  p.receiver.link = Link::works;
+  for (int tries = 0; tries < 140 && !model.unaccounted(p.receiver).empty(); ++tries) co_await p.wait(5);
+  CHECK_EQ(model.unaccounted(p.receiver), "");
+  CHECK_EQ(model.without_cause(p.receiver, true), "");
+}
+
+Task<void> with_witness(SimCluster& cluster) {
+  cluster.node(2).options().info.is_witness = true;
+  AlertPlant p{cluster};
+  p.receiver.connect(cluster);
+  co_await cluster.found({});
+  for (size_t m = 1; m < 3; ++m) {
+    co_await cluster.join(m);
+    co_await p.wait(20);
+  }
+  co_await p.add_destination("ops");
+  co_await p.add(health_rule());
+  const Status added =
+      co_await cluster.ask(2, [](Node& node) { return node.service<Alerts>().add_rule(health_rule(), true); });
+  CHECK((!added && added.error().detail.contains("use a data node")));
+  cluster.world(2).disk.set_capacity(cluster.world(2).disk.used_bytes());
+  const std::string news = co_await p.news(20);
+  CHECK_MESSAGE(news.contains("node=node 2"), news);
+  CHECK_NE(p.evaluator(), 2);
+  co_await cluster.stop();
+}
+
+Task<void> before_finalizing(SimCluster& cluster) {
+  cluster.node(0).options().versions.supported = FormatVersion{2};
+  co_await cluster.found({});
+  const Status added =
+      co_await cluster.ask(0, [](Node& node) { return node.service<Alerts>().add_rule(health_rule(), true); });
+  CHECK((!added && added.error().detail.contains("needs format version 3")));
+}
+
+}  // namespace
+
+TEST_SUITE("alerts_sim") {
+  TEST_CASE("sim: a spike across day buckets counts, and old and future rows do not") {
+    run_plant(1, 2, rows_that_count);
+  }
+  TEST_CASE("sim: a dropped column and a dead destination are alerts, and delay no other") {
+    run_plant(1, 1, tags_and_schema);
+  }
+  TEST_CASE("sim: a series without rows stays silent through power cuts until it is dismissed") {
+    run_plant(1, 2, lasting_silence);
+  }
+  TEST_CASE("sim: a jump of the clock neither hides a value nor raises silence") { run_plant(1, 1, clock_jumps); }
+  TEST_CASE("sim: a full disk stops the heartbeat but no message") { run_plant(1, 2, disk_fills); }
+  TEST_CASE("sim: an outage ends in one summary that counts what was dropped") { run_plant(1, 1, long_outage); }
+  TEST_CASE("sim: the last node of a ring delivers what the dead ones could not") { run_plant(3, 2, takeovers); }
+  TEST_CASE("sim: a node that is cut off raises no false silence") { run_plant(3, 2, minority_side); }
+  TEST_CASE("sim: every change of an alert is delivered under one key, whatever fails") {
+    run_plant(1, 6, random_trouble);
+    run_plant(3, 3, random_trouble);
+  }
+  TEST_CASE("sim: a data node sends the findings of a witness") { run_cluster(1, {}, with_witness); }
+  TEST_CASE("sim: alerts need a finalized ring") {
+    run_cluster(1, {.machines = 1, .services = true}, before_finalizing);
+  }
+}
+
+}  // namespace ringlet::sim

@@ -1,0 +1,89 @@
+// A limit on a table of its own, whose changes the model knows exactly, and a silence rule on k.t, which meets all that happens there.
+#include "tests/sim/alert_scene.h"
+#include "tests/sim/combined_features.h"
+
+namespace ringlet::sim::combined {
+namespace {
+
+using alerts::Alerts;
+using Link = AlertReceiver::Link;
+
+class AlertsFeature final : public Feature {
+ public:
+  explicit AlertsFeature(Scene& scene) : scene_(scene) {}
+
+  Task<void> prepare() override {
+    receiver_.connect(scene_.cluster);
+    co_return;
+  }
+
+  Task<void> step(int round) override {
+    if (round == 0) co_await set_up();
+    if (scene_.plan["alerts"] == "with outages" && scene_.chance(30))
+      receiver_.link = static_cast<Link>(scene_.below(3));
+    for (size_t rows = scene_.below(3); rows > 0; --rows) {
+      co_await scene_.sleep(millis(2));
+      const std::string sensor = std::to_string(scene_.below(3));
+      const int64_t time = scene_.now() / 1000;
+      const size_t value = 70 + 5 * scene_.below(8);
+      model_.add_row(sensor, time, static_cast<double>(value));
+      co_await scene_.execute("INSERT INTO alarm.t (s, at, v) VALUES ('" + sensor + "', " + std::to_string(time) +
+                              ", " + std::to_string(value) + ")");
+    }
+  }
+
+  Task<void> audit(bool is_last) override {
+    const bool has_all_rows = !scene_.may_have_lost_unsynced;
+    if (is_last && has_all_rows) {
+      receiver_.link = Link::works;
+      for (int tries = 0; tries < 15 && !model_.unaccounted(receiver_).empty(); ++tries)
+        co_await scene_.skip(seconds(60));
+      check("every change of an alert is delivered or counted", model_.unaccounted(receiver_));
+    }
+    check("no alert changes without a cause", model_.without_cause(receiver_, has_all_rows));
+    for (const ReceivedChange& change : receiver_.changes) {
+      const auto is_its_row = [&](const auto& row) { return change.series.ends_with(row.first.series); };
+      if (change.rule == "quiet" && change.series != alerts::kFailureSeries &&
+          std::ranges::none_of(scene_.model.rows(), is_its_row))
+        check("only a series that has reported can be silent", change.series);
+    }
+  }
+
+ private:
+  void check(const char* rule, const std::string& example) {
+    if (!example.empty()) scene_.violate(rule, example);
+  }
+
+  Task<void> set_up() {
+    co_await scene_.execute(
+        "CREATE KEYSPACE IF NOT EXISTS alarm WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
+        scene_.plan["nodes"] + "}");
+    co_await scene_.execute("CREATE TABLE IF NOT EXISTS alarm.t (s text, at timestamp, v double, PRIMARY KEY (s, at))");
+    co_await scene_.insist("a destination is added", [](Node& node) {
+      return node.service<Alerts>().add_destination({.name = "ops", .url = "http://receiver.test"}, true);
+    });
+    alerts::Rule hot = LimitModel::rule("alarm");
+    hot.late_ms = 86'400'000;
+    const alerts::Rule quiet{.name = "quiet",
+                             .kind = alerts::RuleKind::silent,
+                             .to = {"ops"},
+                             .keyspace = "k",
+                             .table = "t",
+                             .for_ms = 120'000};
+    co_await scene_.insist("a limit is added", [&](Node& node) { return node.service<Alerts>().add_rule(hot, true); });
+    co_await scene_.insist("silence is watched",
+                           [&](Node& node) { return node.service<Alerts>().add_rule(quiet, true); });
+  }
+
+  Scene& scene_;
+  AlertReceiver receiver_;
+  LimitModel model_;
+};
+
+}  // namespace
+
+FeatureRef alerts_feature(Scene& scene, Writers&) {
+  return scene.plan.has("alerts") ? std::make_unique<AlertsFeature>(scene) : nullptr;
+}
+
+}  // namespace ringlet::sim::combined

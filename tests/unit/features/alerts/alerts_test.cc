@@ -1,0 +1,194 @@
+// The decisions and formats of alerts, without a node.
+#include <doctest/doctest.h>
+
+#include "core/data/json.h"
+#include "core/features/alerts/courier.h"
+#include "core/features/alerts/edits.h"
+#include "core/features/alerts/peers.h"
+
+namespace ringlet::alerts {
+namespace {
+
+// One rule and one destination, with a pass every 30 seconds.
+struct AlertBench {
+  explicit AlertBench(Format format = Format::json) {
+    to.format = format;
+    ledger.configure({rule}, {to});
+    courier.configure(to);
+    pass();
+  }
+  // The values are one minute apart, and the last one is new.
+  void pass(const std::vector<double>& values = {}, const std::string& name = "s=a") {
+    now = {now.running + seconds(30), now.ms + 30'000};
+    std::vector<int64_t> times;
+    for (auto age = std::ssize(values); age-- > 0;) times.push_back(now.ms - age * 60'000);
+    if (!values.empty()) newest[name] = now.ms;
+    evaluation.begin(now);
+    for (const auto& [known, time] : newest)
+      if (auto* series = evaluation.see(known, time)) evaluation.add_rows(*series, times, values);
+    evaluation.expire();
+    evaluation.end();
+    while (auto request = courier.next({now, {&rule, 1}, "box"})) {
+      const bool fits = request->body.size() <= bytes_max;
+      if (fits) sent.push_back(*request);
+      courier.finish({.status = fits ? 200u : 413u, .error = fits ? "" : "too large"}, now.running);
+    }
+  }
+  void idle(int passes) {
+    while (passes-- > 0) pass();
+  }
+
+  Now now{{}, 1'767'225'600'000};
+  Destination to{.name = "ops", .url = "http://a.test/", .id = 3};
+  Ledger ledger{1};
+  size_t room = 2, bytes_max = SIZE_MAX;
+  Evaluation evaluation{
+      {.name = "hot", .to = {"ops"}, .keyspace = "k", .table = "t", .column = "v", .limit = 90, .id = 5}, ledger, room};
+  Rule& rule = evaluation.rule;
+  Courier courier{ledger};
+  std::map<std::string, int64_t> newest;
+  std::vector<Request> sent;
+};
+
+}  // namespace
+
+TEST_SUITE("alerts") {
+  TEST_CASE("rows that come in batches fire by their own times") {
+    AlertBench b(Format::text);
+    b.rule.for_ms = 300'000;
+    b.pass({1, 1, 1, 1, 1, 1, 1, 1, 99, 99});
+    b.idle(19);
+    CHECK_EQ(b.evaluation.status().pending, 1);
+    CHECK(b.sent.empty());
+    b.pass({1, 91, 92, 93, 94, 95, 96, 97, 2, 1});
+    CHECK_EQ(b.sent.at(0).body, "[firing] hot s=a: v is 96, above 90 for 5m\n[resolved] hot s=a: v is 2");
+  }
+
+  TEST_CASE("the value of a sensor that reports only changes lasts") {
+    AlertBench b;
+    b.rule.kind = RuleKind::below;
+    b.rule.for_ms = 300'000;
+    b.pass({89});
+    b.idle(9);
+    CHECK(b.sent.empty());
+    b.idle(1);
+    CHECK_EQ(b.sent.size(), 1);
+  }
+
+  TEST_CASE("a flapping value sends few messages, loses no change and delays no other alert") {
+    AlertBench b;
+    for (int i = 0; i < 120; ++i) b.pass({i % 2 == 0 ? 99.0 : 1.0});
+    CHECK_EQ(b.sent.size(), 15);
+    b.pass({99}, "s=b");
+    CHECK_EQ(b.courier.status().delivered, 121);
+  }
+
+  TEST_CASE("a receiver with a size limit gets smaller messages") {
+    AlertBench b;
+    b.bytes_max = 800;
+    b.pass({99, 1, 99, 1, 99, 1, 99, 1});
+    b.idle(4);
+    CHECK_EQ(b.courier.status().delivered, 8);
+    CHECK_GT(b.sent.size(), 1);
+  }
+
+  TEST_CASE("when muting ends, only what still differs is sent") {
+    AlertBench b(Format::text);
+    b.rule.muted_until_ms = b.now.ms + 100'000;
+    b.pass({99, 1});
+    b.pass({99}, "s=b");
+    CHECK(b.sent.empty());
+    b.idle(2);
+    CHECK_EQ(b.sent.at(0).body, "[firing] hot s=b: v is 99, above 90");
+    CHECK_EQ(b.ledger.queue(kHistoryQueue).waiting.size(), 3);
+  }
+
+  TEST_CASE("a rule with too many series says so") {
+    AlertBench b;
+    for (const char* series : {"s=a", "s=b", "s=c"}) b.pass({1}, series);
+    CHECK(b.sent.at(0).body.contains("covers only 2 of its series"));
+  }
+
+  TEST_CASE("Alertmanager hears of a firing alert until it ends, and of the end for five minutes") {
+    AlertBench b(Format::alertmanager);
+    b.pass({99}, "1 x=a,alertname=b");
+    CHECK_EQ(b.sent.at(0).to.url, "http://a.test/api/v2/alerts");
+    CHECK(b.sent.at(0).body.starts_with(R"([{"labels":{"alertname":"hot","tag_1_x":"a","tag_alertname":"b"},)"));
+    b.sent.clear();
+    b.idle(20);
+    CHECK_EQ(std::exchange(b.sent, {}).size(), 20);
+    b.pass({1}, "1 x=a,alertname=b");
+    b.idle(20);
+    CHECK_EQ(b.sent.size(), 10);
+    CHECK(
+        b.sent.back().body.ends_with(R"("startsAt":"2026-01-01T00:01:00.000Z","endsAt":"2026-01-01T00:11:30.000Z"}])"));
+  }
+
+  TEST_CASE("names from devices stay short text, and distinct") {
+    const Tags odd{{"a=b", "c,d\\"}, {"e", ""}};
+    CHECK(tags_of(series_name(odd)) == odd);
+    const std::string name = "\"\r\n\xff<!channel>" + std::string(5000, 'x');
+    CHECK_NE(series_name({{"s", name}}), series_name({{"s", name + 'y'}}));
+    AlertBench b;
+    b.pass({99}, series_name({{"s", name}}));
+    CHECK(parse_json(b.sent.at(0).body));
+    CHECK(b.sent.at(0).body.contains("<\u200B!channel>"));
+    CHECK_LT(b.sent.at(0).body.size(), 2000);
+  }
+
+  TEST_CASE("a restored destination is paused, and its URL is a secret") {
+    const AlertBench b;
+    const CatalogEntries backup{{"alert-to/ops", encode(b.to)}, {"alert/hot", encode(b.rule)}};
+    const std::array kinds{destination_entries(), rule_entries()};
+    std::vector<CatalogChange> changes;
+    std::vector<std::string> notes;
+    for (const EntryKind& kind : kinds) {
+      kind.restore({backup, backup, kAlertsFormat, {}, changes, notes});
+      kind.restore({backup, {}, FormatVersion{2}, {}, changes, notes});
+      kind.restore({backup, {}, kAlertsFormat, {}, changes, notes});
+    }
+    REQUIRE_EQ(changes.size(), 2);
+    CHECK(decode_destination(std::get<SetEntry>(changes[0]).value.value_or(""))->is_paused);
+    CHECK_EQ(stored_secrets(kinds, backup).at(0), "the URL of alert destination ops");
+    CHECK_EQ(masked_url("https://me:secret@a.test:8/secret?secret@b"), "https://a.test:8/***");
+    CHECK_FALSE(plan_destination_removal(backup, "ops"));
+  }
+
+  TEST_CASE("the formats of alerts keep their bytes") {
+    AlertBench b;
+    b.pass({99});
+    b.ledger.remember_series(b.rule.id, "s=b", 7, 8);
+    const Bytes page = b.ledger.page_after(0).bytes;
+    const Bytes message = encode(PeerMessage{1,
+                                             2,
+                                             3,
+                                             4,
+                                             "\1",
+                                             5,
+                                             6,
+                                             7,
+                                             true,
+                                             false,
+                                             true,
+                                             {{"f=a", "b"}},
+                                             {"", {b.evaluation.status()}, {b.courier.status()}}});
+    CHECK_EQ(to_hex(encode(b.to)), "010003036f70730e687474703a2f2f612e746573742f0000c1d4c000");
+    CHECK_EQ(to_hex(encode(b.rule)),
+             "01000503686f7401036f7073016b0174000176047761726e0140568000000000000000c0ea60e06ddd00000000");
+    CHECK_EQ(to_hex(page),
+             "010100fe06474849b3c70001103962396262326230343735346466363403686f7403733d61fb36edb724c0fb36edb724c0235b666"
+             "972696e675d20686f7420733d613a20762069732039392c2061626f76652039300001014058c000000000000003000101fe064748"
+             "49b3c70001000305fe06474849b3c700fb36edb724c001103962396262326230343735346466363403686f7403733d61fb36edb72"
+             "4c0fb36edb724c0235b666972696e675d20686f7420733d613a20762069732039392c2061626f76652039300001014058c0000000"
+             "00000205000e0003733d62");
+    CHECK_EQ(to_hex(message),
+             "d706ec278c01010203040101050607050103663d6101620100fb36edb724c001000001036f7073010000000180c800");
+    CHECK_EQ(encode(*decode_peer_message(message)), message);
+    Ledger copy(2);
+    copy.configure({*decode_rule(encode(b.rule))}, {b.to});
+    CHECK((copy.merge(page) && copy.merge(page)));
+    CHECK_EQ(copy.page_after(0).bytes, page);
+  }
+}
+
+}  // namespace ringlet::alerts
