@@ -426,8 +426,11 @@ Found points_rejected(Facts facts) {
 
 Found alerts_failing(Facts facts) {
   if (facts.failing_destinations.empty()) return {};
-  return finding(HealthLevel::warn, "Alerts are not being delivered.", in_a_row(facts.failing_destinations) + ".",
-                 "Fix the cause, then run `ringlet alert test NAME` to retry immediately.");
+  return Finding{.title = "Alerts are not being delivered.",
+                 .means = in_a_row(facts.failing_destinations) + ".",
+                 .todo = "Fix the cause, then run `ringlet alert test NAME` to retry immediately.",
+                 .action_label = "Show the destinations",
+                 .action_way = "#/alerts"};
 }
 
 Found backups_failing(Facts facts) {
