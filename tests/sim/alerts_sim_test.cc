@@ -125,7 +125,7 @@ Task<void> rows_that_count(AlertPlant& p) {
   co_await p.add(hot_rule());
   co_await p.expect("hot s=warm firing;");
   co_await p.write("import", 99, -7'200'000);
-  co_await p.write("a", 99, 86'400'000);
+  co_await p.write("a", 20, 86'400'000);
   co_await p.write("warm", 85);
   co_await p.expect("");
   for (int day = 0; day < 4; ++day) co_await p.write("a", day == 2 ? 99 : 20, 100 * day - 500, day);
@@ -193,6 +193,29 @@ Task<void> clock_jumps(AlertPlant& p) {
     co_await p.write("a", 20);
     co_await p.expect("hot s=a resolved;", 6);
   }
+}
+
+Task<void> sensors_ahead(AlertPlant& p) {
+  co_await p.add(hot_rule());
+  co_await p.write("stray", 99, 20'000);
+  co_await p.expect("hot s=stray firing;");
+  co_await p.write("stray", 20);
+  co_await p.expect("hot s=stray resolved;");
+  co_await p.cut_power(0);
+  co_await p.expect("", 25);  // the clock passes the stray row
+  co_await p.add(quiet_rule());
+  co_await p.expect("quiet s=stray firing;", 14);
+  for (const int64_t ahead : {40, 7200, 365 * 86400}) {
+    const std::string sensor = std::to_string(ahead);
+    for (const int value : {99, 20, 99, 20}) {
+      co_await p.write(sensor, value, ahead * 1000);
+      co_await p.expect("hot s=" + sensor + (value == 99 ? " firing;" : " resolved;"), 4);
+    }
+    co_await p.expect("quiet s=" + sensor + " firing;", 12);
+    co_await p.cut_power(0);
+    co_await p.expect("", 30);
+  }
+  CHECK_EQ(p.receiver.duplicates, 0);
 }
 
 Task<void> disk_fills(AlertPlant& p) {
@@ -351,7 +374,7 @@ Task<void> before_finalizing(SimCluster& cluster) {
 }  // namespace
 
 TEST_SUITE("alerts_sim") {
-  TEST_CASE("sim: a spike across day buckets counts, and old and future rows do not") {
+  TEST_CASE("sim: a spike across day buckets counts, also after a future row, and old rows do not") {
     run_plant(1, 2, rows_that_count);
   }
   TEST_CASE("sim: a dropped column and a dead destination are alerts, and delay no other") {
@@ -361,6 +384,7 @@ TEST_SUITE("alerts_sim") {
     run_plant(1, 2, lasting_silence);
   }
   TEST_CASE("sim: a jump of the clock neither hides a value nor raises silence") { run_plant(1, 1, clock_jumps); }
+  TEST_CASE("sim: a row from the future counts once, when it arrives") { run_plant(1, 2, sensors_ahead); }
   TEST_CASE("sim: a full disk stops the heartbeat but no message") { run_plant(1, 2, disk_fills); }
   TEST_CASE("sim: an outage ends in one summary that counts what was dropped") { run_plant(1, 1, long_outage); }
   TEST_CASE("sim: the last node of a ring delivers what the dead ones could not") { run_plant(3, 2, takeovers); }

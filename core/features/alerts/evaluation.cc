@@ -11,6 +11,7 @@ namespace ringlet::alerts {
 namespace {
 
 constexpr int64_t kClockSkewMillis = 60'000, kUsualBatchMillis = 600'000, kEndedKeptMillis = 7 * 86'400'000;
+constexpr int64_t kTimeZonesMillis = 15 * 3'600'000;
 constexpr Duration kFindingsSettle = seconds(30);  // a node that has just started has not made all its findings yet
 
 std::string number_text(double number) {
@@ -29,7 +30,7 @@ void Evaluation::begin(Now now) {
   const int64_t every = millis(rule.every_ms).nanos;
   due = {(now.running.nanos / every + 1) * every};  // rules with the same interval share their passes
   outcome_ = {};
-  has_rows_ = is_full_ = false;
+  is_full_ = false;
   for (auto& [series, track] : tracks_) track.newest_ms = kNoTime;
 }
 
@@ -45,7 +46,7 @@ Evaluation::Series* Evaluation::track_of(const std::string& series) {
   Track& track = found->second;
   if (is_new || track.stamp != alert.stamp) {
     const bool has_new_limit = rule.has_limit() && alert.stamp / 1000 < static_cast<uint64_t>(rule.created_ms);
-    track = {.stamp = alert.stamp, .evaluated_ms = alert.row_ms - (has_new_limit ? 1 : 0)};
+    track = {.stamp = alert.stamp, .evaluated_ms = alert.row_ms - (has_new_limit ? 1 : 0), .future = alert.future};
     if (!rule.has_limit()) track.fires_at = now_.running + millis(rule.for_ms);
   }
   return &*found;
@@ -55,6 +56,7 @@ Evaluation::Series* Evaluation::track_of(const std::string& series) {
 void Evaluation::follow_clock(Track& track) const {
   if (track.evaluated_ms > now_.ms + kClockSkewMillis) {
     track.rewound_from_ms = std::exchange(track.evaluated_ms, now_.ms - 2 * rule.every_ms);
+    track.future_floor_ms = std::max(track.future_floor_ms, track.rewound_from_ms + 1);
     track.breach_ms = kNoTime;
   } else if (track.rewound_from_ms <= now_.ms) {
     const int64_t before = std::exchange(track.rewound_from_ms, kNoTime);
@@ -64,50 +66,73 @@ void Evaluation::follow_clock(Track& track) const {
 
 Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms) {
   if (newest_ms < now_.ms - rule.late_ms) return nullptr;
-  has_rows_ = true;
   Series* const series = track_of(name);
   if (series == nullptr) return nullptr;
   Track& track = series->second;
   follow_clock(track);
   track.newest_ms = std::max(track.newest_ms, newest_ms);
   track.after_ms = track.evaluated_ms;
+  track.has_counted = false;
+  track.future.forget_through(track.evaluated_ms);
+  // To a node that starts in 1970, the whole table lies in the future.
+  if (is_first_ && !track.future.reaches(newest_ms))
+    track.future_floor_ms = std::max(track.future_floor_ms, track.newest_ms - kTimeZonesMillis);
   if (newest_ms <= track.evaluated_ms) return nullptr;
-  if (rule.has_limit()) {
-    track.delay_ms -= track.delay_ms / 4;
-    return series;
-  }
-  track.evaluated_ms = newest_ms;
-  track.fires_at = now_.running + millis(rule.for_ms);
-  if (ledger_.alert(rule.id, name).is(State::firing))
-    change(*series, State::resolved, now_.ms, newest_ms, "it reports again");
-  else
-    ledger_.remember_series(rule.id, name, newest_ms, now_.ms);
+  if (rule.has_limit() || newest_ms > now_.ms) return series;
+  if (take_row(track, newest_ms, true)) hear(*series, newest_ms);
   return nullptr;
 }
 
-// Of the rows that are older than the rule, only a series' newest one counts.
-int64_t Evaluation::first_counted_ms(const Track& track) const {
-  return std::max(now_.ms - rule.late_ms, is_first_ ? std::min(rule.created_ms, track.newest_ms) : kNoTime);
+void Evaluation::hear(Series& series, int64_t time_ms) {
+  Track& track = series.second;
+  track.fires_at = now_.running + millis(rule.for_ms);
+  if (ledger_.alert(rule.id, series.first).is(State::firing))
+    return change(series, State::resolved, now_.ms, time_ms, "it reports again");
+  ledger_.remember_series(rule.id, series.first, track.evaluated_ms, now_.ms);
+  track.stamp = ledger_.alert(rule.id, series.first).stamp;
 }
 
-// Earlier rows change no state, but they show how long a value has lasted.
-int64_t Evaluation::first_needed_ms(const Series& series) const {
-  return std::max(series.second.after_ms + 1, first_counted_ms(series.second) - 2 * rule.for_ms);
+// Of the rows that are older than the rule, only a series' newest one counts. The age of a future row is its distance from that one.
+int64_t Evaluation::first_counted_ms(const Track& track, bool of_future) const {
+  if (!is_first_) return now_.ms - rule.late_ms;
+  if (of_future) return track.newest_ms - std::clamp<int64_t>(now_.ms - rule.created_ms, 0, rule.late_ms);
+  return std::max(now_.ms - rule.late_ms, std::min(rule.created_ms, track.newest_ms));
+}
+
+// Rows before the first one that counts change no state, but they show how long a value has lasted.
+int64_t Evaluation::first_needed_ms(const Series& series, bool of_future) const {
+  const Track& track = series.second;
+  if (of_future) return std::max({track.after_ms + 1, track.future_floor_ms, track.future.first_unread_ms(now_.ms)});
+  return std::max(track.after_ms + 1, first_counted_ms(track, false) - (rule.has_limit() ? 2 * rule.for_ms : 0));
+}
+
+// Returns whether the row is new and has a value. Another write may still add the value to the newest row.
+bool Evaluation::take_row(Track& track, int64_t time_ms, bool has_value) const {
+  if (time_ms <= now_.ms) track.evaluated_ms = std::max(track.evaluated_ms, has_value ? time_ms : time_ms - 1);
+  const bool shares_millisecond = track.has_counted && time_ms == track.previous_ms;
+  if (!has_value || (!shares_millisecond && !track.future.add(time_ms, now_.ms))) return false;
+  const bool leaps = time_ms > now_.ms && time_ms - track.previous_ms > FutureRows::kGapMillis + rule.for_ms;
+  if (leaps || time_ms < track.breach_ms) track.breach_ms = kNoTime;
+  if (!std::exchange(track.has_counted, true)) track.delay_ms -= track.delay_ms / 4;
+  track.previous_ms = time_ms;
+  return true;
 }
 
 void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values) {
   Track& track = series.second;
   const Alert& alert = ledger_.alert(rule.id, series.first);
-  if (alert.stamp != track.stamp) return;  // the next pass starts over
+  if (times.empty() || alert.stamp != track.stamp) return;  // with another stamp, the next pass starts over
   bool is_firing = alert.is(State::firing);
-  const int64_t first_needed = first_needed_ms(series), first_counted = first_counted_ms(track);
+  const bool of_future = times.front() > now_.ms;
+  const int64_t first_needed = first_needed_ms(series, of_future), first_counted = first_counted_ms(track, of_future);
   const double sign = rule.kind == RuleKind::above ? 1 : -1;
   for (size_t row = 0; row < times.size(); ++row) {
     const int64_t time = times[row];
-    if (time < first_needed) continue;
-    const bool has_value = !std::isnan(values[row]);  // another write may still add it to the newest row
-    track.evaluated_ms = std::max(track.evaluated_ms, has_value ? time : time - 1);
-    if (!has_value) continue;
+    if (time < first_needed || !take_row(track, time, !rule.has_limit() || !std::isnan(values[row]))) continue;
+    if (!rule.has_limit()) {
+      hear(series, time);
+      continue;
+    }
     track.value = values[row];
     const int64_t delay = now_.ms - time - rule.every_ms;
     track.delay_ms = std::max(track.delay_ms, is_first_ ? std::min(delay, kUsualBatchMillis) : delay);
@@ -129,8 +154,9 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
 void Evaluation::change(Series& series, State state, int64_t time_ms, int64_t cause_ms, std::string text) {
   Track& track = series.second;
   Change made{.series = series.first, .state = state, .time_ms = time_ms, .text = std::move(text)};
+  if (time_ms > now_.ms + kClockSkewMillis) made.time_ms = now_.ms;
   if (rule.has_limit()) made.value = track.value;
-  ledger_.record(rule, std::move(made), cause_ms, track.evaluated_ms, now_.ms);
+  ledger_.record(rule, std::move(made), cause_ms, track.evaluated_ms, now_.ms, &track.future);
   track.stamp = ledger_.alert(rule.id, series.first).stamp;
 }
 

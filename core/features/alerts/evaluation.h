@@ -4,7 +4,7 @@
 //
 // Always holds
 //   - nothing here is stored. A new Evaluation continues from each alert's last change, by reading the rows since then again
-//   - it is given no row from the future, so such a row hides no other
+//   - a row from the future counts when it arrives, and leaves `evaluated_ms` as it is
 //   - the absence of rows proves something only in a pass that has read a quorum of replicas
 #pragma once
 
@@ -27,6 +27,10 @@ class Evaluation {
     int64_t delay_ms = 0;                             // how late the rows arrive
     double value = 0;
     Instant fires_at = kNever;  // unless a row comes
+    FutureRows future{};
+    int64_t future_floor_ms = kNoTime;  // earlier rows wait for the clock
+    int64_t previous_ms = kNoTime;      // of the last row that counted
+    bool has_counted = false;           // in this pass
   };
   using Series = std::pair<const std::string, Track>;
 
@@ -36,10 +40,10 @@ class Evaluation {
   ~Evaluation() { room_ += tracks_.size(); }
 
   void begin(Now now);
-  // Takes the time of a partition's newest row. Returns its series, valid until end(), if the values are needed.
+  // Takes the time of a partition's newest row. Returns its series, valid until end(), if the rows are needed.
   Series* see(const std::string& series, int64_t newest_ms);
-  int64_t first_needed_ms(const Series& series) const;  // after the last see()
-  // In the order of their times. NaN: the row has no value.
+  int64_t first_needed_ms(const Series& series, bool of_future) const;  // after the last see()
+  // In the order of their times, and either all or none from the future. NaN: the row has no value.
   void add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values);
   // The alerts of the nodes with these addresses stay as they are.
   void add_findings(std::span<const Condition> findings, std::span<const std::string> unknown_nodes);
@@ -48,7 +52,6 @@ class Evaluation {
   bool expire();
   void end();
 
-  bool has_rows() const { return has_rows_; }           // in this pass
   const RuleStatus& status() const { return status_; }  // without the rule and the number of firing alerts
 
   Rule rule;
@@ -57,7 +60,9 @@ class Evaluation {
  private:
   Series* track_of(const std::string& series);
   void follow_clock(Track& track) const;
-  int64_t first_counted_ms(const Track& track) const;
+  int64_t first_counted_ms(const Track& track, bool of_future) const;
+  bool take_row(Track& track, int64_t time_ms, bool has_value) const;
+  void hear(Series& series, int64_t time_ms);
   void change(Series& series, State state, int64_t time_ms, int64_t cause_ms, std::string text);
   void change_by_value(Series& series, State state, int64_t time_ms);
   void report_failure();
@@ -69,7 +74,7 @@ class Evaluation {
   Instant started_ = kNever, failed_at_{INT64_MIN};
   Status outcome_;
   uint32_t failures_ = 0;  // in a row
-  bool is_first_ = true, has_rows_ = false, is_full_ = false;
+  bool is_first_ = true, is_full_ = false;
   bool lacked_replicas_ = false;
   RuleStatus status_;
 };

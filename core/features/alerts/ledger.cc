@@ -38,7 +38,7 @@ void Ledger::item_fields(Fields& f, Item& item) {
   if (item.kind == Item::Kind::waiting)
     f(item.place);
   else
-    f(item.alert.stamp, item.alert.row_ms, item.alert.is_announced);
+    f(item.alert.stamp, item.alert.row_ms, item.alert.is_announced, item.alert.future);
   if (item.kind == Item::Kind::series)
     f(item.series);
   else
@@ -132,7 +132,8 @@ void Ledger::announce(const Rule& rule, Alert& alert) {
     if (queue_ids_.contains(name)) enqueue(queue_ids_[name], {alert.stamp, node_}, alert.last);
 }
 
-void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms) {
+void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms,
+                    const FutureRows* future) {
   if (!rules_.contains(rule.id)) return;
   Alert next = alert(rule.id, change.series);
   const std::string state = name_of(change.state);
@@ -148,6 +149,7 @@ void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t r
   change.is_muted = rule.is_muted(now_ms);
   next.stamp = next_stamp(now_ms);
   next.row_ms = row_ms;
+  if (future != nullptr) next.future = *future;
   next.last = std::make_shared<Change>(std::move(change));
   enqueue(kHistoryQueue, {next.stamp, node_}, next.last);
   if (!next.last->is_muted && next.is_announced != next.is(State::firing)) announce(rule, next);
@@ -159,7 +161,7 @@ void Ledger::remember_series(Id rule, const std::string& series, int64_t row_ms,
   const Alert& known = alert(rule, series);
   if (known.revision == 0) return put(rule, series, {.row_ms = row_ms});
   if (known.is(State::dismissed) && !known.is_announced)
-    put(rule, series, {.stamp = next_stamp(now_ms), .row_ms = row_ms});
+    put(rule, series, {.stamp = next_stamp(now_ms), .row_ms = row_ms, .future = known.future});
 }
 
 void Ledger::announce_muted(const Rule& rule, int64_t now_ms) {
@@ -190,7 +192,7 @@ void Ledger::forget_ended(const Rule& rule, int64_t before_ms) {
     const Alert& alert = entry.second;
     const bool has_ended = alert.is(State::dismissed) ? rule.kind != RuleKind::health
                                                       : alert.is(State::resolved) && rule.kind != RuleKind::silent;
-    return has_ended && !alert.is_announced && alert.row_ms < before_ms;
+    return has_ended && !alert.is_announced && alert.row_ms < before_ms && !alert.future.reaches(before_ms);
   });
 }
 

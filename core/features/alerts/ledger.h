@@ -10,6 +10,7 @@
 #pragma once
 
 #include "core/env/clock.h"
+#include "core/features/alerts/future_rows.h"
 #include "core/features/alerts/status.h"
 
 namespace ringlet::alerts {
@@ -30,6 +31,7 @@ struct Alert {
   int64_t row_ms = kNoTime;   // rows up to this time have been evaluated
   bool is_announced = false;  // the last change that was not muted was to firing
   ChangeRef last{};           // null: a silence rule only knows the series
+  FutureRows future{};
   bool is(State state) const { return (last ? last->state : State::resolved) == state; }
 };
 using AlertsBySeries = std::map<std::string, Alert, std::less<>>;
@@ -66,7 +68,8 @@ class Ledger {
   size_t item_count() const;
 
   // Completes the change and queues it. Its text is what follows the series. Equal causes give equal keys on all nodes.
-  void record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms);
+  void record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms,
+              const FutureRows* future = nullptr);
   void remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms);
   void announce_muted(const Rule& rule, int64_t now_ms);
   uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms);

@@ -11,13 +11,13 @@
 #include "core/data/row.h"
 #include "core/features/influxql/table_scan.h"
 #include "core/features/ingest/schema/layout.h"
-#include "core/replication/rules/node_info.h"
 #include "core/replication/series/level_fallback.h"
 
 namespace ringlet::alerts {
 namespace {
 
 constexpr size_t kPartitionsAtOnce = 256;
+constexpr int64_t kLastMillis = 253'402'300'799'999;  // of the year 9999
 constexpr Duration kReadTimeout = seconds(60);
 
 bool is_bucket(const Column& column) {
@@ -67,7 +67,7 @@ class Reader {
     scan_.wants = series::Scan::Wants::summaries;
     scan_.axis = {layout_.time->id};
     scan_.windows.tick = series::Tick::millisecond;
-    scan_.times = {pass.now.ms, pass.now.ms};
+    scan_.times = {pass.now.ms, kLastMillis};
     scan_.now = Seconds{pass.now.ms / 1000};
     scan_.fields = {{.column = layout_.time->id, .needs = series::kNeedsLast}};
     scan_.ranges.emplace_back().static_row = false;
@@ -93,6 +93,7 @@ class Reader {
     Bytes prefix{};
     int64_t first_ms = INT64_MAX, newest_ms = 0;
     std::vector<std::pair<const Watcher*, Evaluation::Series*>> readers{};
+    bool of_future = false;
   };
 
   static size_t index_in(std::vector<const Column*>& columns, const Column* column) {
@@ -180,7 +181,9 @@ class Reader {
       if (auto* series = watcher.evaluation->see(name, partition.newest_ms))
         partition.readers.emplace_back(&watcher, series);
     }
-    if (!partition.readers.empty()) partitions_.push_back(std::move(partition));
+    if (partition.readers.empty()) return {};
+    if (partition.newest_ms > pass_.now.ms) partitions_.emplace_back(partition).of_future = true;
+    partitions_.push_back(std::move(partition));
     return {};
   }
 
@@ -188,7 +191,9 @@ class Reader {
   void order_partitions() {
     for (Partition& partition : partitions_) {
       for (const auto& [watcher, series] : partition.readers)
-        partition.first_ms = std::min(partition.first_ms, watcher->evaluation->first_needed_ms(*series));
+        partition.first_ms =
+            std::min(partition.first_ms, watcher->evaluation->first_needed_ms(*series, partition.of_future));
+      if (partition.first_ms > (partition.of_future ? partition.newest_ms : pass_.now.ms)) continue;
       order_.emplace(std::pair(partition.first_ms, partition.newest_ms), &partition);
     }
     batch_end_ = order_.begin();
@@ -201,7 +206,9 @@ class Reader {
     current_ = batch_end_;
     if (current_ == order_.end()) return false;
     scan_.times.first = current_->second->first_ms;
-    const int64_t latest_first = scan_.times.first + 1000 + (pass_.now.ms - scan_.times.first) / 4;
+    scan_.times.last = current_->second->of_future ? kLastMillis : pass_.now.ms;
+    const int64_t spread = 1000 + std::max<int64_t>(0, pass_.now.ms - scan_.times.first) / 4;
+    const int64_t latest_first = std::min(scan_.times.first + spread, scan_.times.last);
     scan_.ranges.clear();
     do {
       ReadRange& range = scan_.ranges.emplace_back();
@@ -274,14 +281,8 @@ Task<void> read_table(TablePass pass) {
   if (pass.evaluations.empty()) co_return;
   const Rule& any = pass.evaluations.front()->rule;
   Reader reader(pass, *schema, schema->table(any.keyspace, any.table));
-  const Status read = co_await reader.read();
-  const bool is_clock_behind = pass.node.time().is_behind_data() || pass.now.ms < pass.node.info().built.raw / 1000;
-  for (Evaluation* evaluation : pass.evaluations) {
-    if (!read) evaluation->fail(read.error());
-    if (is_clock_behind && !evaluation->has_rows())
-      evaluation->fail(
-          fail(Errc::unavailable, "the node's clock is behind, so new rows may lie in its future").error());
-  }
+  if (const Status read = co_await reader.read(); !read)
+    for (Evaluation* evaluation : pass.evaluations) evaluation->fail(read.error());
 }
 
 }  // namespace ringlet::alerts
