@@ -46,7 +46,7 @@ struct AlertPlant {
   }
   Task<void> add_destination(std::string name, alerts::Format format = alerts::Format::json) {
     const alerts::Destination to{
-        .name = std::move(name), .url = "http://receiver.test", .format = format, .every_ms = 2000};
+        .name = std::move(name), .url = "http://localhost", .format = format, .every_ms = 2000};
     co_await ask([&](Alerts& service) { return service.add_destination(to, false); });
   }
   Task<void> add(Rule rule) {

@@ -60,7 +60,7 @@ class AlertsFeature final : public Feature {
         scene_.plan["nodes"] + "}");
     co_await scene_.execute("CREATE TABLE IF NOT EXISTS alarm.t (s text, at timestamp, v double, PRIMARY KEY (s, at))");
     co_await scene_.insist("a destination is added", [](Node& node) {
-      return node.service<Alerts>().add_destination({.name = "ops", .url = "http://receiver.test"}, true);
+      return node.service<Alerts>().add_destination({.name = "ops", .url = "http://localhost"}, true);
     });
     alerts::Rule hot = LimitModel::rule("alarm");
     hot.late_ms = 86'400'000;

@@ -216,7 +216,8 @@ class Reader {
       range.one_partition = true;
       range.static_row = false;
       range.reversed = layout_.time->descending;
-    } while (++batch_end_ != order_.end() && scan_.ranges.size() < kPartitionsAtOnce &&
+      ++batch_end_;
+    } while (batch_end_ != order_.end() && scan_.ranges.size() < kPartitionsAtOnce &&
              batch_end_->second->first_ms <= latest_first);
     return true;
   }
