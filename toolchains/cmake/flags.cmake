@@ -20,9 +20,13 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")        # g1: lines and functions in backtra
 # A designated initializer may leave out members that have defaults, so missing-field-initializers is off.
 add_compile_options(-Wall -Wextra -Werror -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough -Wextra-semi
                     -Wno-missing-field-initializers)
-# At the default of 225, inlined containers and strings make the code larger and slower to compile. Functions that are declared
-# `inline` keep their own, higher threshold.
-add_compile_options("SHELL:-mllvm -inlinedefault-threshold=100")
+# At Clang's defaults, inlined containers and strings, unrolled loops and padding make the code larger and slower to compile. Only the
+# innermost folders gain from them (size.cmake).
+add_compile_options(-mllvm=-inlinedefault-threshold=100 -mllvm=-inlinehint-threshold=100 -mllvm=-tail-dup-placement=false
+                    -fno-unroll-loops -falign-loops=1)
+set(RINGLET_FOR_LOOPS -mllvm=-inlinedefault-threshold=225 -mllvm=-inlinehint-threshold=325 -mllvm=-tail-dup-placement=true
+                      -funroll-loops -falign-loops=16)
+add_compile_options(-fno-sized-deallocation)  # the allocator ignores the size, which 16,000 calls would compute
 add_compile_options(-ffunction-sections -fdata-sections)
 # Paths in the binary are relative to the repository: the same bytes, and ccache hits, in every checkout.
 add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)

@@ -11,6 +11,8 @@ set(RINGLET_COLD_FOLDERS
 set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_|influxql/(result|value)_)|/core/membership/peers|/core/storage/metadata/sqlite_log|/password_hash")
 string(APPEND RINGLET_ENTRANCES "|/influxql/(operators/|table_source)")  # these see every point of a query
 string(APPEND RINGLET_ENTRANCES "|/cli/serve/small_blocks")  # the allocator
+list(APPEND RINGLET_COLD_FOLDERS core/catalog core/cql/syntax/ddl core/features/rollup core/features/uplink core/formats/parquet core/replication/repair net/client)
+string(APPEND RINGLET_ENTRANCES "|/core/catalog/(access|ring)[.]|/uplink/(lane|uplinks_shard)[.]|/repair/copy_writes")  # these see every write
 # The tests under a sanitizer spend their time in its allocator and in the storage engine. The layers above trade run time for compile time.
 if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
   list(APPEND RINGLET_COLD_FOLDERS cli net core/catalog core/cql core/features core/query core/replication)
@@ -29,12 +31,12 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
   set_source_files_properties(${cold_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE}")
 endif()
 
-# The innermost loops, which run for each cell, keep Clang's own threshold for inlining (flags.cmake).
+# The innermost loops, which run for each cell, keep Clang's own thresholds for inlining and unrolling (flags.cmake).
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   set(innermost core/base core/data core/env core/series core/storage/columns core/storage/log core/storage/memtable core/storage/stream core/time net/cql)
   list(TRANSFORM innermost REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
   file(GLOB innermost_sources CONFIGURE_DEPENDS ${patterns})
-  set_source_files_properties(${innermost_sources} PROPERTIES COMPILE_OPTIONS -mllvm=-inlinedefault-threshold=225)
+  set_source_files_properties(${innermost_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_LOOPS}")
 endif()
 
 # Under the address sanitizer, these folders run for less time than optimising them takes.
