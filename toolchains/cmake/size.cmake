@@ -1,17 +1,16 @@
 # Optimisation by folder. Everything that a request, a row or a block passes through is built for speed. The folders below run once per
 # command, schema change, start or background job. They are built for size, which compiles sooner and leaves less to flash and to page in.
 set(RINGLET_COLD_FOLDERS
-    cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
-    core/features/dataset core/features/health core/features/jobs core/features/lake core/features/retention core/features/stores core/formats/cassandra
-    core/features/fleet
-    cli/serve core/features/uplink/control core/features/uplink/fleet core/features/influxql core/influxql
-    core/catalog/sites core/legacy core/membership core/node core/query/ddl core/query/system core/snapshot core/storage/metadata core/features/alerts)
-# Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,
+    cli/client cli/commands cli/gateway cli/rolling cli/serve cli/shell cli/words net/admin net/client
+    core/catalog core/cql/syntax/ddl core/formats core/influxql core/legacy core/membership core/node core/query/ddl core/query/system
+    core/replication/repair core/snapshot core/storage/metadata
+    core/features/alerts core/features/backup core/features/dataset core/features/fleet core/features/health core/features/influxql
+    core/features/jobs core/features/lake core/features/retention core/features/rollup core/features/stores core/features/uplink)
+# Requests do enter through some of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,
 # and a login hashes its password many times.
 set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_|influxql/(result|value)_)|/core/membership/peers|/core/storage/metadata/sqlite_log|/password_hash")
 string(APPEND RINGLET_ENTRANCES "|/influxql/(operators/|table_source)")  # these see every point of a query
 string(APPEND RINGLET_ENTRANCES "|/cli/serve/small_blocks")  # the allocator
-list(APPEND RINGLET_COLD_FOLDERS core/catalog core/cql/syntax/ddl core/features/rollup core/features/uplink core/formats/parquet core/replication/repair net/client)
 string(APPEND RINGLET_ENTRANCES "|/core/catalog/(access|ring)[.]|/uplink/(lane|uplinks_shard)[.]|/repair/copy_writes")  # these see every write
 # The tests under a sanitizer spend their time in its allocator and in the storage engine. The layers above trade run time for compile time.
 if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
