@@ -6,7 +6,7 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  message(FATAL_ERROR "Ringlet needs Clang: GCC 12 miscompiles coroutines (web/docs/development.md). Use a preset: cmake --preset release")
+  message(FATAL_ERROR "Ringlet needs Clang: GCC 12 miscompiles coroutines (toolchains/README.md). Use a preset: cmake --preset release")
 endif()
 
 find_program(CCACHE ccache)
