@@ -124,6 +124,9 @@ void print_hub(const Json& json) {
            ", for " + list_of(json, "keyspaces");
   if (!json.at("last_report_ms").is_null())
     text += "\nlast report: " + time_of(json, "last_report_ms") + " UTC; `ringlet uplink` shows the rows";
+  if (!json.at("unsent_tables").empty())
+    text +=
+        "\nnot sent, because uplinks skip counters, compact storage and data sets: " + list_of(json, "unsent_tables");
   if (!text_of(json, "trouble").empty()) text += "\n" + text_of(json, "trouble");
   std::puts(text.c_str());
 }

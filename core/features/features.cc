@@ -141,13 +141,13 @@ void add_services(Node& node, ServiceOptions options) {
 
   auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));
   node.add_service(std::make_unique<ingest::MqttIngest>(node, points));
-  serve_intake(node);
   health.watch_rejections([&node, &points] { return recent_rejections(points, node.env().clock.now()); });
 
   node.services().add_steps({.start = [&node, dialer = options.dial_uplink] { return start_uplinks(node, dialer); }});
 
   auto& hub = node.add_service(std::make_unique<fleet::Hub>(node));
   auto& hub_client = node.add_service(std::make_unique<fleet::HubClient>(node, options.dial_uplink));
+  serve_intake(node, std::bind_front(&fleet::Hub::note_discarded, &hub));
   add_updates(node, hub, hub_client);
   health.watch_rollouts([&node] { return stopped_rollouts(node.catalog()); });
   health.watch_fleet([&hub, &hub_client](HealthFacts& facts) {

@@ -190,6 +190,7 @@ Response hub_status(const HubStatus& status) {
   json["addresses"] = addresses_json(status.hosts);
   json["keyspaces"] = status.keyspaces;
   json["last_report_ms"] = millis_or_null(status.last_report);
+  json["unsent_tables"] = status.unsent_tables;
   json["trouble"] = status.trouble;
   return {.body = dump(json)};
 }
@@ -236,7 +237,7 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
   const auto hub = [&node](const Request& request) { return answer_hub(request, node.find_service<HubClient>()); };
   routes.add(RouteSpec("GET", "/api/v1/hub", Need::login, "Describes a site's link to its hub.")
                  .returns("`state` (`none`, `joining`, `joined` or `rejected`), `site`, `addresses`, `keyspaces`, "
-                          "`last_report_ms` and `trouble`."),
+                          "`unsent_tables`, `last_report_ms` and `trouble`."),
              hub);
   routes.add(RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")
                  .field("action", "string", "`join`, `report` or `leave`. Required.")

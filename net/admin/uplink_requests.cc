@@ -6,6 +6,7 @@
 #include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/catalog/logins/logins.h"
+#include "core/catalog/logins/site_logins.h"
 #include "core/env/run_on.h"
 #include "core/features/uplink/uplinks.h"
 #include "net/admin/answers.h"
@@ -257,6 +258,11 @@ Task<Status> change_settings(Uplinks& uplinks, std::string name, const Json& jso
   const Uplinks::Edit edit = [&](UplinkSettings& settings) -> Status {
     const std::vector<UplinkTable> before = settings.tables;
     TRY_STATUS(read_settings(json, settings));
+    if (const std::string_view user = settings.user; json.contains("site") && user.starts_with(kSiteLoginPrefix) &&
+                                                     user.substr(kSiteLoginPrefix.size()) != settings.site)
+      return fail(Errc::invalid,
+                  "the hub accepts only the site name of the invitation: to change it, run `ringlet hub leave` and "
+                  "join with a new token");
     omitted.clear();  // the edit runs again after a conflict
     for (const UplinkTable& table : before)
       if (!forwarding_of(settings, table.name())) omitted.push_back(table.name());

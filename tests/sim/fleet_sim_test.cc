@@ -165,11 +165,16 @@ Task<void> clone_and_replacement(FleetScene& scene) {
   CHECK_LT(requests, 25);  // its 120 reports would be more
 }
 
-Task<void> replaced_by_a_snapshot(FleetScene& scene) {
+Task<FleetBox*> joined_box(FleetScene& scene) {
   FleetBox& box = scene.new_box("north");
   co_await FleetScene::start_with_a_row(box);
   require_ok(co_await box.join(co_await scene.invite("north")));
   CHECK_EQ(co_await scene.missing_rows(box), 0);
+  co_return &box;
+}
+
+Task<void> replaced_by_a_snapshot(FleetScene& scene) {
+  FleetBox& box = *co_await joined_box(scene);
   CHECK(co_await scene.node().snapshots().take_as("monday", {}));
   const DiskState copy = survivor_of(scene.cluster.world(0).disk.state(), 1, {});
   co_await box.write();
@@ -182,6 +187,54 @@ Task<void> replaced_by_a_snapshot(FleetScene& scene) {
   scene.cluster.node(0).options().is_restored = true;
   co_await scene.cluster.wake(0, 0);
   CHECK_EQ(co_await scene.missing_rows(box), 0);
+}
+
+Task<void> ring_from_copies(FleetScene& scene) {
+  FleetBox& box = *co_await joined_box(scene);
+  std::vector<DiskState> copies(3);
+  for (const bool is_declared : {false, true}) {
+    require_ok(co_await box.report());
+    for (size_t i = 0; i < 3; ++i) copies[i] = survivor_of(scene.cluster.world(i).disk.state(), 1, {});
+    co_await box.write();
+    CHECK_EQ(co_await scene.missing_rows(box), 0);
+    if (!is_declared) require_ok(co_await box.report());
+    for (size_t i = 0; i < 3; ++i) co_await scene.crash_hub_node(i);
+    co_await box.stop();
+    co_await box.start();
+    for (size_t i = 0; i < 3; ++i) {
+      scene.cluster.world(i).disk.restart(copies[i]);
+      scene.cluster.node(i).options().is_restored = is_declared;
+      co_await scene.cluster.wake(i, 0);
+    }
+    CHECK_EQ(co_await scene.missing_rows(box), 0);
+    CHECK_EQ(scene.hub().facts().need_review, is_declared);
+  }
+}
+
+Task<void> restored_by_a_minority(FleetScene& scene) {
+  FleetBox& box = *co_await joined_box(scene);
+  CHECK(co_await scene.node().snapshots().take_as("monday", {}));
+  co_await box.write();
+  CHECK_EQ(co_await scene.missing_rows(box), 0);
+  CHECK(co_await run_as_node(scene.node(), "TRUNCATE k.t"));
+  for (size_t i = 1; i < 3; ++i) co_await scene.crash_hub_node(i);
+  co_await scene.sleep(seconds(15));
+  const auto restored =
+      co_await scene.node().service<RemoteBackups>().restore_snapshot({.snapshot = "monday", .incomplete = true});
+  require_ok(restored ? Status{} : fail(restored.error()));
+  co_await scene.crash_hub_node(0);
+  for (size_t i = 0; i < 3; ++i) co_await scene.cluster.wake(i, 0);
+  CHECK_EQ(co_await scene.missing_rows(box), 0);
+}
+
+Task<void> below_the_horizon(FleetScene& scene) {
+  FleetBox& box = *co_await joined_box(scene);
+  CHECK(co_await run_as_node(scene.node(), "ALTER TABLE k.t WITH retention = {'max_age': '5s'}"));
+  co_await skip_minutes(scene, 2);
+  CHECK_EQ(co_await scene.states(), "north ok;");
+  co_await box.cql.must("INSERT INTO k.t (k, c, v) VALUES (2, 1, 1) USING TIMESTAMP 5");
+  co_await scene.sleep(seconds(5));
+  CHECK_EQ(co_await scene.subjects_of("sites_unhealthy"), SiteNames{"north"});
 }
 
 Task<void> silence_and_refusals(FleetScene& scene) {
@@ -225,6 +278,15 @@ TEST_CASE("sim: fleet: a cloned card is detected, a power cut is not, and a repl
 }
 TEST_CASE("sim: fleet: a hub that returns to a snapshot or an older directory gets the later rows again") {
   run_fleet(1, 1, replaced_by_a_snapshot);
+}
+TEST_CASE("sim: fleet: a whole ring of older directories gets the later rows again, with or without --restored") {
+  for (const uint64_t seed : seeds(1)) run_fleet(seed, 3, ring_from_copies);
+}
+TEST_CASE("sim: fleet: a restore without a majority is announced later, also after a power cut") {
+  for (const uint64_t seed : seeds(1)) run_fleet(seed, 3, restored_by_a_minority);
+}
+TEST_CASE("sim: fleet: the hub names a site whose rows arrive below its retention horizon") {
+  run_fleet(1, 1, below_the_horizon);
 }
 TEST_CASE("sim: fleet: silent sites are named, and an expired token or an old format changes nothing") {
   run_fleet(1, 1, silence_and_refusals);

@@ -7,6 +7,7 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/env/run_on.h"
 #include "core/features/backup/restore_mapping.h"
+#include "core/features/fleet/sites/hub_backup.h"
 #include "core/node/node.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
@@ -370,7 +371,7 @@ Task<Result<RestoredRing>> RemoteBackups::restore_snapshot(RestoreRequest reques
   CO_TRY_STATUS(co_await ring.check_restore(job.request));
   // Without a majority no other job can proceed or be cancelled, so none excludes this one.
   if (!co_await has_majority()) {
-    if (!request.replace) co_return co_await ring.restore(std::move(request));
+    if (!request.replace) co_return co_await fleet::restore_without_majority(node_, std::move(request));
     co_return fail(Errc::unavailable,
                    "nothing was restored: --replace changes the schema, which needs a majority of the nodes. Start "
                    "them, or restore without --replace");

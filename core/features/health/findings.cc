@@ -324,9 +324,10 @@ Found requests_timed_out(Facts facts) {
 
 Found requests_refused(Facts facts) {
   if (facts.refusals == 0 || facts.disk_full) return {};
-  return finding(HealthLevel::warn, were(facts.refusals, "request") + " rejected in the last 5 minutes.",
-                 "The node was short of memory or disk space. Clients have to retry rejected writes.",
-                 "If the disk has free space, send fewer concurrent requests or raise `--memory`.");
+  return finding(
+      HealthLevel::warn, were(facts.refusals, "request") + " rejected in the last 5 minutes.",
+      "The node was short of memory or disk space, or held back a site. Clients have to retry rejected writes.",
+      "If the disk has free space, send fewer concurrent requests or raise `--memory`.");
 }
 
 Found left_ring(Facts facts) {

@@ -72,6 +72,9 @@ def one_step() -> None:
         assert token[:40] not in done(box.ask("log")).out
         refused(other.ask("hub", "join", token), "was used")
         hub.wait_for(("north", 1))
+        refused(box.ask("uplink", "set", "hub", "--site", "south"), "hub leave")
+        done(box.cql("CREATE TABLE k.hits (k int PRIMARY KEY, n counter)"))
+        assert "data sets: k.hits\n" in done(box.ask("hub")).out
         done(hub.ask("site", "set", "north", "--daily-limit", "1G"))
         north = hub.sites()["north"]
         assert north["month_bytes"] > 0 and north["version"] and north["daily_limit_bytes"] == 1 << 30, north

@@ -23,7 +23,7 @@ class BlockRun {
  public:
   BlockRun(Node& node, const Call& call) : processor_(node.processor(call.shard)), call_(call) {}
 
-  static Task<Result<Bytes>> answer(Node& node, const Call& call) {
+  static Task<Result<Bytes>> answer(Node& node, const Call& call, const OnDiscard& on_discard) {
     MemoryBudget* const budget = call.context.memory;
     MemoryShare memory(budget);
     while (budget != nullptr &&
@@ -36,6 +36,12 @@ class BlockRun {
     TaskGroup writers;
     for (size_t i = 0; i < kBatchesAtOnce && run.next_ < run.answers_.size(); ++i) writers.spawn(run.write_batches());
     co_await writers.join();
+    if (!run.discard_warning_.empty() && call.client.identity.site && on_discard) {
+      Executor& caller = *Executor::current();
+      co_await node.env().shards.front()->hop();
+      on_discard(call.client.identity.site->name, run.discard_warning_);
+      co_await caller.hop();
+    }
     co_return encode_block_answers(run.answers_);
   }
 
@@ -47,6 +53,9 @@ class BlockRun {
       const BatchRequest request = take_request(index);
       if (auto done = co_await processor_.batch(request, call_.client, call_.context); !done)
         answers_[index] = fail(std::move(done).error());
+      else
+        for (const std::string& warning : done->warnings)
+          if (warning.contains("below the retention horizon")) discard_warning_ = warning;
     }
   }
 
@@ -76,6 +85,7 @@ class BlockRun {
   const Call& call_;
   WriteBlock block_;
   std::vector<Status> answers_;
+  std::string discard_warning_;
   size_t next_ = 0;
 };
 
@@ -155,9 +165,10 @@ class ColumnLists {
 
 }  // namespace
 
-void serve_intake(Node& node) {
+void serve_intake(Node& node, OnDiscard on_discard) {
   node.calls().handle(
-      CallKind::blocks, [&node](const Call& call) { return BlockRun::answer(node, call); },
+      CallKind::blocks,
+      [&node, notify = std::move(on_discard)](const Call& call) { return BlockRun::answer(node, call, notify); },
       Calls::RunsOn::callers_shard);
   node.calls().handle(CallKind::columns,
                       [lists = std::make_shared<ColumnLists>(node)](const Call& call) { return lists->answer(call); });

@@ -6,10 +6,15 @@
 //   - only a site may send a list of columns, and only for its keyspaces
 #pragma once
 
+#include <functional>
+#include <string>
+
 namespace ringlet {
 
 class Node;
 
-void serve_intake(Node& node);  // before the node accepts clients
+// Called on shard 0 for a block with rows below a retention horizon.
+using OnDiscard = std::function<void(const std::string& site, const std::string& warning)>;
+void serve_intake(Node& node, OnDiscard on_discard = {});  // before the node accepts clients
 
 }  // namespace ringlet

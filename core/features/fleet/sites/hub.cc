@@ -16,7 +16,8 @@
 namespace ringlet::fleet {
 namespace {
 
-constexpr Duration kListPause = seconds(60), kTrafficPause = seconds(900);
+constexpr Duration kListPause = seconds(60), kTrafficPause = seconds(900), kMarkPause = seconds(300);
+constexpr Duration kDiscardsShownFor = seconds(3600);
 constexpr size_t kEnrollingMax = 16, kRecentReportsMax = 60, kPageRows = 100, kSecretBytes = 16, kAddressesMax = 16;
 constexpr uint64_t kInvitationHoursMax = uint64_t{366} * 24;
 
@@ -83,14 +84,12 @@ Hub::Hub(Node& node)
   node.calls().handle(CallKind::report, [this](const Call& call) { return take_report(call); });
 }
 
-// An older copy of a lone hub has everything up to its last contact. In a ring, the other nodes have the rest.
+// An older copy cannot know whether the other nodes have the later rows, since they may be copies too.
 Task<Status> Hub::start() {
-  if (node_.info().is_restored && node_.is_alone() && !sites_in(node_.catalog().schema()->access).empty()) {
-    SavedHub saved;
-    if (const auto lines = co_await list())
-      for (const SiteLine& line : *lines) saved.began = std::max(saved.began, line.last_contact);
-    std::vector<std::string> notes;
-    CO_TRY_STATUS(co_await announce_restore(node_, saved, {}, notes));
+  if (node_.info().is_restored && !sites_in(node_.catalog().schema()->access).empty()) {
+    CO_TRY(const Timestamp copied, co_await time_of_directory(node_));
+    CO_TRY_STATUS(co_await defer_announcement(node_, copied));
+    if (node_.is_alone()) (void)co_await announce_deferred(node_);  // before the first report
   }
   co_return co_await PeriodicService::start();
 }
@@ -104,10 +103,14 @@ Task<Status> Hub::join() {
 Task<void> Hub::run() {
   recent_reports_.clear();
   const auto sites = static_cast<int64_t>(sites_in(node_.catalog().schema()->access).size());
-  if (sites > 0) (void)co_await ensure_tables();
+  if (sites > 0) {
+    (void)co_await announce_deferred(node_);
+    (void)co_await ensure_tables();
+  }
   (void)co_await list();  // after a failure, the findings stay as they were
   const Instant now = node_.env().clock.now();
   if (sites > 0) task().run_by(now + millis(5000 + 50 * sites));
+  if (sites > 0 && now >= mark_at_ && co_await mark_directory(node_)) mark_at_ = now + kMarkPause;
   if (now >= store_traffic_at_) co_await store_traffic();
 }
 
@@ -241,8 +244,25 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
     }
     CO_TRY_STATUS(co_await add_traffic(lines));
   }
+  add_discards(lines);
   facts_ = facts_of(lines);
   co_return lines;
+}
+
+void Hub::note_discarded(const std::string& site, const std::string& warning) {
+  if (discarded_at_.insert_or_assign(site, node_.env().clock.now()).second)
+    node_.env().log.warning("fleet", "rows of the site " + site + " arrived too late. " + warning);
+}
+
+void Hub::add_discards(std::vector<SiteLine>& lines) {
+  std::erase_if(discarded_at_,
+                [this](const auto& one) { return node_.env().clock.now() - one.second > kDiscardsShownFor; });
+  for (SiteLine& line : lines) {
+    if (!discarded_at_.contains(line.role->name)) continue;
+    line.total.findings.push_back(
+        {"sites_unhealthy", "Its rows arrived below the hub's retention horizon, and were not kept."});
+    if (line.state == SiteState::ok) line.state = SiteState::unhealthy;
+  }
 }
 
 HealthFacts::Sites Hub::facts() const {
@@ -313,14 +333,29 @@ Task<Result<Bytes>> Hub::enrol(const Call& call) {
   co_return Bytes();
 }
 
-Task<Result<Timestamp>> Hub::store(std::string site, uint32_t login, SiteReport report) {
-  CO_TRY(const auto cells, co_await query(node_, "SELECT record FROM ringlet_fleet.reports WHERE name = ?", {site}));
-  SiteRecord record = from_bytes<SiteRecord>(cells.empty() ? "" : cells.front()).value_or(SiteRecord{});
-  const Timestamp at = add_report(record, login, std::move(report), node_.env().clock.wall());
-  std::vector<Bytes> row{std::move(site), to_bytes(record)};
-  CO_TRY_STATUS(
-      co_await query(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)", std::move(row)));
-  co_return at;
+// Only a quorum can tell which restores the site has missed. Without one, a report that may be evidence of a restore is not stored.
+Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAnswer& answer) {
+  constexpr const char* kSelect = "SELECT record FROM ringlet_fleet.reports WHERE name = ?";
+  std::vector<Bytes> row{role.name};
+  auto cells = co_await run_as_node(node_, kSelect, row);
+  const bool has_quorum = cells || cells.error().code != Errc::unavailable;
+  if (!has_quorum) cells = co_await run_as_node(node_, kSelect, row, Consistency::one);
+  if (!cells) co_return fail(cells.error());
+  SiteRecord record = from_bytes<SiteRecord>(cells->empty() ? "" : cells->front()).value_or(SiteRecord{});
+  const Timestamp now = node_.env().clock.wall(), joined = times_of(role).joined;
+  const bool is_older = detect_restore(record, report, joined, now);
+  if (is_older && !has_quorum) co_return Status{};
+  const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
+  row.push_back(to_bytes(record));
+  CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)",
+                                     std::move(row), has_quorum ? Consistency::quorum : Consistency::one));
+  answer.at = at;
+  if (has_quorum) answer.restore = restores_since(merged(restores(), record.detected), report.known_restore, joined);
+  if (is_older && !restores().needs_review)
+    node_.env().log.warning(
+        "fleet", "the hub lacks a report of the site " + role.name +
+                     ", which will send its rows again. If the hub runs on an older copy, repeat later revocations");
+  co_return Status{};
 }
 
 Task<Result<Bytes>> Hub::take_report(const Call& call) {
@@ -329,12 +364,10 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   if (++recent_reports_[role->name] > kRecentReportsMax) co_return fail(Errc::overloaded, "the site reports too often");
   const auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
-  ReportAnswer answer{.at = node_.env().clock.wall(),
-                      .authorities = authorities(),
-                      .restore = restores_since(restores(), report->known_restore, times_of(*role).joined)};
+  ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
     answer.authorities.clear();
-  answer.at = (co_await store(role->name, short_hash(role->secret_hash), *report)).value_or(answer.at);
+  (void)co_await store(*role, *report, answer);
   if (report->update && offer_update) answer.update = co_await offer_update(role->name, *report->update);
   co_return to_bytes(answer);
 }

@@ -42,6 +42,8 @@ class Hub final : public PeriodicService {
   HealthFacts::Sites facts() const;  // as of the last list(), which runs at least once a minute
   // Prepares the next CA if sites depend on the present one. Errc::busy names the online sites that lack it.
   Task<Status> prepare_rotation();
+  // Rows of the site have arrived below a retention horizon. This node lists it as unhealthy for an hour.
+  void note_discarded(const std::string& site, const std::string& warning);
 
   std::function<Task<UpdateOffer>(std::string site, UpdateStatus)> offer_update;
 
@@ -49,21 +51,23 @@ class Hub final : public PeriodicService {
   Task<void> run() override;
   Task<Result<Bytes>> enrol(const Call& call);
   Task<Result<Bytes>> take_report(const Call& call);
-  Task<Result<Timestamp>> store(std::string site, uint32_t login, SiteReport report);
+  Task<Status> store(const SiteRole& role, const SiteReport& report, ReportAnswer& answer);
   using Edit = std::function<Status(SiteRole&)>;
   Task<Status> change(std::string site, bool creates, Edit edit);
   Task<Status> ensure_tables();
   Task<Status> add_traffic(std::vector<SiteLine>& lines);
   Task<void> store_traffic();
+  void add_discards(std::vector<SiteLine>& lines);
   std::vector<std::string> authorities() const;
 
   Node& node_;
   HealthFacts::Sites facts_;
   MonthlyTraffic traffic_;  // of month 0 until it is loaded
   bool is_traffic_stored_ = true;
-  Instant store_traffic_at_{};
+  Instant store_traffic_at_{}, mark_at_{};
   const Instant started_;
   std::map<std::string, uint64_t> recent_reports_;  // by site, since the last run()
+  std::map<std::string, Instant> discarded_at_;     // by site
   size_t enrolling_ = 0;
 };
 

@@ -8,6 +8,23 @@
 #include "core/membership/ring_keys.h"
 
 namespace ringlet::fleet {
+namespace {
+
+constexpr const char *kDeferredSetting = "hub-restored-to", *kMarkSetting = "hub-running-at";
+constexpr Timestamp kNoTime{INT64_MAX};
+
+Task<Result<Timestamp>> read_time(Node& node, const char* setting, Timestamp otherwise) {
+  CO_TRY(const auto stored, co_await node.local().setting(setting));
+  co_return stored ? Timestamp{ByteReader(*stored).big<int64_t>()} : otherwise;
+}
+
+Task<Status> write_time(Node& node, const char* setting, Timestamp time) {
+  Bytes bytes;
+  ByteWriter(bytes).big(time.raw);
+  co_return co_await node.local().set_setting(setting, std::move(bytes));
+}
+
+}  // namespace
 
 Task<Timestamp> time_of_snapshot(Node& node, std::string name) {
   if (sites_in(node.catalog().schema()->access).empty()) co_return Timestamp{0};
@@ -54,9 +71,7 @@ bool restores_sites(const Schema& schema, const RestoreReport& report, const Res
 
 Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestamp> until,
                               std::vector<std::string>& notes) {
-  // A snapshot takes its time after it has flushed, and the hub's nodes do not share a clock.
-  constexpr int64_t kMarginMicros = 300'000'000;
-  const Timestamp to{std::max(std::min(saved.began, until.value_or(saved.began)).raw, kMarginMicros) - kMarginMicros};
+  const Timestamp to = safely_before(std::min(saved.began, until.value_or(saved.began)));
   EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<SetEntry> {
     HubRestores restores =
         entries.contains(kRestoresEntry) ? entry_or_empty<HubRestores>(entries, kRestoresEntry) : saved.restores;
@@ -70,5 +85,33 @@ Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestam
       "the sites will send their newer rows again; check `ringlet site list` for revocations that were undone");
   co_return Status{};
 }
+
+Task<Status> defer_announcement(Node& node, Timestamp to) {
+  CO_TRY(const Timestamp earlier, co_await read_time(node, kDeferredSetting, kNoTime));
+  co_return co_await write_time(node, kDeferredSetting, std::min(to, earlier));
+}
+
+Task<Status> announce_deferred(Node& node) {
+  CO_TRY(const Timestamp to, co_await read_time(node, kDeferredSetting, kNoTime));
+  if (to == kNoTime) co_return Status{};
+  std::vector<std::string> notes;
+  CO_TRY_STATUS(co_await announce_restore(node, {.began = to}, {}, notes));
+  CO_TRY(const Timestamp meanwhile, co_await read_time(node, kDeferredSetting, kNoTime));
+  if (meanwhile != to) co_return Status{};
+  co_return co_await write_time(node, kDeferredSetting, kNoTime);
+}
+
+Task<Result<RestoredRing>> restore_without_majority(Node& node, RestoreRequest request) {
+  auto restored = co_await node.ring_snapshots().restore(request);
+  if (!restored || !restores_sites(*node.catalog().schema(), restored->report, request)) co_return restored;
+  const Timestamp taken = co_await time_of_snapshot(node, request.snapshot);
+  CO_TRY_STATUS(co_await defer_announcement(node, std::min(taken, request.until.value_or(taken))));
+  restored->report.notes.emplace_back("the sites will send their newer rows again once the ring has a majority");
+  co_return restored;
+}
+
+Task<Status> mark_directory(Node& node) { return write_time(node, kMarkSetting, node.env().clock.wall()); }
+
+Task<Result<Timestamp>> time_of_directory(Node& node) { return read_time(node, kMarkSetting, Timestamp{0}); }
 
 }  // namespace ringlet::fleet

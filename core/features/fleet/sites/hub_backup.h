@@ -20,5 +20,12 @@ Task<Status> restore_authorities(Node& node, const SavedHub& saved, std::vector<
 bool restores_sites(const Schema& schema, const RestoreReport& report, const RestoreRequest& request);
 Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestamp> until,
                               std::vector<std::string>& notes);
+// An announcement needs a majority. Until there is one, the node stores the time to which it has gone back.
+Task<Status> defer_announcement(Node& node, Timestamp to);
+Task<Status> announce_deferred(Node& node);
+Task<Result<RestoredRing>> restore_without_majority(Node& node, RestoreRequest request);
+// Stores the present time in the data directory, so that a copy of it knows its age.
+Task<Status> mark_directory(Node& node);
+Task<Result<Timestamp>> time_of_directory(Node& node);  // 0 without a mark
 
 }  // namespace ringlet::fleet

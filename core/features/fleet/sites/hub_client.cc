@@ -6,6 +6,8 @@
 #include "core/base/utf8.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/logins/site_logins.h"
+#include "core/data/change_log.h"
+#include "core/data/data_set.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/ring_keeper.h"
@@ -53,6 +55,16 @@ UplinkSettings uplink_for(const HubLinkEntry& entry, UplinkSettings settings = {
     if (std::ranges::count(settings.tables, keyspace, &UplinkTable::keyspace) == 0)
       settings.tables.push_back({keyspace, all, {keyspace, all, {}}});
   return settings;
+}
+
+std::vector<std::string> unsent_tables_of(const Schema& schema, const SiteToken& token) {
+  std::vector<std::string> unsent;
+  for (const std::string& name : token.keyspaces)
+    if (const KeyspaceRef keyspace = schema.keyspace(name))
+      for (const auto& [key, table] : keyspace->tables)
+        if (!is_change_log(table->id) && !is_set_aside(table->name) && !fits_wildcard(*table))
+          unsent.push_back(name + "." + table->name);
+  return unsent;
 }
 
 // A report that arrives disproves `hub_unreachable`.
@@ -110,7 +122,9 @@ Task<Status> HubClient::start() {
   read_entries();
   if (!link_.token.site.empty()) {
     CO_TRY(const auto stored, co_await node_.local().setting(kKnownRestoreSetting));
-    if (stored) known_restore_ = ByteReader(*stored).unsigned_vint();
+    ByteReader in(stored ? BytesView(*stored) : BytesView());
+    known_restore_ = in.unsigned_vint();
+    last_stored_ = Timestamp{in.big<int64_t>()};
   }
   task_.start(PeriodicTask::FirstRun::now);
   co_return Status{};
@@ -140,6 +154,7 @@ void HubClient::read_entries() {
     const std::string before = entry.token.secret;
     entry = entry_or_empty<HubLinkEntry>(*node_.catalog().entries(), name);
     if (entry.token.secret == before) return;
+    if (&entry == &link_) last_stored_ = Timestamp{0};  // it may be another hub
     attempts = {.due = node_.env().clock.now() + around(std::min(entry.report_seconds, kFirstRetrySeconds))};
     task_.run_by(attempts.due);
   };
@@ -179,7 +194,8 @@ HubStatus HubClient::status() const {
           attempts.trouble,
           is_joining ? token.hosts : uplink()->to,
           token.keyspaces,
-          last_answer_};
+          last_answer_,
+          unsent_tables_of(*node_.catalog().schema(), token)};
 }
 
 std::string HubClient::lasting_trouble() const {
@@ -403,6 +419,7 @@ Task<Status> HubClient::send_report() {
   SiteReport report = describe(node_, ring_, uplinks);
   report.run = run_;
   report.last_answer = last_answer_;
+  report.last_stored = last_stored_;
   report.next_seconds = link_.report_seconds;
   report.known_restore = known_restore_;
   if (link_.token.follows_ca)
@@ -432,14 +449,18 @@ Task<Status> HubClient::follow(ReportAnswer answer) {
     link.token.authorities = answer.authorities;
     CO_TRY_STATUS(co_await set_entries({SetEntry{kHubLinkEntry, to_bytes(link)}}));
   }
-  if (answer.restore.id == known_restore_ || answer.restore.id == 0) co_return Status{};
-  if (answer.restore.to != Timestamp{INT64_MAX}) {
+  if (answer.restore.id == 0) co_return Status{};
+  const bool is_new = answer.restore.id != known_restore_;
+  if (is_new && answer.restore.to != Timestamp{INT64_MAX}) {
     CO_TRY_STATUS(co_await uplinks.resend(kHubUplink, answer.restore.id, time_since_restored_state(answer)));
     node_.env().log.info("fleet", "the hub was restored, so the rows that it may have lost are sent again");
   }
   Bytes known;
   ByteWriter(known).unsigned_vint(answer.restore.id);
-  CO_TRY_STATUS(co_await node_.local().set_setting(kKnownRestoreSetting, std::move(known)));
+  ByteWriter(known).big(answer.at.raw);
+  last_stored_ = answer.at;
+  Status stored = co_await node_.local().set_setting(kKnownRestoreSetting, std::move(known));
+  if (!stored && is_new) co_return stored;
   known_restore_ = answer.restore.id;
   co_return Status{};
 }

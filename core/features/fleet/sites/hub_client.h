@@ -28,7 +28,8 @@ struct HubStatus {
   std::string site, trouble;
   std::vector<UplinkHost> hosts;
   std::vector<std::string> keyspaces;
-  Timestamp last_report{0};  // by the hub's clock
+  Timestamp last_report{0};                     // by the hub's clock
+  std::vector<std::string> unsent_tables = {};  // which no uplink can forward
 };
 
 class HubClient final : public NodeService {
@@ -89,7 +90,7 @@ class HubClient final : public NodeService {
   Attempts joins_, reports_;
   uint64_t known_restore_ = 0, counted_bytes_ = 0;
   uint32_t run_ = 0;
-  Timestamp last_answer_{0};
+  Timestamp last_answer_{0}, last_stored_{0};
   std::string reported_findings_;
   Instant early_report_after_{};
   bool has_sent_secret_ = false, is_report_wanted_ = false;

@@ -123,6 +123,7 @@ void fields_of(Fields& f, SiteReport& report) {
     f.choice(finding.level, HealthLevel::bad);
   });
   optional_field(f, report.update);
+  f(report.last_stored);
   if (f.is_reading()) limit_report(report);
 }
 
@@ -142,6 +143,7 @@ void fields_of(Fields& f, SiteRecord& record) {
   f.version(1);
   f(record.login);
   f.list(record.runs, [&f](SiteRun& run) { f(run.first_contact, run.last_contact, run.report); });
+  f(record.detected);
   f.require(record.runs.size() <= kSiteRunsMax);
 }
 

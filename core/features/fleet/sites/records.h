@@ -56,6 +56,7 @@ struct SiteReport {
   uint64_t backlog_rows = 0, lost_rows = 0, disk_free_bytes = 0, disk_total_bytes = 0;
   std::vector<SiteFinding> findings;
   std::optional<UpdateStatus> update;  // from one node of the site
+  Timestamp last_stored{0};            // ReportAnswer::at of the last report that a quorum stored, in any run
 };
 uint32_t short_hash(BytesView bytes);
 void limit_report(SiteReport& report);
@@ -73,7 +74,7 @@ struct HubRestores {
 struct ReportAnswer {
   Timestamp at{0};                       // the hub's time
   std::vector<std::string> authorities;  // the current and the prepared CA; none: the site has them
-  HubRestore restore;                    // see restores_since()
+  HubRestore restore;                    // see restores_since(); its ID is 0 unless a quorum has stored the report
   UpdateOffer update;
 };
 
@@ -85,6 +86,7 @@ struct SiteRun {
 struct SiteRecord {
   uint32_t login = 0;  // a hash that changes when another box takes the name over
   std::vector<SiteRun> runs;
+  HubRestores detected = {};  // see detect_restore()
 };
 
 // In SiteRole::record.

@@ -133,6 +133,27 @@ void add_restore(HubRestores& restores, HubRestore restore) {
   all.erase(all.begin());
 }
 
+Timestamp safely_before(Timestamp time) {
+  constexpr int64_t kMarginMicros = 300 * kSecondMicros;
+  return Timestamp{std::max(time.raw, kMarginMicros) - kMarginMicros};
+}
+
+bool detect_restore(SiteRecord& record, const SiteReport& report, Timestamp joined, Timestamp now) {
+  if (record.runs.empty() && report.last_stored >= joined) return false;  // only the table of reports was emptied
+  const Timestamp contact = record.runs.empty() ? Timestamp{0} : record.runs.back().last_contact;
+  const int64_t slack = report.peers.empty() ? 0 : 10 * kSecondMicros;  // concurrent reports overwrite each other
+  if (report.last_stored.raw <= contact.raw + slack) return false;
+  add_restore(record.detected,
+              {std::max(static_cast<uint64_t>(now.raw), report.known_restore + 1), safely_before(contact)});
+  return true;
+}
+
+HubRestores merged(HubRestores announced, const HubRestores& detected) {
+  for (const HubRestore& restore : detected.all)
+    announced.all.insert(std::ranges::upper_bound(announced.all, restore.id, {}, &HubRestore::id), restore);
+  return announced;
+}
+
 // The last restore counts for a site that knows another one even if its ID is lower, because a rebuilt hub's clock may be behind.
 HubRestore restores_since(const HubRestores& restores, uint64_t known, Timestamp joined) {
   HubRestore sum{restores.all.empty() ? 1 : restores.all.back().id, Timestamp{INT64_MAX}};

@@ -31,6 +31,11 @@ std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines);
 HealthFacts::Sites facts_of(const std::vector<SiteLine>& lines);
 
 void add_restore(HubRestores& restores, HubRestore restore);
+// Earlier by a margin, because a snapshot takes its time after it has flushed, and the hub's nodes do not share a clock.
+Timestamp safely_before(Timestamp time);
+// A hub that lacks a report which it has stored runs on older data. That is only a claim, so it becomes a restore for this site alone.
+bool detect_restore(SiteRecord& record, const SiteReport& report, Timestamp joined, Timestamp now);
+HubRestores merged(HubRestores announced, const HubRestores& detected);
 // One restore that stands for all those after `known`, or after `joined` if that is 0. Without any, its time is INT64_MAX.
 HubRestore restores_since(const HubRestores& restores, uint64_t known, Timestamp joined);
 

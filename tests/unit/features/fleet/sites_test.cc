@@ -31,12 +31,13 @@ struct ReportedSite {
 }  // namespace
 
 TEST_CASE("sites: the records keep their bytes") {
-  const SiteReport report{1, 2, {3}, Timestamp{4}, 5, {6}, 7, "v", Timestamp{8}, 9, 10, 11, 12, {{"c", "t"}}, {}};
+  const SiteReport report{1,  2,  {3}, Timestamp{4}, 5,  {6},          7, "v", Timestamp{8}, 9,
+                          10, 11, 12,  {{"c", "t"}}, {}, Timestamp{13}};
   CHECK_EQ(token_text(north_token()), "site-AQVub3J0aAFzAQVwbGFudAEBA2h1YoG7AgEDAQIDAAF4TM/KYg==");
   CHECK_EQ(hex_of_record(HubLinkEntry{north_token(), "n", 600, 900}),
            "0101056e6f72746801730105706c616e7401010368756281bb020103010203000178016e8384018258");
   CHECK_EQ(hex_of_record(SiteRecord{1, {{Timestamp{2}, Timestamp{3}, report}}}),
-           "010101040601010201030805010607017610090a0b0c01016301740100");
+           "010101040601010201030805010607017610090a0b0c010163017401001a010000");
   CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "01020206000001000178");
   CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}),
            "01020101010206010163016b");
@@ -76,6 +77,18 @@ TEST_CASE("sites: neither a ring nor a report from before a restart is a clone, 
   for (int i = 0; i < 40; ++i) site.hears(two);
   CHECK_EQ(site.line().state, SiteState::unhealthy);
   CHECK_EQ(facts_of({site.line()}).unhealthy.size(), 1);
+}
+
+TEST_CASE("sites: a forgotten report shows a restore, unless another node of the site may have overwritten it") {
+  ReportedSite site;
+  SiteReport report{.peers = {2}, .known_restore = 5'000'000'000};  // the hub's clock is behind
+  site.hears(report);
+  report.last_stored = Timestamp{site.now.raw + 1};
+  CHECK_FALSE(detect_restore(site.record, report, {}, site.now));
+  report.peers.clear();
+  CHECK(detect_restore(site.record, report, {}, site.now));
+  const HubRestores all = merged({{{report.known_restore, Timestamp{1}}}}, site.record.detected);
+  CHECK_EQ(restores_since(all, report.known_restore, {}).to.raw, site.now.raw - 300'000'000);
 }
 
 TEST_CASE("sites: one that missed several restores goes back to the earliest, and one that joined later to none") {
