@@ -58,7 +58,11 @@ std::string alert_rules_text(const Json& overview) {
       rows.back().push_back(rule.at("evaluated_ms").is_null() ? "-" : shown_member(rule, count));
     if (!rule.at("muted_until_ms").is_null())
       notes += name + " is muted until " + shown_time(rule, "muted_until_ms") + "\n";
-    if (rule.at("error") != "") notes += name + " cannot be evaluated: " + shown_member(rule, "error") + "\n";
+    if (rule.at("error") != "")
+      notes += name + " cannot be evaluated: " + shown_member(rule, "error") + "\n";
+    else if (rule.contains("late_seconds") && !rule.at("evaluated_ms").is_null() && rule.at("series") == 0)
+      notes += name + " has found no row from the last " + shown_seconds(rule, "late_seconds") +
+               ": if sensors are reporting, check --tag, --late and the clocks\n";
   }
   if (rows.empty()) return "there are no alert rules\n";
   return text_table({"rule", "condition", "to", "series", "pending", "firing"}, rows) + notes +

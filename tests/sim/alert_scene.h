@@ -25,6 +25,7 @@ class AlertReceiver {
   }
 
   Link link = Link::works;
+  const SimWorld* only_from = nullptr;  // if set, no other machine has a route
   std::vector<ReceivedChange> changes;  // each key once
   std::map<std::string, size_t> requests;
   size_t duplicates = 0, dropped = 0;
@@ -37,7 +38,8 @@ class AlertReceiver {
     Task<Result<unsigned>> send(alerts::Request request, Instant deadline) override {
       const bool hangs = request.to.name == "dead";
       if (co_await stopped_.wait_until(hangs ? deadline : world_.clock.now() + millis(20)) || hangs ||
-          world_.disk.crashed() || receiver_.link == Link::down)
+          world_.disk.crashed() || receiver_.link == Link::down ||
+          (receiver_.only_from != nullptr && receiver_.only_from != &world_))
         co_return fail(Errc::unavailable, "no route");
       receiver_.take(request);
       co_return receiver_.link == Link::works ? 200u : 504u;

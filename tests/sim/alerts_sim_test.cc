@@ -288,6 +288,47 @@ Task<void> takeovers(AlertPlant& p) {
   CHECK_EQ(p.receiver.duplicates, 0);
 }
 
+Task<void> one_route(AlertPlant& p) {
+  co_await p.add(hot_rule());
+  for (const size_t step : {1u, 2u}) {
+    p.receiver.only_from = &p.cluster.world((p.evaluator() + step) % 3);
+    co_await p.write("a", step == 1 ? 99 : 20);
+    co_await p.expect(step == 1 ? "hot s=a firing;" : "hot s=a resolved;", 8);
+  }
+  CHECK_EQ(p.receiver.requests["ops"], 2);
+}
+
+Task<void> edited_rules(AlertPlant& p) {
+  Rule rule = hot_rule();
+  rule.to.clear();
+  co_await p.add(rule);
+  co_await p.write("a", 99);
+  co_await p.expect("");
+  for (const char* news : {"hot s=a firing;", ""}) {
+    co_await p.add(hot_rule());
+    co_await p.expect(news);
+  }
+  co_await p.ask([](Alerts& service) { return service.remove_rule("hot"); });
+  co_await p.expect("hot s=a dismissed;");
+  CHECK_EQ(p.receiver.requests["ops"], 2);
+}
+
+Task<void> one_millisecond(AlertPlant& p) {
+  co_await p.cql("CREATE TABLE k.fine (s text, time timestamp, nanos int, v float, PRIMARY KEY (s, time, nanos))");
+  Rule rule = hot_rule();
+  rule.table = "fine";
+  co_await p.add(rule);
+  for (const int64_t time : {p.now(), p.now() + 86'400'000})
+    for (int nanos = 0; nanos < 4; ++nanos) {
+      co_await p.cql("INSERT INTO k.fine (s, time, nanos, v) VALUES ('a', " + std::to_string(time) + ", " +
+                     std::to_string(nanos) + (nanos % 2 == 0 ? ", 99)" : ", 20)"));
+      co_await p.expect(nanos % 2 == 0 ? "hot s=a firing;" : "hot s=a resolved;");
+    }
+  co_await p.cut_power(0);
+  co_await p.expect("", 6);
+  CHECK_EQ(p.receiver.duplicates, 0);
+}
+
 Task<void> minority_side(AlertPlant& p) {
   co_await p.add(quiet_rule());
   const size_t alone = p.evaluator();
@@ -388,6 +429,13 @@ TEST_SUITE("alerts_sim") {
   TEST_CASE("sim: a full disk stops the heartbeat but no message") { run_plant(1, 2, disk_fills); }
   TEST_CASE("sim: an outage ends in one summary that counts what was dropped") { run_plant(1, 1, long_outage); }
   TEST_CASE("sim: the last node of a ring delivers what the dead ones could not") { run_plant(3, 2, takeovers); }
+  TEST_CASE("sim: a destination that only one node reaches gets each change once") { run_plant(3, 1, one_route); }
+  TEST_CASE("sim: a rule's new destination gets its firing alerts, and removing the rule ends them") {
+    run_plant(3, 1, edited_rules);
+  }
+  TEST_CASE("sim: rows of one millisecond count once each, also in different passes") {
+    run_plant(1, 1, one_millisecond);
+  }
   TEST_CASE("sim: a node that is cut off raises no false silence") { run_plant(3, 2, minority_side); }
   TEST_CASE("sim: every change of an alert is delivered under one key, whatever fails") {
     run_plant(1, 6, random_trouble);

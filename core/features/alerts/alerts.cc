@@ -21,6 +21,23 @@ constexpr Duration kSendTimeout = seconds(10), kStoreWait = seconds(2), kStoreRe
                    kLongPass = seconds(5);
 constexpr size_t kMemoryPerSeries = 2048, kSeriesMax = 50'000, kFindingsMax = 10'000, kListedMax = 1000;
 
+// A courier, and the state of its requests through other nodes.
+struct Route : Courier {
+  using Courier::Courier;
+  size_t turn = 0;  // selects the peer that tries when this node gets no response
+  Relay relayed;    // the last request that this node made for another
+};
+
+void set_status(Attempt& attempt, unsigned status) {
+  attempt.status = status;
+  attempt.error.clear();
+  if (status / 100 == 2) return;
+  attempt.error = "the response had the status " + std::to_string(status) +
+                  (status / 100 == 3   ? ", and redirects are not followed: use the final URL"
+                   : status / 100 == 4 ? ": check the URL, its credentials and the format"
+                                       : ": check the receiver's log");
+}
+
 class AlertService final : public Alerts {
  public:
   AlertService(Node& node, std::shared_ptr<Sender> sender) : node_(node), sender_(std::move(sender)) {}
@@ -60,7 +77,10 @@ class AlertService final : public Alerts {
 
   Task<Bytes> answer(PeerRequest request) override {
     if (!is_started_ || exchanging_.is_stopping()) co_return Bytes();
-    Bytes response = peers_.answer(request, [this] { return local_overview(); });
+    Bytes response = peers_.answer(request, [this](PeerMessage& asked, PeerMessage& answered) {
+      if (asked.wants_details) answered.details = local_overview();
+      if (asked.relay) answered.relay = serve_relay(*asked.relay);
+    });
     follow_ledger();
     co_return response;
   }
@@ -172,13 +192,21 @@ class AlertService final : public Alerts {
     if (is_passive()) return;
     const bool was_active = is_active();
     const CatalogEntriesRef entries = node_.catalog().entries();
-    rules_ = rules_in(*entries);
+    const std::vector<Rule> former_rules = std::exchange(rules_, rules_in(*entries));
+    if (peers_.is_evaluating())
+      for (const Rule& former : former_rules) {
+        const auto rule = std::ranges::find(rules_, former.id, &Rule::id);
+        if (rule == rules_.end())
+          ledger_.end_rule(former, now().ms);
+        else
+          ledger_.announce_to_added(former, *rule, now().ms);
+      }
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
     auto former = std::exchange(couriers_, {});
     for (const Destination& destination : destinations) {
-      std::shared_ptr<Courier>& courier = couriers_[destination.name] = former[destination.name];
-      if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Courier>(ledger_);
+      std::shared_ptr<Route>& courier = couriers_[destination.name] = former[destination.name];
+      if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Route>(ledger_);
       courier->configure(destination);
     }
     if (was_active || is_active())
@@ -330,19 +358,43 @@ class AlertService final : public Alerts {
     Result<unsigned> status = fail(Errc::unavailable, "this node cannot send requests");
     if (sender_) status = co_await sender_->send(std::move(request), began.running + kSendTimeout);
     attempt.took_ms = (clock_.now() - began.running).nanos / millis(1).nanos;
-    attempt.status = status.value_or(0);
     if (!status)
       attempt.error = status.error().detail.empty() ? "no response" : one_line(status.error().detail, 400);
-    else if (*status / 100 != 2)
-      attempt.error = "the response had the status " + std::to_string(*status) +
-                      (*status / 100 == 3   ? ", and redirects are not followed: use the final URL"
-                       : *status / 100 == 4 ? ": check the URL, its credentials and the format"
-                                            : ": check the receiver's log");
+    else
+      set_status(attempt, *status);
     co_return attempt;
   }
 
-  Task<void> carry(std::shared_ptr<Courier> courier, Request request) {
+  Task<void> carry_for_peer(std::shared_ptr<Route> route, Request request) {
+    const Attempt attempt = co_await send(std::move(request));
+    route->relayed.status = attempt.status;
+    route->relayed.stage = Relay::Stage::done;
+  }
+
+  Relay serve_relay(Relay& asked) {
+    const auto found = couriers_.find(asked.destination);
+    if (found == couriers_.end()) return {};
+    Relay& relayed = found->second->relayed;
+    if (asked.id == relayed.id) return relayed;
+    if (asked.stage != Relay::Stage::start || relayed.stage != Relay::Stage::done) return {};
+    relayed = {asked.id, Relay::Stage::running, 0, asked.destination};
+    Request request = empty_request(found->second->destination());
+    request.content_type.swap(asked.content_type);
+    request.body.swap(asked.body);
+    request.key.swap(asked.key);
+    requests_.spawn(carry_for_peer(found->second, std::move(request)));
+    return relayed;
+  }
+
+  Task<void> carry(std::shared_ptr<Route> courier, Request request) {
+    Relay relay{0, Relay::Stage::start, 0, request.to.name, request.content_type, request.body, request.key};
     Attempt attempt = co_await send(std::move(request));
+    if (attempt.status == 0 && !courier->destination().is_paused) {
+      const uint32_t status =
+          co_await peers_.relay(std::move(relay), courier->turn, clock_.now() + kSendTimeout, delivering_.stop_flag());
+      if (status / 100 != 2) ++courier->turn;
+      if (status != 0) set_status(attempt, status);
+    }
     courier->finish(std::move(attempt), clock_.now());
     follow_ledger();
     delivering_.wake();
@@ -366,7 +418,7 @@ class AlertService final : public Alerts {
   Journal journal_{node_.local(), ledger_};
   Peers peers_{node_, ledger_};
   std::vector<Rule> rules_;
-  std::map<std::string, std::shared_ptr<Courier>> couriers_;
+  std::map<std::string, std::shared_ptr<Route>> couriers_;
   size_t series_room_ = std::min(kSeriesMax, node_.info().memory_bytes / kMemoryPerSeries),
          findings_room_ = kFindingsMax;
   std::map<Id, Evaluation> evaluations_;           // only plan_pass() adds and removes them

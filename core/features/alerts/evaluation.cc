@@ -12,6 +12,7 @@ namespace {
 
 constexpr int64_t kClockSkewMillis = 60'000, kUsualBatchMillis = 600'000, kEndedKeptMillis = 7 * 86'400'000;
 constexpr int64_t kTimeZonesMillis = 15 * 3'600'000;
+constexpr uint8_t kRereads = 2;
 constexpr Duration kFindingsSettle = seconds(30);  // a node that has just started has not made all its findings yet
 
 std::string number_text(double number) {
@@ -73,13 +74,19 @@ Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms) 
   track.newest_ms = std::max(track.newest_ms, newest_ms);
   track.after_ms = track.evaluated_ms;
   track.has_counted = false;
+  track.reread_rows = 0;
   track.future.forget_through(track.evaluated_ms);
   // To a node that starts in 1970, the whole table lies in the future.
   if (is_first_ && !track.future.reaches(newest_ms))
     track.future_floor_ms = std::max(track.future_floor_ms, track.newest_ms - kTimeZonesMillis);
+  if (newest_ms == track.evaluated_ms && rule.has_limit() && track.rereads_left > 0) {
+    --track.rereads_left;
+    return series;
+  }
   if (newest_ms <= track.evaluated_ms) return nullptr;
   if (rule.has_limit() || newest_ms > now_.ms) return series;
   if (take_row(track, newest_ms, true)) hear(*series, newest_ms);
+  if (newest_ms == track.previous_ms) track.previous_rows = UINT32_MAX;  // they were not read, and all have counted
   return nullptr;
 }
 
@@ -102,15 +109,24 @@ int64_t Evaluation::first_counted_ms(const Track& track, bool of_future) const {
 // Rows before the first one that counts change no state, but they show how long a value has lasted.
 int64_t Evaluation::first_needed_ms(const Series& series, bool of_future) const {
   const Track& track = series.second;
-  if (of_future) return std::max({track.after_ms + 1, track.future_floor_ms, track.future.first_unread_ms(now_.ms)});
-  return std::max(track.after_ms + 1, first_counted_ms(track, false) - (rule.has_limit() ? 2 * rule.for_ms : 0));
+  const int64_t floor = of_future ? std::max(track.future_floor_ms, track.future.first_unread_ms(now_.ms))
+                                  : first_counted_ms(track, false) - (rule.has_limit() ? 2 * rule.for_ms : 0);
+  const int64_t first = std::max(track.after_ms + 1, floor);
+  return first == track.previous_ms + 1 && of_future == (track.previous_ms > now_.ms) ? track.previous_ms : first;
 }
 
 // Returns whether the row is new and has a value. Another write may still add the value to the newest row.
 bool Evaluation::take_row(Track& track, int64_t time_ms, bool has_value) const {
   if (time_ms <= now_.ms) track.evaluated_ms = std::max(track.evaluated_ms, has_value ? time_ms : time_ms - 1);
-  const bool shares_millisecond = track.has_counted && time_ms == track.previous_ms;
-  if (!has_value || (!shares_millisecond && !track.future.add(time_ms, now_.ms))) return false;
+  if (!has_value) return false;
+  if (time_ms == track.previous_ms) {
+    if (++track.reread_rows <= track.previous_rows) return false;
+  } else {
+    if (!track.future.add(time_ms, now_.ms)) return false;
+    track.reread_rows = 1;
+  }
+  track.previous_rows = track.reread_rows;
+  track.rereads_left = kRereads;
   const bool leaps = time_ms > now_.ms && time_ms - track.previous_ms > FutureRows::kGapMillis + rule.for_ms;
   if (leaps || time_ms < track.breach_ms) track.breach_ms = kNoTime;
   if (!std::exchange(track.has_counted, true)) track.delay_ms -= track.delay_ms / 4;
@@ -138,7 +154,7 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
     track.delay_ms = std::max(track.delay_ms, is_first_ ? std::min(delay, kUsualBatchMillis) : delay);
     const bool is_beyond = sign * track.value > sign * rule.limit;
     if (!is_beyond || track.breach_ms == kNoTime) track.breach_ms = is_beyond ? time : kNoTime;
-    track.fires_at = kNever;
+    const Instant former = std::exchange(track.fires_at, kNever);
     if (time < first_counted) continue;
     const int64_t left = track.breach_ms + rule.for_ms - time;
     if (is_firing ? sign * track.value <= sign * rule.clear.value_or(rule.limit) : is_beyond && left <= 0) {
@@ -147,6 +163,7 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
     } else if (is_beyond &&
                !is_firing) {  // a sensor may report only changes, but the next batch may also be on its way
       track.fires_at = now_.running + millis(left + 2 * track.delay_ms);
+      if (of_future) track.fires_at = std::min(track.fires_at, former);  // such times may stand almost still
     }
   }
 }

@@ -30,7 +30,10 @@ class Evaluation {
     FutureRows future{};
     int64_t future_floor_ms = kNoTime;  // earlier rows wait for the clock
     int64_t previous_ms = kNoTime;      // of the last row that counted
-    bool has_counted = false;           // in this pass
+    // More rows may follow within that millisecond, so it is read again, and the rows that have counted are skipped.
+    uint32_t previous_rows = 0, reread_rows = 0;
+    uint8_t rereads_left = 0;  // passes that do so even without a later row
+    bool has_counted = false;  // in this pass
   };
   using Series = std::pair<const std::string, Track>;
 

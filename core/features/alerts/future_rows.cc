@@ -25,6 +25,8 @@ bool FutureRows::add(int64_t time_ms, int64_t now_ms) {
   return true;
 }
 
+bool FutureRows::ends_at(int64_t time_ms) const { return std::ranges::count(spans_, time_ms, &Span::last) > 0; }
+
 void FutureRows::forget_through(int64_t time_ms) {
   std::erase_if(spans_, [time_ms](const Span& span) { return span.last <= time_ms; });
 }

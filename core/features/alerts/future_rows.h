@@ -18,6 +18,7 @@ class FutureRows {
   void forget_through(int64_t time_ms);
   int64_t first_unread_ms(int64_t now_ms) const;
   bool reaches(int64_t time_ms) const { return !spans_.empty() && spans_.back().last >= time_ms; }
+  bool ends_at(int64_t time_ms) const;  // any span
   friend void fields_of(Fields& f, FutureRows& rows);
 
  private:

@@ -138,7 +138,7 @@ void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t r
   Alert next = alert(rule.id, change.series);
   const std::string state = name_of(change.state);
   // Rows within one millisecond, and a clock that stands behind, can give several changes the same cause.
-  const bool repeats = next.last && cause_ms <= next.row_ms;
+  const bool repeats = next.last && (cause_ms <= next.row_ms || next.future.ends_at(cause_ms));
   change.key = key_of(std::to_string(rule.id) + state + std::to_string(cause_ms) + ' ' + change.series +
                       (repeats ? next.last->key : ""));
   change.rule = rule.name;
@@ -174,16 +174,32 @@ void Ledger::announce_muted(const Rule& rule, int64_t now_ms) {
   }
 }
 
-uint64_t Ledger::dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms) {
+uint64_t Ledger::dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms,
+                         const char* reason) {
   uint64_t count = 0;
   for (const auto& [name, alert] : alerts(rule.id)) {
     const bool is_watched = series && rule.kind == RuleKind::silent && alert.is(State::resolved);
     if ((series && *series != name) || !(alert.is(State::firing) || is_watched)) continue;
-    record(rule, {.series = name, .state = State::dismissed, .time_ms = now_ms, .text = "dismissed by an operator"},
-           now_ms, now_ms, now_ms);
+    record(rule, {.series = name, .state = State::dismissed, .time_ms = now_ms, .text = reason}, now_ms, now_ms,
+           now_ms);
     ++count;
   }
   return count;
+}
+
+void Ledger::end_rule(Rule rule, int64_t now_ms) {
+  rule.muted_until_ms = 0;  // there is no later chance to send the ends
+  dismiss(rule, std::nullopt, now_ms, "the rule was removed or replaced");
+  announce_muted(rule, now_ms);
+}
+
+void Ledger::announce_to_added(const Rule& former, const Rule& rule, int64_t now_ms) {
+  for (const std::string& name : rule.to) {
+    if (std::ranges::count(former.to, name) > 0 || !queue_ids_.contains(name) || rule.is_muted(now_ms)) continue;
+    for (const auto& [series, alert] : alerts(rule.id))
+      if (alert.is_announced && alert.is(State::firing))
+        enqueue(queue_ids_[name], {next_stamp(now_ms), node_}, alert.last);
+  }
 }
 
 void Ledger::forget_ended(const Rule& rule, int64_t before_ms) {

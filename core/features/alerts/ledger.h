@@ -72,7 +72,10 @@ class Ledger {
               const FutureRows* future = nullptr);
   void remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms);
   void announce_muted(const Rule& rule, int64_t now_ms);
-  uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms);
+  uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms,
+                   const char* reason = "dismissed by an operator");
+  void end_rule(Rule rule, int64_t now_ms);  // dismisses its alerts; call it before configure() forgets them
+  void announce_to_added(const Rule& former, const Rule& rule, int64_t now_ms);  // new destinations get what is firing
   void forget_ended(const Rule& rule, int64_t before_ms);
   void mark_delivered(Id queue, std::span<const Queue::Place> places, uint64_t reported_drops = 0);
 

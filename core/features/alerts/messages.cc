@@ -142,15 +142,20 @@ std::string alertmanager_url(const std::string& url) {
 
 }  // namespace
 
-Request request_for(const Destination& destination, const Message& message) {
+Request empty_request(const Destination& destination) {
   Request request{destination};
+  if (destination.format == Format::alertmanager) request.to.url = alertmanager_url(destination.url);
+  return request;
+}
+
+Request request_for(const Destination& destination, const Message& message) {
+  Request request = empty_request(destination);
   if (destination.format == Format::heartbeat) return request;
   MUST(!message.changes.empty());
   for (const ChangeRef& change : message.changes) request.key += change->key;
   if (message.changes.size() > 1) request.key = key_of(request.key);
   request.content_type = destination.format == Format::text ? "text/plain; charset=utf-8" : "application/json";
   if (destination.format == Format::alertmanager) {
-    request.to.url = alertmanager_url(destination.url);
     request.body = alertmanager_body(message);
   } else {
     request.body = destination.format == Format::text ? text_of(message) : json_body(message, request.key);

@@ -19,6 +19,7 @@ struct Message {
   std::vector<ChangeRef> firing{};
 };
 
+Request empty_request(const Destination& destination);  // with the complete URL
 Request request_for(const Destination& destination, const Message& message);
 Message test_message(const Destination& destination, const std::string& node, int64_t now_ms);
 

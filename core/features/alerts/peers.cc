@@ -10,6 +10,7 @@ namespace ringlet::alerts {
 namespace {
 
 constexpr Duration kCallTimeout = seconds(2), kTakeOverAfter = seconds(8), kCatalogLagMax = seconds(20);
+constexpr Duration kRelayPollEvery = millis(200);
 constexpr int kPagesAtOnce = 200;
 
 void message_fields(Fields& f, PeerMessage& m) {
@@ -22,9 +23,15 @@ void message_fields(Fields& f, PeerMessage& m) {
     f(d.name);
     f.list(d.attempts, [&f](Attempt& a) { f(a.time_ms, a.took_ms, a.key, a.changes, a.status, a.error); });
   });
+  f.trailing(m.relay);
 }
 
 }  // namespace
+
+void fields_of(Fields& f, Relay& relay) {
+  f.choice(relay.stage, Relay::Stage::done);
+  f(relay.id, relay.status, relay.destination, relay.content_type, relay.body, relay.key);
+}
 
 Bytes encode(const PeerMessage& message) {
   Bytes bytes = begin_envelope(PeerTag::alerts) + encode_record(message, message_fields);
@@ -153,10 +160,10 @@ bool Peers::take(const NodeId& id, BytesView bytes) {
   return true;
 }
 
-Bytes Peers::answer(const PeerRequest& request, const std::function<Overview()>& details) {
+Bytes Peers::answer(const PeerRequest& request, const std::function<void(PeerMessage&, PeerMessage&)>& complete) {
   if (!take(request.from, request.bytes)) return {};
   PeerMessage response = message_for(request.from);
-  if (peers_[request.from].last.wants_details) response.details = details();
+  complete(peers_[request.from].last, response);
   return encode(response);
 }
 
@@ -175,6 +182,26 @@ Task<void> Peers::exchange(NodeId id, Overview* details) {
     if (details != nullptr) *details = std::move(peer.last.details);
     if (acknowledged(peer) >= ledger_.revision() && peer.merged >= peer.last.revision) break;
   }
+}
+
+Task<uint32_t> Peers::relay(Relay relay, size_t turn, Instant deadline, const std::atomic<bool>& is_stopping) {
+  std::vector<NodeId> candidates;
+  for (const auto& [id, peer] : peers_)
+    if (peer.responds && holds_ledger(id)) candidates.push_back(id);
+  if (candidates.empty()) co_return 0;
+  const NodeId id = candidates[turn % candidates.size()];
+  Env& env = node_.env();
+  relay.id = new_id(env);
+  while (!is_stopping && env.clock.now() < deadline + kCallTimeout) {
+    PeerMessage request = message_for(id);
+    request.relay = std::move(relay);
+    const auto response = co_await env.net.call(id, Traffic::data, encode(request), env.clock.now() + kCallTimeout);
+    if (!response || !take(id, *response)) break;
+    relay = peers_[id].last.relay.value_or(Relay{});
+    if (relay.stage != Relay::Stage::running) co_return relay.status;
+    co_await Executor::current()->sleep_until(env.clock.now() + kRelayPollEvery);
+  }
+  co_return 0;
 }
 
 Task<void> Peers::exchange_with_all() {

@@ -13,6 +13,17 @@
 
 namespace ringlet::alerts {
 
+// A request that a peer makes for the evaluating node. That node polls for the outcome, so no call between them lasts long.
+struct Relay {
+  enum class Stage : uint8_t { start, running, done };
+  Id id = 0;
+  Stage stage = Stage::done;
+  uint32_t status = 0;                        // of HTTP; 0: there was no response
+  std::string destination{};                  // its name. The peer takes the URL from its own catalog
+  std::string content_type{}, body{}, key{};  // only at the start
+};
+void fields_of(Fields& f, Relay& relay);
+
 // Both the request and the response, from format version 3 on.
 struct PeerMessage {
   Id run = 0;  // of the sender's process, whose revisions these are
@@ -24,6 +35,7 @@ struct PeerMessage {
   bool is_evaluating = false, can_evaluate = false, wants_details = false;
   std::vector<Condition> findings{};
   Overview details{};  // only what the ledger lacks
+  std::optional<Relay> relay{};
 };
 Bytes encode(const PeerMessage& message);
 Result<PeerMessage> decode_peer_message(BytesView bytes);
@@ -44,7 +56,11 @@ class Peers {
   Task<void> step();
   Task<void> exchange_with_all();
   Task<Overview> evaluator_details();
-  Bytes answer(const PeerRequest& request, const std::function<Overview()>& details);
+  // `complete` adds the details and the relay's state to the response.
+  Bytes answer(const PeerRequest& request,
+               const std::function<void(PeerMessage& asked, PeerMessage& response)>& complete);
+  // Returns the HTTP status that a peer got, or 0. `turn` selects the peer.
+  Task<uint32_t> relay(Relay relay, size_t turn, Instant deadline, const std::atomic<bool>& is_stopping);
   void ask_for_everything();  // the ledger has ignored what belonged to rules that it did not know yet
   void resign() { is_evaluating_ = false; }
 

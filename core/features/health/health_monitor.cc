@@ -314,6 +314,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   if (const RingRef ring = co_await node_.catalog().ring(); ring && !facts.is_export_only) {
     if (Peers* const peers = node_.membership().peers()) note_histories(*peers, *ring, node_.info().address, facts);
     facts.short_keyspaces = keyspaces_without_quorum(*node_.catalog().schema(), ring->nodes());
+    std::erase(facts.short_keyspaces, "ringlet_alerts");  // it needs no quorum, and follows the size of the ring
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {
       const RingKeeper::Sight sight = node_.ring_keeper().sight_of(other.id);

@@ -110,6 +110,7 @@ def commands() -> None:
         for member in ('"for": 5', '"limit": 1', '"to": "json"', '"tags": [1]', '"for_seconds": 18446744073709551615'):
             status, text = http(f"http://{node.address}:8080/api/v1/alerts", f'{{"name": "x", "kind": "health", {member}}}')
             assert status == 400 and member.split('"')[1] in text, text
+        until("a rule without rows says so", lambda: "warm has found no row from the last 1h" in done(alert(node, "list")).out)
         assert "warm is muted until" in done(alert(node, "mute warm --for 1h")).out
         assert shown(node, "unmute warm")["rules"][0]["muted_until_ms"] is None
         assert shown(node, "pause json")["destinations"][0]["paused"]

@@ -25,7 +25,8 @@ struct AlertBench {
     if (!values.empty()) newest[name] = now.ms;
     evaluation.begin(now);
     for (const auto& [known, time] : newest)
-      if (auto* series = evaluation.see(known, time)) evaluation.add_rows(*series, times, values);
+      if (auto* series = evaluation.see(known, time); series != nullptr && known == name)
+        evaluation.add_rows(*series, times, values);
     evaluation.expire();
     evaluation.end();
     while (auto request = courier.next({now, {&rule, 1}, "box"})) {
@@ -184,6 +185,9 @@ TEST_SUITE("alerts") {
     CHECK_EQ(to_hex(message),
              "d706ec278c01010203040101050607050103663d6101620100fb36edb724c001000001036f7073010000000180c800");
     CHECK_EQ(encode(*decode_peer_message(message)), message);
+    const Bytes relayed = encode(PeerMessage{.relay = Relay{9, Relay::Stage::done, 7, "o", "t", "b", "k"}});
+    CHECK(to_hex(relayed).ends_with("020907016f01740162016b"));
+    CHECK_EQ(encode(*decode_peer_message(relayed)), relayed);
     Ledger copy(2);
     copy.configure({*decode_rule(encode(b.rule))}, {b.to});
     CHECK((copy.merge(page) && copy.merge(page)));
