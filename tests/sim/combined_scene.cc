@@ -29,6 +29,7 @@ Task<Status> select_on(Node& node, Select select, Records& records) {
     for (const std::string& value : select.values) options.values.push_back({BoundValue::Kind::bytes, value});
     const RequestContext context{.clock = node.env().clock, .deadline = node.env().clock.now() + seconds(10)};
     ClientState client;
+    if (node.catalog().schema()->access) client.identity = {kNodeItself};  // a hub has passwords
     CO_TRY(const QueryResult answer, co_await node.processor(ShardId{0}).query(select.text, options, client, context));
     const auto* rows = std::get_if<RowsResult>(&answer.body);
     if (rows == nullptr) break;

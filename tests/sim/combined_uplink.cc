@@ -1,18 +1,22 @@
 // The uplink of the combined simulation. Its target is a node of its own, which an audit reads once nothing waits.
+// If that node is a hub, the ring joins it with a token and sends column blocks under a site's login and limits.
 //
 // The newest acknowledged write to a cell must be at the target if the table still holds it, unless it has waited for longer than
 // --keep-days. Otherwise it must be there or be counted.
 #include <algorithm>
 
+#include "core/catalog/catalog_retry.h"
+#include "core/features/fleet/sites/hub.h"
+#include "core/features/fleet/sites/hub_client.h"
 #include "core/features/uplink/uplinks.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
+#include "tests/sim/hub_link.h"
 #include "tests/sim/uplink_target.h"
 
 namespace ringlet::sim::combined {
 namespace {
 
-constexpr const char* kUplink = "cloud";
 constexpr int kDrainStepsMax = 150;
 
 class UplinkFeature final : public Feature {
@@ -24,9 +28,12 @@ class UplinkFeature final : public Feature {
         first_round_(plan_["uplink"].contains("later") ? 1 + static_cast<int>(scene.below(kRounds / 2)) : 0) {}
 
   Task<void> prepare() override {
+    if (is_hub()) cloud_.site.node.enable_services();
     co_await cloud_.site.start();
+    const HubDoor door{[this] { return reach_hub(); }, cloud_.site.clients};
     for (size_t m = 0; m < scene_.cluster.size(); ++m)
-      scene_.cluster.node(m).enable_services().dial_uplink = cloud_.dialer(static_cast<int>(m));
+      scene_.cluster.node(m).enable_services().dial_uplink =
+          is_hub() ? hub_dialer(door) : cloud_.dialer(static_cast<int>(m));
   }
   Task<void> finish() override { return cloud_.site.stop(); }
 
@@ -53,6 +60,51 @@ class UplinkFeature final : public Feature {
   }
 
  private:
+  // --- the hub ----------------------------------------------------------------------------------------------------------
+
+  bool is_hub() const { return plan_.has("uplink to a hub"); }
+
+  // A hub rejects rows only by its real limits, so a full target is an outage here.
+  Node* reach_hub() {
+    const Weather& weather = cloud_.weather;
+    const bool is_cut = weather.is_down || weather.rejection || scene_.chance(weather.cut_percent / 2);
+    return is_cut || !cloud_.site.up ? nullptr : &cloud_.site.node.node();
+  }
+
+  Task<void> on_target(Work work) {
+    Executor& caller = *Executor::current();
+    co_await cloud_.site.world.shards.front()->hop();
+    const Status done = co_await work(cloud_.site.node.node());
+    co_await caller.hop();
+    if (!done) scene_.violate("the target answers its operator", done.error().detail);
+  }
+
+  Task<void> join_hub() {
+    if (const int64_t limit = plan_.number("uplink to a hub")) limits_.bytes_per_day = static_cast<uint64_t>(limit);
+    std::string token;
+    co_await on_target([&](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await propose_with_retry(node.catalog(), [](const Schema& schema) {
+        return CatalogCommand{schema.version, {PutRole{{RoleId{1}, "admin", true, true}}}};
+      }));
+      const fleet::Invitation invitation{.token = {"north", "", {{"hub"}}, {"k"}, {}}, .limits = limits_};
+      CO_TRY(token, co_await node.service<fleet::Hub>().invite(invitation));
+      co_return Status{};
+    });
+    co_await scene_.insist("hub join", [&](Node& node) { return node.service<fleet::HubClient>().join_hub({token}); });
+    const Uplinks::Edit edit = [this](UplinkSettings& settings) {
+      apply_plan(settings);
+      return Status{};
+    };
+    co_await scene_.insist("uplink set", [&](Node& node) { return node.service<Uplinks>().change(name_, edit); });
+    add_figure("combined: hubs joined");
+  }
+
+  Task<void> raise_daily_limit() {
+    add_figure("combined: daily limits raised");
+    limits_.bytes_per_day = limits_.bytes_per_day.value_or(0) + 200'000;
+    return on_target([this](Node& node) { return node.service<fleet::Hub>().set_limits("north", limits_); });
+  }
+
   // --- the operator -----------------------------------------------------------------------------------------------------
 
   void set_trouble(bool is_troubled) {
@@ -70,8 +122,8 @@ class UplinkFeature final : public Feature {
 
   Task<void> create_tables() {
     set_trouble(false);
-    co_await scene_.insist("uplink check", [](Node& node) -> Task<Status> {
-      CO_TRY(const auto checks, co_await node.service<Uplinks>().check(kUplink, true));
+    co_await scene_.insist("uplink check", [this](Node& node) -> Task<Status> {
+      CO_TRY(const auto checks, co_await node.service<Uplinks>().check(name_, true));
       for (const Uplinks::TableCheck& check : checks)
         if (check.finding == Uplinks::TableCheck::Finding::missing ||
             check.finding == Uplinks::TableCheck::Finding::unreachable)
@@ -81,29 +133,35 @@ class UplinkFeature final : public Feature {
   }
 
   Task<void> copy() {
-    return scene_.insist("uplink copy", [](Node& node) { return node.service<Uplinks>().copy(kUplink); });
+    return scene_.insist("uplink copy", [this](Node& node) { return node.service<Uplinks>().copy(name_); });
   }
 
-  bool has_wildcard() const { return plan_.has("uplink wildcard") && plan_["uplink create-table"] == "yes"; }
+  bool has_wildcard() const {
+    return is_hub() || (plan_.has("uplink wildcard") && plan_["uplink create-table"] == "yes");
+  }
 
   Task<void> raise_budget() {
-    return scene_.insist("uplink set", [](Node& node) {
-      return node.service<Uplinks>().change(kUplink, [](UplinkSettings& settings) {
+    return scene_.insist("uplink set", [this](Node& node) {
+      return node.service<Uplinks>().change(name_, [](UplinkSettings& settings) {
         settings.bytes_per_month *= 2;
         return Status{};
       });
     });
   }
 
-  Task<void> add() {
-    UplinkSettings settings{.name = kUplink, .to = {{"target", 9042}}, .tables = {{"k", "t", {"k", "t", {}}}}};
+  void apply_plan(UplinkSettings& settings) const {
     if (plan_.has("uplink keep-bytes")) settings.keep_bytes = static_cast<uint64_t>(plan_.number("uplink keep-bytes"));
     if (plan_.has("uplink keep seconds")) settings.keep_seconds = plan_.number("uplink keep seconds");
     settings.bytes_per_second = static_cast<uint64_t>(plan_.number("uplink rate"));
-    settings.adds_columns = plan_.has("uplink create-table");
     settings.is_append_only = plan_.has("uplink append-only");
     settings.every_seconds = static_cast<uint64_t>(plan_.number("uplink every seconds"));
     settings.bytes_per_month = static_cast<uint64_t>(plan_.number("uplink monthly bytes"));
+  }
+
+  Task<void> add_plain() {
+    UplinkSettings settings{.name = name_, .to = {{"target", 9042}}, .tables = {{"k", "t", {"k", "t", {}}}}};
+    apply_plan(settings);
+    settings.adds_columns = plan_.has("uplink create-table");
     if (plan_.has("uplink site")) settings.site = plan_["uplink site"];
     if (has_wildcard()) settings.tables = {{"k", "*", {"k", "*", {}}}};
     scene_.trace("uplink add");
@@ -111,8 +169,13 @@ class UplinkFeature final : public Feature {
       CO_TRY_STATUS(co_await node.service<Uplinks>().add(settings));
       co_return Status{};
     });
+  }
+
+  Task<void> add() {
+    co_await (is_hub() ? join_hub() : add_plain());
     added_at_ = scene_.now();
     tables_ = {"t"};
+    if (is_hub()) co_return;  // joining does the rest
     co_await create_tables();
     if (first_round_ > 0) co_await copy();
   }
@@ -126,13 +189,13 @@ class UplinkFeature final : public Feature {
       return Status{};
     };
     scene_.trace("the uplink takes " + name);
-    co_await scene_.insist("uplink set", [&edit](Node& node) { return node.service<Uplinks>().change(kUplink, edit); });
+    co_await scene_.insist("uplink set", [&](Node& node) { return node.service<Uplinks>().change(name_, edit); });
     co_await create_tables();
     co_await copy();
   }
 
   Task<void> add_columns_at_target() {
-    if (plan_["uplink create-table"] == "yes") co_return;
+    if (is_hub() || plan_["uplink create-table"] == "yes") co_return;
     for (const std::string& name : tables_) {
       const TableRef table = scene_.table(name);
       if (!table) continue;
@@ -158,6 +221,7 @@ class UplinkFeature final : public Feature {
       co_await scene_.insist("uplink", ask);
       if (scene_.has_failed() || std::string_view(line.state()) == "up to date") co_return line.report;
       if (line.report.is_over_budget) co_await raise_budget();
+      if (line.report.trouble.contains("bytes a day")) co_await raise_daily_limit();
       if (step % 2 == 1) co_await scene_.skip(seconds(15));
       co_await scene_.sleep(millis(700));
     }
@@ -169,12 +233,8 @@ class UplinkFeature final : public Feature {
   // --- checks -----------------------------------------------------------------------------------------------------------
 
   Task<Rows> read_target(std::string query) {
-    Executor& caller = *Executor::current();
-    co_await cloud_.site.world.shards.front()->hop();
     Records records;
-    const Status read = co_await select_on(cloud_.site.node.node(), {std::move(query)}, records);
-    co_await caller.hop();
-    if (!read) scene_.violate("the target can be read", read.error().detail);
+    co_await on_target([&](Node& node) { return select_on(node, {query}, records); });
     for (auto& record : records) record.erase("site");
     co_return scene_.rows_in(records, scene_.model);
   }
@@ -282,7 +342,9 @@ class UplinkFeature final : public Feature {
 
   Scene& scene_;
   const Plan& plan_;
+  const std::string name_ = is_hub() ? fleet::kHubUplink : "cloud";
   SimTarget cloud_;
+  fleet::SiteLimits limits_;
   const int first_round_;
   std::vector<std::string> tables_;
   int64_t added_at_ = 0;
