@@ -19,6 +19,24 @@ using Words = std::vector<uint64_t>;
 constexpr size_t kGroupRowsLeast = 24;  // shorter batches share a group
 constexpr uint64_t kMicrosPerMilli = 1000;
 constexpr size_t kReasonBytesMax = 512;
+constexpr size_t kTagsMax = 32;
+
+// The values in a key from append_series_key(). The encoder compares them with the real tags, so any bytes may be given.
+std::vector<Bytes> tags_in(BytesView key) {
+  std::vector<Bytes> tags;
+  bool is_value = false;
+  for (size_t i = 0; i < key.size(); ++i) {
+    if (key[i] == (is_value ? ',' : '=')) {
+      if (tags.size() == kTagsMax) break;
+      is_value = !is_value;
+      if (is_value) tags.emplace_back();
+      continue;
+    }
+    if (key[i] == '\\' && i + 1 < key.size() && BytesView(", =").contains(key[i + 1])) ++i;
+    if (is_value) tags.back().push_back(key[i]);
+  }
+  return tags;
+}
 
 struct Frame {
   uint32_t cells = 0, batches = 0;
@@ -52,7 +70,14 @@ class Encoder {
     bases_.resize(markers + 1);
     add_sequence(batches, bases_[0], out_);
     times_.assign(markers, {});
-    for (size_t marker = 0; marker < markers; ++marker) add_column(rows, marker);
+    std::vector<std::vector<Bytes>> tags(rows.size());
+    for (size_t i = 0; i < rows.size() && markers > 0; ++i) tags[i] = tags_in(rows[i]->values.back().value_or(""));
+    for (size_t marker = 0, derived = 0; marker < markers; ++marker) {
+      if (derived < kTagsMax && add_tag(rows, marker, tags))
+        ++derived;
+      else
+        add_column(rows, marker);
+    }
   }
   void finish() { out_.finish(frame_.bits); }
 
@@ -67,6 +92,21 @@ class Encoder {
     const uint64_t before = std::exchange(base, values.front());
     for (uint64_t& value : values) value -= before;
     encode_sequence(values, 0, out);
+  }
+
+  // False unless the column is the same tag of each row's key.
+  bool add_tag(const std::vector<const cassandra::Statement*>& rows, size_t marker,
+               const std::vector<std::vector<Bytes>>& tags) {
+    for (size_t tag = 0; tag < tags.front().size(); ++tag) {
+      size_t i = 0;
+      while (i < rows.size() && tag < tags[i].size() && rows[i]->values[marker] == tags[i][tag]) ++i;
+      if (i < rows.size()) continue;
+      out_.bits(static_cast<uint64_t>(ValueKind::integer), 2);
+      out_.bits(0, 5);
+      out_.bits(tag, 5);
+      return true;
+    }
+    return false;
   }
 
   void add_column(const std::vector<const cassandra::Statement*>& rows, size_t marker) {
@@ -175,13 +215,26 @@ class Decoder {
     rows_.assign(rows, {id, std::vector<BoundValue>(markers), ttl});
     bases_.resize(markers + 1);
     digits_.assign(markers, {});
+    tags_.clear();
     const Words batches = read_sequence(bases_[0]);
     for (uint32_t marker = 0; marker < markers && !in_.bad(); ++marker) read_column(marker);
-    for (uint32_t i = 0; i < rows && require(batches[i] < out_.batches.size()); ++i) {
+    for (uint32_t i = 0;
+         i < rows && require(batches[i] < out_.batches.size() && value_bytes_ <= kWriteBlockValueBytesMax); ++i) {
+      if (!tags_.empty()) fill_tags(rows_[i].values);
       for (const BoundValue& value : rows_[i].values) value_bytes_ += value.bytes.size();
       out_.batches[static_cast<size_t>(batches[i])].push_back(std::move(rows_[i]));
     }
     require(value_bytes_ <= kWriteBlockValueBytesMax);
+  }
+
+  void fill_tags(std::vector<BoundValue>& values) {
+    const std::vector<Bytes> tags = tags_in(values.back().bytes);
+    size_t bytes = 0;
+    for (const auto& [marker, tag] : tags_) {
+      if (!require(tag < tags.size() && bytes <= kWriteBlockValueBytesMax)) return;
+      bytes += tags[tag].size();
+      values[marker] = {BoundValue::Kind::bytes, out_.numbers.emplace_back() = tags[tag]};
+    }
   }
 
   void read_column(uint32_t marker) {
@@ -194,6 +247,11 @@ class Decoder {
     }
     coding.width = static_cast<uint8_t>(in_.bits(5));
     coding.exponent = static_cast<uint8_t>(in_.bits(5));
+    if (coding.kind == ValueKind::integer && coding.width == 0) {
+      digits.resize(rows_.size());
+      if (require(tags_.size() < kTagsMax)) tags_.emplace_back(marker, coding.exponent);
+      return;
+    }
     const bool is_predicted = in_.flag();
     const uint32_t from = is_predicted ? in_.number_up_to(marker) : 0;
     if (!require(coding.is_valid() && (!is_predicted || from < marker))) return;
@@ -218,6 +276,7 @@ class Decoder {
   Words bases_;
   std::vector<WriteBlock::Statement> rows_;  // of the group
   std::vector<Words> digits_;
+  std::vector<std::pair<uint32_t, uint32_t>> tags_;  // each one's marker, and its place in the key
 };
 
 // An error's number on the wire is its index here.

@@ -8,6 +8,8 @@
 // Column     2 bits ValueKind. For `bytes`, a sequence of string numbers, where 0 is null. Otherwise 5 bits width, 5 bits exponent,
 //            1 bit "is predicted", a sequence of digits, and 1 bit "a sequence of corrections follows".
 //            A predicted column names an earlier one, and holds its difference from 1000 times that: a write time follows a reading's time
+//            A tag is an `integer` of width 0 whose exponent is N, and nothing follows. Its values are not sent: each is the value of the
+//            Nth pair in the row's last marker, a series key of the form name=value,name=value. A group has at most 32 tags
 // Each sequence but that of corrections is relative to the first value of the one in its place in the group before.
 //
 // Always holds

@@ -103,6 +103,40 @@ TEST_SUITE("intake_formats") {
     }
   }
 
+  TEST_CASE("a column block leaves out the tags that the series key holds, and returns them exactly") {
+    const auto table = std::make_shared<Table>(Table{.keyspace = "k", .name = "t"});
+    const TypeRef text = native_type(TypeKind::text);
+    table->partition_key = {{ColumnId{1}, "series", text, ColumnKind::partition_key}};
+    table->statics = {{ColumnId{2}, "room", text, ColumnKind::static_}, {ColumnId{3}, "id", text, ColumnKind::static_}};
+    RouteTeller teller = RouteTeller::make(table, {.keyspace = "k", .table = "t", .site = "north"}).value();
+    std::vector<UplinkBatch> batches;
+    const auto add = [&](const std::string& key, const std::string& room, const std::string& id) {
+      Bytes row;
+      RowBuilder builder(row);
+      builder.cell({.column = ColumnId{2}, .at = Timestamp{5}, .value = room});
+      builder.cell({.column = ColumnId{3}, .at = Timestamp{5}, .value = id});
+      builder.finish();
+      CHECK(teller.add({RowChange::Kind::static_row, {}, key, {}, {}, row}, {}, batches.emplace_back().statements));
+      batches.back().statements.at(0).text = "tags";
+    };
+    add(R"(id=first-pump,room=hall\ 1\,\=a\b)", R"(hall 1,=a\b)", "first-pump");
+    add("id=7,room=basement", "basement", "7");
+    const Bytes bytes = block_of(batches);
+    CHECK(decodes_to(bytes, batches));
+    for (const char* tag : {"first-pump", "hall", "basement"}) CHECK_EQ(bytes.find(tag), bytes.rfind(tag));
+    CHECK_EQ(to_hex(bytes),
+             "01100206000304746167732169643d66697273742d70756d702c726f6f6d3d68616c6c5c20315c2c5c3d615c621269643d37"
+             "2c726f6f6d3d626173656d656e7419bb55a98480244549044802100080020001343ab93737f1a900");
+
+    WriteBlock block;
+    CHECK_FALSE(decode_write_block(Bytes(bytes).replace(bytes.find("=basement"), 1, "_"), block));
+    for (const char* key : {"id=8,room=renamed", "id=8", "=,=\\", "-"}) {
+      add(key, "attic", "8");
+      CHECK(decodes_to(block_of(batches), batches));
+      batches.pop_back();
+    }
+  }
+
   TEST_CASE("a small column block cannot expand beyond the limits") {
     std::vector<UplinkBatch> batches(1);
     batches[0].statements.assign(5000, {"i", {Bytes(100, 'x')}});
