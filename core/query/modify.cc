@@ -181,7 +181,7 @@ class ModifyRun final : Condition {
     const auto may_outgrow = [this](const Mutation& mutation) { return coordinator_.may_outgrow(mutation); };
     if (std::ranges::any_of(judged.mutations, may_outgrow)) [[unlikely]]
       CO_TRY_STATUS(co_await coordinator_.check_growth(judged.mutations, context_));
-    if (request_.on_built) request_.on_built(bytes);
+    if (request_.on_built) CO_TRY_STATUS(request_.on_built(judged.mutations, bytes));
     co_return judged;
   }
 

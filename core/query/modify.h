@@ -28,7 +28,8 @@ struct ModifyRequest {
   Consistency consistency = Consistency::one, serial_consistency = Consistency::serial;
   Seconds now;
   std::optional<int64_t> client_default;  // timestamp
-  std::function<void(size_t)> on_built;   // if set, gets the bytes of the mutations before they are written
+  // If set, gets the mutations and their bytes before they are written, and may refuse them.
+  std::function<Status(const std::vector<Mutation>&, size_t)> on_built;
 };
 
 // Void, or the rows of a conditional statement. The request must outlive the Task. Conditional writes and increments are stamped

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "core/base/error_payload.h"
+#include "core/catalog/sites/site_access.h"
+#include "core/catalog/sites/site_shares.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/query/evaluation.h"
@@ -126,7 +128,18 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   if (services_.admission.must_measure_disk(author)) co_await services_.admission.measure_disk();
   CO_TRY_STATUS(admit(modify, author, horizon, warnings));
   if (client.identity.site)
-    modify.on_built = [this, &client](size_t bytes) { services_.admission.charge(client.identity, bytes); };
+    modify.on_built = [this, &client, &request](const std::vector<Mutation>& mutations, size_t bytes) -> Status {
+      const SiteLogin& login = *client.identity.site;
+      const SiteRoleRef site = site_of(*home().schema, login);
+      for (const Mutation& mutation : mutations) {
+        const auto part =
+            std::ranges::find(request.parts, mutation.table, [](const auto& one) { return one.plan->table()->id; });
+        if (site && part != request.parts.end())
+          TRY_STATUS(login.shares->charge(*site, *part->plan->table(), mutation, services_.env.clock));
+      }
+      services_.admission.charge(client.identity, bytes);
+      return {};
+    };
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {

@@ -265,6 +265,48 @@ Task<void> silence_and_refusals(FleetScene& scene) {
   CHECK(invited.error().detail.contains("ring finalize"));
 }
 
+// Each row has 16 KB that do not compress.
+Task<void> write_large(FleetScene& scene, FleetBox& box, int rows) {
+  for (; rows > 0; --rows) {
+    Bytes noise;
+    while (noise.size() < 16'000) ByteWriter(noise).big(scene.dice.next());
+    co_await box.cql.must("INSERT INTO k.t (k, c, b) VALUES (1, " + std::to_string(++box.written) + ", 0x" +
+                          to_hex(noise) + ")");
+    box.acknowledged.insert(box.written);
+  }
+}
+
+// In a ring, the two sites write through different nodes.
+Task<void> flood_beside_a_quiet_site(FleetScene& scene) {
+  FleetBox &loud = scene.new_box("loud"), &quiet = scene.new_box("quiet");
+  for (FleetBox* box : {&loud, &quiet}) {
+    co_await FleetScene::start_with_a_row(*box);
+    co_await box->cql.must("ALTER TABLE k.t ADD b blob");
+    require_ok(co_await box->join(co_await scene.invite(box->name)));
+    CHECK_EQ(co_await scene.missing_rows(*box), 0);
+  }
+  CHECK(co_await run_as_node(scene.node(), "ALTER TABLE k.t WITH retention = {'max_bytes': '1M'}"));
+  co_await write_large(scene, quiet, 10);
+  co_await scene.sleep(seconds(12));
+  co_await write_large(scene, loud, 100);
+  co_await scene.sleep(seconds(20));
+  CHECK_EQ(co_await scene.missing_rows(quiet, SIZE_MAX), 0);
+  CHECK_EQ(co_await scene.subjects_of("sites_unhealthy"), SiteNames{"loud"});
+  const auto lines = (co_await scene.hub().list()).value();
+  CHECK(std::ranges::any_of(lines[0].total.findings,
+                            [](const auto& one) { return one.title.contains("max_bytes of k.t"); }));
+
+  const size_t waiting = co_await scene.missing_rows(loud, SIZE_MAX);
+  co_await scene.crash_hub_node(0);
+  co_await scene.cluster.wake(0, 0);
+  co_await scene.sleep(seconds(65));
+  CHECK_EQ(co_await scene.missing_rows(loud, SIZE_MAX), waiting);
+  co_await write_large(scene, quiet, 3);
+  CHECK_LT(co_await scene.missing_rows(loud, waiting - 1), waiting);
+  CHECK(co_await run_as_node(scene.node(), "ALTER TABLE k.t WITH retention = {'max_bytes': '16M'}"));
+  for (const FleetBox* box : {&loud, &quiet}) CHECK_EQ(co_await scene.missing_rows(*box), 0);
+}
+
 }  // namespace
 
 TEST_CASE("sim: fleet: every acknowledged row arrives or is counted, through faults, a new CA and a rebuilt hub") {
@@ -272,6 +314,9 @@ TEST_CASE("sim: fleet: every acknowledged row arrives or is counted, through fau
 }
 TEST_CASE("sim: fleet: a join continues by itself after a lost request, a lost answer or a power cut") {
   run_fleet(1, 1, interrupted_joins);
+}
+TEST_CASE("sim: fleet: a site's flood waits, across a power cut, instead of evicting another site's rows") {
+  for (const size_t nodes : {1, 3}) run_fleet(1, nodes, flood_beside_a_quiet_site);
 }
 TEST_CASE("sim: fleet: a cloned card is detected, a power cut is not, and a replaced box backs off") {
   run_fleet(1, 1, clone_and_replacement);

@@ -16,6 +16,7 @@ class HubLink final : public UplinkTarget {
   Task<Status> connect() override {
     Node* const node = reach();
     if (node == nullptr) co_return cut();
+    if (std::exchange(boot_, node->env().clock.boot()) != node->env().clock.boot()) client_.reset();
     if (client_) co_return Status{};
     door_.clients.enter();
     const auto client = co_await log_in_to(*node, settings_.user, settings_.password);
@@ -105,6 +106,7 @@ class HubLink final : public UplinkTarget {
   const UplinkSettings settings_;
   std::optional<ClientState> client_;
   uint64_t bytes_ = 0;
+  uint64_t boot_ = 0;  // of the node, whose power cut ends the login
   bool is_stopped_ = false;
 };
 

@@ -41,6 +41,7 @@ Identity SiteLogins::admit(const Schema& schema, std::shared_ptr<SiteLogin> logi
   const SiteRoleRef role = find_site(schema, login->name);
   Site& site = sites_[login->name];
   login->usage = site.usage;
+  login->shares = shares_;
   auto& logins = login->is_invitation ? site.invited : site.enrolled;
   const size_t most = login->is_invitation ? kInvitationConnectionsMax : role->connections_max;
   std::erase_if(logins, [](const std::weak_ptr<SiteLogin>& other) { return other.expired(); });

@@ -10,6 +10,7 @@
 #include <functional>
 
 #include "core/catalog/sites/site_access.h"
+#include "core/catalog/sites/site_shares.h"
 
 namespace ringlet {
 
@@ -32,6 +33,7 @@ class SiteLogins {
   void on_displaced(std::function<void()> close_connections) { displaced_ = std::move(close_connections); }
 
   std::vector<SiteTraffic> take_traffic();  // since the last call, of the sites that had any
+  SiteShares& shares() { return *shares_; }
 
  private:
   struct Site {
@@ -39,6 +41,7 @@ class SiteLogins {
     std::vector<std::weak_ptr<SiteLogin>> enrolled, invited;  // oldest first
   };
   std::map<std::string, Site> sites_;
+  std::shared_ptr<SiteShares> shares_ = std::make_shared<SiteShares>();
   std::function<void()> displaced_;
 };
 

@@ -13,12 +13,15 @@
 
 namespace ringlet {
 
+class SiteShares;
+
 // One connection's login, in Identity::site.
 struct SiteLogin {
   std::string name;
   Bytes hash;  // of the secret that it presented
   bool is_invitation = false;
   std::shared_ptr<SiteUsage> usage;
+  std::shared_ptr<SiteShares> shares;     // of all sites
   std::atomic<bool> is_newest{true};      // of the site's logins at this node
   std::atomic<bool> is_displaced{false};  // by newer ones, at the site's limit on connections
 };

@@ -8,10 +8,12 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/logins/site_logins.h"
 #include "core/data/time_text.h"
+#include "core/env/run_on.h"
 #include "core/features/fleet/sites/hub_backup.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/own_tables.h"
+#include "core/storage/shard/shard.h"
 
 namespace ringlet::fleet {
 namespace {
@@ -67,6 +69,25 @@ SiteLine* find_line(std::vector<SiteLine>& lines, const std::string& name) {
   return at != lines.end() && at->role->name == name ? &*at : nullptr;
 }
 
+void add_finding(SiteLine* line, const char* code, std::string title) {
+  if (line == nullptr || line->state == SiteState::revoked) return;
+  line->total.findings.push_back({code, std::move(title)});
+  line->state = std::min(line->state, SiteState::unhealthy);
+}
+
+void add_spaces(const Shard& shard, std::map<std::string, SpaceUse>& uses) {
+  for (const auto& [keyspace_name, keyspace] : shard.schema->keyspaces)
+    for (const auto& [name, table] : keyspace->tables) {
+      const std::string space = space_of(*table);
+      if (space != keyspace_name && table->partition_key.front().name != "site") continue;
+      SpaceUse& use = uses[space];
+      use.table = table;
+      use.horizon = std::max(use.horizon, shard.horizons.current->of(table->id));
+      if (const auto files = shard.engine.live_files(table->id))
+        for (const ManifestFile& file : *files) use.bytes += file.bytes;
+    }
+}
+
 // Old reports are better than none while the hub has no quorum.
 Task<Result<std::vector<Bytes>>> query(Node& node, std::string statement, std::vector<Bytes> values = {}) {
   auto cells = co_await run_as_node(node, statement, values);
@@ -91,11 +112,13 @@ Task<Status> Hub::start() {
     CO_TRY_STATUS(co_await defer_announcement(node_, copied));
     if (node_.is_alone()) (void)co_await announce_deferred(node_);  // before the first report
   }
+  if (node_.is_alone() && !sites_in(node_.catalog().schema()->access).empty()) co_await follow_shares();
   co_return co_await PeriodicService::start();
 }
 
 Task<Status> Hub::join() {
   CO_TRY_STATUS(co_await PeriodicService::join());
+  co_await store_shares();
   co_await store_traffic();
   co_return Status{};
 }
@@ -106,6 +129,7 @@ Task<void> Hub::run() {
   if (sites > 0) {
     (void)co_await announce_deferred(node_);
     (void)co_await ensure_tables();
+    co_await follow_shares();
   }
   (void)co_await list();  // after a failure, the findings stay as they were
   const Instant now = node_.env().clock.now();
@@ -116,7 +140,7 @@ Task<void> Hub::run() {
 
 Task<Status> Hub::ensure_tables() {
   CO_TRY_STATUS(co_await ensure_own_keyspace(node_, kFleetKeyspace));
-  for (const std::string table : {"reports", "traffic"})
+  for (const std::string table : {"reports", "shares", "traffic"})
     if (!node_.catalog().schema()->table(kFleetKeyspace, table))
       CO_TRY_STATUS(co_await run_as_node(
           node_, "CREATE TABLE IF NOT EXISTS ringlet_fleet." + table + " (name text PRIMARY KEY, record blob)"));
@@ -172,6 +196,7 @@ Task<Result<std::string>> Hub::invite(Invitation invitation) {
 }
 
 Task<Status> Hub::set_limits(std::string site, SiteLimits limits) {
+  held_back_.erase(site);
   return change(std::move(site), false, [limits](SiteRole& role) { return apply_limits(limits, role); });
 }
 
@@ -245,6 +270,7 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
     CO_TRY_STATUS(co_await add_traffic(lines));
   }
   add_discards(lines);
+  add_limit_findings(lines);
   facts_ = facts_of(lines);
   co_return lines;
 }
@@ -291,6 +317,7 @@ Task<Status> Hub::add_traffic(std::vector<SiteLine>& lines) {
   if (traffic_.month != month) traffic_ = {month, {}};
   for (const SiteTraffic& recent : node_.logins().sites().take_traffic()) {
     traffic_.bytes[recent.site] += recent.bytes;
+    if (recent.was_held_back) held_back_[recent.site] = node_.env().clock.now();
     is_traffic_stored_ = false;
   }
   add(traffic_);
@@ -304,6 +331,59 @@ Task<void> Hub::store_traffic() {
   if (!co_await run_as_node(node_, "INSERT INTO ringlet_fleet.traffic (name, record) VALUES (?, ?) USING TTL 3000000",
                             std::move(row), Consistency::one))
     is_traffic_stored_ = false;
+}
+
+// --- the sites' shares of space -----------------------------------------------------------------------------------------
+
+Task<void> Hub::measure_spaces() {
+  const auto ask_disk = [this] { return node_.env().disk.space(); };
+  const Result<DiskSpace> disk = co_await run_on(node_.env().local, ask_disk);
+  std::map<std::string, SpaceUse> uses;
+  auto add = [&uses](Shard& shard) -> Task<void> { co_return add_spaces(shard, uses); };
+  co_await node_.shards().visit_all(add);
+  node_.logins().sites().shares().measured(uses, disk ? disk->free_bytes : UINT64_MAX, *node_.catalog().schema(),
+                                           node_.env().clock);
+}
+
+// Each node has a row with its ShareCounts, which are encoded like the traffic of month 0.
+Task<void> Hub::follow_shares() {
+  co_await measure_spaces();
+  const auto cells = co_await query(node_, "SELECT name, record FROM ringlet_fleet.shares LIMIT 100");
+  if (!cells) co_return;
+  ShareCounts own, others;
+  for (size_t i = 0; i < cells->size(); i += 2) {
+    auto stored = from_bytes<MonthlyTraffic>((*cells)[i + 1]);
+    if (!stored) continue;
+    if ((*cells)[i] == to_string(node_.info().host_id))
+      own.swap(stored->bytes);
+    else
+      SiteShares::add_node(stored->bytes, others);
+  }
+  SiteShares& shares = node_.logins().sites().shares();
+  shares.follow(own, others, *node_.catalog().schema(), node_.env().clock);
+  if (shares.take_news() || !are_shares_stored_) co_await store_shares();
+}
+
+Task<void> Hub::store_shares() {
+  const MonthlyTraffic counts{0, node_.logins().sites().shares().counts(node_.env().clock)};
+  if (counts.bytes.empty()) co_return;
+  std::vector<Bytes> row{to_string(node_.info().host_id), to_bytes(counts)};
+  const auto stored = co_await run_as_node(node_, "INSERT INTO ringlet_fleet.shares (name, record) VALUES (?, ?)",
+                                           std::move(row), Consistency::one);
+  are_shares_stored_ = stored.has_value();
+}
+
+// The hub adds these itself, because a stolen site would not report them.
+void Hub::add_limit_findings(std::vector<SiteLine>& lines) {
+  static constexpr Duration kShownFor = seconds(900);  // longer than an uplink waits between attempts
+  const Instant now = node_.env().clock.now();
+  std::erase_if(held_back_, [now](const auto& held) { return now > held.second + kShownFor; });
+  for (const auto& held : held_back_)
+    add_finding(find_line(lines, held.first), "site_held_back",
+                "It has reached its daily limit, so its rows wait: raise it with `ringlet site set --daily-limit`.");
+  for (ShareTrouble& trouble : node_.logins().sites().shares().troubles(node_.env().clock))
+    add_finding(find_line(lines, trouble.site), trouble.is_held_back ? "site_held_back" : "site_crowds_others",
+                std::move(trouble.text));
 }
 
 // --- the sites' calls ---------------------------------------------------------------------------------------------------

@@ -58,16 +58,21 @@ class Hub final : public PeriodicService {
   Task<Status> add_traffic(std::vector<SiteLine>& lines);
   Task<void> store_traffic();
   void add_discards(std::vector<SiteLine>& lines);
+  Task<void> measure_spaces();
+  Task<void> follow_shares();
+  Task<void> store_shares();
+  void add_limit_findings(std::vector<SiteLine>& lines);
   std::vector<std::string> authorities() const;
 
   Node& node_;
   HealthFacts::Sites facts_;
   MonthlyTraffic traffic_;  // of month 0 until it is loaded
-  bool is_traffic_stored_ = true;
+  bool is_traffic_stored_ = true, are_shares_stored_ = true;
   Instant store_traffic_at_{}, mark_at_{};
   const Instant started_;
   std::map<std::string, uint64_t> recent_reports_;  // by site, since the last run()
   std::map<std::string, Instant> discarded_at_;     // by site
+  std::map<std::string, Instant> held_back_;        // by site, when it last met its daily limit
   size_t enrolling_ = 0;
 };
 
