@@ -297,8 +297,9 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   };
   const auto followed = static_cast<size_t>(std::ranges::count_if(beginnings.rows, is_followed));
   CO_TRY(const bool has_emptied, co_await has_emptied_stream(rollup, work, beginnings.rows.size()));
+  // A stream that appeared during this pass may have lost earlier changes, and the next pass would be too late for max_age.
   work.has_log_gap |= has_emptied || ends.log != work.read.log || followed != work.read.positions.size() ||
-                      followed != ends.positions.size();
+                      followed != ends.positions.size() || followed != beginnings.rows.size();
   if (work.has_log_gap || work.unread_from == kNoTimestamp) {
     CO_TRY(const bool has_dropped, co_await note_dropped_expiry(rollup, work));
     work.scans_again |= has_dropped;
