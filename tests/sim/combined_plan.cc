@@ -132,7 +132,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "uplink monthly bytes", {kUnset, kUnset, "100000"}, "uplink"},
       {kScene, "uplink site", {kUnset, "north"}, "uplink"},
       {kScene, "uplink wildcard", {kUnset, "if it creates tables"}, "uplink"},
-      {kScene, "uplink to a hub", {kUnset, kUnset, kUnset, kUnset, "yes", "with a daily limit of 100000"}, "uplink"},
+      {kScene, "uplink to a hub", {kUnset, kUnset, "yes", "with a daily limit of 100000"}, "uplink"},
       {kScene, "target", {"steady", "outages", "outages", "lossy link", "full at times"}, "uplink"},
 
       {kScene, "backup", {kUnset, "snapshot", "incremental", "remote", "remote, encrypted"}},

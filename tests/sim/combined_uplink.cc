@@ -62,7 +62,8 @@ class UplinkFeature final : public Feature {
  private:
   // --- the hub ----------------------------------------------------------------------------------------------------------
 
-  bool is_hub() const { return plan_.has("uplink to a hub"); }
+  // A hub adds columns by itself, so the plans about missing columns keep their ordinary target.
+  bool is_hub() const { return plan_.has("uplink to a hub") && plan_["uplink create-table"] == "yes"; }
 
   // A hub rejects rows only by its real limits, so a full target is an outage here.
   Node* reach_hub() {
@@ -195,7 +196,7 @@ class UplinkFeature final : public Feature {
   }
 
   Task<void> add_columns_at_target() {
-    if (is_hub() || plan_["uplink create-table"] == "yes") co_return;
+    if (plan_["uplink create-table"] == "yes") co_return;
     for (const std::string& name : tables_) {
       const TableRef table = scene_.table(name);
       if (!table) continue;
