@@ -24,8 +24,9 @@ Status Calls::check(CallKind kind, const Call& call) const {
   }
   const auto index = static_cast<size_t>(kind);
   if (index >= kCallKinds || !handlers_[index].first)
-    return fail(Errc::config, "this node does not serve calls of kind " + std::to_string(index) +
-                                  ": connect to a data node of the same release or a newer one");
+    return fail(index >= kCallKinds ? Errc::protocol : Errc::config,
+                "this node does not serve calls of kind " + std::to_string(index) +
+                    ": connect to a data node of the same release or a newer one");
   if (call.payload.size() > kCallBytesMax) return fail(Errc::invalid, "the call exceeds the limit of 1 MiB");
   return {};
 }
