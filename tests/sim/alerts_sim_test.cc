@@ -313,6 +313,19 @@ Task<void> edited_rules(AlertPlant& p) {
   CHECK_EQ(p.receiver.requests["ops"], 2);
 }
 
+Task<void> muted_rule_moves(AlertPlant& p) {
+  Rule unsent = hot_rule();
+  unsent.to.clear();
+  co_await p.add(unsent);
+  co_await p.write("a", 99);
+  co_await p.expect("");
+  co_await p.ask([](Alerts& service) { return service.mute("hot", 3'600'000); });
+  co_await p.add(hot_rule());
+  co_await p.expect("hot s=a firing;");
+  co_await p.add(unsent);
+  co_await p.expect("hot s=a dismissed;");
+}
+
 Task<void> one_millisecond(AlertPlant& p) {
   co_await p.cql("CREATE TABLE k.fine (s text, time timestamp, nanos int, v float, PRIMARY KEY (s, time, nanos))");
   Rule rule = hot_rule();
@@ -432,6 +445,9 @@ TEST_SUITE("alerts_sim") {
   TEST_CASE("sim: a destination that only one node reaches gets each change once") { run_plant(3, 1, one_route); }
   TEST_CASE("sim: a rule's new destination gets its firing alerts, and removing the rule ends them") {
     run_plant(3, 1, edited_rules);
+  }
+  TEST_CASE("sim: a muted rule's new destination gets its alerts, and a former one their ends") {
+    run_plant(1, 1, muted_rule_moves);
   }
   TEST_CASE("sim: rows of one millisecond count once each, also in different passes") {
     run_plant(1, 1, one_millisecond);

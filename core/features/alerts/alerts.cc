@@ -199,7 +199,7 @@ class AlertService final : public Alerts {
         if (rule == rules_.end())
           ledger_.end_rule(former, now().ms);
         else
-          ledger_.announce_to_added(former, *rule, now().ms);
+          ledger_.change_destinations(former, *rule, now().ms);
       }
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();

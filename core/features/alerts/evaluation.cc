@@ -149,10 +149,16 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
       hear(series, time);
       continue;
     }
+    // The previous value has held until this row. Its timer misses that if both rows come in one batch, or after a restart.
+    const int64_t due_ms = track.breach_ms + rule.for_ms;
+    const bool is_beyond = sign * values[row] > sign * rule.limit;
+    if (!is_firing && !is_beyond && first_counted <= due_ms && due_ms < time) {
+      is_firing = true;
+      change_by_value(series, State::firing, due_ms);
+    }
     track.value = values[row];
     const int64_t delay = now_.ms - time - rule.every_ms;
     track.delay_ms = std::max(track.delay_ms, is_first_ ? std::min(delay, kUsualBatchMillis) : delay);
-    const bool is_beyond = sign * track.value > sign * rule.limit;
     if (!is_beyond || track.breach_ms == kNoTime) track.breach_ms = is_beyond ? time : kNoTime;
     const Instant former = std::exchange(track.fires_at, kNever);
     if (time < first_counted) continue;
@@ -160,8 +166,8 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
     if (is_firing ? sign * track.value <= sign * rule.clear.value_or(rule.limit) : is_beyond && left <= 0) {
       is_firing = !is_firing;
       change_by_value(series, is_firing ? State::firing : State::resolved, time);
-    } else if (is_beyond &&
-               !is_firing) {  // a sensor may report only changes, but the next batch may also be on its way
+    } else if (is_beyond && !is_firing) {
+      // A sensor may report only changes, but the next batch may also be on its way.
       track.fires_at = now_.running + millis(left + 2 * track.delay_ms);
       if (of_future) track.fires_at = std::min(track.fires_at, former);  // such times may stand almost still
     }

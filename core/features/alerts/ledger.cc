@@ -193,12 +193,24 @@ void Ledger::end_rule(Rule rule, int64_t now_ms) {
   announce_muted(rule, now_ms);
 }
 
-void Ledger::announce_to_added(const Rule& former, const Rule& rule, int64_t now_ms) {
+void Ledger::change_destinations(const Rule& former, const Rule& rule, int64_t now_ms) {
   for (const std::string& name : rule.to) {
-    if (std::ranges::count(former.to, name) > 0 || !queue_ids_.contains(name) || rule.is_muted(now_ms)) continue;
+    if (std::ranges::count(former.to, name) > 0 || !queue_ids_.contains(name)) continue;
     for (const auto& [series, alert] : alerts(rule.id))
       if (alert.is_announced && alert.is(State::firing))
         enqueue(queue_ids_[name], {next_stamp(now_ms), node_}, alert.last);
+  }
+  for (const std::string& name : former.to) {
+    if (std::ranges::count(rule.to, name) > 0 || !queue_ids_.contains(name)) continue;
+    for (const auto& [series, alert] : alerts(rule.id)) {
+      if (!alert.is_announced || !alert.last) continue;
+      auto end = std::make_shared<Change>(*alert.last);
+      end->key = key_of(end->key + std::to_string(rule.created_ms));
+      end->state = State::dismissed;
+      end->time_ms = now_ms;
+      end->text = "[dismissed] " + rule.name + ' ' + series + ": the rule no longer sends to this destination";
+      enqueue(queue_ids_[name], {next_stamp(now_ms), node_}, end);
+    }
   }
 }
 

@@ -75,7 +75,8 @@ class Ledger {
   uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms,
                    const char* reason = "dismissed by an operator");
   void end_rule(Rule rule, int64_t now_ms);  // dismisses its alerts; call it before configure() forgets them
-  void announce_to_added(const Rule& former, const Rule& rule, int64_t now_ms);  // new destinations get what is firing
+  // New destinations get the alerts that the others know of, and former ones get their ends, also while the rule is muted.
+  void change_destinations(const Rule& former, const Rule& rule, int64_t now_ms);
   void forget_ended(const Rule& rule, int64_t before_ms);
   void mark_delivered(Id queue, std::span<const Queue::Place> places, uint64_t reported_drops = 0);
 

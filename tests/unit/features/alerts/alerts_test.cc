@@ -76,6 +76,14 @@ TEST_SUITE("alerts") {
     CHECK_EQ(b.sent.size(), 1);
   }
 
+  TEST_CASE("a value lasts until the next row, also within one batch") {
+    AlertBench b(Format::text);
+    b.rule.for_ms = 30'000;
+    b.pass({1, 99, 2});
+    REQUIRE_EQ(b.sent.size(), 1);
+    CHECK_EQ(b.sent[0].body, "[firing] hot s=a: v is 99, above 90 for 30s\n[resolved] hot s=a: v is 2");
+  }
+
   TEST_CASE("a flapping value sends few messages, loses no change and delays no other alert") {
     AlertBench b;
     for (int i = 0; i < 120; ++i) b.pass({i % 2 == 0 ? 99.0 : 1.0});
