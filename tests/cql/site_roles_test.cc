@@ -174,8 +174,8 @@ struct Hub {
 // Whatever the work does, the rows of others must stay as they were.
 void with_hub(const std::function<Task<void>(Hub&)>& work) {
   const std::vector<std::string> setup = {
-      "CREATE TABLE t (site text, k int, c int, s text static, v text, l list<int>, PRIMARY KEY ((site, k), c)) WITH "
-      "cdc = true",
+      ("CREATE TABLE t (site text, k int, c int, s text static, v text, l list<int>, PRIMARY KEY ((site, k), c)) WITH "
+       "cdc = true"),
       "CREATE INDEX ON t (v)",
       "CREATE TABLE single (site text PRIMARY KEY, v text)",
       "CREATE TABLE counts (site text PRIMARY KEY, n counter)",

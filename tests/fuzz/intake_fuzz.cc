@@ -41,7 +41,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_block_answers(encode_block_answers(*answers), 8));
   if (const auto charges = decode_site_charges(input)) MUST(decode_site_charges(encode_site_charges(*charges)));
   if (const auto table = decode_hub_table(input))
-    (void)table->translate(table->refusal, Table{.keyspace = "k", .name = "t"});
+    std::ignore = table->translate(table->refusal, Table{.keyspace = "k", .name = "t"});
   if (const auto list = decode_column_list(input)) {
     MUST(decode_column_list(encode_column_list(*list)));
     plan_twice(*list);

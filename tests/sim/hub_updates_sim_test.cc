@@ -169,14 +169,15 @@ struct Gateways {
       node.service<SiteUpdates>().take_offer(offer_in(file));
       co_return Status{};
     };
+    const auto runs_out = [](auto& left) { return std::exchange(left, left > 0 ? left - 1 : left) == 1; };
     for (; count > 0; --count) {
       std::ignore = co_await cluster.ask(reporter(), report);
       co_await wait_in(cluster, seconds(5));
       for (size_t machine = 0; machine < slots.size(); ++machine) {
         Slots& own = slots[machine];
-        if (own.writes_for > 0 && --own.writes_for == 0) {
+        if (runs_out(own.writes_for)) {
           co_await cut_power(machine);
-        } else if (own.off_for > 0 && --own.off_for == 0) {
+        } else if (runs_out(own.off_for)) {
           co_await cluster.wake(machine, ++ticks);
           co_await boot(machine);
         } else if (cluster.is_up(machine) && disk(machine).exists(kFirmwareOrder).value()) {
