@@ -24,8 +24,14 @@ class ExampleFailed(Exception):
     pass
 
 
+def listeners() -> set[str]:
+    listing = subprocess.run(["ss", "-Htln"], capture_output=True, check=True, text=True).stdout
+    return {line.split()[3] for line in listing.splitlines()}
+
+
 class Terminal:
     def __init__(self, binary: Path, drivers: Path) -> None:
+        self.earlier_listeners = listeners()
         self.scratch = tempfile.TemporaryDirectory(prefix="ringlet-manual-")
         self.directory = Path(self.scratch.name) / "reader"
         installed = self.directory / "build/release"
@@ -45,7 +51,7 @@ class Terminal:
         self.bash.communicate()
         # The next page needs the same ports.
         deadline = time.monotonic() + SECONDS_MAX
-        while subprocess.run(["ss", "-Htln"], capture_output=True, check=True).stdout and time.monotonic() < deadline:
+        while listeners() - self.earlier_listeners and time.monotonic() < deadline:
             time.sleep(0.02)
         self.scratch.cleanup()
 
