@@ -94,7 +94,7 @@ Task<Response> list_sites(const Request& request, Hub* hub) {
   co_return lines ? answer(sites_json(request, *lines, hub->restores())) : refuse(lines.error());
 }
 
-// A token with an address that the certificate lacks would fail only at the site, far from whoever can correct it.
+// A token with an address that the certificate lacks would fail only at the site, far from the administrator.
 Result<std::vector<UplinkHost>> hosts_in(const Json& json, const Node& node, const CertificateState* own_certificate) {
   std::vector<UplinkHost> members, hosts;
   for (const RingNode& member : node.membership().keys().list().members())

@@ -360,33 +360,33 @@ Task<void> minority_side(AlertPlant& p) {
 
 // One machine at a time is in trouble, so a quorum has every row.
 Task<void> random_trouble(AlertPlant& p) {
-  const auto dice = p.cluster.rng.stream("trouble");
+  const auto draw = p.cluster.rng.stream("trouble");
   LimitModel model;
   co_await p.add(hot_rule());
   for (int round = 0; round < 8; ++round) {
-    const size_t victim = dice->below(p.cluster.size());
+    const size_t victim = draw->below(p.cluster.size());
     SimDisk& disk = p.cluster.world(victim).disk;
     p.via = (victim + 1) % p.cluster.size();
-    p.receiver.link = static_cast<Link>(dice->below(3));
-    const uint64_t trouble = dice->below(3);
+    p.receiver.link = static_cast<Link>(draw->below(3));
+    const uint64_t trouble = draw->below(3);
     if (trouble == 0) p.isolate(victim);
     for (int row = 0; row < 4; ++row) {
       co_await p.wait(1);
-      const std::string sensor = std::to_string(dice->below(4));
-      const int value = 70 + 5 * static_cast<int>(dice->below(8));
+      const std::string sensor = std::to_string(draw->below(4));
+      const int value = 70 + 5 * static_cast<int>(draw->below(8));
       const std::string insert = AlertPlant::insert(sensor, value, p.now());
       model.add_row(sensor, p.now(), value);
       while (!co_await p.cluster.query(p.via, insert)) co_await p.wait(1);
     }
     if (trouble > 0)
       disk.plan({.kind = trouble == 1 ? FaultKind::crash : FaultKind::no_space,
-                 .nth = 1 + dice->below(8),
+                 .nth = 1 + draw->below(8),
                  .for_good = true,
                  .path_contains = "metadata"});
     co_await p.wait(2);
     if (trouble > 0) co_await p.cluster.crash(victim);
     disk.clear_faults();
-    co_await p.wait(static_cast<int64_t>(dice->below(15)));
+    co_await p.wait(static_cast<int64_t>(draw->below(15)));
     co_await p.cluster.heal();
     co_await p.wait(4);
   }

@@ -1,4 +1,4 @@
-// The health findings are taken anew for each call.
+// The health findings are computed for each call.
 #include "core/features/health/own_condition.h"
 
 #include "core/env/run_on.h"

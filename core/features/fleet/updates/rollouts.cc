@@ -186,7 +186,7 @@ Task<Status> Rollouts::change(std::string id, Edit edit) {
   co_return Status{};
 }
 
-// Whoever looks at the sites also stores the stop that they call for.
+// If the sites call for a stop, this also stores it.
 Task<Result<std::vector<RolloutSite>>> Rollouts::sites(const ListedRollout& rollout) {
   CO_TRY(const Blobs cells,
          co_await run_in_fleet(node_, "SELECT name, progress FROM @.update_sites WHERE id = ? LIMIT 10000",
