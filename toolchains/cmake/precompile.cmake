@@ -54,7 +54,7 @@ ringlet_header_set(storage HEADERS ${storage} core/storage/compaction/space_recl
 ringlet_header_set(query   HEADERS ${query} core/replication/replicas.h core/replication/replicated_write.h core/query/system/system_tables.h
                            FOR core/replication core/query core/node/startup core/snapshot core/membership ringlet_planted)
 ringlet_header_set(node    HEADERS ${query} ${json} core/node/node_parts.h core/features/backup/remote_backups.h
-                                   core/features/ingest/service/mqtt_ingest.h net/admin/admin_api.h net/cql/server.h
+                                   net/admin/admin_api.h net/cql/server.h
                            FOR core/node core/features/retention core/features/uplink core/features/ingest core/features/influxql core/features/jobs
                                core/features/alerts core/features/dataset core/features/rollup core/features/health core/features/backup core/features
                                core/features/fleet core/features/fleet/intake net/cql net/mqtt net/admin ringlet)
