@@ -4,6 +4,7 @@
 #include "core/data/keys.h"
 #include "core/env/run_on.h"
 #include "core/storage/change_feed.h"
+#include "core/storage/columns/row_columns.h"
 #include "core/storage/engine.h"
 #include "core/storage/index/filter_slices.h"
 #include "core/storage/sstable/write_attempts.h"
@@ -26,10 +27,13 @@ static Status write_memtable(Disk& disk, const Memtable& memtable, const TableRe
     both.push_back(slices->stream(everything, Sequence{UINT64_MAX}));
     stream = merge_streams(std::move(both), false);
   }
+  RowColumns columns;
   for (Fragment fragment;;) {
     TRY(const Step step, stream->next(fragment));
     if (step == Step::end) break;
-    if (step == Step::fragment) TRY_STATUS(writer->add(fragment));
+    if (step != Step::fragment) continue;
+    TRY_STATUS(writer->add(fragment));
+    while (stream->take_columns(columns)) TRY_STATUS(writer->add_columns(columns));
   }
   stream.reset();  // it may hold a copy of a large row
   TRY_STATUS(writer->finish());

@@ -44,7 +44,7 @@ struct SstableStatistics {
 // Told what goes into a file, on the thread that writes the file. Either may be null.
 struct PartitionWatch {
   std::function<void(BytesView prefix, uint64_t bytes, uint64_t tombstones)> partition;  // bytes: before compression
-  std::function<void(BytesView prefix, BytesView row)> row;                              // static ones too
+  std::function<void(BytesView prefix, BytesView row)> row;  // static ones too, but none that come as columns
 };
 
 inline constexpr uint32_t kNewestSstablesFormat =
@@ -82,7 +82,8 @@ class SstableWriter {
   virtual ~SstableWriter() = default;                // unfinished: the file is removed
   virtual Status add(const Fragment& fragment) = 0;  // in stream order; MUST ascend
   virtual Status add_run(const RowRun& run) = 0;     // rows of the open partition; a full block is copied as it is
-  virtual uint64_t bytes() const = 0;                // written or waiting so far
+  virtual Status add_columns(const RowColumns& rows) = 0;  // of the open partition
+  virtual uint64_t bytes() const = 0;                      // written or waiting so far
   // Ends the file, and reads the next part of it back. False: nothing is left to read. For callers that must not block for long.
   virtual Result<bool> prove_some() = 0;
   virtual Result<SstableStatistics> finish() = 0;  // everything written and read back, file and folder synced

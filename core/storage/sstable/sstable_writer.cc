@@ -8,6 +8,7 @@
 #include "core/compression/zstd_block.h"
 #include "core/data/keys.h"
 #include "core/storage/columns/column_run.h"
+#include "core/storage/columns/row_columns.h"
 #include "core/storage/sstable/bloom.h"
 #include "core/storage/sstable/column_chooser.h"
 #include "core/storage/sstable/large_blocks.h"
@@ -60,6 +61,15 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
       default:
         return add_marker(fragment);
     }
+  }
+
+  Status add_columns(const RowColumns& rows) {
+    Bytes row;
+    for (size_t i = 0; i < rows.rows(); ++i) {
+      rows.build_row(i, row);
+      TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = rows.position(i), .row = row}));
+    }
+    return {};
   }
 
   Status add_run(const RowRun& run) {
@@ -387,6 +397,7 @@ class Writer final : public SstableWriter {
 
   Status add(const Fragment& fragment) override { return encoder().add(fragment); }
   Status add_run(const RowRun& run) override { return encoder().add_run(run); }
+  Status add_columns(const RowColumns& rows) override { return encoder().add_columns(rows); }
   uint64_t bytes() const override { return encoder_ ? encoder_->bytes() : statistics_.file_bytes; }
 
   Result<bool> prove_some() override {

@@ -26,6 +26,7 @@ namespace ringlet {
 
 inline constexpr size_t kLargeRowBytes = 128u << 10;
 
+struct RowColumns;
 struct RowRun;
 struct RunRequest;
 
@@ -63,6 +64,9 @@ class FragmentStream : public Pooled {
   // Directly after next() has yielded a row: hands over the rows that follow it, if they form a run (row_run.h). next() continues after
   // them. A stream may always decline.
   virtual bool take_run(const RunRequest&, RowRun&) { return false; }
+  // For a flush, which reads everything in ascending order. If the next fragments are rows of the current partition that are held in
+  // columns, replaces the argument with some of them (columns/row_columns.h). next() continues after them. A stream may always decline.
+  virtual bool take_columns(RowColumns&) { return false; }
 };
 
 }  // namespace ringlet
