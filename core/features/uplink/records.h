@@ -136,6 +136,10 @@ struct UplinkMeter {
   friend bool operator==(const UplinkMeter&, const UplinkMeter&) = default;
 };
 
+// A run of a hub's node, and the number of the last block that it has acknowledged (core/features/fleet/sites/hub.h).
+using HubSerial = std::pair<uint64_t, uint64_t>;
+void add_serial(std::vector<HubSerial>& serials, HubSerial serial, size_t runs_max);  // forgets the least recent run
+
 // Of one shard. All that it has logged of a table up to the cursor has been acknowledged, is in a file that waits, or is in a period.
 struct UplinkProgress {
   uint16_t shard_count = 1;
@@ -150,7 +154,8 @@ struct UplinkProgress {
   std::map<std::string, UplinkPeriods> periods = {};  // by the table's name here
   // Only of an uplink with fleet options.
   UplinkMeter meter = {};
-  uint64_t resend_id = 0;  // of the last Uplinks::resend()
+  uint64_t resend_id = 0;               // of the last Uplinks::resend()
+  std::vector<HubSerial> serials = {};  // since then
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 

@@ -40,6 +40,8 @@ struct UplinkReport {
   uint64_t month_bytes = 0;                          // on the wire; only an uplink with fleet options counts them
   bool is_over_budget = false;                       // a node has used its share of the month's bytes
   Timestamp newest_sent{INT64_MIN};                  // write timestamp, of an uplink with a site; not sent to peers
+  std::vector<HubSerial> serials = {};               // likewise
+  bool has_suspect_rows = false;  // some of the failing rows may be at fault themselves, unlike at a full target
 
   void add(const UplinkReport& more);
   std::string trouble_with_row() const;

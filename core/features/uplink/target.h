@@ -13,6 +13,12 @@
 
 namespace ringlet {
 
+// What a Ringlet says about the rows that it has just accepted.
+struct Acceptance {
+  Timestamp horizon = kNoTimestamp;  // of the table's retention: it keeps no older row
+  uint64_t run = 0, serial = 0;      // a HubSerial (records.h); 0 unless the sender is a site
+};
+
 // Statements of one partition, applied together, each with its own timestamp.
 struct UplinkBatch {
   std::vector<cassandra::Statement> statements;
@@ -20,6 +26,7 @@ struct UplinkBatch {
   TableRef table;  // there
   // nullopt: nobody knows whether it was applied. outbox.h says what each error means.
   std::optional<Status> answer;
+  Acceptance acceptance = {};
 };
 
 struct TargetColumn {
@@ -49,6 +56,8 @@ class UplinkTarget {
   }
   // All that its connections have sent and received, with handshakes and the headers of TLS and TCP/IP. It never decreases.
   virtual uint64_t wire_bytes() const { return 0; }
+  virtual uint64_t connections() const { return 0; }                    // changes with each new one
+  virtual bool takes_blocks() const { return false; }                   // on the present connection
   virtual void stop() = 0;                                              // ends what is under way, and whatever comes
   virtual std::optional<Uuid> host_id() const { return std::nullopt; }  // of the node that answered last
 };
