@@ -81,8 +81,10 @@ const PreparedTexts::Text* PreparedTexts::find(const Bytes& id) {
 // --- plans ------------------------------------------------------------------------------------------------------------
 
 PlanCache::Entry* PlanCache::look(BytesView id) {
+  if (newest_ != nullptr && newest_->first == id) return &newest_->second;
   const auto it = plans_.find(id);
   if (it == plans_.end()) return nullptr;
+  newest_ = &*it;
   by_use_.splice(by_use_.end(), by_use_, it->second.age);
   return &it->second;
 }
@@ -93,6 +95,7 @@ PreparedRef PlanCache::find(BytesView id) {
 }
 
 void PlanCache::put(PreparedRef statement) {
+  newest_ = nullptr;
   if (const auto before = plans_.find(statement->id); before != plans_.end()) forget(before);
   if (statement->bytes > bytes_max_ / 2) return;
   std::shared_ptr<PointReads> point_read;

@@ -124,6 +124,7 @@ class PlanCache {
 
   const size_t bytes_max_;
   Plans plans_;
+  Plans::value_type* newest_ = nullptr;  // the last one of by_use_, if known
   std::list<Bytes> by_use_;
   size_t bytes_ = 0;
 };

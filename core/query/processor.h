@@ -102,6 +102,9 @@ class QueryProcessor {
   enum class Direct : uint8_t { declined, entered, fetching, blocked, rows };
   virtual Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                                   RowsResult& rows) = 0;
+  // A hint that this execution comes soon, so that the cache misses of several point reads overlap. It changes no result, and nothing in it
+  // needs to be valid. False: the hint is of no use for this statement.
+  virtual bool expect(BytesView /*id*/, std::span<const BoundValue> /*values*/) { return false; }
   // Fills `rows` from the fragments that the waiter was given. False: await continue_read().
   virtual bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) = 0;
   // Completes a read from where it stopped. An error is counted already. After answer_too_large(), it may be called with more memory.

@@ -166,6 +166,7 @@ class Engine {
   // Errc::invalid: there is no such table (any more). Reserves no memory: for callers that take only what they get
   // without waiting.
   Result<std::unique_ptr<EngineRead>> read(TableId table, const ReadRange& range);
+  void expect_reads(const TableId& table, std::span<const Token> tokens) const;  // prefetches these partitions
 
   // Reserves the memory of read_in_turn() for a read of one partition that is under way. False: there is none now.
   bool try_admit(EngineRead& read, const TableId& table, const ReadRange& range);

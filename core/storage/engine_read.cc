@@ -102,6 +102,13 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   return read;
 }
 
+void Engine::expect_reads(const TableId& table, std::span<const Token> tokens) const {
+  const StoreRef store = shard_->find(table);
+  if (!store) return;
+  for (const bool near : {false, true})
+    for (const Token token : tokens) store->active->expect(token, near);
+}
+
 // Adds a stream to sources_ for each memtable and file that may hold something of the range.
 void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& range) {
   if (auto stream = store.active->stream(range, last_, kGated)) {

@@ -10,6 +10,7 @@
 #include "core/node/memory_plan.h"
 #include "net/cql/inet.h"
 #include "net/cql/refused_connection.h"
+#include "net/cql/session.h"
 
 namespace ringlet {
 

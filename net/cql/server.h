@@ -6,8 +6,11 @@
 #include <memory>
 #include <vector>
 
+#include "core/catalog/logins/logins.h"
+#include "core/env/byte_semaphore.h"
+#include "core/env/event.h"
+#include "core/env/task_group.h"
 #include "core/node/node.h"
-#include "net/cql/session.h"
 #include "net/transport/tcp.h"
 #include "net/transport/tls_server.h"
 
