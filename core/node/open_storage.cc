@@ -156,7 +156,7 @@ void make_shards(NodeParts& node) {
   engine.time = &node.clock_mark->time();
   engine.with_flush = [&node] { return node.clock_mark->with_flush(); };
   engine.watch = [&node](const TableRef& table) { return watch_guardrails(table, node.info.guardrails, node.env.log); };
-  engine.newest_sstables = [&node] { return node.catalog->format().raw >= kNewestSstablesFormat; };
+  engine.format = [&node] { return node.catalog->format().raw; };
   std::vector<std::unique_ptr<Shard>> shards;
   shards.reserve(count);
   for (uint16_t s = 0; s < count; ++s)

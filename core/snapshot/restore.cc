@@ -377,7 +377,7 @@ SstableOptions Restore::output_of(const Copy& copy) const {
                         .manifest = parts_.manifest,
                         .shard = ShardId{copy.file->shard},
                         .shard_count = copy.file->shard_count};
-  apply_table_settings(*copy.target->to, parts_.catalog.format().raw >= kNewestSstablesFormat, output);
+  apply_table_settings(*copy.target->to, parts_.catalog.format().raw, output);
   output.on_mismatch = parts_.shards[ShardId{0}].engine.output_options(copy.target->to).on_mismatch;
   return output;
 }
@@ -438,9 +438,9 @@ Task<Status> Restore::copy(Copy& copy) {
 Task<Status> Restore::copy_once(Copy& copy, std::function<void(const Error&)> on_mismatch, uint64_t& counted) {
   const SnapshotFile& file = *copy.file;
   CO_TRY(const std::string from, consumes_download_ ? move_download(copy) : Result<std::string>(path_of(file)));
-  const bool newest_version = parts_.catalog.format().raw >= kNewestSstablesFormat;
+  const uint32_t format = parts_.catalog.format().raw;
   CO_TRY(const auto adoption, SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest,
-                                                                       newest_version, std::move(on_mismatch)}));
+                                                                       format, std::move(on_mismatch)}));
   for (bool more = true; more;) {
     CO_TRY_STATUS(going_on());
     CO_TRY(more, adoption->step());

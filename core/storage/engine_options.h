@@ -41,7 +41,7 @@ struct EngineOptions {
   const TimeService* time = nullptr;    // outlives the engine; null: the wall clock, whatever it does
   std::function<std::pair<std::string, Bytes>()> with_flush;  // a setting, committed with each flush; null: none
   std::function<PartitionWatch(const TableRef&)> watch;  // for each file of a user's table, on any thread; null: none
-  std::function<bool()> newest_sstables;  // SstableOptions::newest_version, for each file, on any thread; null: never
+  std::function<uint32_t()> format = [] { return 1u; };  // the active format version; called on any thread
 };
 
 }  // namespace ringlet

@@ -67,7 +67,7 @@ SstableOptions FileStore::output_options(const TableRef& table) const {
   options.manifest = shard_.manifest;
   options.shard = shard_.id;
   options.shard_count = shard_.shard_count;
-  apply_table_settings(*table, shard_.options.newest_sstables && shard_.options.newest_sstables(), options);
+  apply_table_settings(*table, shard_.options.format(), options);
   // Index entries and change log streams are not users' partitions, so no guardrail watches them.
   if (shard_.options.watch && !table->keyspace.empty() && !is_change_log(table->id))
     options.watch = shard_.options.watch(table);

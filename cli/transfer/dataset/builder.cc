@@ -269,7 +269,7 @@ Result<BuildSummary> build_once(const BuildOptions& options, const WriteAttempts
     build.end();
     TRY_STATUS(read);
     TRY(const auto sorted, sorter.sort());
-    DataSetWriter writer(*out, *folder, work, summary.manifest, options.format_version >= kNewestSstablesFormat,
+    DataSetWriter writer(*out, *folder, work, summary.manifest, options.format_version >= kColumnBlocksFormat,
                          &attempts);
     while (true) {
       BytesView key, row;

@@ -39,7 +39,8 @@ Status DataSetWriter::begin(uint32_t bucket) {
   options.id = FileId{bucket + 1};
   options.manifest = name_uuid(definition);
   options.shard_count = kShardsOfNobody;
-  if (attempts_ == nullptr || !attempts_->is_plain()) apply_table_settings(*manifest_.table, newest_version_, options);
+  if (attempts_ == nullptr || !attempts_->is_plain())
+    apply_table_settings(*manifest_.table, newest_version_ ? kColumnBlocksFormat : 1, options);
   TRY(writer_, SstableWriter::create(folder_, manifest_.table, options));
   bucket_ = bucket;
   return {};

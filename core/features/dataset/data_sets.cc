@@ -392,10 +392,9 @@ Task<Status> DataSets::fetch_file(const Wanted& wanted, ObjectStore& source, con
     fetch.bytes_done = done_before;
     if (copied.error().code != Errc::corrupt || tries == kTriesOfFile) co_return copied;
   }
-  const bool newest_version = node_.catalog().format().raw >= kNewestSstablesFormat;
+  const uint32_t format = node_.catalog().format().raw;
   const auto on_mismatch = node_.shards()[ShardId{0}].engine.output_options(wanted.table).on_mismatch;
-  CO_TRY(const auto adoption,
-         SstableAdoption::begin(disk, {path, wanted.table, id, manifest, newest_version, on_mismatch}));
+  CO_TRY(const auto adoption, SstableAdoption::begin(disk, {path, wanted.table, id, manifest, format, on_mismatch}));
   for (bool more = true; more;) {
     CO_TRY(more, adoption->step());
     if (more) CO_TRY_STATUS(co_await pace(0, 0));

@@ -181,7 +181,7 @@ Task<Status> SpaceReclaimer::rewrite(StoreRef store, FileId id, bool& freed) {
   // Replicas compare expired cells until gc_grace_seconds have passed, and read repair would write the values back.
   const bool has_replicas = shard_.repaired && shard_.repaired->contains(store->table->id);
   // Release 0.1.0 would show a stripped cell as an empty value after its clock went back.
-  const bool may_store_stripped = shard_.options.newest_sstables && shard_.options.newest_sstables();
+  const bool may_store_stripped = shard_.options.format() >= kColumnBlocksFormat;
   if (!has_replicas && may_store_stripped) shadows.rule.strip_expired_at = context.now;
   if (shadows.files.empty() && shadows.memtables.empty() && verdict.when.expired_eighths == 0 &&
       store->table->dropped.empty()) {

@@ -47,8 +47,8 @@ struct PartitionWatch {
   std::function<void(BytesView prefix, BytesView row)> row;  // static ones too, but none that come as columns
 };
 
-inline constexpr uint32_t kNewestSstablesFormat =
-    2;  // the format version (core/catalog/format_version.h) of sstable version 5
+// The format versions (core/catalog/format_version.h) that allow sstables of versions 5 and 6.
+inline constexpr uint32_t kColumnBlocksFormat = 2, kSeriesBlocksFormat = 3;
 
 struct SstableOptions {
   FileId id;
@@ -60,9 +60,8 @@ struct SstableOptions {
   ShardId shard;
   uint16_t shard_count = 1;
   bool compress = true;
-  // Whether the file may have version 5, which needs kNewestSstablesFormat. Then `compress` includes column blocks.
-  bool newest_version = false;
-  int zstd_level = 0;              // 0: LZ4. Zstandard needs `compress` and `newest_version`
+  uint32_t format = 1;             // the active format version, which limits the codecs
+  int zstd_level = 0;              // 0: LZ4. Zstandard needs `compress` and kColumnBlocksFormat
   double filter_fp_chance = 0.01;  // 1.0: no filter
   size_t block_bytes = 4u << 10;   // of data, before compression: all of it is read for one row
   PartitionWatch watch;

@@ -49,7 +49,7 @@ Status SstableAdoption::open() {
   TRY(const Bytes stored, read_at(*from_, properties.offset, properties.bytes, work_.from));
   TRY(const Bytes block, unseal_block(BlockKind::properties, stored, footer_.seed, properties.offset, work_.from));
   TRY(properties_, decode_properties(block, work_.from));
-  if (footer_.version >= kSstableVersionOfNewCodecs && !work_.newest_version) return begin_rewrite();
+  if (footer_.version > newest_sstable_version(work_.format)) return begin_rewrite();
   TRY_STATUS(make_sstable_folder(disk_, work_.table->id));
   const std::string name = sstable_path(work_.table->id, work_.id) + std::string(kUnfinishedSuffix);
   const bool in_place = name == work_.from;
@@ -69,7 +69,7 @@ Status SstableAdoption::begin_rewrite() {
                          .level = properties_.statistics.level,
                          .shard = properties_.shard,
                          .shard_count = properties_.shard_count};
-  apply_table_settings(*work_.table, false, options);
+  apply_table_settings(*work_.table, work_.format, options);
   options.on_mismatch = work_.on_mismatch;
   attempts_.emplace(std::move(options));
   return begin_attempt();

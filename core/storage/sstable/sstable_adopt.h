@@ -27,7 +27,7 @@ class SstableAdoption {
     TableRef table;  // the table that the copy belongs to
     FileId id;       // the copy's
     Uuid manifest;
-    bool newest_version = false;  // these two as in SstableOptions
+    uint32_t format = 1;  // these two as in SstableOptions
     std::function<void(const Error&)> on_mismatch;
   };
   static Result<std::unique_ptr<SstableAdoption>> begin(Disk& disk, Work work);

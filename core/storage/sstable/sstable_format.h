@@ -1,4 +1,4 @@
-// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2 or 3.
+// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2 or 3; 6 with codec 4.
 // Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
 //
 // File            blocks | footer
@@ -7,7 +7,8 @@
 // Block on flash  payload | u8 kind * 16 + codec | u32 checksum of all before it, seeded with (file's seed, offset): a
 //                 block of another file, another life or another place never verifies
 //   codec         0: payload is the block; 1: u32 block bytes, then LZ4; 2: a column block (core/storage/columns/column_block.h),
-//                 for data only; 3: u32 block bytes, at most kZstdExpansionMax times the payload, then one Zstandard frame
+//                 for data only; 3: u32 block bytes, at most kZstdExpansionMax times the payload, then one Zstandard frame;
+//                 4: u32 block bytes, then a series block (core/storage/columns/series_block.h)
 // Data block      sstable_block.h; key = core/data/keys.h, value:
 //   tag 0         partition deletion: signed vint at, signed vint local
 //   tag 1         static row, encoded
@@ -49,7 +50,12 @@
 
 namespace ringlet {
 
-inline constexpr uint32_t kSstableVersion = 3, kSstableVersionOfLargeBlocks = 4, kSstableVersionOfNewCodecs = 5;
+inline constexpr uint32_t kSstableVersion = 3, kSstableVersionOfLargeBlocks = 4, kSstableVersionOfNewCodecs = 5,
+                          kSstableVersionOfSeriesBlocks = 6;
+constexpr uint32_t newest_sstable_version(uint32_t format) {
+  if (format >= kSeriesBlocksFormat) return kSstableVersionOfSeriesBlocks;
+  return format >= kColumnBlocksFormat ? kSstableVersionOfNewCodecs : kSstableVersionOfLargeBlocks;
+}
 inline constexpr size_t kFooterBytes = 128;
 inline constexpr uint64_t kFooterSeed = 0x52494E474C535354;  // of every version's footer
 inline constexpr size_t kTrailerBytes = 5;
@@ -59,7 +65,7 @@ inline constexpr size_t kFilterBlockBytes = 8u << 10;
 
 enum class BlockKind : uint8_t { data = 1, index = 2, filter = 3, properties = 4, dictionary = 5 };
 
-enum class BlockCodec : uint8_t { plain = 0, lz4 = 1, columns = 2, zstd = 3 };
+enum class BlockCodec : uint8_t { plain = 0, lz4 = 1, columns = 2, zstd = 3, series = 4 };
 inline constexpr size_t kZstdExpansionMax = 1024;
 
 struct BlockPlace {

@@ -34,10 +34,11 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   Encoder(File& file, const Table& table, const SstableOptions& options)
       : file_(file), table_(table), options_(options) {
     if (options_.filter_fp_chance < 1.0) bloom_.emplace(bloom_shape(options_.filter_fp_chance));
-    if (options_.compress && options_.newest_version)
+    if (options_.compress && options_.format >= kColumnBlocksFormat)
       columns_.emplace(table_, options_.block_bytes, static_cast<Sink&>(*this));
     if (columns_ && !columns_->is_useful()) columns_.reset();
-    if (options_.compress && options_.newest_version && options_.zstd_level != 0) zstd_.emplace(options_.zstd_level);
+    if (options_.compress && options_.format >= kColumnBlocksFormat && options_.zstd_level != 0)
+      zstd_.emplace(options_.zstd_level);
   }
 
   Status add(const Fragment& fragment) {

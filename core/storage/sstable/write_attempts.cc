@@ -14,7 +14,8 @@ WriteAttempts::WriteAttempts(SstableOptions options) : options_(std::move(option
 
 bool WriteAttempts::retry() {
   if (!has_mismatch_ || std::exchange(is_plain_, true)) return false;
-  options_.compress = options_.newest_version = false;
+  options_.compress = false;
+  options_.format = 1;
   options_.zstd_level = 0;
   options_.filter_fp_chance = 1.0;
   options_.block_bytes = SstableOptions{}.block_bytes;

@@ -14,12 +14,12 @@ bool table_compresses(const Table& table) {
   return it != options.end() && !it->second.empty();
 }
 
-void apply_table_settings(const Table& table, bool newest_version, SstableOptions& options) {
+void apply_table_settings(const Table& table, uint32_t format, SstableOptions& options) {
   options.compress = table_compresses(table);
-  options.newest_version = newest_version;
+  options.format = format;
   options.filter_fp_chance = table.options.bloom_filter_fp_chance;
   const auto& compression = table.options.compression;
-  if (!options.compress || !newest_version || !compression.at("class").ends_with("ZstdCompressor")) return;
+  if (!options.compress || format < kColumnBlocksFormat || !compression.at("class").ends_with("ZstdCompressor")) return;
   constexpr int kDefaultLevel = 3;
   constexpr size_t kZstdBlockBytes = 16u << 10;  // a frame's own tables weigh too much in 4 KiB
   int level = 0;

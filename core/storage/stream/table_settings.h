@@ -9,6 +9,6 @@ struct SstableOptions;
 
 bool table_compresses(const Table& table);
 // Sets the compression and the filter of a new file.
-void apply_table_settings(const Table& table, bool newest_version, SstableOptions& options);
+void apply_table_settings(const Table& table, uint32_t format, SstableOptions& options);
 
 }  // namespace ringlet

@@ -47,7 +47,7 @@ struct WrittenFile {
   MemoryDisk disk;
 };
 
-SstableOptions newest() { return {.newest_version = true}; }
+SstableOptions newest() { return {.format = kColumnBlocksFormat}; }
 TableRef readings_table() { return series_table({TypeKind::timestamp}, {TypeKind::double_}); }
 
 Fragments table_of(const Table& table, int partitions, int rows,
@@ -126,7 +126,9 @@ std::pair<Fragments, SstableStatistics> compacted(const TableRef& table, const s
   for (const Fragments& input : inputs) {
     work.inputs.push_back(FileId{10 + work.inputs.size()});
     const auto writer =
-        SstableWriter::create(files.disk, table, {.id = work.inputs.back(), .newest_version = has_columns}).value();
+        SstableWriter::create(files.disk, table,
+                              {.id = work.inputs.back(), .format = has_columns ? kColumnBlocksFormat : 1})
+            .value();
     const auto add = [&writer](const OwnedFragment& fragment) { return writer->add(fragment.view()).has_value(); };
     REQUIRE((std::ranges::all_of(input, add) && writer->finish()));
   }
@@ -250,7 +252,7 @@ TEST_SUITE("sstable columns") {
   TEST_CASE("before the format is finalized, and without compression, a file has version 3") {
     const Fragments fragments = readings(2, 300);
     for (const SstableOptions& options :
-         {SstableOptions{}, SstableOptions{.compress = false, .newest_version = true}}) {
+         {SstableOptions{}, SstableOptions{.compress = false, .format = kColumnBlocksFormat}}) {
       WrittenFile file(readings_table(), fragments, options);
       CHECK_EQ(file.version(), 3);
       CHECK_GT(file.bytes().size(), 5 * 600);
@@ -305,9 +307,9 @@ TEST_SUITE("sstable columns") {
   TEST_CASE("the parts of a split file have column blocks only if the node may write them") {
     const Fragments fragments = readings(8, 300);
     for (const bool newest_version : {false, true}) {
-      WrittenFile file(readings_table(), fragments, {.newest_version = true});
+      WrittenFile file(readings_table(), fragments, {.format = kColumnBlocksFormat});
       SplitWork work;
-      work.output.newest_version = newest_version;
+      work.output.format = newest_version ? kColumnBlocksFormat : 1;
       work.table = file.table;
       work.input = kFile;
       work.output.shard_count = 2;
@@ -325,13 +327,15 @@ TEST_SUITE("sstable columns") {
     for (const bool newest_version : {false, true})
       for (const bool in_place : {false, true}) {
         CAPTURE(in_place);
-        WrittenFile file(readings_table(), fragments, {.shard = ShardId{1}, .shard_count = 3, .newest_version = true});
+        WrittenFile file(readings_table(), fragments,
+                         {.shard = ShardId{1}, .shard_count = 3, .format = kColumnBlocksFormat});
         const std::string written = sstable_path(file.table->id, kFile);
         const std::string from =
             in_place ? sstable_path(file.table->id, kCopy) + std::string(kUnfinishedSuffix) : written;
         if (in_place) REQUIRE(file.disk.rename(written, from));
-        const auto adoption =
-            SstableAdoption::begin(file.disk, {from, file.table, kCopy, Uuid{}, newest_version}).value();
+        const auto adoption = SstableAdoption::begin(file.disk, {from, file.table, kCopy, Uuid{},
+                                                                 newest_version ? kColumnBlocksFormat : 1})
+                                  .value();
         while (adoption->step().value()) continue;
         CHECK_EQ(file.version(kCopy), newest_version ? 5 : 3);
         CHECK_EQ(file.disk.files.size(), in_place ? 1 : 2);

@@ -34,7 +34,7 @@ Footer written_with(const std::vector<OwnedFragment>& fragments, const std::stri
   table->options.compression = {{"class", "org.apache.cassandra.io.compress." + compressor},
                                 {"compression_level", level}};
   SstableOptions options{.id = FileId{7}};
-  apply_table_settings(*table, newest_version, options);
+  apply_table_settings(*table, newest_version ? kColumnBlocksFormat : 1, options);
   MemoryDisk disk;
   const auto writer = SstableWriter::create(disk, table, options).value();
   for (const OwnedFragment& fragment : fragments) REQUIRE(writer->add(fragment.view()));
