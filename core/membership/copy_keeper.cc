@@ -119,7 +119,7 @@ Task<Status> CopyKeeper::send_all(RingRef ring, NodeIndex partner) {
       sent_.tables.insert(table->id);
     }
   if (PLANTED(paxos_state_not_caught_up)) co_return Status{};
-  co_return co_await transfer_.send_paxos_state(replicas_, ring, partner);
+  co_return co_await transfer_.send_paxos_state(replicas_, ring, partner, Token{INT64_MIN}, Token{INT64_MAX});
 }
 
 // The leader streams rows and runs jobs of the whole ring, which a witness should not. The delay keeps this out of a takeover.

@@ -26,6 +26,7 @@ enum class PeerTag : uint8_t {
   data_sets = 0x84,
   rollups = 0x85,
   secrets = 0x86,
+  copies = 0x90,
   alerts = 0x8C,
   updates = 0x8D,
   keys = 0x8A

@@ -226,14 +226,14 @@ Task<Status> RangeTransfer::bring_agreements(Replicas& replicas, PlacementRef pl
   co_return Status{};
 }
 
-Task<Status> RangeTransfer::send_paxos_state(Replicas& replicas, RingRef ring, NodeIndex to) {
+Task<Status> RangeTransfer::send_paxos_state(Replicas& replicas, RingRef ring, NodeIndex to, Token first, Token last) {
   const SchemaRef schema = replicas.context().shard().schema;
   const NodeIndex self = *ring->find(replicas.member().info.host_id);
   std::set<std::map<std::string, std::string>> sent;
   for (const auto& [name, keyspace] : schema->keyspaces) {
     const Placement placement(ring, keyspace->replication);
     if (placement.ranges().front().owners < 2 || !sent.insert(keyspace->replication).second) continue;
-    PageCommand all = pages_of(paxos_table()->id, Token{INT64_MIN}, Token{INT64_MAX});
+    PageCommand all = pages_of(paxos_table()->id, first, last);
     CO_TRY_STATUS(co_await teach_from(replicas, placement, self, {&to, 1}, *schema, std::move(all)));
   }
   co_return Status{};

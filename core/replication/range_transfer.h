@@ -28,7 +28,7 @@ class RangeTransfer {
   // Sends what this node holds of the table to every other owner, also where this node is one: a restore from another ring has brought it.
   Task<Status> give_to_all_owners(Replicas& replicas, TableId table);
   // Sends this node's Paxos state of every keyspace with several replicas to the other of two data nodes.
-  Task<Status> send_paxos_state(Replicas& replicas, RingRef ring, NodeIndex to);
+  Task<Status> send_paxos_state(Replicas& replicas, RingRef ring, NodeIndex to, Token first, Token last);
   void stop() { stopping_ = true; }
   double done() const {
     return wanted_ == 0 ? 0 : (static_cast<double>(brought_) + of_next_) / static_cast<double>(wanted_);

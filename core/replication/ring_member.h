@@ -55,6 +55,7 @@ struct RingMember {
   std::atomic<int64_t> newest_stamp{0};              // that a clock has made, as peers have told
   std::atomic<int64_t> peer_ahead_until{INT64_MIN};  // an Instant, see stamp_gossip.h
   std::atomic<bool> owes_repair{false};              // a peer has said so, and waits until that is on the medium
+  std::atomic<bool> has_unhinted_write{false};       // a replica may have missed a write for which there is no hint
   std::atomic<uint16_t> thousandths{0};              // of what this node has to bring
   std::atomic<bool> has_failing_log{false};          // see core/node/upkeep/disk_failover.h
   std::atomic<bool> serves_clients{false};           // its port for CQL takes connections

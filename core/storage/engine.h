@@ -50,6 +50,7 @@ class JobList;
 class SpaceReclaimer;
 class TableLock;
 class Truncation;
+class WriteJournal;
 class WriteThrottle;
 struct ShardStore;
 struct TableStore;
@@ -179,7 +180,8 @@ class Engine {
   // How far each of them is repaired: younger deletions stay. A table that is not in it is this node's alone.
   using RepairedThrough = std::map<TableId, Seconds>;
   void set_repaired(std::shared_ptr<const RepairedThrough> repaired);
-  void show_repair(std::optional<StorageTask> task);  // among tasks()
+  void show_repair(std::optional<StorageTask> task);             // among tasks()
+  std::shared_ptr<WriteJournal>& journal() { return journal_; }  // records every write; null except in a witness ring
 
   EngineCounts counts() const;
   std::vector<StorageTask> tasks() const;                  // long work on files that runs now
@@ -233,6 +235,7 @@ class Engine {
   WriteGroup filling_, at_log_;
   Event write_wanted_;
   Bytes prefix_;  // scratch of make_visible()
+  std::shared_ptr<WriteJournal> journal_;
   std::vector<LoggedBatch> left_batches_;
   size_t left_batch_bytes_ = 0;
   std::vector<Sequence> pins_;

@@ -1,9 +1,9 @@
 // TlsServer: what the connections share that this node accepts, so that each of them may be under TLS or plain: its first byte tells.
 //
 // Always holds
-//   - a connection costs nothing of TLS until it begins a handshake; of those at most kTlsHandshakesMax are under way, each for at most
-//     kTlsHandshakeSecondsMax. One more waits for a place, so that a crowd gets through. The oldest handshake of the host that has the most
-//     is closed for it if that host has more than its share or the handshake has stalled, so that whoever stalls locks nobody out
+//   - a connection uses no memory for TLS until it begins a handshake. At most kTlsHandshakesMax handshakes run at once, each for at most
+//     kTlsHandshakeSecondsMax, and further ones wait. To make room, the oldest handshake of the busiest host is closed if it has stalled
+//     or that host exceeds its share. Stalled clients therefore cannot block the others
 //   - a handshake is computed on the worker, one after the other: the other clients of its shard do not wait for it
 //   - use() changes what new connections get; running ones go on as they are
 // Outlives every stream that it made.
@@ -27,7 +27,7 @@
 
 namespace ringlet {
 
-// Handshakes under way hold ~40 KB each.
+// Each running handshake uses about 40 KB.
 inline constexpr size_t kTlsHandshakesMax = 128;
 inline constexpr int64_t kTlsHandshakeSecondsMax = 10;  // from its first byte on: closed
 
@@ -64,9 +64,9 @@ class TlsServer {
     Bytes input, output;  // scratch for the stream that reads or writes at the moment
     TlsBuffers buffers;
     std::vector<Handshake> shaking;  // oldest first
-    std::list<Event*> waiting;       // for a place; oldest first
+    std::list<Event*> waiting;       // to begin a handshake; oldest first
   };
-  bool begin_handshake(Part& part, Stream& stream);  // false: there is no place yet
+  bool begin_handshake(Part& part, Stream& stream);  // false: too many are running
   void end_handshake(Part& part, const Stream& stream, const Status& status);
   std::shared_ptr<const TlsContext> context() const;
   Executor& worker() { return worker_; }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/replication/rpc/batcher.h"
 #include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet {
@@ -24,6 +25,20 @@ struct StepBatcher::Pending {
   bool await_ready() const { return false; }
   void await_suspend(std::coroutine_handle<> handle) { sender = handle; }
   Result<paxos::Answer> await_resume() const { return std::move(*outcome); }
+};
+
+struct StepBatcher::Batch {
+  using Owner = PeerClient;
+  explicit Batch(PeerClient& owner) : peers(owner) {}
+  bool takes(const Pending& next) const;
+  Bytes encode() const;
+  PeerCall<PaxosAnswers> call();
+  Task<void> run();
+
+  PeerClient& peers;
+  std::vector<Pending*> steps;
+  size_t bytes = 0;
+  Instant earliest, latest;  // of the deadlines
 };
 
 bool StepBatcher::Batch::takes(const Pending& next) const {
@@ -67,6 +82,10 @@ Task<void> StepBatcher::Batch::run() {
   bytes = 0;
 }
 
+StepBatcher::StepBatcher(ShardContext& context, PeerClient& peers)
+    : context_(context), peers_(peers), batches_(std::make_unique<Batcher<Batch>>(context.background, peers)) {}
+StepBatcher::~StepBatcher() = default;
+
 bool StepBatcher::is_enabled() const { return !speaks_version4(context_); }
 
 Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, const ReplicatedRequest& step, Instant deadline) {
@@ -93,16 +112,16 @@ Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, const Replic
 }
 
 void StepBatcher::add(size_t destination, Pending& pending) {
-  Batch* batch = batches_.find(destination);
+  Batch* batch = batches_->find(destination);
   if (batch == nullptr || !batch->takes(pending)) {
-    batch = &batches_.open(destination);
+    batch = &batches_->open(destination);
     batch->earliest = batch->latest = pending.deadline;
   }
   batch->steps.push_back(&pending);
   batch->bytes += pending.step.step.size();
   batch->earliest = std::min(batch->earliest, pending.deadline);
   batch->latest = std::max(batch->latest, pending.deadline);
-  if (pending.alone) batches_.flush(destination);
+  if (pending.alone) batches_->flush(destination);
 }
 
 }  // namespace ringlet

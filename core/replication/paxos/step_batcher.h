@@ -12,10 +12,12 @@
 
 #include <map>
 
-#include "core/replication/rpc/batcher.h"
 #include "core/replication/rpc/peer_client.h"
 
 namespace ringlet {
+
+template <class Batch>
+class Batcher;
 
 inline constexpr Duration kStepDeadlinesApart = millis(250);
 
@@ -30,7 +32,8 @@ struct ReplicatedRequest {
 
 class StepBatcher {
  public:
-  StepBatcher(ShardContext& context, PeerClient& peers) : context_(context), peers_(peers) {}
+  StepBatcher(ShardContext& context, PeerClient& peers);
+  ~StepBatcher();
 
   // `peer` and `step` must outlive the task.
   Task<Result<paxos::Answer>> send(const RingNode& peer, const ReplicatedRequest& step, Instant deadline);
@@ -38,19 +41,7 @@ class StepBatcher {
 
  private:
   struct Pending;
-  struct Batch {
-    using Owner = PeerClient;
-    explicit Batch(PeerClient& owner) : peers(owner) {}
-    bool takes(const Pending& next) const;
-    Bytes encode() const;
-    PeerCall<PaxosAnswers> call();
-    Task<void> run();
-
-    PeerClient& peers;
-    std::vector<Pending*> steps;
-    size_t bytes = 0;
-    Instant earliest, latest;  // of the deadlines
-  };
+  struct Batch;
   // A peer has two lanes, so that the steps of its lines (turn_lines.h) and those that need its disk do not wait for each other.
   struct Lane {
     size_t destination = 0, steps = 0;
@@ -60,7 +51,7 @@ class StepBatcher {
   ShardContext& context_;
   PeerClient& peers_;
   std::map<std::pair<NodeId, bool>, Lane> lanes_;  // never erased: pending steps refer to them
-  Batcher<Batch> batches_{context_.background, peers_};
+  const std::unique_ptr<Batcher<Batch>> batches_;
 };
 
 }  // namespace ringlet

@@ -54,6 +54,7 @@ class Hints {
   Task<void> suspect_lost(NodeId node);  // the same, but not counted: nobody knows whether there were any
   Task<void> was_told(NodeId node);
 
+  bool empty() const { return unwritten_bytes_ == 0 && bytes_ == 0; }  // in memory and on disk
   uint64_t forgotten() const { return forgotten_.load(std::memory_order_relaxed); }
   uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
