@@ -4,6 +4,7 @@
 //   - the shard's thread writes; once frozen nobody does, and the background executor may read it while the shard does
 //   - a reader at sequence s sees exactly the mutations numbered s and below: a row written while such a reader is about
 //     keeps its older version beside the new one, otherwise the new one is merged in place
+//   - rows of reading blocks are packed by series (packed_rows.h), and streams yield them as ordinary rows
 //   - what it says it needs of the commit log (uses) is given back by whoever flushed it
 //   - where the table has indexes, the entries of all values in it are in values(), a memtable of their own
 #pragma once
@@ -22,17 +23,23 @@
 
 namespace ringlet {
 
+struct ReadingBlock;
+class RowPacker;
+
 class Memtable {
  public:
   // Hashed tokens are spread evenly, which finds partitions quickly. `ordered`: they rise with the values of an index.
   enum class Tokens : uint8_t { hashed, ordered };
   explicit Memtable(TableRef table, Tokens tokens = Tokens::hashed);
   Memtable(const Memtable&) = delete;
+  ~Memtable();
 
   // `newest_pin`: the highest sequence that a reader now holds; 0 when there is none.
   void apply(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin);
   void apply(MutationReader& mutation, BytesView prefix, Sequence at,
              Sequence newest_pin);  // its ranges and rows unread
+  // Has the effect of the block's mutations, but counts as one.
+  void apply(const ReadingBlock& block, Sequence at, Sequence newest_pin);
   // Of a table that no client writes: the first row of a key stays.
   void put_row(BytesView prefix, BytesView position, BytesView row, Sequence at);
   // Of a table of entries: those of one row of the base table.
@@ -41,7 +48,7 @@ class Memtable {
   void use_log(LogPosition end, uint64_t bytes);  // a mutation in it came from here
 
   // A write of this partition comes soon: its first cache misses begin now, beside others' work. `near`: second step.
-  void expect(Token token, bool near) const { near ? index_.prefetch_node(token) : index_.prefetch_slot(token); }
+  void expect(Token token, bool near) const;
 
   // The range and the memtable must outlive the stream. Null: the one partition asked for is not here. The stream blocks only with
   // LargeRows::gated, before each large row (sstable/large_blocks.h).
@@ -80,39 +87,22 @@ class Memtable {
   const std::vector<LogUse>& log_uses() const { return uses_; }
   LogPosition log_through() const { return through_; }  // the highest position in it
 
-  // One version of one row: what mutation `at` made of it, together with everything older unless `older` is kept.
-  struct Version {
-    Sequence at;
-    Version* older;
-    uint32_t bytes, capacity;
-    const char* data() const { return reinterpret_cast<const char*>(this + 1); }
-    BytesView view() const { return {data(), bytes}; }
-  };
-  struct RowEntry {
-    Version* newest = nullptr;
-  };
-  using Rows = SkipList<RowEntry>;
-  struct NumberedRange {
-    Sequence at;
-    RangeWrite range;
-  };
-  struct NumberedDeletion {
-    Sequence at;
-    Deletion deletion;
-  };
-  struct Partition {
-    std::vector<NumberedDeletion>* deletions = nullptr;  // owned by the memtable's lists below
-    std::vector<NumberedRange>* ranges = nullptr;
-    Version* static_row = nullptr;
-    Version* bare_row = nullptr;  // the one row of a table without clustering
-    Rows* rows = nullptr;
-  };
+  // Defined in partition.h.
+  struct Version;
+  struct Tombstones;
+  struct Partition;
   using Partitions = SkipList<Partition>;
 
  private:
+  class BlockWriter;
+
+  void begin_write(Sequence at);
+  void write(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin);
+  void index(const Mutation& mutation, BytesView prefix, Sequence at);
   const Partitions::Node* find(BytesView prefix) const;
   BytesView keep(BytesView bytes);
   Partition& partition_of(BytesView prefix);
+  Tombstones& tombstones_of(Partition& partition);
   void delete_partition(Partition& partition, const Deletion& deletion, Sequence at, Sequence newest_pin);
   void delete_range(Partition& partition, const RangeWrite& range, Sequence at, Sequence newest_pin);
   void write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin);
@@ -127,8 +117,8 @@ class Memtable {
   Partitions partitions_;
   PartitionIndex<Partitions::Node> index_;
   TokenDirectory<Partitions::Node> directory_;
-  std::vector<std::unique_ptr<std::vector<NumberedDeletion>>> deletions_;
-  std::vector<std::unique_ptr<std::vector<NumberedRange>>> ranges_;
+  std::vector<std::unique_ptr<Tombstones>> tombstones_;
+  RowPacker* packer_ = nullptr;  // in the arena, from the first block on
   size_t range_bytes_ = 0, largest_row_bytes_ = 0;
   uint64_t mutations_ = 0;
   Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};

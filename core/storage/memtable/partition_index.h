@@ -26,13 +26,15 @@ class PartitionIndex {
     for (const Slots* slots : {&slots_, &old_})
       if (slots->size() != 0) __builtin_prefetch(&(*slots)[place(*slots, hash_of(token))]);
   }
-  void prefetch_node(Token token) const {
+  // Returns the node, which may be another token's or null.
+  const Node* prefetch_node(Token token) const {
     const auto any = [](const Node&) { return true; };
     const Node* node = find_in(slots_, hash_of(token), any);
     if (node == nullptr) node = find_in(old_, hash_of(token), any);
-    if (node == nullptr) return;
+    if (node == nullptr) return nullptr;
     __builtin_prefetch(node);
     __builtin_prefetch(node + 1);  // about where its key is
+    return node;
   }
   void add(Node* node) {  // not there yet
     if ((count_ + 1) * 3 > slots_.size() * 2) grow();
@@ -47,7 +49,6 @@ class PartitionIndex {
   // passed without a cache miss. 0: empty.
   using Slots = ZeroedArray<uintptr_t>;
   static constexpr uintptr_t kTagBits = 7;
-  static_assert(alignof(Node) > kTagBits);
   static constexpr size_t kMovedAtOnce = 8;  // slots: all are moved long before the new ones are full
 
   // Of all of the token's bits: the high ones are alike within a shard's slice of the ring.
@@ -66,7 +67,8 @@ class PartitionIndex {
     return nullptr;
   }
   void put(Node* node) {
-    const uint64_t hash = hash_of(node->key());
+    static_assert(alignof(Node) > kTagBits);
+    const uint64_t hash = hash_of_biased(node->head);
     size_t at = place(slots_, hash);
     while (slots_[at] != 0) at = (at + 1) & (slots_.size() - 1);
     slots_[at] = reinterpret_cast<uintptr_t>(node) | tag_of(hash);
@@ -76,6 +78,8 @@ class PartitionIndex {
   void move_some() {
     if (old_.size() == 0) return;
     const size_t end = std::min(moved_ + kMovedAtOnce, old_.size());
+    for (size_t next = end; next < std::min(end + kMovedAtOnce, old_.size()); ++next)
+      if (old_[next] != 0) __builtin_prefetch(node_in(old_[next]));
     for (; moved_ < end; ++moved_)
       if (old_[moved_] != 0) put(node_in(old_[moved_]));
     if (moved_ == old_.size()) old_ = {};

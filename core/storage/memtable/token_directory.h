@@ -24,6 +24,9 @@ class TokenDirectory {
     Node* const node = below_in(slots_, shift_, token);
     return node != nullptr ? node : below_in(old_, shift_ + 1, token);
   }
+  void prefetch_slot(uint64_t token) const {
+    if (slots_.size() != 0) __builtin_prefetch(&slots_[static_cast<size_t>(token >> shift_)]);
+  }
   void add(Node* node) {
     if (count_ == slots_.size()) grow();
     ++count_;

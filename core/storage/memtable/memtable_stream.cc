@@ -1,0 +1,249 @@
+// Streams a memtable as it was at one sequence number. Writes may go on between the steps of a stream.
+#include <algorithm>
+
+#include "core/base/must.h"
+#include "core/data/reconcile.h"
+#include "core/storage/memtable/partition.h"
+#include "core/storage/sstable/large_blocks.h"
+#include "core/storage/stream/range_list.h"
+
+namespace ringlet {
+namespace {
+
+// Walks partitions forwards and, in each, the slices in the asked direction, rows and range boundaries side by side.
+class MemtableStream final : public FragmentStream {
+ public:
+  MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at, bool is_gated,
+                 Sequence since = Sequence{0})
+      : range_(range), at_(at), since_(since), node_(first), is_gated_(is_gated) {
+    if (!range_.one_partition && node_ != nullptr && past_end()) node_ = nullptr;
+  }
+
+  Result<Step> next(Fragment& out) override {
+    if (large_ && large_->is_due) [[unlikely]]
+      return yield_large(out);
+    if (merged_.capacity() >= kLargeRowBytes) [[unlikely]]
+      Bytes().swap(merged_);
+    for (;;) {
+      switch (state_) {
+        case State::partition:
+          if (node_ == nullptr) return Step::end;
+          begin_partition(out);
+          return Step::fragment;
+        case State::static_row:
+          state_ = State::slice;
+          if (range_.static_row && visible(node_->payload.static_row, out)) {
+            out.kind = Fragment::Kind::static_row;
+            return yield_or_block(out);
+          }
+          break;
+        case State::slice:
+          if (!begin_slice()) next_partition();
+          break;
+        case State::rows:
+          if (next_in_slice(out)) return yield_or_block(out);
+          state_ = State::slice;
+          break;
+      }
+    }
+  }
+  Task<Status> load(const RequestContext& context) override {
+    if (!large_ || !large_->is_due) co_return Status{};
+    CO_TRY_STATUS(co_await admit_large_row(bytes_of_versions(large_->newest), context));
+    large_->is_admitted = true;
+    co_return Status{};
+  }
+  bool set_aside() override {
+    MUST(large_ && !large_->is_due);
+    large_->is_due = true;
+    Bytes().swap(merged_);
+    return true;
+  }
+  void skip_partition() override {
+    large_.reset();
+    if (node_ != nullptr && state_ != State::partition) next_partition();
+  }
+
+ private:
+  enum class State : uint8_t { partition, static_row, slice, rows };
+
+  struct LargeRow {
+    const Memtable::Version* newest = nullptr;
+    Fragment fragment{};  // without its cells
+    bool is_due = true, is_admitted = false;
+  };
+
+  static size_t bytes_of_versions(const Memtable::Version* version) {
+    size_t bytes = 0;
+    for (; version != nullptr; version = version->older) bytes += version->bytes;
+    return bytes;
+  }
+
+  Step yield_or_block(Fragment& out) {
+    out.pins_large_row = false;
+    if (!large_ || !large_->is_due) [[likely]]
+      return Step::fragment;
+    large_->fragment = out;
+    return Step::blocked;
+  }
+
+  Step yield_large(Fragment& out) {
+    if (!std::exchange(large_->is_admitted, false)) return Step::blocked;
+    large_->is_due = false;
+    out = large_->fragment;
+    out.row = merged(large_->newest);
+    out.pins_large_row = true;
+    return Step::fragment;
+  }
+
+  bool past_end() const { return !range_.last_prefix.empty() && node_->key() >= range_.last_prefix; }
+
+  void next_partition() {
+    node_ = range_.one_partition ? nullptr : node_->next[0];
+    if (node_ != nullptr && past_end()) node_ = nullptr;
+    state_ = State::partition;
+  }
+
+  void begin_partition(Fragment& out) {
+    const Memtable::Partition& partition = node_->payload;
+    out = Fragment{};
+    out.prefix = node_->key();
+    if (partition.tombstones != nullptr)
+      for (const auto& d : partition.tombstones->deletions)
+        if (d.at <= at_) out.deletion = newer(out.deletion, d.deletion);
+    const bool first = range_.slices_of_first && node_->key() == range_.first_prefix;
+    slices_ = first ? &*range_.slices_of_first : &range_.slices;
+    slice_ = 0;
+    boundaries_.clear();
+    if (partition.tombstones != nullptr && !partition.tombstones->ranges.empty()) {
+      std::vector<RangeWrite> seen;
+      for (const auto& r : partition.tombstones->ranges)
+        if (r.at <= at_) seen.push_back(r.range);
+      boundaries_ = boundaries_of(std::move(seen));
+    }
+    state_ = State::static_row;
+  }
+
+  bool begin_slice() {
+    if (slice_ == slices_->size()) return false;
+    const Slice& slice = (*slices_)[range_.reversed ? slices_->size() - 1 - slice_ : slice_];
+    ++slice_;
+    markers_.clear();
+    if (!boundaries_.empty()) {
+      markers_ = clip(boundaries_, slice);
+      if (range_.reversed) std::ranges::reverse(markers_);
+    }
+    marker_ = 0;
+    bare_ = node_->payload.bare_row != nullptr && slice.start.empty();
+    row_ = nullptr;
+    if (node_->payload.rows != nullptr)
+      row_ = range_.reversed ? node_->payload.rows->seek_before(slice.end) : node_->payload.rows->seek(slice.start);
+    in_slice_ = &slice;
+    bound_row();
+    state_ = State::rows;
+    return true;
+  }
+
+  void bound_row() {
+    if (row_ == nullptr) return;
+    if (range_.reversed ? row_->key() < in_slice_->start : row_->key() >= in_slice_->end) row_ = nullptr;
+  }
+  void advance_row() {
+    row_ = range_.reversed ? node_->payload.rows->seek_before(row_->key()) : row_->next[0];
+    bound_row();
+  }
+
+  bool next_in_slice(Fragment& out) {
+    if (bare_) {
+      bare_ = false;
+      if (visible(node_->payload.bare_row, out)) {
+        out.kind = Fragment::Kind::row;
+        out.position = {};
+        return true;
+      }
+    }
+    for (;;) {
+      if (marker_ < markers_.size() && marker_is_first()) {
+        const Boundary& boundary = markers_[marker_++];
+        out.kind = Fragment::Kind::marker;
+        out.prefix = node_->key();
+        out.position = boundary.position;
+        out.before = boundary.before;
+        out.after = boundary.after;
+        return true;
+      }
+      if (row_ == nullptr) return false;
+      const VersionedRows::Node* row = row_;
+      advance_row();
+      if (!visible(row->payload, out)) continue;
+      out.kind = Fragment::Kind::row;
+      out.position = row->key();
+      return true;
+    }
+  }
+  // At one position a marker stands before the row; so backwards it comes after it.
+  bool marker_is_first() const {
+    if (row_ == nullptr) return true;
+    const BytesView marker = markers_[marker_].position;
+    return range_.reversed ? marker > row_->key() : marker <= row_->key();
+  }
+
+  // The row as of at_, into out.row; false when it was written later, or not since since_.
+  bool visible(const Memtable::Version* version, Fragment& out) {
+    while (version != nullptr && version->at > at_) version = version->older;
+    if (version == nullptr || version->at < since_) return false;
+    out.prefix = node_->key();
+    if (is_gated_ && bytes_of_versions(version) >= kLargeRowBytes) [[unlikely]]
+      large_ = std::make_unique<LargeRow>(version);
+    else
+      out.row = version->older == nullptr ? version->view() : merged(version);
+    return true;
+  }
+
+  BytesView merged(const Memtable::Version* newest) {
+    parts_.assign(1, newest->view());
+    for (const Memtable::Version* older = newest->older; older != nullptr; older = older->older)
+      if (newest->bytes < kLargeRowBytes || !supersedes(newest->view(), older->view())) parts_.push_back(older->view());
+    if (parts_.size() == 1) return parts_.front();
+    merged_.clear();
+    merge_rows(parts_, merged_);
+    return merged_;
+  }
+
+  const ReadRange& range_;
+  const Sequence at_, since_;
+  const Memtable::Partitions::Node* node_;
+  const bool is_gated_;
+  std::unique_ptr<LargeRow> large_;
+  State state_ = State::partition;
+  const std::vector<Slice>* slices_ = nullptr;
+  size_t slice_ = 0;
+  const Slice* in_slice_ = nullptr;
+  bool bare_ = false;
+  const VersionedRows::Node* row_ = nullptr;
+  std::vector<Boundary> boundaries_, markers_;
+  size_t marker_ = 0;
+  std::vector<BytesView> parts_;
+  Bytes merged_;
+};
+
+}  // namespace
+
+const Memtable::Partitions::Node* Memtable::find(BytesView prefix) const {
+  if (tokens_ == Tokens::hashed) return index_.find(prefix);
+  const Partitions::Node* node = partitions_.seek(prefix);
+  return node != nullptr && node->key() == prefix ? node : nullptr;
+}
+
+std::unique_ptr<FragmentStream> Memtable::stream(const ReadRange& range, Sequence at, LargeRows large) const {
+  const Partitions::Node* node = range.one_partition ? find(range.first_prefix) : partitions_.seek(range.first_prefix);
+  if (range.one_partition && node == nullptr) return nullptr;
+  return std::make_unique<MemtableStream>(node, range, at, large == LargeRows::gated && largest_row_bytes_ != 0);
+}
+
+std::unique_ptr<FragmentStream> Memtable::stream_since(const ReadRange& range, Sequence first) const {
+  MUST(!range.one_partition);
+  return std::make_unique<MemtableStream>(partitions_.seek(range.first_prefix), range, newest_, false, first);
+}
+
+}  // namespace ringlet
