@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/data/counter.h"
+#include "core/data/plain_row_writer.h"
 
 namespace ringlet {
 namespace {
@@ -217,6 +218,43 @@ void RowBuilder::finish() {
   enter(Stage::finished);
   if (!any_) return out_.resize(start_);
   out_[start_] = static_cast<char>(flags_);
+}
+
+PlainRowWriter::PlainRowWriter(char* out, const Liveness& stamp, bool has_liveness) : begin_(out), at_(out + 1) {
+  char* repeated = stamp_;
+  char*& timestamp = has_liveness ? at_ : repeated;
+  timestamp += store_unsigned_vint(timestamp, zigzag(stamp.at.raw));
+  if (stamp.expiring()) {
+    header_ = static_cast<uint8_t>(CellKind::expiring);
+    repeated += store_unsigned_vint(repeated, stamp.ttl);
+    repeated += store_unsigned_vint(repeated, zigzag(stamp.expires.raw));
+    repeated += store_unsigned_vint(repeated, stamp.boot);
+  }
+  stamp_bytes_ = static_cast<uint8_t>(repeated - stamp_);
+  *out = 0;
+  if (!has_liveness) return;
+  *out = stamp.expiring() ? kHasLiveness | kLivenessExpires : kHasLiveness;
+  header_ |= kLivenessTimestamp;
+  if (stamp_bytes_ != 0) std::memcpy(at_, stamp_, sizeof stamp_);
+  at_ += stamp_bytes_;
+}
+
+void PlainRowWriter::cell(ColumnId column, BytesView value) {
+  char* at = at_;
+  if (column.raw < 0x80)
+    *at++ = static_cast<char>(column.raw);
+  else
+    at += store_unsigned_vint(at, column.raw);
+  *at++ = static_cast<char>(header_ | (value.empty() ? 0 : kHasValue));
+  if (stamp_bytes_ != 0) std::memcpy(at, stamp_, sizeof stamp_);
+  at += stamp_bytes_;
+  if (value.size() == 8) {
+    *at = 8;
+    std::memcpy(at + 1, value.data(), 8);
+    at_ = at + 9;
+  } else {
+    at_ = value.empty() ? at : store_sized(at, value);
+  }
 }
 
 // --- checking ----------------------------------------------------------------------------------------------------------

@@ -35,9 +35,7 @@ struct EntriesOfWrite {
   }
 };
 
-size_t bytes_of(const RangeWrite& range) {
-  return sizeof(NumberedRange) + range.start.size() + range.end.size();
-}
+size_t bytes_of(const RangeWrite& range) { return sizeof(NumberedRange) + range.start.size() + range.end.size(); }
 
 }  // namespace
 
@@ -50,7 +48,10 @@ Memtable::~Memtable() = default;
 
 void Memtable::expect(Token token, bool near) const {
   if (!near) return index_.prefetch_slot(token);
-  index_.prefetch_node(token);
+  // A partition's first row follows its node in the arena.
+  if (const Partitions::Node* node = index_.prefetch_node(token))
+    for (const uintptr_t offset : {128u, 192u})
+      __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(node) + offset));
 }
 
 Memtable::Version* Memtable::make_version(BytesView row, Sequence at, Version* older) {
@@ -111,10 +112,6 @@ void Memtable::begin_write(Sequence at) {
 
 void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
   begin_write(at);
-  write(mutation, prefix, at, newest_pin);
-}
-
-void Memtable::write(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
   Partition& partition = partition_of(prefix);
   if (!mutation.partition_deletion.none()) delete_partition(partition, mutation.partition_deletion, at, newest_pin);
   for (const RangeWrite& range : mutation.ranges) delete_range(partition, range, at, newest_pin);
@@ -196,7 +193,7 @@ Memtable::Partition& Memtable::partition_of(BytesView prefix) {
 Memtable::Tombstones& Memtable::tombstones_of(Partition& partition) {
   if (partition.tombstones == nullptr) {
     partition.tombstones = tombstones_.emplace_back(std::make_unique<Tombstones>()).get();
-    range_bytes_ += sizeof(Tombstones);
+    other_bytes_ += sizeof(Tombstones);
   }
   return *partition.tombstones;
 }
@@ -210,7 +207,7 @@ void Memtable::delete_partition(Partition& partition, const Deletion& deletion, 
     return;
   }
   known.push_back({at, deletion});
-  range_bytes_ += sizeof(NumberedDeletion);
+  other_bytes_ += sizeof(NumberedDeletion);
 }
 
 void Memtable::delete_range(Partition& partition, const RangeWrite& range, Sequence at, Sequence newest_pin) {
@@ -223,9 +220,9 @@ void Memtable::delete_range(Partition& partition, const RangeWrite& range, Seque
   // Drops older ranges that the new one covers: a client that deletes "all before a time" again and again leaves one
   // range.
   for (; !known.empty() && known.back().at > newest_pin && covered(known.back().range); known.pop_back())
-    range_bytes_ -= bytes_of(known.back().range);
+    other_bytes_ -= bytes_of(known.back().range);
   known.push_back({at, range});
-  range_bytes_ += bytes_of(range);
+  other_bytes_ += bytes_of(range);
 }
 
 void Memtable::write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin) {

@@ -73,7 +73,7 @@ class Memtable {
   // from it any more.
   bool free_some() { return arena_.free_chunk() || (values_ && values_->free_some()); }
   size_t bytes() const {
-    return arena_.bytes() + index_.bytes() + directory_.bytes() + range_bytes_ +
+    return arena_.bytes() + index_.bytes() + directory_.bytes() + other_bytes_ +
            filters_.capacity() * sizeof(WrittenFilter) + (values_ ? values_->bytes() : 0);
   }
   const Memtable* values() const { return values_.get(); }  // null: the table had no index when this was made
@@ -97,7 +97,6 @@ class Memtable {
   class BlockWriter;
 
   void begin_write(Sequence at);
-  void write(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin);
   void index(const Mutation& mutation, BytesView prefix, Sequence at);
   const Partitions::Node* find(BytesView prefix) const;
   BytesView keep(BytesView bytes);
@@ -119,7 +118,7 @@ class Memtable {
   TokenDirectory<Partitions::Node> directory_;
   std::vector<std::unique_ptr<Tombstones>> tombstones_;
   RowPacker* packer_ = nullptr;  // in the arena, from the first block on
-  size_t range_bytes_ = 0, largest_row_bytes_ = 0;
+  size_t other_bytes_ = 0, largest_row_bytes_ = 0;
   uint64_t mutations_ = 0;
   Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};
   std::vector<LogUse> uses_;

@@ -3,6 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/data/reconcile.h"
+#include "core/storage/memtable/packed_rows.h"
 #include "core/storage/memtable/partition.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/stream/range_list.h"
@@ -10,7 +11,7 @@
 namespace ringlet {
 namespace {
 
-// Walks partitions forwards and, in each, the slices in the asked direction, rows and range boundaries side by side.
+// Walks partitions forwards and, in each, the slices in the asked direction, ordinary rows, packed rows and range boundaries side by side.
 class MemtableStream final : public FragmentStream {
  public:
   MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at, bool is_gated,
@@ -32,7 +33,7 @@ class MemtableStream final : public FragmentStream {
           return Step::fragment;
         case State::static_row:
           state_ = State::slice;
-          if (range_.static_row && visible(node_->payload.static_row, out)) {
+          if (range_.static_row && visible_static_row(out)) {
             out.kind = Fragment::Kind::static_row;
             return yield_or_block(out);
           }
@@ -63,12 +64,27 @@ class MemtableStream final : public FragmentStream {
     large_.reset();
     if (node_ != nullptr && state_ != State::partition) next_partition();
   }
+  bool take_columns(RowColumns& out) override {
+    if (state_ == State::partition || node_->payload.packed == nullptr) return false;
+    if (range_.reversed || is_gated_ || at_.raw != UINT64_MAX) return false;
+    const PackedRows& packed = *node_->payload.packed;
+    if (packed.segments() == 1 && packed.segment(0).rows == 1) return false;  // a row costs less
+    if (state_ == State::static_row && (node_->payload.static_row != nullptr || !packed.tags().empty())) return false;
+    if (state_ != State::rows && !begin_slice()) return false;
+    if (std::exchange(is_packed_used_, false)) packed_.advance();
+    BytesView limit = row_ != nullptr ? row_->key() : BytesView(in_slice_->end);
+    if (marker_ < markers_.size()) limit = std::min<BytesView>(limit, markers_[marker_].position);
+    if (bare_ || !packed_.is_open() || packed_.position() >= limit) return false;
+    packed_.take_columns(limit, out);
+    return true;
+  }
 
  private:
   enum class State : uint8_t { partition, static_row, slice, rows };
 
   struct LargeRow {
     const Memtable::Version* newest = nullptr;
+    BytesView unpacked{};
     Fragment fragment{};  // without its cells
     bool is_due = true, is_admitted = false;
   };
@@ -91,7 +107,7 @@ class MemtableStream final : public FragmentStream {
     if (!std::exchange(large_->is_admitted, false)) return Step::blocked;
     large_->is_due = false;
     out = large_->fragment;
-    out.row = merged(large_->newest);
+    out.row = merged(large_->newest, large_->unpacked);
     out.pins_large_row = true;
     return Step::fragment;
   }
@@ -140,6 +156,11 @@ class MemtableStream final : public FragmentStream {
       row_ = range_.reversed ? node_->payload.rows->seek_before(slice.end) : node_->payload.rows->seek(slice.start);
     in_slice_ = &slice;
     bound_row();
+    is_packed_used_ = false;
+    packed_.close();
+    // An old packed row is still needed if it has a new ordinary version.
+    if (const PackedRows* packed = node_->payload.packed)
+      packed_.open(*packed, slice.start, slice.end, range_.reversed, row_ == nullptr ? since_ : Sequence{0}, at_);
     state_ = State::rows;
     return true;
   }
@@ -163,7 +184,10 @@ class MemtableStream final : public FragmentStream {
       }
     }
     for (;;) {
-      if (marker_ < markers_.size() && marker_is_first()) {
+      if (std::exchange(is_packed_used_, false)) packed_.advance();
+      const int order = order_of_packed();
+      const BytesView position = order <= 0 ? packed_.position() : row_ != nullptr ? row_->key() : BytesView{};
+      if (marker_ < markers_.size() && (position.empty() || marker_is_before(position))) {
         const Boundary& boundary = markers_[marker_++];
         out.kind = Fragment::Kind::marker;
         out.prefix = node_->key();
@@ -172,36 +196,58 @@ class MemtableStream final : public FragmentStream {
         out.after = boundary.after;
         return true;
       }
-      if (row_ == nullptr) return false;
-      const VersionedRows::Node* row = row_;
-      advance_row();
-      if (!visible(row->payload, out)) continue;
+      if (position.empty()) return false;
+      const Memtable::Version* version = order >= 0 ? row_->payload : nullptr;
+      if (order >= 0) advance_row();
+      is_packed_used_ = order <= 0;
+      if (!(is_packed_used_ ? visible_packed_row(version, out) : visible(version, out))) continue;
       out.kind = Fragment::Kind::row;
-      out.position = row->key();
+      out.position = position;
       return true;
     }
   }
+  // Below zero: a packed row comes next. Zero: an ordinary row has its position too.
+  int order_of_packed() const {
+    if (!packed_.is_open()) return 1;
+    if (row_ == nullptr) return -1;
+    return range_.reversed ? row_->key().compare(packed_.position()) : packed_.position().compare(row_->key());
+  }
   // At one position a marker stands before the row; so backwards it comes after it.
-  bool marker_is_first() const {
-    if (row_ == nullptr) return true;
+  bool marker_is_before(BytesView row) const {
     const BytesView marker = markers_[marker_].position;
-    return range_.reversed ? marker > row_->key() : marker <= row_->key();
+    return range_.reversed ? marker > row : marker <= row;
   }
 
-  // The row as of at_, into out.row; false when it was written later, or not since since_.
-  bool visible(const Memtable::Version* version, Fragment& out) {
+  bool visible_static_row(Fragment& out) {
+    const Memtable::Partition& partition = node_->payload;
+    const TagStamp* stamp = partition.packed != nullptr ? partition.packed->tag_stamp(at_) : nullptr;
+    if (stamp == nullptr || (stamp->at < since_ && partition.static_row == nullptr))
+      return visible(partition.static_row, out);
+    return visible(partition.static_row, out, partition.packed->static_row(*stamp, unpacked_), stamp->at >= since_);
+  }
+
+  bool visible_packed_row(const Memtable::Version* version, Fragment& out) {
+    const bool is_new = since_.raw == 0 || packed_.sequence() >= since_;
+    return (is_new || version != nullptr) && visible(version, out, packed_.row(unpacked_), is_new);
+  }
+
+  // The row as of at_, merged with its packed part if it has one, into out.row; false when it was written later, or not since since_.
+  bool visible(const Memtable::Version* version, Fragment& out, BytesView unpacked = {}, bool is_unpacked_new = false) {
     while (version != nullptr && version->at > at_) version = version->older;
-    if (version == nullptr || version->at < since_) return false;
+    if (!is_unpacked_new && (version == nullptr || version->at < since_)) return false;
     out.prefix = node_->key();
-    if (is_gated_ && bytes_of_versions(version) >= kLargeRowBytes) [[unlikely]]
-      large_ = std::make_unique<LargeRow>(version);
+    if (version == nullptr)
+      out.row = unpacked;
+    else if (is_gated_ && bytes_of_versions(version) >= kLargeRowBytes) [[unlikely]]
+      large_ = std::make_unique<LargeRow>(version, unpacked);
     else
-      out.row = version->older == nullptr ? version->view() : merged(version);
+      out.row = version->older == nullptr && unpacked.empty() ? version->view() : merged(version, unpacked);
     return true;
   }
 
-  BytesView merged(const Memtable::Version* newest) {
+  BytesView merged(const Memtable::Version* newest, BytesView unpacked) {
     parts_.assign(1, newest->view());
+    if (!unpacked.empty()) parts_.push_back(unpacked);
     for (const Memtable::Version* older = newest->older; older != nullptr; older = older->older)
       if (newest->bytes < kLargeRowBytes || !supersedes(newest->view(), older->view())) parts_.push_back(older->view());
     if (parts_.size() == 1) return parts_.front();
@@ -224,7 +270,9 @@ class MemtableStream final : public FragmentStream {
   std::vector<Boundary> boundaries_, markers_;
   size_t marker_ = 0;
   std::vector<BytesView> parts_;
-  Bytes merged_;
+  Bytes merged_, unpacked_;
+  bool is_packed_used_ = false;  // the cursor stays at a yielded row, because it holds that row's position
+  PackedCursor packed_;
 };
 
 }  // namespace

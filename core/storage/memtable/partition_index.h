@@ -27,9 +27,9 @@ class PartitionIndex {
       if (slots->size() != 0) __builtin_prefetch(&(*slots)[place(*slots, hash_of(token))]);
   }
   // Returns the node, which may be another token's or null.
-  const Node* prefetch_node(Token token) const {
+  Node* prefetch_node(Token token) const {
     const auto any = [](const Node&) { return true; };
-    const Node* node = find_in(slots_, hash_of(token), any);
+    Node* node = find_in(slots_, hash_of(token), any);
     if (node == nullptr) node = find_in(old_, hash_of(token), any);
     if (node == nullptr) return nullptr;
     __builtin_prefetch(node);
