@@ -161,7 +161,7 @@ Mutation mutation_of(const ReadingBlock& block, size_t index) {
 }
 
 bool BlockMutations::next(Mutation& out) {
-  if (row_ == block_.rows()) return false;
+  if (at_end()) return false;
   if (row_ == block_.series[index_].end_row()) ++index_;
   row_ = fill_mutation(block_, index_, row_, kBlockMutationBytesGoal, out);
   return true;

@@ -109,7 +109,8 @@ Mutation mutation_of(const ReadingBlock& block, size_t index);
 class BlockMutations {
  public:
   explicit BlockMutations(const ReadingBlock& block) : block_(block) {}
-  bool next(Mutation& out);                 // reuses the buffers of `out`; false at the end
+  bool next(Mutation& out);  // reuses the buffers of `out`; false at the end
+  bool at_end() const { return row_ == block_.rows(); }
   size_t series() const { return index_; }  // of the last mutation
 
  private:

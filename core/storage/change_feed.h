@@ -17,7 +17,8 @@ class Memtable;
 class ChangeFeed {
  public:
   // `mutation`: its body (core/data/logged_mutation.h), gone after the call. `end`: of its record; none where the table is not logged.
-  // `memtable` has just taken it, and identifies the writes that will end up in one file.
+  // `memtable` has just taken it, and identifies the writes that will end up in one file. The mutations of a reading block come in
+  // direct succession, and share their `end` and their number in the memtable.
   virtual void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) = 0;
   // A memtable becomes a file now. Returns the folders that shall have a second name for it, on the medium before the manifest hears of
   // the file. Where that fails the flush goes on, and no link is there.

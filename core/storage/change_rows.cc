@@ -52,8 +52,9 @@ Bytes user_value(const Type& type, const std::vector<Bytes>& parts) {
 
 class ChangeWriter {
  public:
-  ChangeWriter(const Table& base, BytesView partition_key, LogPosition end, Timestamp now, Mutation& out)
-      : base_(base), partition_(split_partition_key(base, partition_key)), now_(now), out_(out) {
+  ChangeWriter(const Table& base, BytesView partition_key, LogPosition end, Timestamp now, ChangePart part,
+               Mutation& out)
+      : base_(base), partition_(split_partition_key(base, partition_key)), now_(now), part_(part), out_(out) {
     append_ordered(*native_type(TypeKind::bigint), big_bytes(change_position(end)), false, position_);
   }
 
@@ -97,7 +98,7 @@ class ChangeWriter {
 
   void finish() {
     if (!last_) return;
-    last_->cells[change_column::end_of_batch] = {Bytes(kTrue)};
+    if (part_.is_last) last_->cells[change_column::end_of_batch] = {Bytes(kTrue)};
     write(*last_);
   }
 
@@ -153,8 +154,8 @@ class ChangeWriter {
     change.cells[change_column::timestamp] = {big_bytes(change.at.raw)};
     if (change.ttl != 0) change.cells[change_column::ttl] = {big_bytes(int64_t{change.ttl})};
     RowWrite written{position_, {}};
-    append_ordered(*native_type(TypeKind::int_), big_bytes(static_cast<int32_t>(out_.rows.size())), false,
-                   written.position);
+    append_ordered(*native_type(TypeKind::int_), big_bytes(static_cast<int32_t>(part_.rows_before + out_.rows.size())),
+                   false, written.position);
     RowBuilder row(written.row);
     row.liveness({.at = now_});
     for (const auto& [id, parts] : change.cells) {
@@ -171,6 +172,7 @@ class ChangeWriter {
   const Table& base_;
   const std::vector<BytesView> partition_;
   const Timestamp now_;
+  const ChangePart part_;
   Mutation& out_;
   Bytes position_;  // what the rows' positions begin with
   std::vector<Change> of_row_;
@@ -189,12 +191,13 @@ ChangeStream change_stream(const Uuid& manifest, ShardId shard, uint16_t shard_c
 
 int64_t change_position(LogPosition end) { return static_cast<int64_t>(end.segment.raw << kOffsetBits | end.offset); }
 
-Mutation change_rows(const Table& base, BytesView body, const ChangeStream& stream, LogPosition end, Timestamp now) {
+Mutation change_rows(const Table& base, BytesView body, const ChangeStream& stream, LogPosition end, Timestamp now,
+                     ChangePart part) {
   Mutation rows;
   rows.token = stream.token;
   rows.partition_key = stream.key;
   MutationReader mutation(body);
-  ChangeWriter writer(base, mutation.partition_key, end, now, rows);
+  ChangeWriter writer(base, mutation.partition_key, end, now, part, rows);
   writer.add_deletion(ChangeOperation::partition_deletion, mutation.partition_deletion, {});
   for (RangeWrite range; mutation.next_range(range);) writer.add_range(range);
   if (!mutation.static_row.empty()) writer.add_row(mutation.static_row, {});

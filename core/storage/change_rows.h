@@ -22,7 +22,14 @@ ChangeStream change_stream(const Uuid& manifest, ShardId shard, uint16_t shard_c
 
 int64_t change_position(LogPosition end);  // of the write whose record ends there
 
+// One of several mutations that share a record. Their rows are numbered as those of one write.
+struct ChangePart {
+  size_t rows_before = 0;
+  bool is_last = true;
+};
+
 // `body`: of a mutation of `base`, whose record ends at `end`. `now` becomes the timestamp of the rows themselves.
-Mutation change_rows(const Table& base, BytesView body, const ChangeStream& stream, LogPosition end, Timestamp now);
+Mutation change_rows(const Table& base, BytesView body, const ChangeStream& stream, LogPosition end, Timestamp now,
+                     ChangePart part = {});
 
 }  // namespace ringlet

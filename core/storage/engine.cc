@@ -11,6 +11,7 @@
 #include "core/storage/flusher.h"
 #include "core/storage/index/index_builder.h"
 #include "core/storage/index/index_lookup.h"
+#include "core/storage/log/reading_codec.h"
 #include "core/storage/retention/cutter.h"
 #include "core/storage/truncation.h"
 
@@ -27,6 +28,7 @@ Engine::Engine(Env& env, ShardId shard, uint16_t shard_count, LocalStore& local,
       maintenance_(std::make_unique<FileMaintenance>(*shard_, *files_, *jobs_, *throttle_, *compactor_)),
       reclaimer_(std::make_unique<SpaceReclaimer>(*shard_, *flusher_, *compactor_)),
       cutter_(std::make_unique<Cutter>(*shard_, *files_, *jobs_, *throttle_, *flusher_, *compactor_)),
+      codec_(std::make_unique<ReadingCodec>()),
       large_rows_bits_(shard_->large_rows_bits),
       scan_memory_(*env.shards[shard.raw], shard_->options.read_bytes / 2),
       partition_memory_(*env.shards[shard.raw], shard_->options.read_bytes / 2) {}

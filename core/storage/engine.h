@@ -93,6 +93,7 @@ class Engine {
   bool remember_damage(TableId table, FileId file);
   // A record found in the log, kept in the memtable. Once replay_full(), flush before there is more.
   Status replay(Mutation mutation, LogPosition end, uint64_t bytes);
+  void replay(const ReadingBlock& block, LogPosition end, uint64_t bytes);
   bool replay_full() const;
   // Flushes what was replayed. Where the disk takes no flush, replay may go on into the memory meant for the cache; an
   // error once that is full, too.
@@ -143,7 +144,12 @@ class Engine {
   // `promised`: the mutation belongs to a logged batch whose record is durable, so a full disk does not refuse it.
   Task<Status> apply(Mutation mutation, const RequestContext& context, bool promised = false);
   Task<Status> apply_borrowed(const Mutation& mutation, const RequestContext& context, bool promised);
-  bool admits_at_once(const Mutation& mutation) const;  // false: it would wait for room, merges or space
+  // Like apply() for each series, all of which are this shard's. After an error, some of them may have been written. `encoded`, if given,
+  // is the block's encoding and is logged as it is. Both are borrowed. Below format version 3 the block is logged as mutations.
+  Task<Status> apply_block(const ReadingBlock& block, const RequestContext& context, BytesView encoded = {});
+  ReadingCodec& reading_codec() { return *codec_; }  // for use on the shard's executor
+  bool admits_at_once(const Mutation& mutation) const { return admits_at_once(mutation.table); }
+  bool admits_at_once(const TableId& table) const;  // false: it would wait for room, merges or space
   // Like apply(), but never suspends: `waiter` is told what came of it, possibly before this returns. An error returned means that
   // nothing was done and `waiter` is not told: Errc::would_block where apply() would wait for room, merges or space.
   Status enter(const Mutation& mutation, WriteWaiter& waiter);
@@ -201,12 +207,17 @@ class Engine {
   friend class EngineRead;
   using Files = std::vector<std::shared_ptr<SstableReader>>;
 
-  Task<Status> wait_for_admission(const Mutation& mutation, const RequestContext& context, bool promised);
-  Status refuse_when_full(const Mutation& mutation);  // the disk: deletions alone are taken
+  // `mutation` is null for a block.
+  Task<Status> wait_for_admission(TableId table, size_t bytes, const Mutation* mutation, const RequestContext& context,
+                                  bool promised);
+  Status refuse_when_full(const TableId& table, const Mutation* mutation);  // the disk: deletions alone are taken
   Status join_group(const Mutation& mutation, WriteWaiter& waiter);
+  Status join_group(const ReadingBlock& block, BytesView encoded, WriteWaiter& waiter);
+  static Status refuse_when_closed(const TableStore* store);  // the table, or else the engine
   Task<void> write_loop();
   void finish(WriteGroup& group, const Status& status);
   void make_visible(TableStore& store, BytesView encoded, Token token);
+  void make_visible(TableStore& store, const ReadingBlock& block, LogPosition end, uint64_t log_bytes);
   struct ReadCost {
     size_t bytes, files;
   };
@@ -229,6 +240,7 @@ class Engine {
   const std::unique_ptr<FileMaintenance> maintenance_;
   const std::unique_ptr<SpaceReclaimer> reclaimer_;
   const std::unique_ptr<Cutter> cutter_;
+  const std::unique_ptr<ReadingCodec> codec_;
 
   const std::atomic<uint64_t>& large_rows_bits_;  // in *shard_
   Sequence last_{0};

@@ -17,10 +17,11 @@ Task<Result<LoggedBatch>> Engine::log_batch(const std::vector<Mutation>& mutatio
     co_return fail(Errc::overloaded,
                    "too many partly applied logged batches are waiting to be replayed: try again later");
   co_await shard_->look_for_space();
-  for (const Mutation& mutation : mutations) CO_TRY_STATUS(refuse_when_full(mutation));
+  for (const Mutation& mutation : mutations) CO_TRY_STATUS(refuse_when_full(mutation.table, &mutation));
   const auto behind =
       std::ranges::find_if(mutations, [this](const Mutation& m) { return throttle_->is_throttled(m.table); });
-  if (behind != mutations.end()) CO_TRY_STATUS(co_await throttle_->delay(*behind, context, false));
+  if (behind != mutations.end())
+    CO_TRY_STATUS(co_await throttle_->delay(behind->table, behind->bytes(), context, false));
   Bytes record = encode_batch(id, mutations);
   CO_TRY(const LogPosition end, co_await shard_->log->append_one(kBatchTable, shard_->id, record, true, &context));
   co_return LoggedBatch{id, end, std::move(record)};

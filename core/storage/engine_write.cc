@@ -16,17 +16,18 @@ namespace ringlet {
 
 constexpr Duration kFlushWaitMax = seconds(2);
 
-bool Engine::admits_at_once(const Mutation& mutation) const {
-  return has_room_for_writes(*shard_) && !shard_->is_disk_full() && !throttle_->is_throttled(mutation.table);
+bool Engine::admits_at_once(const TableId& table) const {
+  return has_room_for_writes(*shard_) && !shard_->is_disk_full() && !throttle_->is_throttled(table);
 }
 
-// Waits for whatever keeps the mutation out; an error says that it stays out.
-Task<Status> Engine::wait_for_admission(const Mutation& mutation, const RequestContext& context, bool promised) {
+// Waits for whatever keeps the write out; an error says that it stays out.
+Task<Status> Engine::wait_for_admission(TableId table, size_t bytes, const Mutation* mutation,
+                                        const RequestContext& context, bool promised) {
   if (!promised && shard_->is_disk_full()) {
     co_await shard_->look_for_space();
-    CO_TRY_STATUS(refuse_when_full(mutation));
+    CO_TRY_STATUS(refuse_when_full(table, mutation));
   }
-  if (throttle_->is_throttled(mutation.table)) CO_TRY_STATUS(co_await throttle_->delay(mutation, context, promised));
+  if (throttle_->is_throttled(table)) CO_TRY_STATUS(co_await throttle_->delay(table, bytes, context, promised));
   if (!has_room_for_writes(*shard_)) CO_TRY_STATUS(co_await flusher_->wait_for_room(context));
   co_return Status{};
 }
@@ -38,7 +39,7 @@ Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, boo
 Task<Status> Engine::apply_borrowed(const Mutation& mutation, const RequestContext& context, bool promised) {
   shard_->must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
-    CO_TRY_STATUS(co_await wait_for_admission(mutation, context, promised));
+    CO_TRY_STATUS(co_await wait_for_admission(mutation.table, mutation.bytes(), &mutation, context, promised));
   ByteSemaphore::Permit permit;
   const size_t bytes = mutation.bytes();
   const bool is_large = bytes > kLargeRequestBytes && shard_->options.large_rows != nullptr;
@@ -75,8 +76,7 @@ Status Engine::enter(const Mutation& mutation, WriteWaiter& waiter) {
 
 Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   const StoreRef store = shard_->find(mutation.table);
-  if (!store || store->sealed) return fail(Errc::invalid, "the table was dropped or truncated before the write");
-  if (shard_->stopping) return fail(Errc::cancelled, "the node is shutting down");
+  if (!store || store->sealed || shard_->stopping) return refuse_when_closed(store.get());
   if (!store->table->durable_writes && !store->change_log) {  // changes have their positions from the log
     Bytes encoded;
     ByteWriter out(encoded);
@@ -95,11 +95,16 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   return {};
 }
 
-Status Engine::refuse_when_full(const Mutation& mutation) {
+Status Engine::refuse_when_closed(const TableStore* store) {
+  if (store != nullptr && !store->sealed) return fail(Errc::cancelled, "the node is shutting down");
+  return fail(Errc::invalid, "the table was dropped or truncated before the write");
+}
+
+Status Engine::refuse_when_full(const TableId& table, const Mutation* mutation) {
   if (!shard_->is_disk_full()) [[likely]]
     return {};
-  if (mutation.only_deletes()) {
-    if (shard_->tombstones.admit(mutation, shard_->env.clock.now())) return {};
+  if (mutation != nullptr && mutation->only_deletes()) {
+    if (shard_->tombstones.admit(*mutation, shard_->env.clock.now())) return {};
     Error refusal = shard_->local.reserve().refusal();
     refusal.detail =
         "the disk is full, and many deletions have freed no space so far. Stop them for 10 seconds and then "
@@ -107,7 +112,7 @@ Status Engine::refuse_when_full(const Mutation& mutation) {
     return fail(std::move(refusal));
   }
   // Retention waits for a roll-up's windows, so these small rows free far more than they take.
-  const StoreRef store = shard_->find(mutation.table);
+  const StoreRef store = shard_->find(table);
   if (store && store->table->options.extensions.contains(kRollupExtension) && shard_->tombstones.has_spare_space())
     return {};
   shard_->flush_wanted.notify_all();  // the Flusher then looks whether the disk is still full
@@ -129,14 +134,18 @@ Task<void> Engine::write_loop() {
 }
 
 void Engine::finish(WriteGroup& group, const Status& status) {
-  shard_->must_be_home();  // the log has answered from its own thread
-  constexpr size_t kAhead = 4;
-  const auto expect = [&group](size_t i, bool near) {
-    if (i < group.writes().size()) (*group.writes()[i].store)->active->expect(group.writes()[i].token, near);
+  shard_->must_be_home();        // the log has answered from its own thread
+  constexpr size_t kAhead = 16;  // so many cache misses overlap
+  const auto expect = [&group](size_t first, bool near) {
+    for (size_t i = first; i < std::min(first + kAhead, group.writes().size()); ++i)
+      (*group.writes()[i].store)->active->expect(group.writes()[i].token, near);
   };
+  expect(0, false);
   for (size_t i = 0; i < group.writes().size(); ++i) {
-    expect(i + 2 * kAhead, false);
-    expect(i + kAhead, true);
+    if (i % kAhead == 0) {
+      expect(i, true);
+      expect(i + kAhead, false);
+    }
     const WriteGroup::Write& write = group.writes()[i];
     ++(*write.store)->writes_ended;
     if (!status) {
@@ -150,13 +159,17 @@ void Engine::finish(WriteGroup& group, const Status& status) {
       write.waiter->written(fail(Errc::invalid, "the table was dropped or truncated during the write"));
       continue;
     }
-    make_visible(store, logged.record, write.token);
-    store.active->use_log(logged.end, logged.record.size());
-    if (store.feed != nullptr) [[unlikely]]
-      store.feed->written(store.table, store.active.get(), logged.record, logged.end);
-    if (store.change_log) [[unlikely]]
-      shard_->active_bytes +=
-          log_change(store, logged.record, logged.end, shard_->env.clock.wall(), last_, newest_pin());
+    if (write.block != nullptr) {
+      make_visible(store, *write.block, logged.end, logged.record.size());
+    } else {
+      make_visible(store, logged.record, write.token);
+      store.active->use_log(logged.end, logged.record.size());
+      if (store.feed != nullptr) [[unlikely]]
+        store.feed->written(store.table, store.active.get(), logged.record, logged.end);
+      if (store.change_log) [[unlikely]]
+        shard_->active_bytes +=
+            log_change(store, logged.record, logged.end, shard_->env.clock.wall(), last_, newest_pin());
+    }
     flusher_->keep_to_slice(store);
     write.waiter->written({});
   }
@@ -180,10 +193,12 @@ void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
   shard_->counts.user_bytes += encoded.size();
 }
 
-size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin) {
+size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin,
+                  ChangePart* part) {
   TableStore& log = *base.change_log;
   if (end <= log.flushed_through) return 0;  // a replay: the log was flushed, and its base table was not
-  const Mutation rows = change_rows(*base.table, body, log.stream, end, now);
+  const Mutation rows = change_rows(*base.table, body, log.stream, end, now, part != nullptr ? *part : ChangePart{});
+  if (part != nullptr) part->rows_before += rows.rows.size();
   if (rows.empty()) return 0;
   const auto stream = ByteReader(log.stream.key).big<int64_t>();
   if (const auto span = span_of_change(body, stream, change_position(end), base.retention.limits.any()))

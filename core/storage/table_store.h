@@ -128,6 +128,7 @@ struct TableStore {
 };
 
 // Adds a write of `base`, whose log record ends at `end`, to the memtable of its change log. Returns that memtable's growth.
-size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin);
+size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin,
+                  ChangePart* part = nullptr);
 
 }  // namespace ringlet

@@ -13,6 +13,8 @@
 
 namespace ringlet {
 
+class ReadingCodec;
+struct ReadingBlock;
 struct TableStore;
 
 // Waits for one write. written() is called exactly once, on the shard's executor: OK when the write is durable and
@@ -46,20 +48,26 @@ class AwaitedWrite final : public WriteWaiter {
 class WriteGroup {
  public:
   struct Write {
-    size_t at, bytes;  // of the encoded mutation
+    size_t at, bytes;  // of the encoded mutation or block
     Token token;
     const std::shared_ptr<TableStore>* store;
     WriteWaiter* waiter;
+    const ReadingBlock* block = nullptr;  // the waiter's
   };
 
   bool empty() const { return writes_.empty(); }
   void add(const Mutation& mutation, const std::shared_ptr<TableStore>& store, WriteWaiter& waiter);
+  // Encodes the block if `encoded` is empty.
+  void add(const ReadingBlock& block, BytesView encoded, ReadingCodec& codec, const std::shared_ptr<TableStore>& store,
+           WriteWaiter& waiter);
   std::span<LogAppend> records();  // one for each write; no add() from here on
   const std::vector<Write>& writes() const { return writes_; }
   const std::vector<LogAppend>& answers() const { return records_; }
   void clear();
 
  private:
+  const std::shared_ptr<TableStore>* hold(const std::shared_ptr<TableStore>& store);
+
   Bytes encoded_;
   std::vector<Write> writes_;
   std::vector<LogAppend> records_;

@@ -165,7 +165,7 @@ void UplinkBacklog::written(const TableRef& table, const Memtable* memtable, Byt
   rows.rows -= has_static_row && has_row ? 1 : 0;  // shown_rows.h
   const Instant now = here_.env.clock.now();
   if (of->is_idle()) of->progress_at = now;
-  if (memtable->mutations() == 1)
+  if (memtable->oldest() == memtable->newest())
     if (const UplinkLosses lost = of->lane.forget_discarded(memtable, memtable->oldest()); lost.rows > 0)
       count_emptied(*of, lost);
   const bool collects = settings_->every_seconds > 0;

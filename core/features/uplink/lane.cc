@@ -35,7 +35,9 @@ UplinkLosses UplinkLane::forget_discarded(const Memtable* memtable, Sequence old
 
 void UplinkLane::written(const Write& write) {
   if (write.end != LogPosition{} && write.end <= replayed_) return;
-  const LogPosition before = std::exchange(newest_, std::max(newest_, write.end));
+  // The writes of a reading block share one record, which the cursor passes only when all of them are settled.
+  if (write.end > newest_) before_newest_ = std::exchange(newest_, write.end);
+  const LogPosition before = write.end == newest_ ? before_newest_ : newest_;
   if (write.rows.rows == 0) return;
   auto at = part_of(write.memtable);
   const bool collects = write.collected.raw != 0;

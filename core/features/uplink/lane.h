@@ -136,7 +136,7 @@ class UplinkLane {
   std::map<Number, Part> parts_;
   Number last_number_ = 0;
   bool links_every_flush_ = false;
-  LogPosition newest_;
+  LogPosition newest_, before_newest_;
   const LogPosition replayed_;
 };
 

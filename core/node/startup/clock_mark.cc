@@ -7,7 +7,6 @@
 #include "core/base/fields.h"
 #include "core/base/planted.h"
 #include "core/data/time_text.h"
-#include "core/data/timestamps.h"
 #include "core/env/run_on.h"
 #include "core/storage/sstable/sstable.h"
 
@@ -76,10 +75,10 @@ Task<Status> ClockMark::load(const std::vector<ManifestFile>& live) {
   co_return Status{};
 }
 
-void ClockMark::replayed(const Mutation& mutation, LogPosition end) {
-  if (!mutation.marks.orders_later_writes() || pack(end) <= log_counts_from_) return;
-  std::atomic<int64_t>& found = mutation.marks.by_clock ? found_ : found_ahead_;
-  found = std::max(found.load(), newest_timestamp(mutation).raw);
+void ClockMark::replayed(StampMarks marks, Timestamp newest, LogPosition end) {
+  if (!marks.orders_later_writes() || pack(end) <= log_counts_from_) return;
+  std::atomic<int64_t>& found = marks.by_clock ? found_ : found_ahead_;
+  found = std::max(found.load(), newest.raw);
 }
 
 Task<Status> ClockMark::begin(Shards& shards, CommitLog& log) {

@@ -25,7 +25,7 @@ class ClockMark final : public PeriodicService {
 
   // load(), replayed() for each mutation in the log, begin(): in this order, before the first write.
   Task<Status> load(const std::vector<ManifestFile>& live);
-  void replayed(const Mutation& mutation, LogPosition end);  // on whatever thread replays
+  void replayed(StampMarks marks, Timestamp newest, LogPosition end);  // on whatever thread replays
   Task<Status> begin(Shards& shards, CommitLog& log);
 
   // Before restored files become visible: places later writes above them, durably (core/time/time_in_files.h).

@@ -3,9 +3,12 @@
 
 #include <map>
 
+#include "core/base/planted.h"
 #include "core/data/logged_mutation.h"
+#include "core/data/timestamps.h"
 #include "core/storage/log/batch_record.h"
 #include "core/storage/log/flushed_positions.h"
+#include "core/storage/log/reading_codec.h"
 
 namespace ringlet {
 namespace {
@@ -53,6 +56,34 @@ class BatchReplay {
   std::set<std::pair<SegmentId, SegmentId>> ends_;  // the segment of an end, and that of its beginning
 };
 
+// After a change of the number of shards, a block's series have several owners, and some of those may have flushed theirs. Each shard that
+// takes a part keeps the whole record in the log.
+Result<std::optional<ShardId>> replay_block(LogRecovery& recovery, const FlushedPositions& flushed, ReadingCodec& codec,
+                                            const LogRecord& record) {
+  TRY(const ReadingBlock block, codec.decode(record.table, record.payload));
+  std::vector<std::vector<uint32_t>> parts(recovery.shards.count());
+  for (uint32_t i = 0; i < block.series.size(); ++i) {
+    const Token token = block.series[i].token;
+    if (!flushed.covers(record.table, PLANTED(block_flushed_with_first_series) ? block.series[0].token : token,
+                        record.end))
+      parts[recovery.shards.owner_of(token).raw].push_back(i);
+  }
+  std::optional<ShardId> user;
+  for (uint16_t s = 0; s < recovery.shards.count(); ++s) {
+    if (parts[s].empty()) continue;
+    Engine& engine = recovery.shards[ShardId{s}].engine;
+    if (parts[s].size() == block.series.size())
+      engine.replay(block, record.end, record.payload.size());
+    else
+      engine.replay(select_series(block, parts[s]), record.end, record.payload.size());
+    recovery.replayed_writes += parts[s].size();
+    if (user) record.other_users->push_back(*user);
+    user = ShardId{s};
+  }
+  if (user) recovery.clock_mark.replayed(block.marks, block.newest_timestamp(), record.end);
+  return user;
+}
+
 Task<Status> flush_replayed(Shards& shards, CommitLog& log, Uuid manifest) {
   for (uint16_t s = 0; s < shards.count(); ++s)
     CO_TRY_STATUS(co_await shards[ShardId{s}].engine.flush_replayed(log, manifest));
@@ -65,13 +96,15 @@ Task<Result<std::unique_ptr<CommitLog>>> recover_commit_log(LogRecovery recovery
   Shards& shards = recovery.shards;
   const FlushedPositions flushed(recovery.manifest);
   BatchReplay batches(shards);
+  ReadingCodec codec;
   CommitLog::Replay replay = [&](const LogRecord& record) -> Result<std::optional<ShardId>> {
     if (flushed.covers(record)) return std::nullopt;
     if (record.table == kBatchTable) return batches.replay(record);
     if (!recovery.tables.contains(record.table)) return std::nullopt;
+    if (is_encoded_block(record.payload)) return replay_block(recovery, flushed, codec, record);
     TRY(Mutation mutation, decode_mutation_body(record.table, record.payload));
     if (flushed.covers(record.table, mutation.token, record.end)) return std::nullopt;
-    recovery.clock_mark.replayed(mutation, record.end);
+    recovery.clock_mark.replayed(mutation.marks, newest_timestamp(mutation), record.end);
     const ShardId owner = shards.owner_of(mutation.token);
     ++recovery.replayed_writes;
     TRY_STATUS(shards[owner].engine.replay(std::move(mutation), record.end, record.payload.size()));

@@ -82,15 +82,15 @@ bool WriteThrottle::outruns_retention(const TableId& table) const {
          !shard_.stopping;
 }
 
-Task<Status> WriteThrottle::delay(const Mutation& mutation, const RequestContext& context, bool promised) {
+Task<Status> WriteThrottle::delay(TableId table, size_t bytes, const RequestContext& context, bool promised) {
   const Clock& clock = shard_.env.clock;
   const Duration longest = promised ? kRecheckAfter : seconds(kHeldBackSecondsMax);
   const Instant deadline = std::min(context.deadline, clock.now() + longest);
   const Instant patience = clock.now() + std::min(kRetentionDelayMax, Duration{(deadline - clock.now()).nanos / 2});
-  while (!promised && outruns_retention(mutation.table) && clock.now() < patience)
+  while (!promised && outruns_retention(table) && clock.now() < patience)
     co_await shard_.flush_done.wait_until(patience);
-  for (bool counted = false; must_wait(mutation.table); counted = true) {
-    const StoreRef store = shard_.find(mutation.table);
+  for (bool counted = false; must_wait(table); counted = true) {
+    const StoreRef store = shard_.find(table);
     MergeBacklog& backlog = store->compaction.backlog;
     const Instant now = clock.now();
     const bool paced = backlog.pace(now) > 0;
@@ -103,7 +103,7 @@ Task<Status> WriteThrottle::delay(const Mutation& mutation, const RequestContext
     CO_TRY_STATUS(context.check());
     if (!counted && (!paced || turn > now)) ++shard_.counts.writes_slowed;
     if (paced) {
-      backlog.take(mutation.bytes(), now);
+      backlog.take(bytes, now);
       if (turn > now) co_await Executor::current()->sleep_until(turn);
       break;
     }

@@ -2,7 +2,6 @@
 // rules of merge_backlog.h. It also slows the writers of a table with max_bytes whose slices queue up for their flush.
 #pragma once
 
-#include "core/data/mutation.h"
 #include "core/storage/shard_store.h"
 
 namespace ringlet {
@@ -26,7 +25,7 @@ class WriteThrottle {
   }
   // Delays a write to a throttled table, and rejects it in the end. A `promised` write belongs to a logged batch, which waited before it
   // was logged: it waits for a second at most and is never rejected.
-  Task<Status> delay(const Mutation& mutation, const RequestContext& context, bool promised);
+  Task<Status> delay(TableId table, size_t bytes, const RequestContext& context, bool promised);
 
  private:
   bool must_wait(const TableId& table) const;

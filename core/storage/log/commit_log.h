@@ -72,7 +72,8 @@ struct LogRecord {
   ShardId shard;
   uint16_t shard_count = 1;
   BytesView payload;
-  LogPosition end;  // where the record ends, as append() told
+  LogPosition end;                              // where the record ends, as append() told
+  std::vector<ShardId>* other_users = nullptr;  // for Replay to fill, if more than one shard takes a part of the record
 };
 
 // A record to be written. `record` stays valid until the append returns.
@@ -80,7 +81,8 @@ struct LogAppend {
   TableId table;
   BytesView record;
   bool durable = true;
-  LogPosition end;  // the log's answer: where the record ends
+  LogPosition end;            // the log's answer: where the record ends
+  bool stands_alone = false;  // it joins no compressed group
 };
 
 class CommitLog;

@@ -44,7 +44,8 @@ bool LogGroup::write(LogTail& tail, uint16_t shard_count) {
 }
 
 bool LogGroup::worth_trying() {
-  if (payload_bytes_ < kTryBytesMin || plain_bytes_ > kGroupBytesMax) return false;
+  if (payload_bytes_ < kTryBytesMin || plain_bytes_ > kGroupBytesMax || members_.front().append->stands_alone)
+    return false;
   if (passes_ == 0) return true;
   --passes_;
   return false;

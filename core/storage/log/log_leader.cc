@@ -139,11 +139,12 @@ LogLeader::Stop LogLeader::put_all(LogRequest& request, bool& must_sync) {
 
 LogLeader::Stop LogLeader::put(LogAppend& append, ShardId shard) {
   const uint64_t bytes = log_format::record_bytes_max(append.record.size());
-  if (!group_.takes(append) || !tail_.fits(group_.bytes_max() + bytes)) write_group();
+  if (append.stands_alone || !group_.takes(append) || !tail_.fits(group_.bytes_max() + bytes)) write_group();
   if (!tail_.fits(group_.bytes_max() + bytes)) return Stop::segment_full;
   const uint64_t waiting = tail_.waiting_bytes() + group_.bytes_max();
   if (waiting != 0 && waiting + bytes > kLogBatchBytesMax) return Stop::batch_full;
   group_.add(append, shard);
+  if (append.stands_alone) write_group();
   return Stop::nothing_left;
 }
 

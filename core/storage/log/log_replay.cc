@@ -298,10 +298,12 @@ class Replayer {
   Status take(Segment& segment, const log_format::FoundRecord& found, uint64_t end) {
     segment.synced_through = std::max(segment.synced_through, found.header.synced_through);
     if (found.header.kind != log_format::RecordKind::mutation) return {};
-    const LogRecord record{found.header.table, found.header.shard, found.header.shard_count, found.payload,
-                           position_of(segment, end)};
+    std::vector<ShardId> others;
+    const LogRecord record{found.header.table, found.header.shard,        found.header.shard_count,
+                           found.payload,      position_of(segment, end), &others};
     TRY(const std::optional<ShardId> shard, work_.replay(record));
     if (shard) files_.uses.add(record.end.segment, record.table, *shard, record.payload.size());
+    for (const ShardId other : others) files_.uses.add(record.end.segment, record.table, other, record.payload.size());
     ++report_.records;
     report_.bytes += record.payload.size();
     return {};
