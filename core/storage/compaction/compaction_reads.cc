@@ -6,6 +6,10 @@
 #include "core/storage/compaction/compaction_levels.h"
 
 namespace ringlet {
+
+const uint64_t kRewrittenBytesPerLook = 128;
+const uint64_t kMergeForReadsBytesLeast = 1u << 20;
+
 namespace {
 
 // Soon to be dropped without being rewritten: in less time than a window takes.

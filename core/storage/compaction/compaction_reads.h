@@ -21,6 +21,9 @@
 
 namespace ringlet {
 
+extern const uint64_t kRewrittenBytesPerLook;
+extern const uint64_t kMergeForReadsBytesLeast;  // a smaller merge costs as much: syncs and a commit
+
 // Of one table on one shard.
 struct ReadCredits {
   uint64_t looks = 0;
