@@ -1,4 +1,4 @@
-// A reading block's conversions to and from mutations, and the selection of its series.
+// A reading block's conversion to mutations, and the selection of its series.
 #include "core/data/reading_block.h"
 
 #include <algorithm>
