@@ -31,7 +31,7 @@
 //                   vint  shard_count        shards in those days
 //                   16    table              table id; or a vint: how far back the record begins that has it whole, at most
 //                                            kTableReachBytes, and in the same write
-//                   n     payload            of a mutation: what encode_mutation_body() makes
+//                   n     payload            of a mutation: what encode_mutation_body() makes, or a block (reading_codec.h)
 //   group: many mutations as one record, compressed. Its shard is 0; instead of the table it has
 //                   vint  records            in it, at least 1 and at most the bytes that all of this record takes
 //                   vint  plain_bytes        of the payload, which is an LZ4 block, when it is unpacked; log_group_format.h has
