@@ -33,4 +33,10 @@ struct StampMarks {
   bool ahead = false;     // it is ahead of the time, but by no more than clocks may differ
 };
 
+// A series of a reading block that a replica has received after a write with a later timestamp.
+struct LateSeries {
+  uint32_t series = 0;
+  Timestamp needed;  // in order to win
+};
+
 }  // namespace ringlet

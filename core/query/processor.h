@@ -43,6 +43,8 @@ struct ClientState {
   ClientClock clock{};
 };
 
+class BlockGatherer;
+
 struct BatchStatement {
   BytesView what;  // text, or a prepared id
   bool prepared = false;
@@ -52,7 +54,8 @@ struct BatchRequest {
   enum class Kind : uint8_t { logged = 0, unlogged = 1, counter = 2 };
   Kind kind = Kind::logged;
   std::vector<BatchStatement> statements;
-  QueryOptions options;  // no values of its own
+  QueryOptions options;             // no values of its own
+  BlockGatherer* blocks = nullptr;  // if set, plain rows are written together with those of other batches
 };
 
 class PointRead;

@@ -104,6 +104,12 @@ Status Coordinator::can_write(uint32_t replication_factor, Consistency level) co
   return check_write(level, replication_factor, alive());
 }
 
+bool Coordinator::may_outgrow(const TableId& table) {
+  for (uint16_t shard = 0; shard < shards_.count(); ++shard)
+    if (shards_[ShardId{shard}].engine.may_have_large_rows(table)) return true;
+  return false;
+}
+
 // Local writes get their timestamps first: what arrives while rows are read has to win over them.
 Task<Status> Coordinator::check_growth(std::vector<Mutation>& mutations, const RequestContext& context) {
   if (!is_shared(mutations.front().table)) CO_TRY_STATUS(co_await replica_.place_all(mutations));

@@ -7,6 +7,7 @@
 // is Unavailable (2 required, 1 alive) while the ring has one node.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -25,6 +26,7 @@ namespace ringlet {
 class Placement;
 class Replicas;
 class Ring;
+struct ReadingBlock;
 struct RingMember;
 
 class Coordinator {
@@ -41,6 +43,7 @@ class Coordinator {
   Status can_write(uint32_t replication_factor, Consistency level) const;  // are enough replicas alive?
   // Before a client's write (replica.h). In a ring this node judges by its own copy: by none, of a partition that others hold.
   bool may_outgrow(const Mutation& mutation) { return replica_.may_outgrow(mutation); }
+  bool may_outgrow(const TableId& table);  // on any shard
   Task<Status> check_growth(std::vector<Mutation>& mutations, const RequestContext& context);
   // Calls `waiter` once, perhaps before it returns: with success when as many replicas as the level needs have the write. May retain() the
   // mutation. REQUIRES: can_write(), and without a context also can_write_directly().
@@ -50,6 +53,12 @@ class Coordinator {
   // Checks the level and awaits start_write().
   Task<Status> write(Mutation mutation, uint32_t replication_factor, Consistency level, const RequestContext& context,
                      PartitionLock* lock = nullptr);
+
+  // Has the effect of start_write() for each series, and may change the block's timestamps. After an error, which is the first of its
+  // parts, other parts may have been written; `failed` gets the error of each partition that has one.
+  // REQUIRES: can_write(), and check_growth() where may_outgrow(). Unless its timestamps are final, the node has proposed one for all rows.
+  Task<Status> write_block(ReadingBlock& block, Consistency level, const RequestContext& context,
+                           std::map<Token, Error>* failed = nullptr);
 
   // Several partitions, each whole. `logged`: once the first is applied all will be, after a crash too. `replication_factor`: the
   // largest of their keyspaces.

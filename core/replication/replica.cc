@@ -81,12 +81,15 @@ Replica::Replica(const Clock& clock, Shards& shards, ShardId home)
     : clock_(clock), shards_(shards), home_(shards[home]), batches_(std::make_unique<ShardBatches>(tasks_, *this)) {}
 Replica::~Replica() = default;
 
-// Every unbatched hop that depends on the order of writes goes through here.
-template <class Work>
-auto Replica::run_on(ShardId owner, Work& work) {
+void Replica::flush(ShardId owner) {
   MUST(home_.executor.is_current());
   batches_->places.flush(owner.raw);
   batches_->writes.flush(owner.raw);
+}
+
+template <class Work>
+auto Replica::run_on(ShardId owner, Work& work) {
+  flush(owner);
   return shards_.run_on(owner, work);
 }
 

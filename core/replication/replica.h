@@ -94,6 +94,8 @@ class Replica {
   void start_write(Mutation& mutation, const WriteOptions& options, WriteWaiter& waiter);
   // The same in a hop of its own, without a copy. A mutation that has its timestamps is not changed.
   Task<Status> write(Mutation& mutation, const RequestContext& context, bool promised, PartitionLock* lock = nullptr);
+  // Starts the batched writes for that shard, so that a hop which follows cannot overtake them.
+  void flush(ShardId owner);
   // Reads one row from another shard's memory. Calls `waiter` once, after it returns.
   void start_read(ShardId owner, const TableId& table, const ReadRange& one_row, RowWaiter& waiter);
 

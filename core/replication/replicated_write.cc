@@ -8,6 +8,7 @@
 #include "core/base/ring_limits.h"
 #include "core/replication/peer_fence.h"
 #include "core/replication/replica_trace.h"
+#include "core/replication/round_payload.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
@@ -24,6 +25,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   void copied(NodeIndex replica, const Result<Timestamp>& outcome) override;
   void written(const Status& status) override;  // by this node's copy
   Mutation& mutation() { return commit ? commit->request.proposal.update : plain; }
+  size_t bytes() { return payload ? payload->bytes() : mutation().bytes(); }
   bool hints_count() const { return level == Consistency::any; }
 
   Replicas& replicas;
@@ -34,6 +36,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   Mutation plain;
   SharedMessage message;
   std::unique_ptr<ReplicatedRequest> commit;  // holds the mutation instead, if that is a Paxos proposal
+  std::shared_ptr<RoundPayload> payload;      // replaces the mutation, which is then empty
   Instant deadline;
   bool range_moves = false;      // a further node is getting the partition
   bool outdated = false;         // a replica knows a newer ring
@@ -66,8 +69,8 @@ NodeSet lagging(Replicas& replicas, WriteRound& round) {
 
 void leave_behind(WriteRound& round) {
   if (round.open.none()) return;
-  MUST(round.lag_bytes == 0);                             // a round is charged once
-  round.lag_bytes = 3 * round.mutation().bytes() + 2048;  // mutation, message, a socket's buffer; the round
+  MUST(round.lag_bytes == 0);                  // a round is charged once
+  round.lag_bytes = 3 * round.bytes() + 2048;  // mutation, message, a socket's buffer; the round
   const auto nodes = round.placement->ring().nodes();
   for (size_t node = 0; node < nodes.size(); ++node)
     if (round.open[node]) round.replicas.load().add_lag(nodes[node].id, round.lag_bytes);
@@ -89,7 +92,10 @@ void tell(WriteRound& round) {
 
 Task<void> keep_hint(RoundRef round, NodeIndex to, Errc why) {
   const Hints::Until until = round->hints_count() ? Hints::Until::on_medium : Hints::Until::taken;
-  const Status kept = co_await round->replicas.store_hint(round->placement->ring().node(to), round->mutation(), until);
+  const RingNode& node = round->placement->ring().node(to);
+  const Status kept = co_await (round->payload && !round->replicas.is_self(node)
+                                    ? round->payload->store_hint(node.id, until)
+                                    : round->replicas.store_hint(node, round->mutation(), until));
   if (!round->hints_count()) co_return;
   kept ? round->quorum.hinted(to) : round->quorum.failed(to, why);
   tell(*round);
@@ -132,6 +138,14 @@ Task<void> send_commit(RoundRef round, NodeIndex to) {
   round->copied(to, answer ? Result<Timestamp>(kNoTimestamp) : fail(answer.error()));
 }
 
+Task<void> send_payload(RoundRef round, NodeIndex to) {
+  const Ring& ring = round->placement->ring();
+  Status written = co_await round->payload->write_to(ring.node(to), to, round->deadline);
+  if (written && round->own == to)
+    written = round->replicas.view().check_ring_unchanged(ring.version(), Errc::stale_ring);
+  round->copied(to, written ? Result<Timestamp>(kNoTimestamp) : fail(written.error()));
+}
+
 // The round still needs the mutation for hints and retries, so it lends a large one.
 Task<void> lend_to_own_copy(WriteRound& round) {
   const RequestContext context = round.replicas.context().request_until(round.deadline);
@@ -142,6 +156,7 @@ void write_own(const RoundRef& round, NodeIndex own) {
   Replicas& replicas = round->replicas;
   round->own = own;
   if (round->commit) return replicas.behind().spawn(send_commit(round, own));
+  if (round->payload) return replicas.behind().spawn(send_payload(round, own));
   MUST(round->mutation().stamp.by == StampedBy::statement);  // or the copies could get different timestamps
   round->held_for_engine = round;
   replicas.behind().enter();
@@ -158,15 +173,18 @@ void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
   MUST(!round->open[peer.raw]);
   round->open.set(peer.raw);
   if (round->commit) return replicas.behind().spawn(send_commit(round, peer));
+  if (round->payload) return replicas.behind().spawn(send_payload(round, peer));
   replicas.peer_writes().send(peer, round->mutation(), round->deadline, Traffic::data, round, &round->message,
                               round->manner.trace);
 }
 
 // REQUIRES: the placement is current.
 RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const ReplicaNodes& nodes, Quorum quorum,
-                     Mutation mutation, Consistency level, Instant deadline, WriteManner manner) {
+                     Mutation mutation, Consistency level, Instant deadline, WriteManner manner,
+                     std::shared_ptr<RoundPayload> payload = nullptr) {
   const auto round = std::make_shared<WriteRound>(replicas, placement, std::move(quorum), level, manner);
   round->deadline = deadline;
+  round->payload = std::move(payload);
   round->range_moves = !nodes.joining.empty();
   if (manner.decided)
     round->commit = std::make_unique<ReplicatedRequest>(replicas.prepare(
@@ -343,6 +361,21 @@ Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutat
   AwaitedWrite written;
   start_replicated_write(replicas, std::move(placement), mutation, level, &context, std::move(manner), written);
   co_return co_await written;
+}
+
+Task<Status> write_in_one_round(Replicas& replicas, PlacementRef placement, Token token,
+                                std::shared_ptr<RoundPayload> payload, Consistency level, Instant deadline) {
+  if (!replicas.view().is_current(*placement)) co_return fail(Errc::stale_ring, "the ring has changed");
+  const ReplicaNodes nodes = placement->replicas_of(token);
+  Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
+  if (Status alive = quorum.check_alive(replicas.health().alive(placement->ring())); !alive)
+    co_return waits_for_newcomer(replicas, *placement, nodes, level) ? fail(Errc::stale_ring, alive.error().detail)
+                                                                     : alive;
+  const RoundRef round =
+      begin_round(replicas, placement, nodes, std::move(quorum), {}, level,
+                  std::min(deadline, replicas.now() + seconds(kPeerSecondsMax)), {}, std::move(payload));
+  CO_TRY_STATUS(co_await outcome_of(*round));
+  co_return Status{};
 }
 
 void start_replicated_write(Replicas& replicas, PlacementRef placement, Mutation& mutation, Consistency level,

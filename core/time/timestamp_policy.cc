@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "core/data/horizons.h"
+#include "core/data/reading_block.h"
 #include "core/data/timestamps.h"
 #include "core/time/data_clock.h"
 
@@ -16,6 +17,17 @@ void note_stored_ahead(Timestamp at, const Clock& clock, Stamps& stamps) {
   stamps.note_ahead(at);
   if (at.raw > std::max(clock.wall(), stamps.newest()).raw + kClocksApartMicros && !clock.trusted()) stamps.note(at);
 }
+
+Timestamp newest_of_series(const ReadingBlock& block, size_t index) {
+  const Timestamp of_series = block.static_liveness(index).at;
+  if (block.row_at.empty()) return of_series;
+  const ReadingBlock::Series& series = block.series[index];
+  const Timestamp of_rows = std::ranges::max(std::span(block.row_at).subspan(series.first_row, series.rows));
+  return series.statics_bytes > 0 ? std::max(of_rows, of_series) : of_rows;
+}
+
+// It never falls as the timestamp rises.
+size_t rank_of(StampMarks marks) { return marks.by_clock ? 0 : marks.ahead ? 1 : 2; }
 
 }  // namespace
 
@@ -102,6 +114,58 @@ Timestamp TimestampPolicy::place_copy(const Mutation& mutation) {
   advance_stamps(copy);
   if (copy.marks.ahead) note_stored_ahead(copy.at, clock_, stamps_);
   return needed.value_or(kNoTimestamp);
+}
+
+std::vector<ReadingBlock> TimestampPolicy::place(ReadingBlock& block) {
+  if (block.stamp.by == StampedBy::statement) {
+    place_copy(block);
+    return {};
+  }
+  MUST(block.stamp.by == StampedBy::node && block.at == block.stamp.at && block.series_at.empty() &&
+       block.row_at.empty());
+  const NodeTime now = time();
+  const WriteStamp proposed = block.stamp;
+  const auto marks_at = [&](Timestamp at) { return WriteOrder::marks_of(proposed, at.raw, now); };
+  const auto finish = [&](ReadingBlock& placed) {
+    placed.stamp = {.at = placed.newest_timestamp()};
+    placed.marks = marks_at(placed.stamp.at);
+    advance_stamps({placed.stamp.at, placed.marks});
+  };
+  const auto count = static_cast<uint32_t>(block.series.size());
+  for (uint32_t i = 0; i < count; ++i) {
+    const Timestamp at = order_.above_newest(block.series[i].token, proposed.at, now);
+    if (i == 0) block.at = at;
+    if (at == block.at) continue;
+    block.series_at.resize(count, block.at);
+    block.series_at[i] = at;
+  }
+  for (uint32_t i = 0; i < count; ++i) order_.assign(block.series[i].token, block.static_liveness(i).at);
+  finish(block);
+  if (block.series_at.empty() || rank_of(marks_at(std::ranges::min(block.series_at))) == rank_of(block.marks))
+    return {};
+
+  std::array<std::vector<uint32_t>, 3> by_rank;
+  for (uint32_t i = 0; i < count; ++i) by_rank[rank_of(marks_at(block.series_at[i]))].push_back(i);
+  std::vector<ReadingBlock> pieces;
+  for (const std::vector<uint32_t>& indexes : by_rank)
+    if (!indexes.empty()) finish(pieces.emplace_back(select_series(block, indexes)));
+  return pieces;
+}
+
+std::vector<LateSeries> TimestampPolicy::place_copy(const ReadingBlock& block) {
+  MUST(block.stamp.by == StampedBy::statement);
+  std::vector<LateSeries> late;
+  if (!block.marks.orders_later_writes()) return late;
+  const NodeTime now = time();
+  for (uint32_t i = 0; i < block.series.size(); ++i)
+    if (const auto needed = order_.needed_by(block.series[i].token, {newest_of_series(block, i), block.marks}, now))
+      late.push_back({i, *needed});
+  for (size_t i = 0; i < block.series.size(); ++i)
+    order_.record(block.series[i].token, {newest_of_series(block, i), block.marks});
+  const Timestamp newest = block.newest_timestamp();
+  advance_stamps({newest, block.marks});
+  if (block.marks.ahead) note_stored_ahead(newest, clock_, stamps_);
+  return late;
 }
 
 void TimestampPolicy::advance_stamps(const WriteOrder::Placed& write) {

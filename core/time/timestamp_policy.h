@@ -13,6 +13,8 @@
 
 namespace ringlet {
 
+struct ReadingBlock;
+
 class TimestampPolicy {
  public:
   TimestampPolicy(const Clock& clock, Stamps& stamps) : clock_(clock), stamps_(stamps) {}
@@ -46,6 +48,10 @@ class TimestampPolicy {
   void place(Mutation& mutation);
   // Records a write that its coordinator has placed. Returns the timestamp that it needs if it is late, and otherwise kNoTimestamp.
   Timestamp place_copy(const Mutation& mutation);
+  // The same for each series of a block. If the series get different marks, which one block cannot express, the first returns the blocks
+  // that replace it. REQUIRES: the timestamps are final, or the node has proposed one for all rows.
+  [[nodiscard]] std::vector<ReadingBlock> place(ReadingBlock& block);
+  std::vector<LateSeries> place_copy(const ReadingBlock& block);
 
  private:
   NodeTime time();

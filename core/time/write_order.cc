@@ -24,7 +24,9 @@ bool is_far_below(int64_t older, int64_t newer) {
 
 void raise_to(int64_t& mark, int64_t at) { mark = std::max(mark, at); }
 
-StampMarks marks_of(const WriteStamp& stamp, int64_t at, const NodeTime& time) {
+}  // namespace
+
+StampMarks WriteOrder::marks_of(const WriteStamp& stamp, int64_t at, const NodeTime& time) {
   StampMarks marks{.given = !stamp.is_from_client() || at != stamp.at.raw};
   if (stamp.by == StampedBy::record || stamp.is_mixed) return marks;
   const int64_t present = time.is_behind_data ? time.newest + kLongestOffMicros : time.wall + kClockStepMicros;
@@ -32,8 +34,6 @@ StampMarks marks_of(const WriteStamp& stamp, int64_t at, const NodeTime& time) {
   marks.ahead = !marks.by_clock && !is_far_below(present, at);
   return marks;
 }
-
-}  // namespace
 
 void WriteOrder::begin(Timestamp newest) { slots_.fill({.newest = newest.raw, .assigned = newest.raw}); }
 
@@ -53,14 +53,13 @@ WriteOrder::Placed WriteOrder::place(Token token, const WriteStamp& stamp, const
 
 int64_t WriteOrder::place_own(Token token, const WriteStamp& stamp, const NodeTime& time) {
   if (stamp.by == StampedBy::record) return stamp.at.raw;
-  Slot& slot = slots_[slot_of(token)];
+  const Slot& slot = slots_[slot_of(token)];
   // An owner's write lies above its partition's data, which a statement may have dated far ahead. The slot's other partitions must not
   // inherit that.
   if (stamp.by == StampedBy::owner && is_far_below(std::max({slot.newest, time.newest, time.wall}), stamp.at.raw))
     return stamp.at.raw;
   const int64_t at = (stamp.by == StampedBy::node ? above_newest(token, stamp.at, time) : stamp.at).raw;
-  raise_to(slot.assigned, at);
-  raise_to(slot.newest, at);
+  assign(token, Timestamp{at});
   return at;
 }
 

@@ -17,6 +17,7 @@
 //     time. Then the order of arrival alone decides.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <optional>
 
@@ -44,6 +45,14 @@ class WriteOrder {
   Placed place(Token token, const WriteStamp& stamp, const NodeTime& time);
   // `at`, or the timestamp just above the slot's newest unless that is deliberately far ahead.
   Timestamp above_newest(Token token, Timestamp at, const NodeTime& time) const;
+  // These two complete above_newest() to place() for a timestamp of the node. Partitions that are placed together take the steps
+  // separately, so that those in one slot do not raise each other.
+  void assign(Token token, Timestamp at) {
+    Slot& slot = slots_[slot_of(token)];
+    slot.assigned = std::max(slot.assigned, at.raw);
+    slot.newest = std::max(slot.newest, at.raw);
+  }
+  static StampMarks marks_of(const WriteStamp& stamp, int64_t at, const NodeTime& time);
 
   // For a write that was placed elsewhere. If it is late, the first returns the timestamp that it needs in order to win.
   std::optional<Timestamp> needed_by(Token token, const Placed& copy, const NodeTime& time) const;

@@ -51,6 +51,9 @@ Bytes encoded(const PeerMessage& message, bool reversed) {
   }
   if (const auto* fold = std::get_if<FoldRequest>(&message.body)) return encode_fold_request(message.known, *fold);
   if (const auto* folded = std::get_if<FoldReply>(&message.body)) return encode_fold_reply(message.known, *folded);
+  if (const auto* write = std::get_if<BlockWrite>(&message.body))
+    return encode_block_write(message.known, write->table, write->block);
+  if (const auto* stored = std::get_if<BlockStored>(&message.body)) return encode_block_stored(message.known, *stored);
   if (std::holds_alternative<Owing>(message.body)) return encode_owing(message.known);
   if (const auto* greeting = std::get_if<Greeting>(&message.body)) return encode_greeting(message.known, *greeting);
   return encode_done(message.known);

@@ -8,11 +8,31 @@
 #include "core/data/timestamps.h"
 #include "core/replication/repair/hinted_rows.h"
 #include "core/replication/replicated_write.h"
+#include "core/storage/log/reading_codec.h"
 
 namespace ringlet {
 namespace {
 
 constexpr Duration kLookEvery = seconds(1), kPatience = seconds(2);
+
+// False if retention or a change of the ring needs send_one() to look at each series.
+bool can_send_whole(Replicas& replicas, const NodeId& node, const ReadingBlock& block) {
+  const PlacementRef placement = replicas.placement_of(block.table);
+  const auto index = replicas.ring()->find(node);
+  if (!placement || !index || replicas.horizon_of(block.table) != kNoTimestamp) return false;
+  return std::ranges::all_of(block.series, [&](const ReadingBlock::Series& series) {
+    const ReplicaNodes nodes = placement->replicas_of(series.token);
+    return nodes.joining.empty() && std::ranges::find(nodes.owners, *index) != nodes.owners.end();
+  });
+}
+
+Task<void> send_whole(Replicas& replicas, NodeId node, const Hint& hint, bool& all) {
+  const RingRef ring = replicas.ring();
+  const auto sent = co_await replicas.peers().call<BlockStored>(
+      ring->node(*ring->find(node)), encode_block_write(replicas.view().known(), hint.mutation.table, hint.block),
+      replicas.now() + seconds(kPeerSecondsMax), Traffic::bulk);
+  if (!sent && sent.error().code != Errc::invalid) all = false;
+}
 
 }  // namespace
 
@@ -40,7 +60,7 @@ Task<void> HintSender::send_to(NodeId node) {
     if (!permit) co_return;
     std::vector<Hint> hints = co_await hints_.oldest(node);
     uint64_t bytes = 0;
-    for (const Hint& hint : hints) bytes += hint.mutation.bytes();
+    for (const Hint& hint : hints) bytes += hint.mutation.bytes() + hint.block.size();
     const Instant next_file_at = replicas_.now() + millis(static_cast<int64_t>(bytes * 1000 / kHintBytesPerSecondMax));
     if (hints.empty() || !co_await send(node, std::move(hints))) co_return;
     permit->release();
@@ -61,15 +81,28 @@ Task<void> HintSender::tell_owing(NodeId node) {
 }
 
 Task<bool> HintSender::send(NodeId node, std::vector<Hint> hints) {
-  bool all = true, too_old = false;
+  bool all = true, is_lost = false;
   TaskGroup under_way;
   for (Hint& hint : hints) {
     if (!all || stopping_) break;
-    if (is_too_old(hint)) {
-      if (!std::exchange(too_old, true)) co_await hints_.lose(node);
+    const bool is_block = !hint.block.empty();
+    Result<ReadingBlock> block;
+    if (is_block) block = replicas_.context().shard().engine.reading_codec().decode(hint.mutation.table, hint.block);
+    if (!block || is_too_old(hint)) {
+      if (!std::exchange(is_lost, true)) co_await hints_.lose(node);
       continue;
     }
-    under_way.spawn(send_one(node, std::move(hint.mutation), all));
+    if (!is_block) {
+      under_way.spawn(send_one(node, std::move(hint.mutation), all));
+    } else if (can_send_whole(replicas_, node, *block)) {
+      under_way.spawn(send_whole(replicas_, node, hint, all));
+    } else {
+      for (BlockMutations mutations(*block); all && !stopping_ && mutations.next(hint.mutation);) {
+        under_way.spawn(send_one(node, std::exchange(hint.mutation, {}), all));
+        if (under_way.running() >= kHintsSentAtOnce) co_await under_way.join();
+      }
+    }
+    if (is_block) co_await Executor::current()->yield_if_due();
     if (under_way.running() >= kHintsSentAtOnce) co_await under_way.join();
   }
   co_await under_way.join();

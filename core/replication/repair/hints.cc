@@ -14,7 +14,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint32_t kMutation = 1;
+constexpr uint32_t kMutation = 1, kBlock = 2;
 constexpr std::string_view kLost = "lost";
 constexpr size_t kHintCosts = 100;  // in memory, beside its bytes
 
@@ -30,6 +30,13 @@ HintFile decode_hints(BytesView bytes) {
   while (!file.damaged) {
     const auto record = reader->next();
     if (record && !*record) break;
+    if (record && (*record)->kind == kBlock && (*record)->payload.size() > sizeof(TableId)) {
+      ByteReader in((*record)->payload);
+      file.hints.push_back({Timestamp{static_cast<int64_t>((*record)->number)},
+                            {.table = uuid_from_bytes(in.bytes(sizeof(TableId)))},
+                            Bytes(in.rest())});
+      continue;
+    }
     auto mutation =
         record && (*record)->kind == kMutation ? decode_mutation((*record)->payload) : fail(Errc::corrupt, "");
     file.damaged = !mutation;
@@ -82,30 +89,38 @@ Task<Status> Hints::keep(NodeId node, const Mutation& mutation, Until until) {
   Bytes encoded;
   ByteWriter out(encoded);
   if (unwritten_bytes_ < kHintBytesAtOnce) encode_mutation(mutation, out);
-  unwritten_bytes_ += encoded.size() + kHintCosts;
-  const auto keep_there = [&] { return keep_here(node, std::move(encoded), until); };
+  return keep_encoded({node, kMutation, std::move(encoded)}, until);
+}
+
+Task<Status> Hints::keep_block(NodeId node, const TableId& table, BytesView encoded, Until until) {
+  return keep_encoded(
+      {node, kBlock, unwritten_bytes_ < kHintBytesAtOnce ? Bytes(table.bytes()).append(encoded) : Bytes()}, until);
+}
+
+Task<Status> Hints::keep_encoded(Unwritten hint, Until until) {
+  unwritten_bytes_ += hint.payload.size() + kHintCosts;
+  const auto keep_there = [&] { return keep_here(std::move(hint), until); };
   co_return co_await run_on(env_.background, keep_there);
 }
 
-// `mutation` is empty where memory had no room for the hint.
-Task<Status> Hints::keep_here(NodeId node, Bytes mutation, Until until) {
+Task<Status> Hints::keep_here(Unwritten hint, Until until) {
   if (!batch_) {
     batch_ = std::make_shared<Batch>();
     writing_.spawn(write_soon());
   }
   const auto batch = batch_;
-  const size_t bytes = mutation.size() + kHintCosts;
+  const size_t bytes = hint.payload.size() + kHintCosts;
   batch->bytes += bytes;
   const bool is_disk_full = reserve_ != nullptr && reserve_->full();
-  if (mutation.empty() || is_disk_full || bytes_ + batch->bytes > std::min(kHintBytesMax, bytes_max_)) {
+  if (hint.payload.empty() || is_disk_full || bytes_ + batch->bytes > std::min(kHintBytesMax, bytes_max_)) {
     batch->bytes -= bytes;
     MUST(unwritten_bytes_ >= bytes);
     unwritten_bytes_ -= bytes;
     ++forgotten_;
-    lose_here(node);
+    lose_here(hint.node);
     co_return fail(Errc::overloaded, "this node cannot store more hints");
   }
-  if (!PLANTED(hint_dropped)) batch->hints.emplace_back(node, std::move(mutation));
+  if (!PLANTED(hint_dropped)) batch->hints.push_back(std::move(hint));
   if (batch->bytes >= kHintFileBytes) due_.notify_all();
   if (until == Until::taken) co_return Status{};
   while (!batch->result) co_await batch->written.wait();
@@ -120,7 +135,7 @@ Task<void> Hints::write_soon() {
   unwritten_bytes_ -= batch->bytes;
   if (!*batch->result) {
     forgotten_ += batch->hints.size();
-    for (const auto& [node, mutation] : batch->hints) lose_here(node);
+    for (const Unwritten& hint : batch->hints) lose_here(hint.node);
   }
   batch->written.notify_all();
 }
@@ -128,7 +143,7 @@ Task<void> Hints::write_soon() {
 Status Hints::write(const Batch& batch) {
   const auto now = static_cast<uint64_t>(env_.clock.wall().raw);
   std::map<NodeId, std::vector<LoggedRecord>> records;
-  for (const auto& [node, mutation] : batch.hints) records[node].push_back({kMutation, now, mutation});
+  for (const Unwritten& hint : batch.hints) records[hint.node].push_back({hint.kind, now, hint.payload});
   for (const auto& [node, some] : records) TRY_STATUS(write_to(node, some));
   return {};
 }

@@ -7,7 +7,8 @@
 // Everything happens on the background executor; each call hops there and back.
 //
 // File `hints/NODE/lost`: empty; some are lost. File `hints/NODE/NUMBER`: a log of records (core/storage/metadata/record_log.h), magic "RINGHINT", version 1. Kind 1: a mutation
-// (core/data/mutation.h); the record's number is the wall's microseconds when it was kept.
+// (core/data/mutation.h); the record's number is the wall's microseconds when it was kept. Kind 2, from format version 3 on: table 16 bytes, a reading block
+// (core/storage/log/reading_codec.h).
 #pragma once
 
 #include <atomic>
@@ -28,6 +29,7 @@ namespace ringlet {
 struct Hint {
   Timestamp kept;
   Mutation mutation;
+  Bytes block{};  // encoded; if there is one, the mutation only names its table
 };
 
 class DiskReserve;
@@ -42,7 +44,8 @@ class Hints {
 
   enum class Until : uint8_t { taken, on_medium };
   Task<Status> keep(NodeId node, const Mutation& mutation, Until until);  // Errc::overloaded at the bound
-  Task<std::vector<NodeId>> missed_by();                                  // nodes with hints
+  Task<Status> keep_block(NodeId node, const TableId& table, BytesView encoded, Until until);
+  Task<std::vector<NodeId>> missed_by();  // nodes with hints
   Task<std::vector<Hint>> oldest(
       NodeId node);  // one file's: what is kept from now on goes to another; none: there are no more
   Task<size_t> oldest_bytes(NodeId node);  // the size of that file; 0: there is none
@@ -64,14 +67,20 @@ class Hints {
     std::unique_ptr<RecordLogWriter> writer;          // of the last; null: the next hint begins a file
     bool lost = false;                                // hints/NODE/lost is there, if the disk took it
   };
+  struct Unwritten {
+    NodeId node;
+    uint32_t kind = 0;
+    Bytes payload;  // empty if memory had no room for it
+  };
   struct Batch {  // what one sync is for
-    std::vector<std::pair<NodeId, Bytes>> hints;
+    std::vector<Unwritten> hints;
     size_t bytes = 0;
     std::optional<Status> result;
     Event written;
   };
   Status find_left();
-  Task<Status> keep_here(NodeId node, Bytes mutation, Until until);
+  Task<Status> keep_encoded(Unwritten hint, Until until);
+  Task<Status> keep_here(Unwritten hint, Until until);
   Task<void> write_soon();
   Status write(const Batch& batch);
   Status write_to(const NodeId& node, std::span<const LoggedRecord> records);

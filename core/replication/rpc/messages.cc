@@ -6,6 +6,7 @@
 
 #include "core/base/checksum.h"
 #include "core/data/keys.h"
+#include "core/data/reading_block.h"
 #include "core/peer/peer_envelope.h"
 #include "core/replication/generations.h"
 #include "core/replication/rpc/read_bounds.h"
@@ -37,7 +38,9 @@ enum class Kind : uint8_t {
   steps = 20,
   answers = 21,
   fold = 22,
-  folded = 23
+  folded = 23,
+  block = 24,
+  stored = 25
 };
 enum class AnswerTag : uint8_t { plain, with_rows, refused, send_alone };
 constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;                 // of a Paxos step
@@ -168,6 +171,17 @@ Result<WritesTaken> read_writes_taken(ByteReader& in) {
   return taken;
 }
 
+Result<BlockStored> read_block_stored(ByteReader& in) {
+  BlockStored stored;
+  while (!in.done()) {
+    const uint64_t series = in.unsigned_vint();
+    if (series >= kReadingRowsMax || (!stored.late.empty() && series <= stored.late.back().series))
+      return malformed("invalid list of late series");
+    stored.late.push_back({static_cast<uint32_t>(series), Timestamp{in.signed_vint()}});
+  }
+  return stored;
+}
+
 Result<PaxosSteps> read_paxos_steps(ByteReader& in) {
   size_t count = 0;
   for (ByteReader ahead = in; !ahead.done() && count <= kPaxosStepsMax; ++count) (void)ahead.sized_bytes();
@@ -288,6 +302,22 @@ Bytes encode_count(const KnownVersions& known, const CountCommand& command) {
 
 Bytes encode_batch_message(const KnownVersions& known, BytesView record) {
   return message(Kind::batch, known, [&](ByteWriter& out) { out.bytes(record); });
+}
+
+Bytes encode_block_write(const KnownVersions& known, const TableId& table, BytesView block) {
+  return message(Kind::block, known, [&](ByteWriter& out) {
+    out.bytes(table.bytes());
+    out.bytes(block);
+  });
+}
+
+Bytes encode_block_stored(const KnownVersions& known, const BlockStored& stored) {
+  return message(Kind::stored, known, [&](ByteWriter& out) {
+    for (const LateSeries& late : stored.late) {
+      out.unsigned_vint(late.series);
+      out.signed_vint(late.needed.raw);
+    }
+  });
 }
 
 Bytes encode_done(const KnownVersions& known) {
@@ -465,6 +495,14 @@ static Result<PeerMessage> decode_bare_message(BytesView bytes) {
     case Kind::folded:
       message.body = FoldReply{Bytes(in.rest())};
       return message;
+    case Kind::block:
+      if (in.left() < sizeof(TableId)) return malformed("truncated");
+      message.body = BlockWrite{uuid_from_bytes(in.bytes(sizeof(TableId))), Bytes(in.rest())};
+      return message;
+    case Kind::stored: {
+      TRY(message.body, read_block_stored(in));
+      break;
+    }
     case Kind::done:
       message.body = Done{};
       break;

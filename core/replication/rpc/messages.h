@@ -32,6 +32,9 @@
 // From format version 3 on (core/replication/series/fold_messages.h):
 //   22 fold     a scan of series, for one shard
 //   23 folded   a page of its partial results
+// Also from format version 3 on:
+//   24 block    table 16 bytes, a reading block (core/storage/log/reading_codec.h)
+//   25 stored   it is durable. For each of its late series, ascending: vint its number from 0, signed vint timestamp as of `late`
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
 //
@@ -111,6 +114,13 @@ struct Writes {
 struct WritesTaken {
   std::vector<WriteRemark> remarks;
 };
+struct BlockWrite {  // the receiver decodes it once it has the memory
+  TableId table;
+  Bytes block;
+};
+struct BlockStored {
+  std::vector<LateSeries> late;
+};
 struct PaxosSteps {
   std::vector<paxos::Request> steps;
 };
@@ -125,7 +135,7 @@ struct PeerMessage {
   KnownVersions known;
   std::variant<Mutation, PageCommand, Done, ReplicaPage, Error, Greeting, PageDigest, CountCommand, BatchBegun,
                BatchDone, Late, paxos::Request, paxos::Answer, Owing, Welcome, RowsAsked, RowsTold, Writes, WritesTaken,
-               PaxosSteps, PaxosAnswers, FoldRequest, FoldReply>
+               PaxosSteps, PaxosAnswers, FoldRequest, FoldReply, BlockWrite, BlockStored>
       body;
   HorizonNote retention{};
   std::optional<Uuid> trace{};
@@ -135,6 +145,8 @@ Bytes encode_write(const KnownVersions& known, const Mutation& mutation);
 Bytes encode_writes(const KnownVersions& known, BytesView sized_mutations);
 Bytes encode_one_write(const KnownVersions& known, const Mutation& mutation);  // as encode_writes()
 Bytes encode_writes_taken(const KnownVersions& known, const WritesTaken& taken);
+Bytes encode_block_write(const KnownVersions& known, const TableId& table, BytesView block);
+Bytes encode_block_stored(const KnownVersions& known, const BlockStored& stored);
 Bytes encode_read(const KnownVersions& known, const PageCommand& command);
 Bytes encode_rows_asked(const KnownVersions& known, const RowsAsked& asked);
 Bytes encode_rows_told(const KnownVersions& known, const RowsTold& told);

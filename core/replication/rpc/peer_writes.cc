@@ -132,6 +132,8 @@ PeerWrites::PeerWrites(Replicas& replicas)
     : replicas_(replicas), batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas)) {}
 PeerWrites::~PeerWrites() = default;
 
+void PeerWrites::flush(NodeIndex peer) { batcher_->flush(2 * size_t{peer.raw}); }
+
 void PeerWrites::send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
                       std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared, const std::optional<Uuid>& trace) {
   MUST(traffic != Traffic::control);

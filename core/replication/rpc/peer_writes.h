@@ -37,6 +37,8 @@ class PeerWrites {
   // `peer` is an index of this shard's current ring. Calls for the same write in one iteration may share the message of a large one.
   void send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
             std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared = nullptr, const std::optional<Uuid>& trace = {});
+  // Sends the batched writes of clients, so that a message which follows cannot overtake them.
+  void flush(NodeIndex peer);
 
  private:
   class Batch;

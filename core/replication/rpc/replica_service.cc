@@ -7,6 +7,7 @@
 #include "core/base/ring_limits.h"
 #include "core/data/keys.h"
 #include "core/env/large_message.h"
+#include "core/replication/blocks/block_copy.h"
 #include "core/replication/page_digest.h"
 #include "core/replication/peer_fence.h"
 #include "core/replication/remote_read.h"
@@ -17,6 +18,7 @@
 #include "core/replication/rpc/row_questions.h"
 #include "core/replication/series/page_fold.h"
 #include "core/replication/stamp_gossip.h"
+#include "core/storage/log/reading_codec.h"
 
 namespace ringlet {
 namespace {
@@ -45,7 +47,8 @@ std::optional<Errc> error_on_ring_change(const PeerMessage& message) {
   if (std::holds_alternative<PaxosSteps>(message.body)) return Errc::cancelled;
   if (const auto* step = std::get_if<paxos::Request>(&message.body))
     return step->kind < paxos::Request::Kind::commit ? Errc::cancelled : Errc::stale_ring;
-  if (std::holds_alternative<Mutation>(message.body) || std::holds_alternative<Writes>(message.body))
+  if (std::holds_alternative<Mutation>(message.body) || std::holds_alternative<Writes>(message.body) ||
+      std::holds_alternative<BlockWrite>(message.body))
     return Errc::stale_ring;
   return std::nullopt;
 }
@@ -168,6 +171,21 @@ Task<Result<Bytes>> ReplicaService::handle(Writes& writes, const RequestContext&
     taken.remarks = co_await replica_.write_copies(std::move(writes.mutations));
   }
   co_return encode_writes_taken(view_.known(), taken);
+}
+
+// A block is many times larger than its message, so it waits in its encoded form.
+Task<Result<Bytes>> ReplicaService::handle(BlockWrite& write, const RequestContext& request) {
+  constexpr size_t kDecodedBytesMax = 512u << 10;  // and one more block
+  while (block_bytes_ > kDecodedBytesMax)
+    if (!co_await block_written_.wait_until(request.deadline))
+      co_return fail(Errc::overloaded, "timed out waiting for earlier blocks of readings");
+  CO_TRY(const ReadingBlock block, context_.shard().engine.reading_codec().decode(write.table, write.block));
+  block_bytes_ += block.bytes();
+  auto late = co_await write_block_copy(context_.shards, block, write.block, request);
+  block_bytes_ -= block.bytes();
+  block_written_.notify_all();
+  if (!late) co_return fail(std::move(late).error());
+  co_return encode_block_stored(view_.known(), {*std::move(late)});
 }
 
 // --- reads -----------------------------------------------------------------------------------------------------------

@@ -37,6 +37,7 @@ class ReplicaService {
   // One overload for each kind of request. It may move from the message, and returns the encoded reply.
   Task<Result<Bytes>> handle(Mutation& mutation, const RequestContext& request);
   Task<Result<Bytes>> handle(Writes& writes, const RequestContext& request);
+  Task<Result<Bytes>> handle(BlockWrite& write, const RequestContext& request);
   Task<Result<Bytes>> handle(RowsAsked& asked, const RequestContext& request);
   Task<Result<Bytes>> handle(PageCommand& command, const RequestContext& request);
   Task<Result<Bytes>> handle(FoldRequest& fold, const RequestContext& request);
@@ -56,6 +57,8 @@ class ReplicaService {
   HorizonExchange& horizons_;
   Replicas& replicas_;
   Replica& replica_;
+  size_t block_bytes_ = 0;  // of the decoded blocks that are being written
+  Event block_written_;
 };
 
 }  // namespace ringlet
