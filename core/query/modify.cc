@@ -9,6 +9,7 @@
 #include "core/query/existing_partition.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/live_rows.h"
+#include "core/replication/blocks/block_gatherer.h"
 
 namespace ringlet {
 namespace {
@@ -246,6 +247,9 @@ class ModifyRun final : Condition {
       co_return co_await coordinator_.write_all(std::move(mutations), request_.replication_factor, request_.consistency,
                                                 request_.logged, context_);
     PartitionLock* const lock = work_.size() == 1 && locks_.front().held() ? &locks_.front() : nullptr;
+    if (request_.blocks != nullptr && work_.size() == 1 && lock == nullptr)
+      if (AwaitedWrite written; request_.blocks->add(*work_.front().table, mutations.front(), written))
+        co_return co_await written;
     co_return co_await coordinator_.write(std::move(mutations.front()), request_.replication_factor,
                                           request_.consistency, context_, lock);
   }

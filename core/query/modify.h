@@ -16,6 +16,8 @@
 
 namespace ringlet {
 
+class BlockGatherer;
+
 struct ModifyRequest {
   std::vector<cql::BoundModify> writes;  // one; several in a batch
   bool is_batch = false, logged = false;
@@ -30,6 +32,7 @@ struct ModifyRequest {
   std::optional<int64_t> client_default;  // timestamp
   // If set, gets the mutations and their bytes before they are written, and may refuse them.
   std::function<Status(const std::vector<Mutation>&, size_t)> on_built;
+  BlockGatherer* blocks = nullptr;  // see BatchRequest
 };
 
 // Void, or the rows of a conditional statement. The request must outlive the Task. Conditional writes and increments are stamped

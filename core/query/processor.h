@@ -54,8 +54,9 @@ struct BatchRequest {
   enum class Kind : uint8_t { logged = 0, unlogged = 1, counter = 2 };
   Kind kind = Kind::logged;
   std::vector<BatchStatement> statements;
-  QueryOptions options;             // no values of its own
-  BlockGatherer* blocks = nullptr;  // if set, plain rows are written together with those of other batches
+  QueryOptions options;  // no values of its own
+  BlockGatherer* blocks =
+      nullptr;  // if set, plain readings join those of other batches; it has the same level and context
 };
 
 class PointRead;

@@ -25,6 +25,7 @@ struct WriteRequest {
   bool is_batch = false, logged = false;
   uint32_t replication_factor = 1;
   cql::TermRef timestamp, timeout;  // of BEGIN BATCH USING; evaluated with the first part's values
+  BlockGatherer* blocks = nullptr;
 };
 
 class Processor final : public QueryProcessor {

@@ -122,6 +122,7 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
     CO_TRY(modify.writes.emplace_back(), part.plan->bind(*part.evaluation, defaults));
     give_up_after(modify.writes.back().timeout_ns, timed);
   }
+  if (timed.deadline == context.deadline) modify.blocks = request.blocks;
   const TableId table = request.parts.front().plan->table()->id;
   const RequestTiming timing(home().requests, services_.env.clock, table, RequestKind::write);
   std::vector<std::string> warnings;
@@ -191,6 +192,7 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
   }
   CO_TRY_STATUS(check_batch(batch.kind, plans, false));
   request.is_batch = true;
+  request.blocks = batch.blocks;
   request.logged = batch.kind == BatchRequest::Kind::logged;
   StatementEvaluation functions(services_.env.clock, home().stamps, *dice_, node_bits_, context.memory);
   std::vector<cql::Evaluation> evaluations;
