@@ -25,6 +25,14 @@ char* store_sized(char* at, BytesView bytes) {
   return at + bytes.copy(at, bytes.size());
 }
 
+// The signed vint of a time between the years 1979 and 3000 has eight bytes.
+size_t store_timestamp(char* at, Timestamp timestamp) {
+  const uint64_t folded = zigzag(timestamp.raw);
+  if (folded >> 49 == 0 || folded >> 56 != 0) return store_unsigned_vint(at, folded);
+  store_big(at, folded | uint64_t{0xFE} << 56);
+  return 8;
+}
+
 bool fits_32(uint64_t v) { return v <= UINT32_MAX; }
 
 }  // namespace
@@ -222,8 +230,10 @@ void RowBuilder::finish() {
 
 PlainRowWriter::PlainRowWriter(char* out, const Liveness& stamp, bool has_liveness) : begin_(out), at_(out + 1) {
   char* repeated = stamp_;
-  char*& timestamp = has_liveness ? at_ : repeated;
-  timestamp += store_unsigned_vint(timestamp, zigzag(stamp.at.raw));
+  if (has_liveness)
+    at_ += store_timestamp(at_, stamp.at);
+  else
+    repeated += store_timestamp(repeated, stamp.at);
   if (stamp.expiring()) {
     header_ = static_cast<uint8_t>(CellKind::expiring);
     repeated += store_unsigned_vint(repeated, stamp.ttl);

@@ -3,7 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/data/reconcile.h"
-#include "core/storage/memtable/packed_rows.h"
+#include "core/storage/memtable/packed_run.h"
 #include "core/storage/memtable/partition.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/stream/range_list.h"
@@ -14,9 +14,9 @@ namespace {
 // Walks partitions forwards and, in each, the slices in the asked direction, ordinary rows, packed rows and range boundaries side by side.
 class MemtableStream final : public FragmentStream {
  public:
-  MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at, bool is_gated,
-                 Sequence since = Sequence{0})
-      : range_(range), at_(at), since_(since), node_(first), is_gated_(is_gated) {
+  MemtableStream(const Table& table, const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at,
+                 bool is_gated, Sequence since = Sequence{0})
+      : table_(table), range_(range), at_(at), since_(since), node_(first), is_gated_(is_gated) {
     if (!range_.one_partition && node_ != nullptr && past_end()) node_ = nullptr;
   }
 
@@ -64,6 +64,15 @@ class MemtableStream final : public FragmentStream {
     large_.reset();
     if (node_ != nullptr && state_ != State::partition) next_partition();
   }
+  bool take_run(const RunRequest& request, RowRun& run) override {
+    if (state_ != State::rows || since_.raw != 0 || (large_ && large_->is_due)) return false;
+    if (std::exchange(is_packed_used_, false)) packed_.advance();
+    if (!packed_.is_open()) return false;
+    RunRequest narrowed = request;
+    narrowed.limit = limit_of_packed(request.limit);
+    if (!run_) run_ = std::make_unique<PackedRun>();
+    return run_->take(table_, node_->key(), narrowed, packed_, run);
+  }
   bool take_columns(RowColumns& out) override {
     if (state_ == State::partition || node_->payload.packed == nullptr) return false;
     if (range_.reversed || is_gated_ || at_.raw != UINT64_MAX) return false;
@@ -72,8 +81,7 @@ class MemtableStream final : public FragmentStream {
     if (state_ == State::static_row && (node_->payload.static_row != nullptr || !packed.tags().empty())) return false;
     if (state_ != State::rows && !begin_slice()) return false;
     if (std::exchange(is_packed_used_, false)) packed_.advance();
-    BytesView limit = row_ != nullptr ? row_->key() : BytesView(in_slice_->end);
-    if (marker_ < markers_.size()) limit = std::min<BytesView>(limit, markers_[marker_].position);
+    const BytesView limit = limit_of_packed({});
     if (bare_ || !packed_.is_open() || packed_.position() >= limit) return false;
     packed_.take_columns(limit, out);
     return true;
@@ -206,6 +214,15 @@ class MemtableStream final : public FragmentStream {
       return true;
     }
   }
+  // Until this position, the slice has only packed rows.
+  BytesView limit_of_packed(std::optional<BytesView> wanted) const {
+    BytesView limit = range_.reversed ? in_slice_->start : in_slice_->end;
+    const auto narrow = [&](BytesView other) { limit = (other < limit) != range_.reversed ? other : limit; };
+    if (wanted) narrow(*wanted);
+    if (row_ != nullptr) narrow(row_->key());
+    if (marker_ < markers_.size()) narrow(markers_[marker_].position);
+    return limit;
+  }
   // Below zero: a packed row comes next. Zero: an ordinary row has its position too.
   int order_of_packed() const {
     if (!packed_.is_open()) return 1;
@@ -256,6 +273,7 @@ class MemtableStream final : public FragmentStream {
     return merged_;
   }
 
+  const Table& table_;
   const ReadRange& range_;
   const Sequence at_, since_;
   const Memtable::Partitions::Node* node_;
@@ -270,9 +288,11 @@ class MemtableStream final : public FragmentStream {
   std::vector<Boundary> boundaries_, markers_;
   size_t marker_ = 0;
   std::vector<BytesView> parts_;
-  Bytes merged_, unpacked_;
+  Bytes merged_;
+  std::unique_ptr<PackedRun> run_;
   bool is_packed_used_ = false;  // the cursor stays at a yielded row, because it holds that row's position
   PackedCursor packed_;
+  RowScratch unpacked_;
 };
 
 }  // namespace
@@ -286,12 +306,13 @@ const Memtable::Partitions::Node* Memtable::find(BytesView prefix) const {
 std::unique_ptr<FragmentStream> Memtable::stream(const ReadRange& range, Sequence at, LargeRows large) const {
   const Partitions::Node* node = range.one_partition ? find(range.first_prefix) : partitions_.seek(range.first_prefix);
   if (range.one_partition && node == nullptr) return nullptr;
-  return std::make_unique<MemtableStream>(node, range, at, large == LargeRows::gated && largest_row_bytes_ != 0);
+  return std::make_unique<MemtableStream>(*table_, node, range, at,
+                                          large == LargeRows::gated && largest_row_bytes_ != 0);
 }
 
 std::unique_ptr<FragmentStream> Memtable::stream_since(const ReadRange& range, Sequence first) const {
   MUST(!range.one_partition);
-  return std::make_unique<MemtableStream>(partitions_.seek(range.first_prefix), range, newest_, false, first);
+  return std::make_unique<MemtableStream>(*table_, partitions_.seek(range.first_prefix), range, newest_, false, first);
 }
 
 }  // namespace ringlet

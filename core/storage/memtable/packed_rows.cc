@@ -8,15 +8,19 @@
 #include "core/data/plain_row_writer.h"
 #include "core/data/reconcile.h"
 #include "core/storage/columns/row_columns.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 namespace {
 
 constexpr size_t kPackedTagBytesMax = 2048;
+constexpr size_t kRunRecordsMin = 8;
 constexpr size_t kTakenRowsMax = 1024, kTakenCellsMax = 16384, kTakenTextCellsMax = 1024;
 
 bool is_stored_before(const PackedSegment& segment, size_t row, BytesView boundary, bool descends) {
   if (boundary.empty()) return descends;
+  if (const BytesView head = short_string(segment.head); !head.empty() && head.front() != boundary.front())
+    return (static_cast<uint8_t>(head.front()) < static_cast<uint8_t>(boundary.front())) != descends;
   PositionBuffer buffer;
   return (segment.position(row, buffer.data()) < boundary) != descends;
 }
@@ -34,17 +38,6 @@ uint32_t bisect_from_ends(uint32_t count, const auto& is_before) {
   return low;
 }
 
-BytesView packed_text(const char* value) {
-  const char* text = nullptr;
-  std::memcpy(static_cast<void*>(&text), value, sizeof text);
-  return short_string(text);
-}
-
-char* room_for_row(Bytes& buffer, size_t bytes) {
-  if (buffer.size() < bytes) buffer.resize(bytes);
-  return buffer.data();
-}
-
 }  // namespace
 
 uint32_t PackedSegment::rows_before(BytesView boundary, bool descends) const {
@@ -52,10 +45,16 @@ uint32_t PackedSegment::rows_before(BytesView boundary, bool descends) const {
 }
 
 PackedRows* PackedRows::make(Arena& arena, BytesView tags, bool descends) {
-  if (tags.size() > kPackedTagBytesMax) tags = {};
+  size_t count = 0;
+  for (ByteReader in(tags); !in.done(); ++count) {
+    in.unsigned_vint();
+    in.sized_bytes();
+  }
+  if (tags.size() > kPackedTagBytesMax || count > UINT8_MAX) tags = {};
   char* memory = arena.allocate(sizeof(PackedRows) + tags.size());
   auto* rows = new (memory) PackedRows;
   rows->tag_bytes_ = static_cast<uint16_t>(tags.copy(memory + sizeof(PackedRows), tags.size()));
+  rows->tag_count_ = static_cast<uint8_t>(count);
   rows->descends_ = descends;
   return rows;
 }
@@ -75,11 +74,9 @@ const TagStamp* PackedRows::tag_stamp(Sequence at) const {
   return stamp;
 }
 
-BytesView PackedRows::static_row(const TagStamp& stamp, Bytes& buffer) const {
-  size_t bytes = PlainRowWriter::kOverheadBytesMax;
-  for (ByteReader in(tags()); !in.done(); bytes += PlainRowWriter::kOverheadBytesMax + in.sized_bytes().size())
-    in.unsigned_vint();
-  PlainRowWriter out(room_for_row(buffer, bytes), stamp.liveness(), false);
+BytesView PackedRows::static_row(const TagStamp& stamp, RowScratch& buffer) const {
+  const size_t bytes = tag_bytes_ + (1u + tag_count_) * PlainRowWriter::kOverheadBytesMax;
+  PlainRowWriter out(buffer.room(bytes), stamp.liveness(), false);
   for (ByteReader in(tags()); !in.done();) {
     const ColumnId column{static_cast<uint32_t>(in.unsigned_vint())};
     out.cell(column, in.sized_bytes());
@@ -170,7 +167,7 @@ void PackedCursor::advance() {
   settle();
 }
 
-BytesView PackedCursor::row(Bytes& buffer) const {
+BytesView PackedCursor::row(RowScratch& buffer) const {
   const PackedFormat& format = *segment_.format;
   const PackedShape& shape = *format.shape;
   const char* record = segment_.record(row_);
@@ -178,7 +175,7 @@ BytesView PackedCursor::row(Bytes& buffer) const {
                           Seconds{static_cast<int64_t>(format.number(record, PackedFormat::expiry))}, shape.boot};
   uint64_t absent = format.number(record, PackedFormat::absent_fields);
   const char* value = record + format.values_at;
-  PlainRowWriter out(room_for_row(buffer, shape.row_bytes_max), liveness, true);
+  PlainRowWriter out(buffer.room(shape.row_bytes_max), liveness, true);
   for (const PackedShape::Field& field : shape.fields) {
     if ((absent & 1) == 0)
       out.cell(field.column, field.width == 0 ? packed_text(value) : BytesView(value, field.width));
@@ -188,9 +185,44 @@ BytesView PackedCursor::row(Bytes& buffer) const {
   return out.row();
 }
 
+uint32_t PackedCursor::rows_until(BytesView boundary, size_t room) const {
+  const uint32_t edge = segment_.rows_before(boundary, rows_->descends());
+  const uint32_t count = goes_back_ ? row_ + 1 - std::min(edge, row_ + 1) : edge - std::min(edge, row_);
+  return std::min(count, static_cast<uint32_t>(room));
+}
+
+bool PackedCursor::pass(uint32_t count) {
+  const PackedSegment before = segment_;
+  row_ = goes_back_ ? row_ - (count - 1) : row_ + (count - 1);
+  advance();
+  return is_open() && segment_.format->shape == before.format->shape &&
+         short_string(segment_.head) == short_string(before.head);
+}
+
+bool PackedCursor::take_records(const RunRequest& request, size_t room, std::vector<PackedRecord>& out) {
+  const Bytes boundary = Bytes(request.limit.value_or(edge_)).append(reversed_ ? 1 : 0, '\0');
+  const bool expires = segment_.format->shape->ttl != 0 && segment_.format->shape->boot == 0;
+  out.clear();
+  out.reserve(room);
+  for (bool goes_on = true; goes_on;) {
+    uint32_t count = 0;
+    for (const uint32_t most = rows_until(boundary, room - out.size()); count < most; ++count) {
+      const PackedRecord record{segment_.format, segment_.record(goes_back_ ? row_ - count : row_ + count)};
+      if (record.number(PackedFormat::sequence) > last_.raw ||
+          static_cast<int64_t>(record.number(PackedFormat::timestamp)) <= request.covered.raw ||
+          (expires && static_cast<int64_t>(record.number(PackedFormat::expiry)) <= request.now.raw))
+        break;
+      out.push_back(record);
+    }
+    if (out.size() < kRunRecordsMin) return false;
+    goes_on = count != 0 && pass(count);
+  }
+  if (reversed_) std::ranges::reverse(out);
+  return true;
+}
+
 void PackedCursor::take_columns(BytesView limit, RowColumns& out) {
   const PackedShape& shape = *segment_.format->shape;
-  const BytesView head = short_string(segment_.head);
   out.position_bytes = position_.size();
   out.ttl = shape.ttl;
   out.boot = shape.boot;
@@ -204,15 +236,10 @@ void PackedCursor::take_columns(BytesView limit, RowColumns& out) {
     out.columns[i].absent.clear();
     room = std::min({room, kTakenCellsMax / (i + 1), shape.fields[i].width == 0 ? kTakenTextCellsMax / ++texts : room});
   }
-  do {
-    const uint32_t edge = segment_.rows_before(limit, goes_back_);
-    const uint32_t count = std::min(goes_back_ ? row_ + 1 - edge : edge - row_, static_cast<uint32_t>(room));
+  while (const uint32_t count = rows_until(limit, room - out.rows())) {
     append_columns(count, out);
-    room -= count;
-    row_ = goes_back_ ? row_ - (count - 1) : row_ + (count - 1);
-    advance();
-  } while (room > 0 && is_open() && segment_.format->shape == &shape && short_string(segment_.head) == head &&
-           position_ < limit);
+    if (!pass(count)) break;
+  }
 }
 
 void PackedCursor::append_columns(uint32_t count, RowColumns& out) const {

@@ -61,6 +61,21 @@ struct PackedFormat {
 
 inline BytesView short_string(const char* at) { return {at + 1, static_cast<uint8_t>(*at)}; }  // after its length
 
+inline BytesView packed_text(const char* value) {
+  const char* text = nullptr;
+  std::memcpy(static_cast<void*>(&text), value, sizeof text);
+  return short_string(text);
+}
+
+struct PackedRecord {
+  uint64_t number(PackedFormat::Number which) const { return format->number(bytes, which); }
+  bool has(size_t field) const { return (number(PackedFormat::absent_fields) >> field & 1) == 0; }
+  const char* values() const { return bytes + format->values_at; }
+
+  const PackedFormat* format;
+  const char* bytes;
+};
+
 using PositionBuffer = std::array<char, kReadingHeadBytesMax + 16>;
 
 // `out` needs room for the result only.
@@ -102,6 +117,20 @@ struct TagStamp {
   const TagStamp* older = nullptr;  // for pinned readers
 };
 
+// Memory for one unpacked row. A usual row needs no allocation.
+class RowScratch {
+ public:
+  char* room(size_t bytes) {
+    if (bytes <= small_.size()) return small_.data();
+    if (large_.size() < bytes) large_.resize(bytes);
+    return large_.data();
+  }
+
+ private:
+  Bytes large_;
+  std::array<char, 832> small_;
+};
+
 class PackedRows {
  public:
   // `tags` are the static cells that the partition's writes are expected to repeat. Long ones are not kept.
@@ -110,7 +139,7 @@ class PackedRows {
   BytesView tags() const { return {reinterpret_cast<const char*>(this + 1), tag_bytes_}; }
   void stamp_tags(Arena& arena, const Liveness& liveness, Sequence at, Sequence newest_pin);
   const TagStamp* tag_stamp(Sequence at) const;  // null: there were no tags then
-  BytesView static_row(const TagStamp& stamp, Bytes& buffer) const;
+  BytesView static_row(const TagStamp& stamp, RowScratch& buffer) const;
 
   bool descends() const { return descends_; }
   uint32_t segments() const { return segments_; }
@@ -128,11 +157,13 @@ class PackedRows {
   PackedSegment* earlier_ = nullptr;  // its capacity is a power of two
   uint32_t segments_ = 0;
   uint16_t tag_bytes_ = 0;
+  uint8_t tag_count_ = 0;
   bool descends_ = false;
   TagStamp stamp_;
 };
 
 struct RowColumns;
+struct RunRequest;
 
 // Reads the packed rows of one slice that were written by a range of sequences. Later rows may be added meanwhile.
 class PackedCursor {
@@ -143,18 +174,23 @@ class PackedCursor {
   bool is_open() const { return rows_ != nullptr; }  // it is at a row
   void advance();
 
+  const PackedSegment& segment() const { return segment_; }
   BytesView position() const { return position_; }
   Sequence sequence() const { return Sequence{segment_.number(row_, PackedFormat::sequence)}; }
-  BytesView row(Bytes& buffer) const;
+  BytesView row(RowScratch& buffer) const;
   // Replaces `out` with the current row and some that follow it below `limit`, and moves past them.
   // REQUIRES: the cursor ascends and reads all sequences, and position() < limit <= the end of the slice.
   void take_columns(BytesView limit, RowColumns& out);
+  // The same for up to `room` rows that meet the request, apart from its hidden columns; `out` ascends. False: they are too few.
+  bool take_records(const RunRequest& request, size_t room, std::vector<PackedRecord>& out);
 
  private:
   void seek(BytesView boundary);
   void enter(uint32_t index);
   void step();
   void settle();
+  uint32_t rows_until(BytesView boundary, size_t room) const;  // of this segment, from the current one on
+  bool pass(uint32_t count);  // returns whether the next row has the same shape and head
   void append_columns(uint32_t count, RowColumns& out) const;
 
   const PackedRows* rows_ = nullptr;

@@ -7,6 +7,7 @@
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "core/data/reading_block.h"
+#include "core/storage/columns/column_run.h"
 #include "core/storage/columns/row_columns.h"
 #include "core/storage/memtable/memtable.h"
 #include "tests/sim/data_model.h"
@@ -41,6 +42,28 @@ Bytes listed(FragmentStream* stream, size_t count = SIZE_MAX, size_t* in_columns
       }
   }
   return list;
+}
+
+// Reads the rest of both streams, taking runs from the first as an aggregate does. Returns the number of rows in runs.
+size_t check_runs(FragmentStream& packed, FragmentStream& plain, const RunRequest& request, bool reversed) {
+  size_t rows = 0;
+  columns::ColumnCursor cursor;
+  for (Bytes one; !(one = listed(&plain, 1)).empty();) {
+    REQUIRE((listed(&packed, 1) == one));
+    RowRun run;
+    if (!packed.take_run(request, run)) continue;
+    REQUIRE(columns::meets_request(run.block, request));
+    cursor.open(run.block);
+    for (uint32_t i = 0; i < run.end; ++i, ++rows) {
+      const uint32_t row = reversed ? run.end - 1 - i : i;
+      Bytes position(cursor.position(row));
+      REQUIRE(cursor.find_position(position) == row);
+      REQUIRE((!request.limit || (reversed ? position > *request.limit : position < *request.limit)));
+      REQUIRE((position.append(cursor.row(row)) == listed(&plain, 1)));
+    }
+  }
+  REQUIRE(listed(&packed).empty());
+  return rows;
 }
 
 struct MemtablePair {
@@ -120,6 +143,15 @@ class BlockDice {
     return range;
   }
 
+  RunRequest request() {
+    const auto earlier = [this] { return roll(2) == 0 ? INT64_MIN : now_ - static_cast<int64_t>(roll(200)); };
+    hidden_ = {ColumnId{sim::kTextColumn}, Timestamp{earlier()}};
+    return {Seconds{earlier()},
+            Timestamp{earlier()},
+            is_rare() ? std::optional<BytesView>(position()) : std::nullopt,
+            {&hidden_, 1}};
+  }
+
   const TableRef table;
 
  private:
@@ -139,7 +171,7 @@ class BlockDice {
     block.add_series(token_of(key), key, is_rare() ? Bytes(roll(4), '\2') : "\2", tags, rows);
     for (uint32_t i = 0; i < rows; ++i) {
       block.times.push_back((uint64_t{1} << 63) +
-                            1000 * (table->clustering[0].descending ? i + 1 - rows - first : first + i));
+                            1000 * (table->clustering[0].descending ? i - first + 1 - rows : first + i));
       block.tails.push_back(block.tail_bytes != 0 && is_rare() ? dice_() >> (64 - 8 * block.tail_bytes) : 0);
       block.append_position(block.series.back(), block.rows() - 1, positions_.emplace_back());
     }
@@ -158,6 +190,7 @@ class BlockDice {
 
   sim::Dice dice_;
   const uint64_t rarity_;
+  HiddenColumn hidden_{};
   uint64_t time_ = 1;
   int64_t now_ = 1'767'225'600'000'000;
   std::vector<Bytes> positions_{"\2"};
@@ -209,6 +242,7 @@ TEST_SUITE("memtable") {
         }
         readers.remove_if([&](const Reader& reader) {
           const size_t count = dice.roll(12) == 0 ? SIZE_MAX : dice.roll(20);
+          if (count == SIZE_MAX) check_runs(*reader.packed, *reader.plain, dice.request(), reader.range.reversed);
           REQUIRE((listed(reader.packed.get(), count) == listed(reader.plain.get(), count)));
           if (dice.roll(10) == 0)
             for (FragmentStream* stream : {reader.packed.get(), reader.plain.get()}) stream->skip_partition();
@@ -219,7 +253,7 @@ TEST_SUITE("memtable") {
     }
   }
 
-  TEST_CASE("a reading takes under 28 bytes and is flushed in columns, also if whole requests come late") {
+  TEST_CASE("a reading takes under 28 bytes and is flushed and folded in columns, also if whole requests come late") {
     for (const bool descends : {false, true}) {
       MemtablePair live(packed_table(descends)), shuffled(packed_table(descends));
       for (uint64_t step = 0; step < 500; ++step) live.write(regular_block(20, step, 1, descends));
@@ -227,6 +261,8 @@ TEST_SUITE("memtable") {
       for (const MemtablePair* pair : {&live, &shuffled}) {
         CHECK_LT(pair->packed.bytes(), 28 * 10'000);
         CHECK_EQ(pair->check_flush(), 10'000);
+        const ReadRange all;
+        CHECK_GT(check_runs(*pair->packed.stream(all, pair->at), *pair->plain.stream(all, pair->at), {}, false), 9500);
       }
     }
   }
