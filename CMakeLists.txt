@@ -118,7 +118,7 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                                           tests/unit/transport/aes_gcm_test.cc tests/unit/transport/tls_channel_test.cc tests/unit/transport/tcp_test.cc
                                           tests/unit/data/golden_test.cc tests/unit/data/keys_test.cc tests/unit/data/text_value_test.cc
                                           tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
-                                          tests/unit/storage/columns/*.cc tests/unit/storage/sstable/sstable_zstd_test.cc
+                                          tests/unit/storage/columns/*.cc tests/unit/storage/log/reading_codec_test.cc tests/unit/storage/sstable/sstable_zstd_test.cc
                                           tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
                    LINKS core/compression core/storage core/os net/transport)
 # The combined simulation reads its nodes' settings as `ringlet serve` does.

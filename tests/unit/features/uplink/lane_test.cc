@@ -55,6 +55,17 @@ TEST_SUITE("uplink lane") {
     CHECK_EQ(owed.from, Timestamp{2});
   }
 
+  TEST_CASE("the cursor stays before a reading block until all of its writes are acknowledged") {
+    UplinkLane lane(kRoom, {});
+    write(lane, 1), write(lane, 2), write(lane, 2);
+    settle_first(lane), settle_first(lane);
+    CHECK_EQ(lane.cursor(), at(1));
+    settle_first(lane);
+    write(lane, 3), write(lane, 3, kRoom);  // the second one spills
+    settle_first(lane);
+    CHECK_EQ(lane.cursor(), at(2));
+  }
+
   TEST_CASE("a file stays until memory has sent what is in it") {
     UplinkLane lane(kRoom, {});
     write(lane, 1), write(lane, 2);
