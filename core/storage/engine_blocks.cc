@@ -111,6 +111,7 @@ void Engine::make_visible(TableStore& store, const ReadingBlock& block, LogPosit
     if (!store.change_log) continue;
     // The change log was created after the block had been admitted. It shows the block as one write.
     part.is_last = mutations.at_end();
+    last_ = Sequence{last_.raw + 1};
     shard_->active_bytes += log_change(store, body, end, shard_->env.clock.wall(), last_, newest_pin(), &part);
   }
 }

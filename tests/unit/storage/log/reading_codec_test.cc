@@ -100,7 +100,10 @@ TEST_SUITE("reading blocks") {
     block.fields.push_back({ColumnId{6}, 0, {0, block.add_text("on"), block.add_text(""), 0}, {1, 0, 0, 1}});
     block.fields.push_back({ColumnId{8}, 2, {0xFFFF, 1, 2, 3}});
     const Bytes bytes = encoding_of(block);
-    CHECK_EQ(to_hex(bytes), "GOLDEN");
+    CHECK_EQ(
+        to_hex(bytes),
+        "0000010232000b0007020303060402050000060002010200000f000b68616c6c3d68616c6c2d3000000d00086d657465723d6d30010137"
+        "03006f6e92011900200f0c1205951346eda4687e4d54c309a3b06b120e7d92080090fb095444005c5e39959b592625829215d702");
     CHECK(meaning_of(ReadingCodec().decode({}, bytes).value()) == meaning_of(block));
     for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(ReadingCodec().decode({}, bytes.substr(0, size)));
     CHECK_FALSE(ReadingCodec().decode({}, bytes + '\0'));
