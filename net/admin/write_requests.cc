@@ -24,7 +24,7 @@ constexpr size_t kUnchargedBytes = kStreamedPieceBytes;
 constexpr uint64_t kFirstRepeatMax = uint64_t{1} << 60;  // which cannot overflow a timestamp
 constexpr std::string_view kImportPath = "/api/v1/import";
 
-// The body without its Content-Encoding, in pieces of at most kStreamedPieceBytes.
+// The body without its Content-Encoding. A piece needs at most kStreamedPieceBytes beyond the capacity of `out`.
 class DecodedBody {
  public:
   DecodedBody(BodyReader& body, bool is_gzip) : body_(body) {

@@ -40,7 +40,7 @@ class HttpServer::StreamedBody final : public BodyReader {
       if (next == RequestParser::Next::request || out.size() > before) co_return next == RequestParser::Next::request;
       connection_.wait_for_peer(clock_.now() - waited_, kHttpRequestSecondsMax);
       connection_.awaits_body = true;
-      const bool has_more = co_await receive();
+      const bool has_more = co_await receive(out);
       connection_.awaits_body = false;
       connection_.deadline = kNever;
       if (!has_more) co_return std::unexpected(Refusal{503, "the request body ended early; send the request again"});
@@ -52,12 +52,18 @@ class HttpServer::StreamedBody final : public BodyReader {
   }
 
  private:
-  Task<bool> receive() {
+  // A long run of data goes straight into the room that `out` already has.
+  Task<bool> receive(Bytes& out) {
     if (parser_.take_expectation() && !co_await connection_.stream->write_all(kContinue)) co_return false;
-    resize_for_overwrite(piece_, kStreamedPieceBytes);
-    const Result<size_t> got = co_await connection_.stream->read_some(piece_);
+    const size_t room = std::min(parser_.data_expected(), out.capacity() - out.size());
+    const bool is_direct = room >= kStreamedPieceBytes;
+    Bytes& target = is_direct ? out : piece_;
+    const size_t begin = is_direct ? out.size() : 0;
+    resize_for_overwrite(target, begin + (is_direct ? room : kStreamedPieceBytes));
+    const Result<size_t> got = co_await connection_.stream->read_some(std::span(target).subspan(begin));
+    target.resize(begin + got.value_or(0));
     if (!got || *got == 0) co_return false;
-    parser_.feed(BytesView(piece_).substr(0, *got));
+    is_direct ? parser_.pass_data(BytesView(out).substr(begin)) : parser_.feed(piece_);
     received_ += *got;
     co_return true;
   }

@@ -214,11 +214,10 @@ RequestParser::Next RequestParser::take_body(Bytes& out) {
   while (in_body_ && !message_->is_complete && !rest.empty()) {
     if (data_left_ > 0) {
       const BytesView data = rest.substr(0, data_left_);
-      if (!message_->parse(data)) return refuse(malformed());
-      MUST(message_->data.size() == data.size());
-      out.append(std::exchange(message_->data, {}));
+      pass_data(data);
+      if (refusal_) return Next::refused;
+      out.append(data);
       rest.remove_prefix(data.size());
-      data_left_ -= data.size();
       continue;
     }
     const size_t end = rest.substr(0, kChunkLineBytesMax).find('\n');
@@ -230,6 +229,14 @@ RequestParser::Next RequestParser::take_body(Bytes& out) {
   buffer_.erase(0, buffer_.size() - rest.size());
   in_body_ = in_body_ && !message_->is_complete;
   return in_body_ ? Next::more_bytes : Next::request;
+}
+
+void RequestParser::pass_data(BytesView data) {
+  MUST(data.size() <= data_left_);
+  if (!message_->parse(data)) return void(refuse(malformed()));
+  MUST(message_->data.size() == data.size());
+  message_->data = {};
+  data_left_ -= data.size();
 }
 
 // The end of a chunk, the size of the next one, or a trailer. Extensions and trailers are ignored.

@@ -27,6 +27,9 @@ class RequestParser {
   void feed(BytesView bytes) { buffer_.append(bytes); }
   Next next();
   Next take_body(Bytes& out);  // appends what has arrived of the body
+  // So many of the next bytes are only data of the body. The caller may keep them itself, and call pass_data() instead of feed().
+  size_t data_expected() const { return buffer_.empty() && !refusal_ ? data_left_ : 0; }
+  void pass_data(BytesView data);
   // True at most once per request: the client waits for kContinue before it sends the body.
   bool take_expectation() { return std::exchange(expects_continue_, false) && in_body_; }
   Request& request() { return request_; }

@@ -61,6 +61,20 @@ TEST_SUITE("http requests") {
     CHECK(parser.take_body(body) == Next::refused);
     CHECK_EQ(parser.refusal().status, 413);
   }
+  TEST_CASE("the caller may keep a chunk's data itself, but never the bytes around it") {
+    RequestParser parser([](const Request&) { return true; });
+    parser.feed(kChunked + "5\r\nab");
+    REQUIRE(parser.next() == Next::streamed);
+    CHECK_EQ(parser.data_expected(), 0);
+    Bytes body;
+    CHECK(parser.take_body(body) == Next::more_bytes);
+    REQUIRE_EQ(parser.data_expected(), 3);
+    parser.pass_data("cde");
+    CHECK_EQ(parser.data_expected(), 0);
+    parser.feed("\r\n1\r\nf\r\n0\r\n\r\n");
+    CHECK(parser.take_body(body) == Next::request);
+    CHECK_EQ(body, "abf");
+  }
   TEST_CASE("a request is cut into method, path, query, headers and body") {
     RequestParser parser = parse(kGet);
     REQUIRE(parser.next() == Next::request);
