@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/utf8.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/scanning.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -26,17 +27,30 @@ void skip_blanks(std::string_view& text) {
   return fail(Errc::invalid, before + excerpt(text) + after);
 }
 
+[[gnu::cold]] std::unexpected<Error> bad_value(std::string_view value, std::string_view field) {
+  return fail(Errc::invalid, "the value " + excerpt(value) + " of the field " + excerpt(field) +
+                                 " is not a finite 64-bit number, a boolean or a quoted string");
+}
+
 [[gnu::cold]] std::unexpected<Error> over_limit(const char* what, size_t limit, const char* unit) {
   return fail(Errc::invalid, std::string(what) + " more than " + std::to_string(limit) + unit);
 }
 
-// Takes the text before the first unescaped comma or space, or equals sign if `ends_at_equals`. If it has escapes, the result points into
-// `unescaped`, which has the capacity for it.
-std::string_view take_name(std::string_view& rest, bool ends_at_equals, Bytes& unescaped) {
+// `unescaped` has the capacity for the result, which points into it.
+std::string_view without_escapes(std::string_view name, Bytes& unescaped) {
+  const size_t begin = unescaped.size();
+  MUST(begin + name.size() <= unescaped.capacity());
+  for (size_t i = 0; i < name.size(); ++i)
+    if (name[i] != '\\' || i + 1 == name.size() || !is_separator(name[i + 1])) unescaped.push_back(name[i]);
+  return std::string_view(unescaped).substr(begin);
+}
+
+// Takes the text before the first unescaped comma or space, or equals sign if `ends_at_equals`.
+[[gnu::always_inline]] inline std::string_view take_name(std::string_view& rest, bool ends_at_equals,
+                                                         Bytes& unescaped) {
   size_t end = 0;
   bool has_escapes = false;
-  for (; end < rest.size(); ++end) {
-    if (!is_separator(rest[end])) continue;
+  for (; (end = find_any<',', ' ', '='>(rest, end)) < rest.size(); ++end) {
     if (end > 0 && rest[end - 1] == '\\')
       has_escapes = true;
     else if (ends_at_equals || rest[end] != '=')
@@ -44,12 +58,7 @@ std::string_view take_name(std::string_view& rest, bool ends_at_equals, Bytes& u
   }
   const std::string_view name = rest.substr(0, end);
   rest.remove_prefix(end);
-  if (!has_escapes) return name;
-  const size_t begin = unescaped.size();
-  MUST(begin + name.size() <= unescaped.capacity());
-  for (size_t i = 0; i < name.size(); ++i)
-    if (name[i] != '\\' || i + 1 == name.size() || !is_separator(name[i + 1])) unescaped.push_back(name[i]);
-  return std::string_view(unescaped).substr(begin);
+  return has_escapes ? without_escapes(name, unescaped) : name;
 }
 
 // `rest` starts after the opening quote. nullopt: there is no closing one.
@@ -96,9 +105,9 @@ bool parse_value(std::string_view text, Value& value) {
 }
 
 size_t end_of_series(std::string_view line) {
-  size_t end = line.find(' ');
-  while (end != kNotFound && end > 0 && line[end - 1] == '\\') end = line.find(' ', end + 1);
-  return end;
+  for (size_t end = 0; (end = find_any<' '>(line, end)) < line.size(); ++end)
+    if (end == 0 || line[end - 1] != '\\') return end;
+  return kNotFound;
 }
 
 void append_escaped_name(std::string_view name, Bytes& out) {
@@ -143,8 +152,11 @@ LineSplitter::Next LineSplitter::next(std::string_view& text, bool is_last, std:
     const size_t mark = lines_ended_ == 0 && text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
     const std::string_view window = text.substr(mark, kLineBytesMax + 1);
     Scan scan;
-    size_t end = window.find('\n');
-    if (window.substr(0, end).contains('"')) end = find_end(window, scan);
+    size_t end = find_any<'\n', '"'>(window);
+    if (end == window.size())
+      end = kNotFound;
+    else if (window[end] == '"')
+      end = find_end(window, scan);
     line_number_ = lines_ended_ + 1;
     if (end == kNotFound && window.size() > kLineBytesMax) {
       text.remove_prefix(mark);
@@ -165,7 +177,7 @@ LineSplitter::Next LineSplitter::next(std::string_view& text, bool is_last, std:
 Status LineParser::parse(std::string_view line, int64_t unit_ns, Point& point) {
   fields_.clear();
   unescaped_.clear();
-  unescaped_.reserve(line.size());
+  if (unescaped_.capacity() < line.size()) unescaped_.reserve(line.size());
   while (!line.empty() && is_blank(line.back())) line.remove_suffix(1);
   const size_t end = end_of_series(line);
   if (end == kNotFound) return invalid("", line, " has no fields: write `measurement,tag=value field=value`");
@@ -183,14 +195,15 @@ Status LineParser::parse(std::string_view line, int64_t unit_ns, Point& point) {
   if (rest.front() != ' ') return invalid("unexpected ", rest, " after a string: escape a quote inside it as \\\"");
   skip_blanks(rest);
   int64_t time = 0;
-  if (!parse_whole(rest, time)) return invalid("the time ", rest, " is not a 64-bit integer");
+  if (!scan_count(rest, time) && !parse_whole(rest, time))
+    return invalid("the time ", rest, " is not a 64-bit integer");
   if (__builtin_mul_overflow(time, unit_ns, &time))
     return invalid("the time ", rest, " is outside the years 1677 to 2262: check the precision");
   point.time_ns = time;
   return {};
 }
 
-Status LineParser::parse_field(std::string_view& rest) {
+[[gnu::always_inline]] inline Status LineParser::parse_field(std::string_view& rest) {
   if (fields_.size() == kFieldsMax) return over_limit("the line has", kFieldsMax, " fields");
   Field& field = fields_.emplace_back();
   field.name = take_name(rest, true, unescaped_);
@@ -206,11 +219,12 @@ Status LineParser::parse_field(std::string_view& rest) {
     field.value = {Value::Kind::string, 0, *text};
     return {};
   }
-  size_t end = 0;
-  while (end < rest.size() && rest[end] != ',' && rest[end] != ' ') ++end;
-  if (!parse_value(rest.substr(0, end), field.value))
-    return fail(Errc::invalid, "the value " + excerpt(rest.substr(0, end)) + " of the field " + excerpt(field.name) +
-                                   " is not a finite 64-bit number, a boolean or a quoted string");
+  double number = 0;
+  const size_t decimal_bytes = scan_decimal(rest, number), end = find_any_scalar<',', ' '>(rest, decimal_bytes);
+  if (end > 0 && end == decimal_bytes)
+    field.value = {Value::Kind::real, std::bit_cast<uint64_t>(number), rest.substr(0, end)};
+  else if (!parse_value(rest.substr(0, end), field.value))
+    return bad_value(rest.substr(0, end), field.name);
   rest.remove_prefix(end);
   return {};
 }

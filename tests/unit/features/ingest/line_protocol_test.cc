@@ -2,8 +2,12 @@
 
 #include <doctest/doctest.h>
 
+#include <charconv>
+
+#include "core/env/seeded_rng.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/point_source.h"
+#include "core/features/ingest/scanning.h"
 #include "core/features/ingest/schema/names.h"
 
 namespace ringlet::ingest {
@@ -45,6 +49,35 @@ std::string series_key_of(std::string_view text) {
 }
 
 TEST_SUITE("line protocol") {
+  TEST_CASE("the vector search and the scalar one find the first match, and none beyond the text") {
+    for (size_t size = 0; size < 40; ++size)
+      for (size_t place = 0; place <= size + 1; ++place) {
+        const std::string buffer = std::string(place, '\xAC') + (size % 2 == 0 ? ',' : '=') + std::string(size, ',');
+        const std::string_view text(buffer.data(), size);
+        CHECK_EQ((find_any<',', '='>(text, place / 4)), std::min(place, size));
+        CHECK_EQ((find_any_scalar<',', '='>(text, place / 4)), std::min(place, size));
+      }
+  }
+  TEST_CASE("values and times have exactly the bits that the standard library reads") {
+    SeededRng rng(1);
+    LineParser parser;
+    for (int round = 0; round < 10'000; ++round) {
+      std::string text = rng.below(4) == 0 ? "-" : "";
+      for (uint64_t digits = 1 + rng.below(22); digits > 0; --digits) text += "00123456789"[rng.below(11)];
+      if (const size_t place = rng.below(2 * text.size()); place < text.size())
+        text[place] = "....e/:\xCF"[rng.below(8)];
+      const std::from_chars_result whole{text.data() + text.size(), {}};
+      double value = 0;
+      int64_t time = 0;
+      const bool is_value = std::from_chars(text.data(), whole.ptr, value) == whole;
+      const bool is_time = std::from_chars(text.data(), whole.ptr, time) == whole;
+      Point point;
+      REQUIRE_EQ(parser.parse("m v=" + text, 1, point).has_value(), is_value);
+      if (is_value) REQUIRE_EQ(point.fields[0].value.bits, std::bit_cast<uint64_t>(value));
+      REQUIRE_EQ(parser.parse("m v=1 " + text, 1, point).has_value(), is_time);
+      if (is_time) REQUIRE(point.time_ns == time);
+    }
+  }
   TEST_CASE("lines are the same however the input is cut, and only a string can hold a newline") {
     const std::string input =
         "\xEF\xBB\xBFm v=1\r\n\n  # it's=\"open\n\tm,t=\"x s=\"a\\\"\nb\\\\\" 1\nm\\ =\"y v=2\nm v=3";
