@@ -24,7 +24,7 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlencode
 
-from ingest import InfluxDb, Ringlet, Server
+from ingest_servers import InfluxDb, Ringlet, Server
 
 END, STEP, FIELDS = 1_700_000_000, 10, 100
 WRITE = "/write?db=bench&precision=s"

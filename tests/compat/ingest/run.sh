@@ -4,13 +4,13 @@
 # and the Node.js clients instead.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
+source "$here/programs.sh"
 
 export PATH=$PATH:/usr/sbin RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 need curl curl
 need openssl openssl
 need mosquitto_pub mosquitto-clients
-# Unpacked instead of installed, which would start a broker.
-command -v mosquitto >/dev/null || { install_packages libcap2 libdlt2 libsystemd0 libwrap0 && unpack mosquitto usr/sbin/mosquitto; }
+need_mosquitto
 python_with "$here/requirements.txt"
 export PATH=$PWD:$PATH PYTHONPATH=$here/..
 
@@ -41,12 +41,7 @@ if runs move_from_influxdb && [ ! -x influx_inspect ]; then
   say "building influx_inspect"
   GOBIN=$PWD go install github.com/influxdata/influxdb/cmd/influx_inspect@v1.8.10
 fi
-if runs 'telegraf|forwarders' && [ ! -x telegraf ]; then
-  go version 2>/dev/null | grep -qE 'go1\.(2[5-9]|[3-9][0-9])' || die "building Telegraf needs Go 1.25 or later, which Debian 12 lacks: install it"
-  say "building Telegraf"
-  telegraf=github.com/influxdata/telegraf@v1.37.2
-  sources=$(go mod download -json "$telegraf" | python3 -c 'import json, sys; print(json.load(sys.stdin)["Dir"])')
-  (cd "$sources" && go build -o "$RINGLET_CACHE/telegraf" \
-    -tags custom,inputs.socket_listener,inputs.cpu,inputs.mem,outputs.influxdb,outputs.influxdb_v2,parsers.influx ./cmd/telegraf)
+if runs 'telegraf|forwarders'; then
+  need_telegraf inputs.socket_listener,inputs.cpu,inputs.mem,outputs.influxdb,outputs.influxdb_v2,parsers.influx
 fi
 exec "$python" -B -W ignore "$here/long.py" "$@"
