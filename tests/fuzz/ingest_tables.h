@@ -20,6 +20,9 @@ inline SchemaRef ingest_schema() {
       "l frozen<list<int>>, value double, PRIMARY KEY ((a, day), d, ts)) WITH CLUSTERING ORDER BY (d DESC, ts ASC) "
       "AND default_time_to_live = 5",
       "CREATE TABLE k.latest (a text PRIMARY KEY, time timestamp, value int, l list<int>)",
+      "CREATE TABLE k.n (t text, time timestamp, f float, i int, b boolean, s text, value double, PRIMARY KEY (t, "
+      "time)) "
+      "WITH CLUSTERING ORDER BY (time DESC) AND default_time_to_live = 5",
   });
   return schema;
 }
@@ -46,9 +49,10 @@ inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
   const ingest::SchemaRefusals none;
   ingest::ArrivalTimes arrivals;
   ingest::RecentOrigins origins;
+  ingest::SeriesCache series(batch_bytes);
   ingest::Batch batch;
   while (source.bytes_left() > 0) {
-    batch.begin({ingest_schema(), &anybody, nullptr, &none, &arrivals, batch_bytes});
+    batch.begin({ingest_schema(), &anybody, nullptr, &none, &arrivals, batch_bytes, false, SIZE_MAX, &series});
     source.fill(batch);
     for (const ingest::TableNeeds& needs : batch.needs())
       if (const auto text = ingest::SchemaPlanner{batch.schema(), anybody, 64u << 20, 1}.create_or_alter(needs)) {
@@ -61,6 +65,10 @@ inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
         MUST(rows->range.slices.front().start <= rows->range.slices.front().end);
     batch.drop_repeats();
     for (const ingest::Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, {}, origins);
+    for (const ReadingBlock& block : batch.take_blocks(Timestamp{1}, Seconds{1})) {
+      MUST(block.is_within_limits());
+      for (size_t i = 0; i < block.series.size(); ++i) check_mutation(batch.schema(), mutation_of(block, i));
+    }
     for (Mutation mutation; batch.next(Timestamp{1}, Seconds{1}, mutation);) check_mutation(batch.schema(), mutation);
     source.commit(batch);
   }

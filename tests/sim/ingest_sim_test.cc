@@ -449,6 +449,27 @@ TEST_SUITE("ingest") {
       });
   }
 
+  TEST_CASE("sim: a short request does not overtake a long one that another shard parses") {
+    for (const uint64_t seed : seeds(2))
+      run_sim(seed, {.shards = 3}, [](SimWorld& world) -> Task<void> {
+        IngestNode node(world);
+        co_await node.start();
+        co_await node.run("CREATE TABLE k.coarse (s text, ts timestamp, v int, PRIMARY KEY (s, ts))");
+        co_await node.write("m,s=a v=0 1");
+        const std::string comment = "\n#" + std::string(ingest::kParsedElsewhereBytesMin, ' ');
+        TaskGroup writers;
+        for (int value = 3; value > 0; --value) {
+          const std::string fields = ",s=a v=" + std::to_string(value);
+          writers.spawn(node.write("coarse" + fields + "\nbad\nm" + fields + " 1" + (value == 2 ? comment : ""), 1));
+        }
+        co_await writers.join();
+        co_await node.restart();
+        co_await node.expect("v FROM k.m", "{v:1.0}");
+        co_await node.expect("v FROM k.coarse", "{v:3}{v:2}{v:1}");
+        require_ok(co_await node.driver.stop());
+      });
+  }
+
   TEST_CASE("sim: ordinary points are written without a read, also between CQL writes") {
     run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
       IngestNode node(world);

@@ -1,5 +1,5 @@
-// Points are kept as linked rows of converted values, and encoded only when their write timestamp is known. A series is parsed and
-// converted once per batch, and found again by its text.
+// Points are kept as linked rows of converted values, and encoded only when their write timestamp is known. A series that is not
+// plain (batch_plain.cc) is parsed and converted once per batch, and found again by its text.
 #include "core/features/ingest/batch.h"
 
 #include <algorithm>
@@ -19,20 +19,16 @@
 namespace ringlet::ingest {
 namespace {
 
-constexpr size_t kCopies =
-    3;  // of a row: here with a vector's spare capacity, in its mutation, and in the log's buffer
-constexpr size_t kMutationOverheadBytes = 512;  // of a write in flight
+constexpr size_t kCopies = 3;  // of a row: here with a vector's spare capacity, in its block, and in the log's buffer
+constexpr size_t kPartitionBytes = 160;         // here and as a series of a block
+constexpr size_t kMutationOverheadBytes = 352;  // more for a write in flight, unless the series is plain
 constexpr size_t kTableBytes = 2048, kNameBytes = 64, kRejectionBytes = 256, kContestedBytes = 256;
+constexpr size_t kNamesSearchedMax = 64;
 constexpr int64_t kMillisPerDay = 86'400'000;
 
 int64_t divide_down(int64_t number, int64_t by) { return number / by - (number % by < 0 ? 1 : 0); }
 
 std::string full_name(const Table& table) { return table.keyspace + "." + table.name; }
-
-// A broker may restrict each device to its own topics, so a payload must not override them.
-bool is_set_by_topic(const Destination& to, const Field& field) {
-  return !to.table.empty() && std::ranges::find(to.tags, field.name, &Tag::name) != to.tags.end();
-}
 
 // Such hashes are added up, so that the order of tags and members does not matter.
 uint64_t hash_of(std::string_view name, std::string_view value) { return hash64(value, hash64(name)); }
@@ -89,24 +85,11 @@ struct Batch::RowTime {
   Uuid uuid;
 };
 
-template <class Elements, class Matches>
-uint32_t& Batch::Index::slot(const Elements& elements, uint64_t hash, Matches matches) {
-  if (2 * elements.size() >= slots_.size()) {
-    slots_.assign(std::max<size_t>(64, 4 * slots_.size()), kNone);
-    for (uint32_t i = 0; i < elements.size(); ++i) {
-      auto at = static_cast<size_t>(elements[i].hash);
-      while (slots_[at & (slots_.size() - 1)] != kNone) ++at;
-      slots_[at & (slots_.size() - 1)] = i;
-    }
-  }
-  for (auto at = static_cast<size_t>(hash);; ++at) {
-    uint32_t& found = slots_[at & (slots_.size() - 1)];
-    if (found == kNone || (elements[found].hash == hash && matches(elements[found]))) return found;
-  }
-}
-
 void Batch::begin(Context context) {
   context_ = std::move(context);
+  if (context_.guardrails != nullptr && context_.guardrails->bounds(Guardrail::column_value_size))
+    context_.series = nullptr;  // its tags were not measured for this writer
+  if (context_.series != nullptr) context_.series->begin_batch(context_.schema);
   tables_.clear();
   last_table_ = nullptr;
   series_index_.clear(series_.size());
@@ -117,33 +100,35 @@ void Batch::begin(Context context) {
   contested_.clear();
   cells_.clear();
   keys_.clear();
-  bytes_.clear();
+  blocks_.resize(std::min<size_t>(blocks_.size(), 1));
   rejections_.clear();
   skipped_members_.clear();
   possible_repeats_.clear();
   repeats_.clear();
   order_.clear();
+  replaced_integers_.clear();
   other_bytes_ = next_partition_ = next_row_ = 0;
   fractions_.clear();
-  points_ = deleted_ = 0;
+  points_ = deleted_ = kept_bytes_ = used_blocks_ = 0;
+  lacks_arrivals_ = false;
 }
 
 size_t Batch::bytes() const {
-  return kCopies * (bytes_.size() + rows_.size() * sizeof(Row) + cells_.size() * sizeof(Cell)) +
-         2 * (series_.size() * sizeof(Series) + keys_.size() * sizeof(Slice)) +
-         partitions_.size() * kMutationOverheadBytes + other_bytes_;
+  return kCopies * (kept_bytes_ + rows_.size() * sizeof(Row) + cells_.size() * sizeof(Cell)) +
+         2 * (series_.size() * sizeof(Series) + keys_.size() * sizeof(Slice)) + partitions_.size() * kPartitionBytes +
+         other_bytes_;
 }
 
 bool Batch::is_full() const {
-  if (bytes() >= context_.bytes_max) return true;
+  if (bytes() >= context_.bytes_max || lacks_arrivals_) return true;
   return needs_reads() &&
          (partitions_.size() >= context_.read_partitions_max || contested_.size() >= kContestedPointsMax ||
           possible_repeats_.size() >= std::min(kPossibleRepeatsMax, context_.read_partitions_max));
 }
 
 Batch::Slice Batch::keep(BytesView bytes) {
-  const Slice slice{static_cast<uint32_t>(bytes_.size()), static_cast<uint32_t>(bytes.size())};
-  bytes_.append(bytes);
+  const Slice slice = make_room(bytes.size());
+  std::ranges::copy(bytes, bytes_.data() + slice.at);
   return slice;
 }
 
@@ -165,6 +150,7 @@ void Batch::skip_member(uint32_t source, Error error) {
 }
 
 bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+  if (context_.series != nullptr && add_plain(to, point, arrival_ns, source)) return true;
   if (Status added = try_add(to, point, arrival_ns, source); !added) [[unlikely]] {
     reject(source, std::move(added).error(), table_);
     return false;
@@ -173,12 +159,16 @@ bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, u
   return true;
 }
 
-Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+void Batch::begin_point() {
   regulars_.clear();
   statics_.clear();
   missing_.clear();
   misfits_.clear();
   table_ = nullptr;
+}
+
+Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+  begin_point();
   TRY(const uint32_t index, series_of(to, point));
   const Series& series = series_[index];
   TableUse& use = *series.table;
@@ -189,7 +179,7 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
     other_bytes_ += kCopies * regulars_.back().value.size;
   }
   fields_name_key_ = false;
-  const size_t bytes_before = bytes_.size(), cells_before = regulars_.size();
+  const size_t bytes_before = kept_bytes_, cells_before = regulars_.size(), fractions_before = fractions_.size();
   TRY_STATUS(take_fields(use, to, point));
   if (!missing_.empty()) [[unlikely]] {
     TRY_STATUS(check_key(use.layout));
@@ -202,25 +192,30 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   }
   if (regulars_.size() == cells_before && statics_.empty() && !misfits_.empty()) [[unlikely]]
     return fail(std::move(misfits_.front()));
-  if (regulars_.size() == cells_before && statics_.empty() && bytes_.size() == bytes_before) [[unlikely]]
+  if (regulars_.size() == cells_before && statics_.empty() && kept_bytes_ == bytes_before) [[unlikely]]
     return fail(Errc::invalid, "the point has no value for any column of " + full_name(*use.layout.table));
-  if (!point.time_ns && use.layout.merges_milliseconds) {
-    uint64_t key_hash = hash64(use.layout.table->id.bytes());
-    for (const Slice part : key_)
-      if (part.at != kNone) key_hash = hash64(view(part), key_hash);
-    arrival_ns = context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
-  }
+  if (!point.time_ns && use.layout.merges_milliseconds) arrival_ns = in_free_millisecond(*table_, arrival_ns);
   TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
+  partitions_[last_partition_].fits_block &= fractions_.size() == fractions_before;  // it may need tombstones
   if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
   if (to.may_repeat && to.is_only_point && !point.time_ns) note_possible_repeat(series, to.may_be_outdated);
   return {};
+}
+
+int64_t Batch::in_free_millisecond(const Table& table, int64_t arrival_ns) {
+  lacks_arrivals_ = context_.arrivals == nullptr;
+  if (lacks_arrivals_) return arrival_ns;
+  uint64_t key_hash = hash64(table.id.bytes());
+  for (const Slice part : key_)
+    if (part.at != kNone) key_hash = hash64(view(part), key_hash);
+  return context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
 }
 
 Status Batch::take_fields(TableUse& use, const Destination& to, const Point& point) {
   unstored_ = 0;
   for (size_t i = 0; i < point.fields.size(); ++i) {
     const Field& field = point.fields[i];
-    if (is_set_by_topic(to, field)) {
+    if (to.sets_by_topic(field.name)) {
       if (is_hidden_by_topic(to, field.name, field.value.text)) unstored_ += hash_of(field.name, field.value.text);
     } else if (Status taken = take(use, to, field, i, false); !taken) [[unlikely]] {
       if (!may_skip(use.layout, to, field)) return taken;
@@ -279,7 +274,15 @@ Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
       series_, hash, [&](const Series& known) { return known.text == point.series && known.topic == to.topic; });
   if (slot != kNone && series_[slot].is_complete) return slot;
   Series series{hash, to.topic, point.series};
-  TRY_STATUS(fill_series(to, series));
+  TRY_STATUS(take_tags(to, series));
+  series.origin += hash64(series_parser_.measurement());
+  for (const Tag& tag : series_parser_.tags())
+    if (std::ranges::find(to.tags, tag.name, &Tag::name) == to.tags.end())
+      series.origin += hash_of(tag.name, tag.value);
+  series.first_key = static_cast<uint32_t>(keys_.size());
+  for (const Slice slice : key_) keys_.push_back(slice);
+  series.regulars = keep(regulars_);
+  series.statics = keep(statics_);
   if (slot == kNone) {
     slot = static_cast<uint32_t>(series_.size());
     series_.emplace_back();
@@ -288,14 +291,13 @@ Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
   return slot;
 }
 
-Status Batch::fill_series(const Destination& to, Series& series) {
+// Fills key_, regulars_ and statics_. Of the origin, it adds only the tags that the topic hides.
+Status Batch::take_tags(const Destination& to, Series& series) {
   TRY_STATUS(series_parser_.parse(series.text));
-  series.origin = hash64(series_parser_.measurement());
   for (const Tag& tag : series_parser_.tags()) {
-    const bool is_hidden = is_hidden_by_topic(to, tag.name, tag.value);
-    series.has_hidden_tag |= is_hidden;
-    if (is_hidden || std::ranges::find(to.tags, tag.name, &Tag::name) == to.tags.end())
-      series.origin += hash_of(tag.name, tag.value);
+    if (to.tags.empty() || !is_hidden_by_topic(to, tag.name, tag.value)) continue;
+    series.has_hidden_tag = true;
+    series.origin += hash_of(tag.name, tag.value);
   }
   TRY_STATUS(series_parser_.finish(to.tags));
   TableUse& use = table_of(to, series_parser_.measurement());
@@ -307,17 +309,13 @@ Status Batch::fill_series(const Destination& to, Series& series) {
   for (size_t i = 0; i < tags.size(); ++i) TRY_STATUS(take(use, to, {tags[i].name, {.text = tags[i].value}}, i, true));
   for (size_t i = 0; i < key_.size(); ++i) {
     if (layout.keys[i].source != KeySource::series || key_[i].at != kNone) continue;
-    key_[i].at = static_cast<uint32_t>(bytes_.size());
-    append_series_key(tags, bytes_);
+    scratch_.clear();
+    append_series_key(tags, scratch_);
+    key_[i] = keep(scratch_);
     series.is_in_key = true;
-    key_[i].size = static_cast<uint32_t>(bytes_.size()) - key_[i].at;
   }
   series.table = &use;
   series.is_complete = missing_.empty();
-  series.first_key = static_cast<uint32_t>(keys_.size());
-  for (const Slice slice : key_) keys_.push_back(slice);
-  series.regulars = keep(regulars_);
-  series.statics = keep(statics_);
   return {};
 }
 
@@ -335,6 +333,7 @@ Batch::TableUse& Batch::table_of(const Destination& to, std::string_view measure
   const std::string in_cql = is_measured ? table_name(name) : std::string(name);
   const TableRef existing = schema().table(keyspace, in_cql);
   TableUse& use = tables_.emplace_back(existing ? existing : standard_table(std::string(keyspace), in_cql));
+  use.index = static_cast<uint32_t>(tables_.size() - 1);
   use.keyspace = keyspace;
   use.measurement = name;
   use.needs = {use.layout.table, !existing};
@@ -344,34 +343,36 @@ Batch::TableUse& Batch::table_of(const Destination& to, std::string_view measure
   return use;
 }
 
+// Some senders, such as Telegraf, change the order of the fields from line to line.
+Status Batch::place_name(TableUse& use, std::string_view name, size_t place, bool is_tag) {
+  std::vector<TableUse::Name>& names = is_tag ? use.tag_names : use.field_names;
+  for (size_t later = place + 1; later < std::min(names.size(), place + kNamesSearchedMax); ++later) {
+    if (!is_at(names, later, name)) continue;
+    std::swap(names[place], names[later]);
+    return {};
+  }
+  TRY_STATUS(check_name(name, is_tag ? "tag" : "field"));
+  if (place >= names.size()) other_bytes_ += (place + 1 - names.size()) * (kNameBytes + name.size());
+  names.resize(std::max(names.size(), place + 1));
+  names[place] = {std::string(name), use.layout.table->find(use.layout.column_name(name, is_tag))};
+  if (!is_tag && names[place].column != nullptr) names[place].sibling = use.layout.sibling_of(*names[place].column);
+  return {};
+}
+
 // Converts one tag or field, and adds it to the point's key, static cells or regular cells.
 Status Batch::take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag) {
   std::vector<TableUse::Name>& names = is_tag ? use.tag_names : use.field_names;
-  if (place >= names.size() || names[place].name != field.name || field.name.empty()) [[unlikely]] {
-    TRY_STATUS(check_name(field.name, is_tag ? "tag" : "field"));
-    if (place >= names.size()) other_bytes_ += (place + 1 - names.size()) * (kNameBytes + field.name.size());
-    names.resize(std::max(names.size(), place + 1));
-    names[place] = {std::string(field.name), use.layout.table->find(use.layout.column_name(field.name, is_tag))};
-    if (!is_tag && names[place].column != nullptr) names[place].sibling = use.layout.sibling_of(*names[place].column);
-  }
+  if (!is_at(names, place, field.name)) [[unlikely]]
+    TRY_STATUS(place_name(use, field.name, place, is_tag));
   const Column* const column = names[place].column;
   if (column == nullptr) [[unlikely]]
     return take_unknown(use, to, field, is_tag);
   const Value& value = field.value;
   if (names[place].sibling != nullptr) [[unlikely]]
     return take_with_sibling(value, *column, *names[place].sibling);
-  const TypeKind type = column->type->kind;
-  Slice kept;
-  if ((value.kind == Value::Kind::real && type == TypeKind::double_) ||
-      (value.kind == Value::Kind::integer && type == TypeKind::bigint)) {
-    char bytes[sizeof value.bits];
-    store_big(bytes, value.bits);
-    kept = keep(BytesView(bytes, sizeof bytes));
-  } else if (type == TypeKind::text && (is_tag || value.kind == Value::Kind::string)) {
-    kept = keep(value.text);
-  } else if (is_missing_value(value, *column->type)) {
-    return {};
-  } else {
+  Slice kept = keep_unconverted(value, column->type->kind, is_tag);
+  if (kept.at == kNone) {
+    if (is_missing_value(value, *column->type)) return {};
     Result<Bytes> bytes = convert(value, *column);
     if (!bytes && value.kind == Value::Kind::real && to.unknown == UnknownNames::add)
       return need_sibling(use.layout, *column, std::move(bytes).error());
@@ -515,14 +516,23 @@ Result<uint32_t> Batch::partition_of(TableUse& use, const RowTime& time) {
   TRY_STATUS(gather_key(use.layout, 0, table.partition_key.size(), time));
   scratch_.clear();
   TRY_STATUS(append_partition_key(table, components_, scratch_));
-  const auto hash = static_cast<uint64_t>(token_of(scratch_).raw);
+  const size_t known = partitions_.size();
+  const uint32_t bytes_before = kept_bytes_, index = find_partition(use, token_of(scratch_), keep(scratch_));
+  if (index < known)
+    kept_bytes_ = bytes_before;
+  else
+    other_bytes_ += kMutationOverheadBytes;
+  return index;
+}
+
+uint32_t Batch::find_partition(TableUse& use, Token token, Slice key) {
+  const auto hash = static_cast<uint64_t>(token.raw);
   uint32_t& slot = partition_index_.slot(partitions_, hash, [&](const Partition& known) {
-    return known.table->layout.table == use.layout.table && view(known.key) == scratch_;
+    return known.table->layout.table == use.layout.table && view(known.key) == view(key);
   });
   if (slot != kNone) return slot;
   slot = static_cast<uint32_t>(partitions_.size());
-  const bool is_kept = table.partition_key.size() == 1 && key_.front().at != kNone;
-  partitions_.push_back({hash, &use, is_kept ? key_.front() : keep(scratch_)});
+  partitions_.push_back({hash, &use, key});
   return slot;
 }
 
@@ -548,24 +558,12 @@ Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
   if (layout.time != nullptr && layout.time->kind == ColumnKind::regular)  // first, so that a field of its name wins
     regulars_.insert(regulars_.begin(), {layout.time->id, keep(time.time())});
   row.cells = keep(regulars_);
-  if (partition.rows.last != kNone && view(rows_[partition.rows.last].position) >= view(row.position))
-    partition.is_sorted = false;
-  link(partition.rows, row);
+  link_point(*series.table, partition, row);
   if (std::exchange(partition.tagged_by, series_index) != series_index && series.statics.count > 0)
     link(partition.statics, {.cells = series.statics});
   static_fields_ = keep(statics_);
   if (static_fields_.count > 0) link(partition.statics, {.cells = static_fields_});
-  if (table.options.cdc) other_bytes_ += partition.key.size;  // each row of a change log repeats the key
-  ++series.table->points;
-  ++points_;
   return {};
-}
-
-void Batch::link(RowList& list, Row row) {
-  const auto index = static_cast<uint32_t>(rows_.size());
-  rows_.push_back(row);
-  (list.last == kNone ? list.first : rows_[list.last].next) = index;
-  list.last = index;
 }
 
 }  // namespace ringlet::ingest

@@ -1,7 +1,7 @@
-// Batch: points in, mutations out, without CQL text in between. Pure.
+// Batch: points in, reading blocks and mutations out, without CQL text in between. Pure.
 //
 //   begin -> add until is_full() -> needs() is empty: check_repeat() for each of possible_repeats(), drop_repeats(),
-//                                   separate() for each of lookups(), then next() until it returns false
+//                                   separate() for each of lookups(), take_blocks(), then next() until it returns false
 //                                -> otherwise change the schema, and begin again with the same points
 //
 // Always holds
@@ -9,7 +9,7 @@
 //   - a rejected point changes nothing for the others
 //   - points of the same series and time are one row, in which the later value of each column wins
 //   - points of different series are different rows, if the table's key holds the series or ends with `nanos`
-//   - each partition's first mutation carries its tags, so they outlive its rows under TTLs, retention and deletions
+//   - each partition's first write carries its tags, so they outlive its rows under TTLs, retention and deletions
 //   - a point is accepted only for a table that the writer may modify
 #pragma once
 
@@ -17,13 +17,14 @@
 #include <map>
 #include <vector>
 
-#include "core/data/mutation.h"
+#include "core/data/reading_block.h"
 #include "core/features/ingest/arrival_times.h"
 #include "core/features/ingest/history.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/overwrites.h"
 #include "core/features/ingest/schema/layout.h"
 #include "core/features/ingest/schema/schema_needs.h"
+#include "core/features/ingest/series_cache.h"
 #include "core/features/ingest/shared_time.h"
 #include "core/replication/fragment_page.h"
 #include "core/replication/rules/guardrails.h"
@@ -34,6 +35,11 @@ enum class UnknownNames : uint8_t { reject = 0, ignore = 1, add = 2 };  // froze
 
 // Where a point goes. Except for `tags`, the views outlive the batch.
 struct Destination {
+  // A broker may restrict each device to its own topics, so a payload must not override them.
+  bool sets_by_topic(std::string_view name) const {
+    return !table.empty() && std::ranges::find(tags, name, &Tag::name) != tags.end();
+  }
+
   std::string_view keyspace;
   std::string_view table = {};     // empty: the measurement names it, and it is created if it is missing
   std::string_view topic = {};     // points with the same topic have the same destination
@@ -52,6 +58,14 @@ struct Rejection {
 };
 
 class Batch {
+  static constexpr uint32_t kNone = HashIndex::kNone;
+  struct BlockPlan {  // for one table
+    bool is_wanted = false;
+    std::vector<ColumnId> columns;  // ascending
+    size_t rows = 0, cells = 0;
+    uint32_t open = kNone;  // the block that is being filled
+  };
+
  public:
   // What the pointers refer to outlives the batch's use.
   struct Context {
@@ -59,10 +73,11 @@ class Batch {
     const Identity* who = nullptr;
     const Guardrails* guardrails = nullptr;  // null: none apply
     const SchemaRefusals* refusals = nullptr;
-    ArrivalTimes* arrivals = nullptr;
+    ArrivalTimes* arrivals = nullptr;  // null: see lacks_arrivals()
     size_t bytes_max = 0;
     bool reads_all_partitions = false;      // the caller will, before it writes them
     size_t read_partitions_max = SIZE_MAX;  // of a batch that needs reads
+    SeriesCache* series = nullptr;          // null: each series is parsed again
   };
   // The stored rows that one partition's contested points must be compared with. A point is contested if another series could have its key.
   struct Lookup {
@@ -92,7 +107,9 @@ class Batch {
       const Column* column = nullptr;
       const Column* sibling = nullptr;
     };
+    uint32_t index = 0;
     Status usable;
+    BlockPlan blocks;
     TableNeeds needs;
     std::vector<Name> tag_names,
         field_names;  // by their place in the last point, because the next one is usually alike
@@ -103,8 +120,10 @@ class Batch {
   bool add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
   void reject(uint32_t source, Error error, const Table* table = nullptr);
   void skip_member(uint32_t source, Error error);  // of the point that was just added
-  // Including what its mutations will take while they are written.
+  // Including what its blocks and mutations will take while they are written.
   bool is_full() const;
+  // A point needed Context::arrivals, so the batch must be filled again with them.
+  bool lacks_arrivals() const { return lacks_arrivals_; }
   bool needs_reads() const {
     return !contested_.empty() || !possible_repeats_.empty() || !fractions_.empty() || context_.reads_all_partitions;
   }
@@ -131,7 +150,11 @@ class Batch {
   void separate(const Lookup& lookup, const FragmentPage& stored, RecentOrigins& origins);
   void reject_lookup(const Lookup& lookup, const Error& error);
 
-  // Overwrites `mutation`, reusing its buffers. `now` is when TTLs start.
+  // Takes the partitions that blocks can hold, except in the `excluded` tables. The blocks are valid until the batch begins again.
+  // `now` is when TTLs start.
+  std::span<ReadingBlock> take_blocks(Timestamp at, Seconds now, const std::optional<History>& history = {},
+                                      std::span<const TableId> excluded = {});
+  // The other partitions. Overwrites `mutation`, reusing its buffers.
   bool next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history = {});
   // Of the last mutation, in the order of rows and columns.
   std::span<const ReplacedCell> replaced_integers() const { return replaced_integers_; }
@@ -141,7 +164,6 @@ class Batch {
   const Table& table_of_last_mutation() const { return *partitions_[next_partition_ - 1].table->layout.table; }
 
  private:
-  static constexpr uint32_t kNone = UINT32_MAX;
   struct Slice {  // of bytes_
     uint32_t at = kNone, size = 0;
   };
@@ -165,9 +187,10 @@ class Batch {
     uint64_t hash;  // its token
     TableUse* table;
     Slice key;
+    Slice tags = {};  // of a plain series, as a block has them. The head of its positions comes just before
     RowList rows = {}, statics = {};
     uint32_t tagged_by = kNone;  // the series whose tags it got last
-    bool is_sorted = true;
+    bool is_sorted = true, fits_block = true;
   };
   struct Series {
     uint64_t hash = 0;
@@ -202,33 +225,33 @@ class Batch {
     Likeness found = Likeness::unrelated;
     bool is_decided() const { return may_be_outdated ? found == Likeness::same : found != Likeness::unrelated; }
   };
-  // An open-addressing table of indexes into a vector whose elements have a `hash`.
-  class Index {
-   public:
-    // Keeps its size for a batch like the last one, which had `elements`.
-    void clear(size_t elements) { slots_.assign(16 * elements < slots_.size() ? 0 : slots_.size(), kNone); }
-    // The slot of the matching element, or an empty one for the element that the caller appends next.
-    template <class Elements, class Matches>
-    uint32_t& slot(const Elements& elements, uint64_t hash, Matches matches);
-
-   private:
-    std::vector<uint32_t> slots_;
-  };
   struct RowTime;
 
   size_t bytes() const;
   BytesView view(Slice slice) const { return {bytes_.data() + slice.at, slice.size}; }
+  Slice make_room(size_t bytes);
   Slice keep(BytesView bytes);
+  Slice keep_unconverted(const Value& value, TypeKind type, bool is_tag);  // nothing if it needs a conversion
   Cells keep(std::vector<Cell>& cells);
+  bool add_plain(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
+  bool take_plain_fields(TableUse& use, const Destination& to, const Point& point);
+  SeriesCache::Entry* learn_series(const Destination& to, const Point& point, uint64_t hash, BytesView text);
+  bool make_plain_key(const Series& series);
+  void begin_point();
   Status try_add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
   Result<uint32_t> series_of(const Destination& to, const Point& point);
-  Status fill_series(const Destination& to, Series& series);
+  Status take_tags(const Destination& to, Series& series);
   TableUse& table_of(const Destination& to, std::string_view measurement);
   TableUse& open_table(std::string_view keyspace, std::string_view name, bool is_measured);
+  static bool is_at(const std::vector<TableUse::Name>& names, size_t place, std::string_view name) {
+    return place < names.size() && names[place].name == name && !name.empty();
+  }
+  Status place_name(TableUse& use, std::string_view name, size_t place, bool is_tag);
   Status take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag);
   Status take_with_sibling(const Value& value, const Column& column, const Column& sibling);
   Status need_sibling(const Layout& layout, const Column& column, Error conflict);
   Status take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag);
+  int64_t in_free_millisecond(const Table& table, int64_t arrival_ns);
   Status take_fields(TableUse& use, const Destination& to, const Point& point);
   void note_unstored(const Field& field);
   Status check_planned(const TableUse& use, const NeededColumn& needed, const Value& value) const;
@@ -238,6 +261,7 @@ class Batch {
   Status add_row(uint32_t series_index, int64_t time_ns, uint32_t source);
   Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);
   Result<uint32_t> partition_of(TableUse& use, const RowTime& time);
+  uint32_t find_partition(TableUse& use, Token token, Slice key);  // or adds it
   bool may_share_key(const Series& series) const;
   Cells keep_static_tags(const Point& point, const Series& series);
   void note_contested(const Destination& to, const Point& point, const Series& series);
@@ -247,23 +271,36 @@ class Batch {
   Likeness likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const;
   void remove_row(Partition& partition, uint32_t row);
   void reject_row(Partition& partition, uint32_t row, Error error);
-  void link(RowList& list, Row row);
-  void list_rows(RowList list);
-  void write_row(std::span<const uint32_t> rows, const Liveness& liveness, std::optional<size_t> index, Bytes& out);
+  void link(RowList& list, const Row& row);
+  void link_point(TableUse& use, Partition& partition, const Row& row);
+  void list_rows(const Partition& partition);  // in order_, by position and then by arrival
+  std::span<const uint32_t> take_same_position(const Partition& partition);
+  void append_statics(Bytes& out);
+  BytesView statics_of(const Partition& partition);
+  static Liveness liveness_in(const Table& table, Timestamp at, Seconds now);
+  Timestamp timestamp_of(std::span<const uint32_t> rows, const Table& table, const History& history,
+                         Timestamp now) const;
+  void write_row(std::span<const uint32_t> rows, const Liveness& liveness, size_t index, Bytes& out);
+  bool plan_blocks(const Partition& partition);
+  ReadingBlock& block_with_room(TableUse& use, Timestamp at, Seconds now);
+  void add_series(const Partition& partition, BytesView statics, const std::optional<History>& history,
+                  ReadingBlock& block);
 
   Context context_;
   std::deque<TableUse> tables_;
   TableUse* last_table_ = nullptr;
   std::vector<Series> series_;
   std::vector<Partition> partitions_;
-  Index series_index_, partition_index_;
+  HashIndex series_index_, partition_index_;
   std::vector<Row> rows_;
   std::vector<Contested> contested_;
   std::vector<Cell> cells_;
   std::vector<Slice> keys_;
   Bytes bytes_;
+  uint32_t kept_bytes_ = 0;  // the rest of bytes_ is free
   size_t other_bytes_ = 0;
   uint32_t points_ = 0, deleted_ = 0;
+  bool lacks_arrivals_ = false;
   std::vector<Cell>
       fractions_;  // values that only a sibling holds, each with its integer column, in the order of bytes_
   std::vector<Rejection> rejections_, skipped_members_;
@@ -282,14 +319,61 @@ class Batch {
   Cells static_fields_;          // likewise
   std::vector<NeededColumn> missing_;
   std::vector<BytesView> components_;
-  Bytes scratch_;
+  Bytes scratch_, series_text_;
 
-  // Of the mutations that are being made.
+  // Of the blocks and mutations that are being made.
+  std::vector<ReadingBlock> blocks_;
+  uint32_t used_blocks_ = 0;
   size_t next_partition_ = 0, next_row_ = 0, last_first_row_ = 0;
   int64_t part_ = 0;  // of the partition
   std::vector<uint32_t> order_;
   std::vector<std::pair<uint64_t, Slice>> sorted_cells_;
   std::vector<ReplacedCell> replaced_integers_;
 };
+
+// The steps that every point takes.
+
+[[gnu::always_inline]] inline Batch::Slice Batch::make_room(size_t bytes) {
+  const Slice slice{kept_bytes_, static_cast<uint32_t>(bytes)};
+  kept_bytes_ += slice.size;
+  if (kept_bytes_ > bytes_.size()) [[unlikely]]
+    resize_for_overwrite(bytes_, size_t{2} * kept_bytes_);
+  return slice;
+}
+
+[[gnu::always_inline]] inline Batch::Slice Batch::keep_unconverted(const Value& value, TypeKind type, bool is_tag) {
+  if ((value.kind == Value::Kind::real && type == TypeKind::double_) ||
+      (value.kind == Value::Kind::integer && type == TypeKind::bigint)) {
+    const Slice kept = make_room(sizeof value.bits);
+    store_big(bytes_.data() + kept.at, value.bits);
+    return kept;
+  }
+  return type == TypeKind::text && (is_tag || value.kind == Value::Kind::string) ? keep(value.text) : Slice{};
+}
+
+[[gnu::always_inline]] inline void Batch::link(RowList& list, const Row& row) {
+  const auto index = static_cast<uint32_t>(rows_.size());
+  rows_.push_back(row);
+  (list.last == kNone ? list.first : rows_[list.last].next) = index;
+  list.last = index;
+}
+
+[[gnu::always_inline]] inline void Batch::link_point(TableUse& use, Partition& partition, const Row& row) {
+  if (partition.rows.last != kNone && view(rows_[partition.rows.last].position) >= view(row.position))
+    partition.is_sorted = false;
+  link(partition.rows, row);
+  if (use.layout.table->options.cdc) other_bytes_ += partition.key.size;  // each row of a change log repeats the key
+  ++use.points;
+  ++points_;
+}
+
+// The points from next_row_ on that make one row.
+[[gnu::always_inline]] inline std::span<const uint32_t> Batch::take_same_position(const Partition& partition) {
+  const size_t first = next_row_++;
+  while (!partition.is_sorted && next_row_ < order_.size() &&
+         view(rows_[order_[next_row_]].position) == view(rows_[order_[first]].position))
+    ++next_row_;
+  return std::span(order_).subspan(first, next_row_ - first);
+}
 
 }  // namespace ringlet::ingest

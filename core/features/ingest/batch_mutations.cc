@@ -1,4 +1,4 @@
-// The part of Batch that encodes its rows as mutations.
+// The part of Batch that puts a partition's rows and static cells in order, and encodes them as mutations where no block holds them.
 #include <algorithm>
 
 #include "core/base/must.h"
@@ -6,15 +6,78 @@
 #include "core/features/ingest/limits.h"
 
 namespace ringlet::ingest {
+namespace {
 
-void Batch::list_rows(RowList list) {
-  order_.clear();
-  for (uint32_t row = list.first; row != kNone; row = rows_[row].next) order_.push_back(row);
+CellView cell_of_point(const Liveness& liveness) {
+  return {.kind = liveness.expiring() ? CellKind::expiring : CellKind::live,
+          .at = liveness.at,
+          .ttl = liveness.ttl,
+          .local = liveness.expires};
 }
 
-// `rows` have one position, and are in the order of their arrival. A static row has no `index` in its mutation, and no liveness of its own.
-void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, std::optional<size_t> index,
-                      Bytes& out) {
+void write_static_row(BytesView statics, const Liveness& liveness, Bytes& out) {
+  if (statics.empty()) return;
+  RowBuilder builder(out);
+  CellView cell = cell_of_point(liveness);
+  for (ByteReader in(statics); !in.done(); builder.cell(cell)) {
+    cell.column = ColumnId{static_cast<uint32_t>(in.unsigned_vint())};
+    cell.value = in.sized_bytes();
+  }
+  builder.finish();
+}
+
+}  // namespace
+
+void Batch::list_rows(const Partition& partition) {
+  order_.clear();
+  for (uint32_t row = partition.rows.first; row != kNone; row = rows_[row].next) order_.push_back(row);
+  if (partition.is_sorted) return;
+  std::ranges::sort(order_, [this](uint32_t a, uint32_t b) {
+    const int order = view(rows_[a].position).compare(view(rows_[b].position));
+    return order != 0 ? order < 0 : a < b;
+  });
+}
+
+// Encodes statics_ for a block, with the last value of each column.
+void Batch::append_statics(Bytes& out) {
+  sorted_cells_.clear();
+  for (const Cell& cell : statics_)
+    sorted_cells_.emplace_back(uint64_t{cell.column.raw} << 32 | sorted_cells_.size(), cell.value);
+  std::ranges::sort(sorted_cells_, {}, &std::pair<uint64_t, Slice>::first);
+  for (size_t i = 0; i < sorted_cells_.size(); ++i) {
+    const auto column = static_cast<uint32_t>(sorted_cells_[i].first >> 32);
+    if (i + 1 == sorted_cells_.size() || sorted_cells_[i + 1].first >> 32 != column)
+      append_static_cell(ColumnId{column}, view(sorted_cells_[i].second), out);
+  }
+}
+
+// A partition that has both plain and other points has the tags in its list too. The result may be in scratch_.
+BytesView Batch::statics_of(const Partition& partition) {
+  if (partition.statics.first == kNone) return partition.tags.at == kNone ? BytesView() : view(partition.tags);
+  statics_.clear();
+  for (uint32_t row = partition.statics.first; row != kNone; row = rows_[row].next)
+    for (const Cell& cell : std::span(cells_).subspan(rows_[row].cells.first, rows_[row].cells.count))
+      statics_.push_back(cell);
+  scratch_.clear();
+  append_statics(scratch_);
+  return scratch_;
+}
+
+Liveness Batch::liveness_in(const Table& table, Timestamp at, Seconds now) {
+  const auto ttl = static_cast<uint32_t>(table.options.default_time_to_live);
+  return {at, ttl, ttl == 0 ? kNoExpiry : Seconds{now.raw + ttl}};
+}
+
+Timestamp Batch::timestamp_of(std::span<const uint32_t> rows, const Table& table, const History& history,
+                              Timestamp now) const {
+  Timestamp newest = kNoTimestamp;
+  for (const uint32_t row : rows)
+    newest = std::max(newest, history.timestamp_of(table, rows_[row].time_ns, rows_[row].source, now));
+  return newest;
+}
+
+// `rows` have one position, and are in the order of their arrival. `index` is that of the row in its mutation.
+void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, size_t index, Bytes& out) {
   sorted_cells_.clear();
   bool is_sorted = true;
   for (const uint32_t row : rows)
@@ -32,19 +95,16 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
   if (!is_sorted) std::ranges::sort(sorted_cells_, {}, &std::pair<uint64_t, Slice>::first);
   out.clear();
   RowBuilder builder(out);
-  if (index) builder.liveness(liveness);
+  builder.liveness(liveness);
   if (const Slice as_written = rows_[rows.back()].as_written; as_written.size > 0)
     builder.clustering_as_written(view(as_written));
-  CellView cell{.kind = liveness.expiring() ? CellKind::expiring : CellKind::live,
-                .at = liveness.at,
-                .ttl = liveness.ttl,
-                .local = liveness.expires};
+  CellView cell = cell_of_point(liveness);
   for (size_t i = 0; i < sorted_cells_.size(); ++i) {
     const uint64_t column = sorted_cells_[i].first >> 32;
     if (i + 1 < sorted_cells_.size() && sorted_cells_[i + 1].first >> 32 == column) continue;
     cell.column = ColumnId{static_cast<uint32_t>(column)};
-    if (index && sorted_cells_[i].second.at == kNone) [[unlikely]] {
-      replaced_integers_.push_back({*index, cell.column});
+    if (sorted_cells_[i].second.at == kNone) [[unlikely]] {
+      replaced_integers_.push_back({index, cell.column});
       continue;
     }
     cell.value = view(sorted_cells_[i].second);
@@ -56,55 +116,39 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
 bool Batch::next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history) {
   const bool begins_partition = next_row_ == order_.size();
   while (begins_partition && next_partition_ < partitions_.size() && partitions_[next_partition_].rows.first == kNone)
-    ++next_partition_;  // all its points were rejected
+    ++next_partition_;  // it is in a block, or all its points were rejected
   if (begins_partition && next_partition_ == partitions_.size()) return false;
   part_ = begins_partition ? 0 : part_ + 1;
   const Partition& partition = partitions_[begins_partition ? next_partition_++ : next_partition_ - 1];
   const Table& table = *partition.table->layout.table;
   // A partition's next write must be newer than its last. Proposing that here saves the shard from rewriting the rows.
-  const auto ttl = static_cast<uint32_t>(table.options.default_time_to_live);
-  const Liveness liveness{Timestamp{at.raw + part_}, ttl, ttl == 0 ? kNoExpiry : Seconds{now.raw + ttl}};
+  const Liveness liveness = liveness_in(table, Timestamp{at.raw + part_}, now);
   mutation.table = table.id;
   mutation.schema = table.version;
   mutation.token = Token{static_cast<int64_t>(partition.hash)};
   mutation.partition_key = view(partition.key);
   mutation.stamp = {.at = liveness.at, .by = history ? StampedBy::statement : StampedBy::node};
   const auto liveness_of = [&](std::span<const uint32_t> rows) {
-    if (!history) return liveness;
-    Liveness own{kNoTimestamp, liveness.ttl, liveness.expires};
-    for (const uint32_t row : rows)
-      own.at = std::max(own.at, history->timestamp_of(table, rows_[row].time_ns, rows_[row].source, liveness.at));
-    return own;
+    return history ? liveness_in(table, timestamp_of(rows, table, *history, liveness.at), now) : liveness;
   };
   mutation.marks = {};
   replaced_integers_.clear();
   mutation.static_row.clear();
   if (begins_partition) {
-    if (history) list_rows(partition.rows);
-    const Liveness of_statics = liveness_of(order_);  // that of the newest row
-    list_rows(partition.statics);
-    if (!order_.empty()) write_row(order_, of_statics, std::nullopt, mutation.static_row);
-    list_rows(partition.rows);
+    list_rows(partition);
     next_row_ = 0;
-    if (!partition.is_sorted)
-      std::ranges::sort(order_, [this](uint32_t a, uint32_t b) {
-        const int order = view(rows_[a].position).compare(view(rows_[b].position));
-        return order != 0 ? order < 0 : a < b;
-      });
+    write_static_row(statics_of(partition), liveness_of(order_), mutation.static_row);  // that of the newest row
   }
   last_first_row_ = next_row_;
   size_t count = 0;
   for (size_t bytes = 0; next_row_ < order_.size() && bytes < kMutationBytesGoal; ++count) {
     const BytesView position = view(rows_[order_[next_row_]].position);
-    size_t end = next_row_ + 1;
-    while (!partition.is_sorted && end < order_.size() && view(rows_[order_[end]].position) == position) ++end;
     if (count == mutation.rows.size()) mutation.rows.emplace_back();
     RowWrite& row = mutation.rows[count];
     row.position = position;
-    const auto merged = std::span(order_).subspan(next_row_, end - next_row_);
+    const auto merged = take_same_position(partition);
     write_row(merged, liveness_of(merged), count, row.row);
     bytes += position.size() + row.row.size() + (table.options.cdc ? partition.key.size : 0);
-    next_row_ = end;
   }
   MUST(count > 0);
   mutation.rows.resize(count);

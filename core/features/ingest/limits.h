@@ -24,9 +24,12 @@ inline constexpr size_t kMemoryBytesPerColumn = 2048;  // all tables together ha
 
 // --- memory and time -----------------------------------------------------------------------------------------------------
 inline constexpr size_t kBatchBytesMin = 16u << 10,
-                        kBatchBytesMax = 2u << 20;       // a longer input becomes several batches
-inline constexpr size_t kMutationBytesGoal = 32u << 10;  // more rows of one series become several mutations
-inline constexpr int64_t kWriteSecondsMax = 10;          // for one batch, including the wait for memory
+                        kBatchBytesMax = 2u << 20;             // a longer input becomes several batches
+inline constexpr size_t kMutationBytesGoal = 32u << 10;        // more rows of one series become several mutations
+inline constexpr size_t kMutationsInFlightMax = 2048;          // of one batch
+inline constexpr size_t kParsingShardsMax = 4;                 // shard 0 cannot feed more
+inline constexpr size_t kParsedElsewhereBytesMin = 32u << 10;  // less is parsed sooner than another core wakes
+inline constexpr int64_t kWriteSecondsMax = 10;                // for one batch, including the wait for memory
 // A batch that reads before it writes is kept small enough for that time.
 inline constexpr size_t kReadPartitionsMin = 16, kReadPartitionsMax = 2048, kContestedPointsMax = 1024;
 inline constexpr size_t kReadBytesMax = 2u << 20;  // of one partition: beyond it, its points are rejected

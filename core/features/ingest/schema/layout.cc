@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/data/keys.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -44,6 +45,14 @@ Layout::Layout(TableRef its_table) : table(std::move(its_table)), time(time_colu
   merges_milliseconds =
       time != nullptr && time->kind == ColumnKind::clustering && time->type->kind == TypeKind::timestamp && !has_nanos;
   ends_with_nanos = keys.back().source == KeySource::nanos && time->kind == ColumnKind::clustering;
+  const size_t time_keys = ends_with_nanos ? 2 : 1;
+  ends_with_time = keys[keys.size() - time_keys].column == time && time->type->kind == TypeKind::timestamp;
+  if (ends_with_time && table->clustering.size() == time_keys) {
+    constexpr char kZero[sizeof(int64_t)] = {};
+    std::vector<BytesView> epoch{{kZero, sizeof(int64_t)}, {kZero, sizeof(int32_t)}};
+    epoch.resize(time_keys);
+    append_position(*table, epoch, epoch_position);
+  }
   is_standard = keys.size() == 3 && table->partition_key.size() == 1 && keys[0].source == KeySource::series &&
                 keys[1].source == KeySource::time && keys[2].source == KeySource::nanos;
   for (const auto* columns : {&table->statics, &table->regulars})

@@ -38,6 +38,23 @@ struct Layout {
   const Column* sibling_of(const Column& column) const;  // null: it has none
   size_t key_index(const Column& column) const;          // REQUIRES: it is a key column
 
+  // REQUIRES: ends_with_time. The parts of a position, as in reading_block.h.
+  uint8_t tail_bytes() const { return ends_with_nanos ? 1 + sizeof(int32_t) : 0; }
+  BytesView head_of(BytesView position) const {
+    return {position.data(), position.size() - sizeof(int64_t) - tail_bytes()};
+  }
+  // REQUIRES: epoch_position, and as much room at `out`. The ordered form of an integer only inverts some of its bits.
+  void store_time_position(int64_t ns, char* out) const {
+    constexpr int64_t kPerMilli = 1'000'000;
+    const char* const epoch = epoch_position.data();
+    const int64_t rest = ns % kPerMilli;
+    out[0] = epoch[0];
+    store_big(out + 1, load_big<uint64_t>(epoch + 1) ^ static_cast<uint64_t>(ns / kPerMilli - (rest < 0 ? 1 : 0)));
+    if (!ends_with_nanos) return;
+    out[9] = epoch[9];
+    store_big(out + 10, load_big<uint32_t>(epoch + 10) ^ static_cast<uint32_t>(rest < 0 ? rest + kPerMilli : rest));
+  }
+
   TableRef table;
   std::vector<Key> keys;         // the partition key, then the clustering columns
   std::vector<ColumnId> texts;   // the text columns outside the key, any of which may hold a tag
@@ -47,6 +64,8 @@ struct Layout {
   bool merges_milliseconds = false;  // two points within one millisecond are one row
   bool has_named_clustering = false;
   bool ends_with_nanos = false;  // so series that share a key and a time can still get a row each
+  bool ends_with_time = false;   // the key ends with a timestamp `time`, or with that and `nanos`
+  Bytes epoch_position;          // of the time 0, if those are the only clustering columns; otherwise empty
 };
 
 inline std::string sibling_name(const Column& column) { return column.name + "::float"; }  // frozen

@@ -1,5 +1,5 @@
-// A batch is many single writes that share the commit log's syncs. The schema is changed by ordinary statements of the writer's role, so
-// that permissions, guardrails, the audit log and drivers' schema events apply.
+// A batch is written as a reading block for each table, and as mutations where stored rows may change what is written. The schema is changed
+// by ordinary statements of the writer's role, so that permissions, guardrails, the audit log and drivers' schema events apply.
 #include "core/features/ingest/service/ingest.h"
 
 #include <algorithm>
@@ -22,6 +22,7 @@ namespace {
 
 constexpr ShardId kHome{0};
 constexpr size_t kBatchBytesPerInputByte = 16;    // enough for lines of one short field each
+constexpr size_t kSeriesCacheShare = 5;           // a fifth of the memory for batches
 constexpr int kSchemaRoundsMax = 16;              // of one batch. A name that is both a tag and a field takes two
 constexpr Duration kForAllReplicas = seconds(2);  // of one batch's time
 constexpr int64_t kBurstMicrosMax = kClockStepMicros / 2;  // by which a write timestamp follows a burst's times
@@ -43,12 +44,9 @@ class PendingWrites final : public WriteWaiter {
 };
 
 // Devices take no warnings, and the node has put the timestamp above the horizon.
-Status admit(WriteAdmission& admission, const WriteAdmission::Author& author, const Table& table,
-             const Mutation& mutation) {
-  TRY_STATUS(admission.admit(author, {.table = table,
-                                      .at = mutation.stamp.at,
-                                      .partitions = std::span(&mutation.token, 1),
-                                      .is_stamped_by_node = true}));
+Status admit(WriteAdmission& admission, const WriteAdmission::Author& author, const Table& table, Timestamp at,
+             std::span<const Token> partitions) {
+  TRY_STATUS(admission.admit(author, {.table = table, .at = at, .partitions = partitions, .is_stamped_by_node = true}));
   return {};
 }
 
@@ -60,6 +58,17 @@ ReadCommand rows_of(const Mutation& mutation) {
   command.range.slices.clear();
   for (const RowWrite& row : mutation.rows) command.range.slices.push_back({row.position, row.position + kPositionEnd});
   return command;
+}
+
+// New points usually lie beyond the stored ones, so one small slice around them all is read first.
+ReadCommand rows_around(const TableId& table, Token token, BytesView key, const Bytes& first, const Bytes& last) {
+  constexpr size_t kAroundBytesMax = 16u << 10;
+  ReadCommand around{.table = table, .token = token, .range = {}, .bytes_max = kAroundBytesMax};
+  append_partition_prefix(token, key, around.range.first_prefix);
+  around.range.one_partition = true;
+  around.range.static_row = false;
+  around.range.slices.front() = {first, last + kPositionEnd};
+  return around;
 }
 
 ArrivalLane arrival_lane(Node& node) {
@@ -90,7 +99,8 @@ bool is_permanent(const Error& error) {
 Ingest::Ingest(Node& node)
     : node_(node),
       buffers_(budget_bytes(node)),
-      batches_(node.shards()[kHome].executor, budget_bytes(node)),
+      batches_(node.shards()[kHome].executor, budget_bytes(node) - budget_bytes(node) / kSeriesCacheShare),
+      parsers_(node.shards(), budget_bytes(node) / kSeriesCacheShare),
       data_clock_(node.time(), node.shards()[kHome].stamps.newest(), node.env().clock.now()),
       future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
       newest_writes_(node.shards().count()),
@@ -172,8 +182,9 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
                      "this node takes no writes, because a ring expects another node at its address");
     const SchemaRef& schema = node_.shards()[kHome].schema;
     const Guardrails* const guardrails = node_.admission(kHome).author(*schema, writer.identity).guardrails;
-    batch->begin({schema, &writer.identity, guardrails, &refusals, &arrivals_, bytes, reads_all, read_partitions_max_});
-    source.fill(*batch);
+    Batch::Context filling{schema, &writer.identity, guardrails,          &refusals, &arrivals_,
+                           bytes,  reads_all,        read_partitions_max_};
+    co_await parsers_.fill(*batch, std::move(filling), source, storing_.running() == 1);
     const std::vector<TableNeeds> all_needs = batch->needs();
     if (all_needs.empty()) break;
     for (const TableNeeds& needs : all_needs) {
@@ -332,7 +343,11 @@ Task<bool> Ingest::may_hold_future_data() {
 Task<Result<std::vector<HeldWrites>>> Ingest::held_writes(const Batch& batch) {
   Shards& shards = node_.shards();
   std::map<ShardId, std::set<TableId>> tables;
-  batch.visit_partitions([&](const TableId& table, Token token) { tables[shards.owner_of(token)].insert(table); });
+  std::vector<const TableId*> last(shards.count());
+  batch.visit_partitions([&](const TableId& table, Token token) {
+    const ShardId owner = shards.owner_of(token);
+    if (std::exchange(last[owner.raw], &table) != &table) tables[owner].insert(table);
+  });
   std::vector<HeldWrites> all;
   auto ask = [&](Shard& shard) -> Task<Status> {
     for (const TableId& table : tables.at(shard.id)) {
@@ -374,15 +389,10 @@ Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& cont
   co_return fits;
 }
 
-// New points usually lie beyond the stored ones, so one slice around them all is read first.
 [[gnu::cold]] Task<Status> Ingest::meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
                                                     const RequestContext& context) {
-  constexpr size_t kAroundBytesMax = 16u << 10;
-  ReadCommand around{.table = mutation.table, .token = mutation.token, .range = {}, .bytes_max = kAroundBytesMax};
-  append_partition_prefix(mutation.token, mutation.partition_key, around.range.first_prefix);
-  around.range.one_partition = true;
-  around.range.static_row = false;
-  around.range.slices.front() = {mutation.rows.front().position, mutation.rows.back().position + kPositionEnd};
+  const ReadCommand around = rows_around(mutation.table, mutation.token, mutation.partition_key,
+                                         mutation.rows.front().position, mutation.rows.back().position);
   Result<FragmentPage> stored = co_await read(around, writer.level, context);
   if (!stored && stored.error().code == Errc::invalid) stored = co_await read(rows_of(mutation), writer.level, context);
   // Rows that are too large to compare are still written.
@@ -390,6 +400,41 @@ Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& cont
   if (writer.history) batch.count_deleted(count_deleted_rows(mutation, *stored));
   delete_replaced(mutation, batch.replaced_integers(), *stored, now);
   co_return Status{};
+}
+
+// Only a series that meets stored data as new as one of its rows is compared row by row.
+[[gnu::cold]] Task<Status> Ingest::count_deleted(Batch& batch, const ReadingBlock& block, const Writer& writer,
+                                                 const RequestContext& context) {
+  for (uint32_t index = 0; index < block.series.size(); ++index) {
+    const ReadingBlock::Series& series = block.series[index];
+    Bytes first, last;
+    block.append_position(series, series.first_row, first);
+    block.append_position(series, series.end_row() - 1, last);
+    const ReadCommand around = rows_around(block.table, series.token, block.key(series), first, last);
+    const Result<FragmentPage> stored = co_await read(around, writer.level, context);
+    if (!stored && stored.error().code != Errc::invalid) co_return fail(stored.error());
+    if (stored && newest_in(*stored) < std::ranges::min(std::span(block.row_at).subspan(series.first_row, series.rows)))
+      continue;
+    const ReadingBlock one = select_series(block, {&index, 1});
+    Mutation mutation;
+    for (BlockMutations parts(one); parts.next(mutation);)
+      CO_TRY_STATUS(co_await meet_stored_rows(batch, mutation, writer, Seconds{0}, context));
+  }
+  co_return Status{};
+}
+
+// `outcome` keeps the first error.
+Task<void> Ingest::write_block(const Batch& batch, ReadingBlock& block, const Writer& writer,
+                               const RequestContext& context, Status& outcome) {
+  WriteAdmission& admission = node_.admission(kHome);
+  const auto use = std::ranges::find_if(
+      batch.tables(), [&](const Batch::TableUse& one) { return one.layout.table->id == block.table; });
+  std::vector<Token> tokens(block.series.size());
+  std::ranges::transform(block.series, tokens.begin(), &ReadingBlock::Series::token);
+  Status written =
+      admit(admission, admission.author(batch.schema(), writer.identity), *use->layout.table, block.at, tokens);
+  if (written) written = co_await node_.coordinator(kHome).write_block(block, writer.level, context);
+  if (outcome) outcome = std::move(written);
 }
 
 Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestContext& context) {
@@ -421,20 +466,31 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   const Timestamp at = timestamp_for(batch);
   std::erase_if(rivals, [at](const HeldWrites& held) { return !held.may_hide(at); });
   const Seconds now = shard.timestamps.ttl_start(to_seconds(context.clock.wall()));
+  const auto reads_first = [&](const TableId& table) {
+    return !writer.history && (reads_all || std::ranges::find(rivals, table, &HeldWrites::table) != rivals.end());
+  };
+  std::vector<TableId> without_blocks;
+  for (const Batch::TableUse& use : batch.tables())
+    if (const TableId& table = use.layout.table->id; reads_first(table) || coordinator.may_outgrow(table))
+      without_blocks.push_back(table);
+  const std::span<ReadingBlock> blocks = batch.take_blocks(at, now, writer.history, without_blocks);
+  for (size_t i = 0; writer.history && i < blocks.size(); ++i)
+    CO_TRY_STATUS(co_await count_deleted(batch, blocks[i], writer, context));
   PendingWrites pending;
+  for (ReadingBlock& block : blocks) pending.running.spawn(write_block(batch, block, writer, context, pending.outcome));
   const auto start = [&](Mutation& mutation) {
     pending.running.enter();
     coordinator.start_write(mutation, writer.level, {.context = &context}, pending);
   };
   for (Mutation mutation; pending.outcome && batch.next(at, now, mutation, writer.history);) {
-    Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation);
+    if (pending.running.running() >= kMutationsInFlightMax) co_await pending.running.join();
+    Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation.stamp.at, {&mutation.token, 1});
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
     if (admitted && (writer.history || !batch.replaced_integers().empty())) [[unlikely]]
       admitted = co_await meet_stored_rows(batch, mutation, writer, now, context);
-    const bool reads_first = reads_all || std::ranges::find(rivals, mutation.table, &HeldWrites::table) != rivals.end();
-    if (admitted && reads_first && !writer.history) [[unlikely]] {
+    if (admitted && reads_first(mutation.table)) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
       if (!outranked)
         admitted = fail(std::move(outranked).error());

@@ -21,6 +21,7 @@
 #include "core/features/ingest/sender_pace.h"
 #include "core/features/ingest/service/kept_rejections.h"
 #include "core/features/ingest/service/name_learner.h"
+#include "core/features/ingest/service/parsers.h"
 #include "core/features/ingest/service/shared_syncs.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/newest_writes.h"
@@ -86,6 +87,10 @@ class Ingest final : public Service {
   Task<Status> separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
+  Task<void> write_block(const Batch& batch, ReadingBlock& block, const Writer& writer, const RequestContext& context,
+                         Status& outcome);
+  Task<Status> count_deleted(Batch& batch, const ReadingBlock& block, const Writer& writer,
+                             const RequestContext& context);
   Task<Status> check_growth(Mutation& mutation, const RequestContext& context);
   Task<Status> meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
                                 const RequestContext& context);
@@ -102,6 +107,7 @@ class Ingest final : public Service {
   Node& node_;
   MemoryBudget buffers_;
   ByteSemaphore batches_;
+  Parsers parsers_;
   std::unique_ptr<Batch> spare_batch_;  // keeps its buffers, so that a busy node does not map them for each request
   Bytes spare_text_;
   DataClock data_clock_;

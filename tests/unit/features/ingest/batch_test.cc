@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
+
 #include "core/data/keys.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/mqtt/message_source.h"
@@ -12,9 +14,12 @@ namespace {
 
 // Runs a source as Ingest does, and keeps the last value of each double cell by "series/time/column".
 struct BatchRun {
+  static constexpr Timestamp kNow{1'000'000};
+
   void store(PointSource& source, size_t batch_bytes) {
     while (source.bytes_left() > 0) {
-      batch.begin({schema, &anybody, nullptr, &refusals, &arrivals, batch_bytes});
+      batch.begin({schema, &anybody, nullptr, &refusals, &arrivals, batch_bytes, false, SIZE_MAX,
+                   uses_blocks ? &series : nullptr});
       source.fill(batch);
       const std::vector<TableNeeds> all_needs = batch.needs();
       for (const TableNeeds& needs : all_needs) {
@@ -22,16 +27,26 @@ struct BatchRun {
         schema = with_statement(*schema, statements.back());
       }
       if (!all_needs.empty()) continue;
-      for (Mutation mutation; batch.next(Timestamp{1}, Seconds{0}, mutation);) apply_mutation(mutation);
+      for (const Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, {}, origins);
+      if (uses_blocks)
+        for (const ReadingBlock& block : batch.take_blocks(kNow, Seconds{0}, history)) apply_block(block);
+      for (Mutation mutation; batch.next(kNow, Seconds{0}, mutation, history); ++mutations) apply_mutation(mutation);
+      for (const Rejection& one : batch.rejections()) written.insert(std::to_string(one.source) + one.error.detail);
       source.commit(batch);
       ++batches;
     }
   }
   void store(std::string_view lines, size_t batch_bytes = kBatchBytesMax) {
-    LineSource source("k", kNanosPerMilli, 0);
+    LineSource source(keyspace, unit_ns, 0);
     source.feed(lines, true);
     store(source, batch_bytes);
     rejected += source.rejected();
+  }
+  void apply_block(const ReadingBlock& block) {
+    REQUIRE(block.is_within_limits());
+    ++blocks;
+    Mutation mutation;
+    for (BlockMutations parts(block); parts.next(mutation);) apply_mutation(mutation);
   }
   void apply_mutation(const Mutation& mutation) {
     Bytes encoded;
@@ -40,8 +55,13 @@ struct BatchRun {
     REQUIRE(decode_mutation(encoded));  // checks the order of rows and cells
     sizes.push_back(mutation.bytes());
     const TableRef table = schema->table(mutation.table);
+    const std::string partition =
+        table->keyspace + table->name + std::to_string(mutation.token.raw) + mutation.partition_key;
+    written.insert(partition + mutation.static_row);
     for (const RowWrite& write : mutation.rows) {
-      const auto time = load_big<int64_t>(split_position(*table, write.position, {})->front().data());
+      written.insert(partition + write.position + write.row);
+      const auto time =
+          static_cast<int64_t>(ByteReader(split_position(*table, write.position, {})->front()).big<uint64_t>());
       RowReader row(write.row);
       for (CellView cell; row.next(cell);)
         cells[mutation.partition_key + "/" + std::to_string(time) + "/" + table->find(cell.column)->name] =
@@ -53,12 +73,35 @@ struct BatchRun {
   const Identity anybody;
   SchemaRefusals refusals;
   ArrivalTimes arrivals;
+  RecentOrigins origins;
+  SeriesCache series{2048};
+  std::string keyspace = "k";
+  int64_t unit_ns = kNanosPerMilli;
+  std::optional<History> history;
+  bool uses_blocks = true;  // and the series cache
   Batch batch;
+  std::multiset<std::string> written;  // the bytes of all rows, and the rejections
   std::map<std::string, double> cells;
   std::vector<std::string> statements;
   std::vector<size_t> sizes;
-  uint64_t batches = 0, rejected = 0;
+  uint64_t batches = 0, rejected = 0, blocks = 0, mutations = 0;
 };
+
+std::string random_line(SeededRng& rng) {
+  const auto any = [&rng](std::initializer_list<const char*> texts) {
+    return std::string(texts.begin()[rng.below(texts.size())]);
+  };
+  std::string line = any({"m", "m", "coarse", "down", "kinds", "tagged"});
+  line += ",d=" + std::to_string(rng.below(8));
+  line += any({"", "", "", ",e=x", ",e=y\\ z", ",e=x,e=y"});
+  for (uint64_t i = 0, fields = 1 + rng.below(3); i < fields; ++i) {
+    line += i == 0 ? " " : ",";
+    line += rng.below(30) == 0 ? any({"i=2.5", "v=true", "d=\"1\"", "e=\"x\"", "nanos=3i"})
+                               : any({"v=1.5", "v=-2i", "i=-7i", "i=8", "b=t", "s=\"\"", "s=\"text\""});
+  }
+  if (rng.below(60) == 0) line += ",s=\"" + std::string(kReadingValueBytesMax + 1, 'x') + '"';
+  return line + any({"", " -1000001", " -1", " 0", " 999999", " 1000000", " 5000000", " 9000000000000000000"}) + "\n";
+}
 
 TEST_SUITE("ingest batches") {
   TEST_CASE("random lines give the cells of a model in which the later value wins, however small the batches are") {
@@ -84,8 +127,68 @@ TEST_SUITE("ingest batches") {
       CHECK_EQ(run.batches == 1, batch_bytes == kBatchBytesMax);
     }
   }
+  TEST_CASE("the series cache and blocks change no row and no rejection, whatever the table's key") {
+    BatchRun fast, slow;
+    fast.schema = slow.schema = schema_of(
+        {"CREATE TABLE k.coarse (d int, ts timestamp, v float, i smallint, PRIMARY KEY (d, ts)) WITH "
+         "default_time_to_live = 9",
+         "CREATE TABLE k.down (series text, time timestamp, nanos int, i int, PRIMARY KEY (series, time, nanos)) "
+         "WITH CLUSTERING ORDER BY (time DESC, nanos DESC)",
+         "CREATE TABLE k.kinds (d text, day date, e text, time timestamp, v decimal, PRIMARY KEY ((d, day), e, time))",
+         "CREATE TABLE k.tagged (d text, time timestamp, nanos int, e text STATIC, PRIMARY KEY (d, time, nanos))"});
+    slow.uses_blocks = false;
+    fast.unit_ns = slow.unit_ns = 1;
+    SeededRng rng(1);
+    for (int round = 0; round < 30; ++round) {
+      std::string lines;
+      for (int number = 0; number < 100; ++number) lines += random_line(rng);
+      fast.history = slow.history = round % 3 == 0 ? std::optional(History{round}) : std::nullopt;
+      fast.store(lines);
+      slow.store(lines);
+      REQUIRE(std::exchange(fast.written, {}) == std::exchange(slow.written, {}));
+    }
+    CHECK_LT(fast.mutations, slow.mutations / 4);
+  }
+  TEST_CASE("a request is one block for each table, unless that would exceed a limit or be mostly empty") {
+    BatchRun run;
+    std::string many_series, many_rows, long_texts, sparse;
+    for (size_t i = 0; i <= kReadingRowsMax; ++i) {
+      const std::string number = std::to_string(i);
+      if (i < 1000) many_series += "m,s=" + number + " v=1 1\nn,s=" + number + " v=1 1\n";
+      if (i < 1500) long_texts += "m t=\"" + std::string(kReadingValueBytesMax, 'x') + "\" " + number + "\n";
+      if (i < 50) sparse += "wide,s=" + number + " f" + number + "=1 1\n";
+      many_rows += "m v=1 " + number + "\n";
+    }
+    for (const std::string& lines : {many_series, many_rows, long_texts}) {
+      run.store(lines);
+      CHECK_EQ(std::exchange(run.blocks, 0), 2);
+    }
+    CHECK_EQ(run.cells.size(), 1000 + 1500 + kReadingRowsMax + 1);
+    run.store(sparse);
+    CHECK_EQ(run.mutations, 50);
+  }
+  TEST_CASE("a series that was seen before follows a change of its table, its keyspace or its rule") {
+    BatchRun run;
+    run.store("m,s=a v=1 1");
+    run.schema = schema_of({"CREATE TABLE k.m (s text, time timestamp, v double, PRIMARY KEY (s, time))",
+                            "CREATE KEYSPACE o WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+                            "CREATE TABLE o.m (series text, time timestamp, nanos int, s text STATIC, v double, "
+                            "PRIMARY KEY (series, time, nanos))"});
+    run.store("m,s=a v=2 2");
+    run.keyspace = "o";
+    run.store("m,s=a v=3 3");
+    for (const char* filter : {"{s}/+", "+/{s}"}) {
+      Message message{"b/c", "m v=4 4"};
+      const MqttRule rule{.filter = filter, .keyspace = "k", .time_unit_ns = kNanosPerMilli};
+      MessageSource source({&message, 1}, {&rule, 1});
+      run.store(source, kBatchBytesMax);
+    }
+    CHECK(run.cells ==
+          std::map<std::string, double>{{"s=a/1/v", 1}, {"a/2/v", 2}, {"s=a/3/v", 3}, {"b/4/v", 4}, {"c/4/v", 4}});
+  }
   TEST_CASE("a series is one mutation, unless that would be large") {
     BatchRun run;
+    run.uses_blocks = false;
     run.store("m,s=a v=1 2\nm,s=b v=1 1\nm,s=a v=1 1");
     CHECK_EQ(run.sizes.size(), 2);
     std::string lines;
