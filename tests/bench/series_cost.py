@@ -1,7 +1,8 @@
 """The servers' CPU time for everyday queries of series, with nodes of 64 MiB and one shard.
 
 ring     three nodes at ONE and QUORUM beside one node: a million compacted readings of 100 series
-growth   5 beside 50 million readings of 1,000 series over a year, in the files that the writes leave; --millions scales the larger
+growth   --millions readings of 1,000 series over a year beside a hundredth and a tenth of them, in the files that the writes leave.
+         The costs of ingest include all flushes and compactions
 """
 
 import argparse
@@ -26,6 +27,7 @@ QUERIES = {
     "List of series": "SELECT DISTINCT series, sensor FROM plant.m",
     "Mean of each series": "SELECT series, avg(value) FROM plant.m GROUP BY series",
     "Daily means of one": "SELECT avg(value) FROM plant.m WHERE series = 'sensor=s7' GROUP BY floor(time, 1d)",
+    "Newest 100 of one": "SELECT time, value FROM plant.m WHERE series = 'sensor=s7' ORDER BY time DESC LIMIT 100",
 }
 Costs = dict[str, float]
 
@@ -76,15 +78,15 @@ def measure(ring: Ring, level: int = ConsistencyLevel.ONE) -> Costs:
             rows = list(session.execute(query, timeout=60))
             runs.append(cpu_seconds(ring) - before)
             assert len(rows) >= 100, query
-        costs[name] = 1000 * statistics.median(runs)
+        costs[f"{name}, CPU ms"] = 1000 * statistics.median(runs)
     return costs
 
 
 def show(columns: dict[str, Costs]) -> None:
     base = next(iter(columns.values()))
-    print(f"{'CPU ms':22}" + "".join(f"{title:>22}" for title in columns))
-    for name in QUERIES:
-        print(f"{name:22}" + "".join(f"{costs[name]:14.2f} ({costs[name] / base[name]:4.1f}x)" for costs in columns.values()))
+    print(" " * 30 + "".join(f"{title:>22}" for title in columns))
+    for name in base:
+        print(f"{name:30}" + "".join(f"{costs[name]:13.2f} ({costs[name] / base[name]:5.1f}x)" for costs in columns.values()))
 
 
 def ring_beside_one() -> None:
@@ -99,12 +101,31 @@ def ring_beside_one() -> None:
     show(columns)
 
 
+def process_figure(ring: Ring, file: str, key: str) -> int:
+    return int(pathlib.Path(f"/proc/{ring.members[0].process.pid}/{file}").read_text().partition(key)[2].split()[0])
+
+
+def measure_ingest(ring: Ring, readings: int) -> Costs:
+    cpu, written = cpu_seconds(ring), process_figure(ring, "io", "write_bytes:")
+    load(ring, 1000, readings)
+    until("compactions have ended", lambda: is_idle(ring), 600)
+    sizes = [file.stat().st_size for file in ring.path.rglob("*.sst")]
+    return {
+        "Ingest, CPU ns a reading": 1e9 * (cpu_seconds(ring) - cpu) / readings,
+        "Bytes written a reading": (process_figure(ring, "io", "write_bytes:") - written) / readings,
+        "Bytes kept a reading": sum(sizes) / readings,
+        "Sstables": len(sizes),
+    }
+
+
 def growth(millions: int) -> None:
     columns = {}
-    for readings in (millions * 100_000, millions * 1_000_000):
+    for readings in (millions * 10_000, millions * 100_000, millions * 1_000_000):
         with Ring(1) as ring:
-            load(ring, 1000, readings)
-            columns[f"{readings:,}"] = measure(ring)
+            costs = measure_ingest(ring, readings) | measure(ring)
+            stored = sum(row[0] for row in ring.connect().execute("SELECT count(value) FROM plant.m GROUP BY series", timeout=60))
+            assert stored == readings, f"{stored:,} of {readings:,} readings are stored"
+            columns[f"{readings:,}"] = costs | {"Peak memory, MiB": process_figure(ring, "status", "VmHWM:") / 1024}
     show(columns)
 
 
@@ -113,6 +134,8 @@ if __name__ == "__main__":
     parser.add_argument("part", choices=["ring", "growth"])
     parser.add_argument("--millions", type=int, default=50)
     arguments = parser.parse_args()
+    if not 10 <= arguments.millions <= 10_000:
+        parser.error("--millions must be from 10 to 10000")
     if arguments.part == "ring":
         ring_beside_one()
     else:

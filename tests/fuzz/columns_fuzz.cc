@@ -1,11 +1,13 @@
 // Any bytes as a column block: it is rejected, or it is read and searched without leaving its memory. Rows that it yields are valid, and
-// survive being encoded again.
+// survive being encoded again. The same bytes are also unpacked as a series block, and must survive being packed as one.
 #include <cstdint>
 #include <memory>
 
 #include "core/base/must.h"
 #include "core/storage/columns/column_cursor.h"
+#include "core/storage/columns/column_decoder.h"
 #include "core/storage/columns/column_encoder.h"
+#include "core/storage/columns/series_block.h"
 #include "tests/unit/storage/columns/column_kit.h"
 
 using namespace ringlet;
@@ -57,9 +59,31 @@ void encode_again(const std::vector<Bytes>& rows) {
   for (uint32_t i = 0; i < count; ++i) MUST(cursor.row(i) == rows[i] && cursor.position(i) == tails[i]);
 }
 
+void compare_with_columns(BytesView prepared) {
+  ColumnCursor cursor;
+  cursor.open(prepared);
+  RowColumns decoded;
+  if (!decode_columns(prepared, 0, cursor.rows(), decoded)) return;
+  Bytes row;
+  for (uint32_t i = 0; i < std::min(cursor.rows(), kRowsRead); ++i) {
+    decoded.build_row(i, row);
+    MUST((cursor.row(i) == row && cursor.position(i) == decoded.position(i)) || cursor.bad());
+  }
+}
+
+// The first two bytes are the size of the unpacked block, minus one.
+void as_series_block(BytesView bytes) {
+  ByteReader in(bytes);
+  std::vector<char> block(1u + in.little<uint16_t>());
+  if (unpack_series_block(in.rest(), block)) bytes = {block.data(), block.size()};
+  Bytes packed, again(bytes.size(), '\0');
+  if (pack_series_block(bytes, packed)) MUST(unpack_series_block(packed, again) && again == bytes);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  as_series_block({reinterpret_cast<const char*>(data), size});
   const Prepared prepared({reinterpret_cast<const char*>(data), size});
   if (!is_column_block(prepared.view())) return 0;
   ColumnCursor cursor, alone;
@@ -76,6 +100,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(alone.find_key(key) <= alone.rows() && alone.find_position(key.substr(key.size() / 2)) <= alone.rows());
   }
   read_columns(cursor);
+  compare_with_columns(prepared.view());
   if (!rows.empty()) encode_again(rows);
   return 0;
 }

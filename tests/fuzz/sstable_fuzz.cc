@@ -2,8 +2,8 @@
 //
 // First byte 0: the rest is the file as it is, so checksums stop nearly everything. Else the rest is parts (u16 size, bytes):
 // one data block, one index block (none: the data block is the root), one filter block, properties; they are sealed with true
-// checksums and given a true footer, so that the decoders behind the checksums are reached. With a first byte of 0xC2 or 0xC3 the data
-// block is the payload of codec 2 or 3.
+// checksums and given a true footer, so that the decoders behind the checksums are reached. With a first byte of 0xC2 to 0xC4 the data
+// block is the payload of codec 2 to 4.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -110,8 +110,8 @@ Bytes file_of_parts(uint8_t mode, ByteReader in) {
     Bytes block(part);
     if (block.empty()) block.push_back('\0');
     const size_t start = file.size();
-    if (kind == BlockKind::data && (mode == 0xC2 || mode == 0xC3))
-      seal_payload(kind, static_cast<BlockCodec>(mode & 3), block, footer.seed, place.offset, file);
+    if (kind == BlockKind::data && mode >= 0xC2 && mode <= 0xC4)
+      seal_payload(kind, static_cast<BlockCodec>(mode & 7), block, footer.seed, place.offset, file);
     else
       seal_block(kind, block, false, footer.seed, place.offset, file);
     return BlockPlace{place.offset, static_cast<uint32_t>(file.size() - start)};

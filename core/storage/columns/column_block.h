@@ -89,9 +89,16 @@ inline std::span<const Slot> slots_of(BytesView prepared) {
 
 inline uint64_t load_field(const char* at, size_t width) {
   if (width == 8) return load_big<uint64_t>(at);
+  if (width == 4) return load_big<uint32_t>(at);
+  if (width == 1) return static_cast<uint8_t>(*at);
   uint64_t value = 0;
   for (size_t i = 0; i < width; ++i) value = value << 8 | static_cast<uint8_t>(at[i]);
   return value;
+}
+
+inline void store_field(char* at, size_t width, uint64_t value) {
+  if (width == 8) return store_big(at, value);
+  for (size_t byte = width; byte > 0; --byte, value >>= 8) at[byte - 1] = static_cast<char>(value);
 }
 
 }  // namespace ringlet::columns

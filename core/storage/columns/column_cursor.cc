@@ -85,12 +85,7 @@ BytesView ColumnCursor::key(uint32_t row) { return key(row, first_field(row)); }
 BytesView ColumnCursor::key(uint32_t row, uint64_t first_field) {
   for (SequenceId i = 0; i < head_->fields; ++i) {
     const KeyField field = head_->field[i];
-    uint64_t value = i == 0 ? first_field : at(kFirstField + i, row);
-    if (field.width == 8)
-      store_big(key_ + field.offset, value);
-    else
-      for (size_t byte = field.width; byte > 0; --byte, value >>= 8)
-        key_[field.offset + byte - 1] = static_cast<char>(value);
+    store_field(key_ + field.offset, field.width, i == 0 ? first_field : at(kFirstField + i, row));
   }
   return {key_, head_->key_bytes};
 }

@@ -1,25 +1,20 @@
-// Takes rows apart into slots, and writes each slot as sequences. Where a row does not use a sequence, the value of the row before is
+// Turns rows or columns into the sequences that a BlockWriter takes. Where a row does not use a sequence, the value of the row before is
 // repeated, which costs the fewest bits.
 #include "core/storage/columns/column_encoder.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <utility>
 
 #include "core/base/must.h"
 #include "core/data/keys.h"
 #include "core/data/row.h"
-#include "core/storage/columns/column_block.h"
+#include "core/storage/columns/block_writer.h"
 
 namespace ringlet::columns {
 namespace {
 
 constexpr size_t kRowBytesMax = 2u << 10;
-// A point read decodes every column of its row. Beyond this many, columns prefer codes that have random access.
-constexpr size_t kNarrowColumnsMax = 3;
-constexpr unsigned kWideSerialPenalty = 3;
-using Words = std::vector<uint64_t>;
 
 // The widths of a type's ordered form (core/data/value_ordered.cc), last first; empty if it has no fixed width.
 BytesView widths_of(TypeKind type) {
@@ -73,49 +68,9 @@ struct RowClock {
   uint32_t ttl = 0, boot = 0;
 };
 
-// Finds the distinct words of a column, unless more than half of them are.
-class Distinct {
- public:
-  explicit Distinct(const Words& words)
-      : shift_(63 - width_of(words.size())), table_(size_t{2} << width_of(words.size())) {
-    ids_.reserve(words.size());
-    for (const uint64_t word : words) {
-      ids_.push_back(id_of(word));
-      if (entries_.size() > words.size() / 2) return;
-    }
-  }
-  bool are_few() const { return entries_.size() <= ids_.size() / 2; }
-  size_t size() const { return entries_.size(); }
-
-  // Sorts the entries by rank(word), and gives each word's index among them.
-  template <class Rank>
-  void sort(Rank rank, Words& sorted, Words& indexes) {
-    std::vector<std::pair<uint64_t, uint64_t>> order;
-    for (size_t id = 0; id < entries_.size(); ++id) order.emplace_back(rank(entries_[id]), id);
-    std::ranges::sort(order);
-    Words index_of(order.size());
-    for (const auto& [ranked, id] : order) {
-      index_of[id] = sorted.size();
-      sorted.push_back(entries_[id]);
-    }
-    for (const uint16_t id : ids_) indexes.push_back(index_of[id]);
-  }
-
- private:
-  uint16_t id_of(uint64_t word) {
-    auto at = static_cast<size_t>((word ^ word >> 32) * 0x9E3779B97F4A7C15u >> shift_);
-    while (table_[at] != 0 && entries_[table_[at] - 1] != word) at = (at + 1) & (table_.size() - 1);
-    if (table_[at] == 0) {
-      entries_.push_back(word);
-      table_[at] = static_cast<uint16_t>(entries_.size());
-    }
-    return table_[at] - 1;
-  }
-
-  const unsigned shift_;
-  std::vector<uint16_t> table_, ids_;
-  Words entries_;
-};
+void write_zeros(int sequences, BlockWriter& block) {
+  for (int i = 0; i < sequences; ++i) block.constant(0);
+}
 
 class Encoder {
  public:
@@ -135,25 +90,23 @@ class Encoder {
   size_t rows() const { return rows_.size(); }
 
   void encode(const KeyTail& tail, BytesView key_head, Bytes& out) {
-    bits_.number(rows_.size());
-    bits_.signed_number(static_cast<uint64_t>(oldest_));
-    bits_.flag(live_until_ != INT64_MAX);
-    if (live_until_ != INT64_MAX) bits_.signed_number(static_cast<uint64_t>(live_until_));
-    const Words first_field = write_key(tail, key_head);
-    write_time(first_field);
-    write_optional(of_rows([this](size_t row) { return clocks_[row].ttl; }), bits_);
-    write_optional(of_rows([this](size_t row) { return clocks_[row].skew; }), bits_);
-    write_optional(of_rows([this](size_t row) { return clocks_[row].boot; }), bits_);
-    bits_.number(slots_.size() - 1);
-    if (slots_.size() - 1 > kNarrowColumnsMax) serial_penalty_ = kWideSerialPenalty;
-    write_states(slots_[0].cells);
-    for (size_t i = 1; i < slots_.size(); ++i) {
-      write_states(slots_[i].cells);
-      bits_.number(slots_[i].id.raw - (i == 1 ? 0 : slots_[i - 1].id.raw + 1));
-      write_values(slots_[i]);
+    Bytes tails;
+    resize_for_overwrite(tails, rows() * tail.bytes());
+    std::vector<int64_t> timestamps(rows());
+    for (size_t row = 0; row < rows(); ++row) {
+      rows_[row].tail.copy(&tails[row * tail.bytes()], tail.bytes());
+      timestamps[row] = static_cast<int64_t>(clocks_[row].timestamp);
     }
-    frame_block(Bytes(key_head).append(rows_[0].tail).append(1, '\x01'), strings_, out);
-    bits_.finish(out);
+    BlockWriter block(table_, {tail, key_head, tails.data(), tail.bytes()}, timestamps, oldest_, live_until_);
+    block.optional(of_rows([this](size_t row) { return clocks_[row].ttl; }));
+    block.optional(of_rows([this](size_t row) { return clocks_[row].skew; }));
+    block.optional(of_rows([this](size_t row) { return clocks_[row].boot; }));
+    block.begin_slots(slots_.size() - 1);
+    for (size_t i = 0; i < slots_.size(); ++i) {
+      write_states(slots_[i].cells, block);
+      if (i != 0) write_values(slots_[i], block);
+    }
+    block.finish(out);
   }
 
  private:
@@ -265,7 +218,7 @@ class Encoder {
       live_until_ = std::min(live_until_, cell.local.raw);
   }
 
-  // --- slots to bits ---
+  // --- slots to sequences ---
 
   template <class Value>
   const Words& of_rows(Value value) {
@@ -281,142 +234,33 @@ class Encoder {
     return of_rows([&](size_t row) { return last = (cells[row].*uses)() ? value(cells[row], clocks_[row]) : last; });
   }
 
-  // Spreads the words of the cells that have a value over all rows.
-  const Words& spread(const std::vector<Cell>& cells, const Words& words) {
-    size_t used = 0;
-    return of_rows([&](size_t row) { return words[std::max<size_t>(used += cells[row].has_value() ? 1 : 0, 1) - 1]; });
-  }
-
-  static bool are_zeros(const Words& words) {
-    return std::ranges::all_of(words, [](uint64_t word) { return word == 0; });
-  }
-
-  void write_optional(const Words& words, BitWriter& out) const {
-    const bool is_stored = !are_zeros(words);
-    out.flag(is_stored);
-    if (is_stored) encode_sequence(words, serial_penalty_, out);
-  }
-
-  // Returns the differences of the first field; empty if there is none.
-  Words write_key(const KeyTail& tail, BytesView key_head) {
-    BitWriter fields;
-    Words first_field;
-    size_t count = 0, at = 0, skipped = key_head.size() - partition_prefix_bytes(key_head) - 1;
-    for (const size_t width : tail.widths()) {
-      const uint64_t first = load_field(rows_[0].tail.data() + at, width);
-      const Words& differences =
-          of_rows([&](size_t row) { return load_field(rows_[row].tail.data() + at, width) - first; });
-      at += width;
-      if (are_zeros(differences)) {
-        skipped += width;
-        continue;
-      }
-      fields.number(std::exchange(skipped, 0));
-      fields.bits(width - 1, 3);
-      encode_sequence(differences, 0, fields);
-      if (count++ == 0) first_field = differences;
-    }
-    bits_.number(count);
-    bits_.append(fields);
-    return first_field;
-  }
-
-  // A live write's timestamp follows the row's own time, which may be in milliseconds or microseconds and may descend.
-  int64_t clock_factor(const Words& field) const {
-    int64_t best = 0;
-    size_t best_bits = SIZE_MAX;
-    for (const int64_t factor : {0, 1000, -1000, 1, -1}) {
-      const auto time = [&](size_t row) { return clocks_[row].timestamp - static_cast<uint64_t>(factor) * field[row]; };
-      size_t bits = 0;
-      for (size_t row = 2; row < field.size(); row += 1 + field.size() / 64)
-        bits += width_of(fold_sign(time(row) - 2 * time(row - 1) + time(row - 2)));
-      if (bits < best_bits) best = factor;
-      best_bits = std::min(best_bits, bits);
-    }
-    return best;
-  }
-
-  void write_time(const Words& field) {
-    const auto factor = static_cast<uint64_t>(clock_factor(field)), oldest = static_cast<uint64_t>(oldest_);
-    bits_.signed_number(factor);
-    write_optional(
-        of_rows([&](size_t row) { return clocks_[row].timestamp - oldest - (factor == 0 ? 0 : factor * field[row]); }),
-        bits_);
-  }
-
-  void write_states(const std::vector<Cell>& cells) {
+  void write_states(const std::vector<Cell>& cells, BlockWriter& block) {
     const auto is_plain = [](const Cell& cell, const RowClock& clock) {
       return cell.state == CellState::live && cell.timestamp == clock.timestamp;
     };
-    if (std::ranges::equal(cells, clocks_, is_plain)) return bits_.bits(0, 4);  // all four sequences are zeros
-    write_optional(of_rows([&](size_t row) { return static_cast<uint64_t>(cells[row].state); }), bits_);
+    if (std::ranges::equal(cells, clocks_, is_plain)) return write_zeros(4, block);
+    block.optional(of_rows([&](size_t row) { return static_cast<uint64_t>(cells[row].state); }));
     const auto timestamp = [](const Cell& cell, const RowClock& clock) { return cell.timestamp - clock.timestamp; };
     const auto ttl = [](const Cell& cell, const RowClock& clock) { return uint64_t{cell.ttl} - clock.ttl; };
     const auto local = [](const Cell& cell, const RowClock& clock) { return cell.skew(clock.timestamp) - clock.skew; };
-    write_optional(of_cells(cells, &Cell::is_present, timestamp), bits_);
-    write_optional(of_cells(cells, &Cell::expires, ttl), bits_);
-    write_optional(of_cells(cells, &Cell::has_local, local), bits_);
+    block.optional(of_cells(cells, &Cell::is_present, timestamp));
+    block.optional(of_cells(cells, &Cell::expires, ttl));
+    block.optional(of_cells(cells, &Cell::has_local, local));
   }
 
-  static void write_coding(const ValueCoding& coding, BitWriter& out) {
-    out.bits(static_cast<unsigned>(coding.kind) | unsigned{coding.width} << 2 | unsigned{coding.exponent} << 7, 12);
-  }
-
-  void write_words(const ValueCoding& coding, const Words& words, BitWriter& out) const {
-    Words digits(words.size()), corrections(words.size());
-    uint64_t last = 0;
-    for (size_t i = 0; i < words.size(); ++i) {
-      digits[i] = last = digits_of(coding, words[i], last);
-      corrections[i] = words[i] - coding.predict(last);
-    }
-    write_optional(digits, out);
-    write_optional(corrections, out);
-  }
-
-  void write_values(const ColumnCells& slot) {
+  static void write_values(const ColumnCells& slot, BlockWriter& block) {
     std::vector<BytesView> values;
-    values.reserve(rows_.size());
-    for (const Cell& cell : slot.cells)
-      if (cell.has_value()) values.emplace_back(cell.value, cell.value_bytes);
-    if (values.empty()) values.emplace_back();
-    const Column* const column = table_.find(slot.id);
-    Words words;
-    const ValueCoding coding = choose_coding(column == nullptr ? TypeKind::blob : column->type->kind, values, words);
-    write_coding(coding, bits_);
-    if (coding.kind == ValueKind::bytes) return write_strings(slot.cells, values);
-    BitWriter plain, indexed;
-    plain.number(0);
-    write_words(coding, spread(slot.cells, words), plain);
-    const bool has_dictionary = plain.size() > rows_.size() && write_dictionary(slot.cells, coding, words, indexed);
-    bits_.append(has_dictionary && indexed.size() < plain.size() ? indexed : plain);
-  }
-
-  bool write_dictionary(const std::vector<Cell>& cells, const ValueCoding& coding, const Words& words, BitWriter& out) {
-    Distinct distinct(words);
-    if (!distinct.are_few()) return false;
-    Words entries, indexes;
-    distinct.sort([&coding](uint64_t word) { return digits_of(coding, word, 0) ^ uint64_t { 1 } << 63; }, entries,
-                  indexes);
-    out.number(entries.size());
-    write_words(coding, entries, out);
-    write_optional(spread(cells, indexes), out);
-    return true;
-  }
-
-  // Entries are numbered in the order of their first use, so the indexes of distinct strings form a line.
-  void write_strings(const std::vector<Cell>& cells, const std::vector<BytesView>& values) {
-    std::map<BytesView, uint64_t> index_of;
-    Words lengths, indexes;
-    for (const BytesView value : values) {
-      const auto [entry, is_new] = index_of.try_emplace(value, lengths.size());
-      indexes.push_back(entry->second);
-      if (!is_new) continue;
-      lengths.push_back(value.size());
-      strings_ += value;
+    values.reserve(slot.cells.size());
+    std::vector<uint8_t> absent(slot.cells.size());
+    for (size_t row = 0; row < absent.size(); ++row) {
+      const Cell& cell = slot.cells[row];
+      if (cell.has_value())
+        values.emplace_back(cell.value, cell.value_bytes);
+      else
+        absent[row] = 1;
     }
-    bits_.number(lengths.size());
-    encode_sequence(lengths, 0, bits_);
-    write_optional(spread(cells, indexes), bits_);
+    if (values.empty()) values.emplace_back();
+    block.values(slot.id, absent, values);
   }
 
   const Table& table_;
@@ -425,11 +269,39 @@ class Encoder {
   std::vector<RowClock> clocks_;
   int64_t oldest_ = INT64_MAX, live_until_ = INT64_MAX;
   std::vector<CellView> parsed_;
-  Bytes rebuilt_, strings_;
+  Bytes rebuilt_;
   Words scratch_;
-  BitWriter bits_;
-  unsigned serial_penalty_ = 0;
 };
+
+// --- columns to sequences ---
+
+uint64_t state_of(const RowColumns& rows) {
+  return static_cast<uint64_t>(rows.ttl == 0 ? CellState::live : CellState::expiring);
+}
+
+void write_column(const RowColumns& rows, const RowColumns::Column& column, RowRange range, Words& words,
+                  BlockWriter& block) {
+  const auto all = range.of(column.words);
+  BlockWriter::Absent absent;
+  if (column.absent.empty()) {
+    block.constant(state_of(rows));
+    words.assign(all.begin(), all.end());
+  } else {
+    absent = range.of(column.absent);
+    words.clear();
+    for (const uint8_t is_absent : absent)
+      words.push_back(is_absent != 0 ? static_cast<uint64_t>(CellState::absent) : state_of(rows));
+    block.optional(words);
+    words.clear();
+    for (size_t row = 0; row < all.size(); ++row)
+      if (absent[row] == 0) words.push_back(all[row]);
+  }
+  write_zeros(3, block);
+  if (column.width != 0) return block.values(column.id, absent, column.width, words);
+  std::vector<BytesView> values(words.size());
+  std::ranges::transform(words, values.begin(), [&rows](uint64_t word) { return rows.string(word); });
+  block.values(column.id, absent, values);
+}
 
 }  // namespace
 
@@ -455,6 +327,33 @@ size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head,
   Encoder encoder(table, rows);
   if (encoder.rows() >= rows_min) encoder.encode(tail, key_head, out);
   return encoder.rows();
+}
+
+size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, const RowColumns& rows, RowRange range,
+                    Bytes& out) {
+  MUST(range.count > 0 && rows.columns.size() <= kBlockColumnsMax && rows.position_bytes >= tail.bytes());
+  range.count =
+      std::min<size_t>({range.count, kBlockRowsMax, kBlockCellsMax / std::max<size_t>(rows.columns.size(), 1)});
+  const std::span<const int64_t> timestamps = range.of(rows.timestamps);
+  const int64_t live_until = rows.ttl != 0 && rows.boot == 0 ? bounds_of(range.of(rows.expiries)).first : INT64_MAX;
+  const char* const first_tail = rows.positions.data() + (range.first + 1) * rows.position_bytes - tail.bytes();
+  BlockWriter block(table, {tail, key_head, first_tail, rows.position_bytes}, timestamps, bounds_of(timestamps).first,
+                    live_until);
+  Words words(rows.ttl == 0 ? 1 : range.count);
+  for (size_t i = 0; rows.ttl != 0 && i < range.count; ++i)
+    words[i] = static_cast<uint64_t>(rows.expiries[range.first + i]) - rows.ttl -
+               seconds_of(static_cast<uint64_t>(timestamps[i]));
+  block.constant(rows.ttl);
+  block.optional(words);
+  block.constant(rows.ttl == 0 ? 0 : rows.boot);
+  const auto is_used = [range](const RowColumns::Column& column) { return column.cells(range) != 0; };
+  block.begin_slots(static_cast<size_t>(std::ranges::count_if(rows.columns, is_used)));
+  block.constant(state_of(rows));
+  write_zeros(3, block);
+  for (const RowColumns::Column& column : rows.columns)
+    if (is_used(column)) write_column(rows, column, range, words, block);
+  block.finish(out);
+  return range.count;
 }
 
 }  // namespace ringlet::columns

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/data/schema.h"
+#include "core/storage/columns/row_columns.h"
 
 namespace ringlet::columns {
 
@@ -33,5 +34,8 @@ bool may_be_encoded(const KeyTail& tail, size_t prefix_bytes, size_t key_bytes, 
 // Each row's key is `key_head`, its tail and the kind of a row.
 size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, std::span<const PlainRow> rows,
                     size_t rows_min, Bytes& out);
+// The same for at most kBlockColumnsMax columns. There is always a block, but it may exceed kBlockBytesMax.
+size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, const RowColumns& rows, RowRange range,
+                    Bytes& out);
 
 }  // namespace ringlet::columns

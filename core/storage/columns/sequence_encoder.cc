@@ -1,9 +1,10 @@
-// Chooses a sequence's line and factor, and the cheapest mode of each group. It uses integer arithmetic only, so every processor
+// Chooses a sequence's line and factor, and the cheapest mode of each group. All arithmetic is exact, so every processor
 // writes the same bytes.
 #include <array>
 #include <numeric>
 
 #include "core/base/must.h"
+#include "core/storage/columns/residual_costs.h"
 #include "core/storage/columns/sequence.h"
 
 namespace ringlet::columns {
@@ -16,24 +17,6 @@ using Samples = std::array<int64_t, kSamples>;
 
 bool is_negative(uint64_t value) { return value >> 63 != 0; }
 uint64_t magnitude(uint64_t value) { return is_negative(value) ? 0 - value : value; }
-
-// Most residuals are small, and a table is faster than counting leading zeros on processors without an instruction for it.
-template <class Of>
-constexpr std::array<uint8_t, 256> table_of(Of of) {
-  std::array<uint8_t, 256> table{};
-  for (unsigned value = 0; value < table.size(); ++value) table[value] = static_cast<uint8_t>(of(value));
-  return table;
-}
-constexpr auto kWidths = table_of(width_of);
-constexpr auto kQuotientBits = table_of([](uint64_t quotient) { return rice_bits(quotient, 0); });
-
-unsigned quick_width_of(uint64_t value) {
-  if (value >> 16 != 0) return width_of(value);
-  return value >> 8 != 0 ? 8 + kWidths[value >> 8] : kWidths[value];
-}
-unsigned quick_rice_bits(uint64_t value, unsigned k) {
-  return value >> k < kQuotientBits.size() ? kQuotientBits[value >> k] + k : rice_bits(value, k);
-}
 
 template <class At>
 Samples sorted_samples(size_t count, At at) {
@@ -96,11 +79,12 @@ struct Residuals {
       for (unsigned i = 0; i < count; ++i) values[i] = fold_sign(z[i] - anchor);
     else
       for (unsigned i = 0; i < count; ++i) values[i] = fold_sign(z[i + 1] - z[i]);
-    for (const uint64_t residual : view()) {
-      all |= residual;
-      widths += quick_width_of(residual);
-      nonzero += residual != 0 ? 1 : 0;
-    }
+    uint64_t bits = 0;
+    for (const uint64_t residual : view()) bits |= residual;
+    all = bits;
+    const ResidualSizes sizes = measure_residuals(view(), all);
+    widths = sizes.widths;
+    nonzero = sizes.nonzero;
   }
   Values view() const { return {values.data(), count}; }
 
@@ -161,13 +145,8 @@ class GroupEncoder {
       consider(residuals, Code::sparse, 0, bits);
     }
     const unsigned low = std::clamp(residuals.widths / residuals.count, 1u, 63u) - 1;
-    unsigned low_bits = 0, high_bits = 0;
-    for (const uint64_t residual : residuals.view()) {
-      low_bits += quick_rice_bits(residual, low);
-      high_bits += quick_rice_bits(residual, low + 1);
-    }
-    consider(residuals, Code::rice, low, low_bits);
-    consider(residuals, Code::rice, low + 1, high_bits);
+    for (const unsigned k : {low, low + 1})
+      consider(residuals, Code::rice, k, total_rice_bits(residuals.view(), residuals.all, k));
   }
 
   void write() {

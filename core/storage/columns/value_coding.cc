@@ -104,10 +104,17 @@ ValueCoding choose_coding(TypeKind type, std::span<const BytesView> values, std:
   const size_t width = values.front().size();
   const bool has_width = std::ranges::all_of(values, [width](BytesView value) { return value.size() == width; });
   if (!has_width || width == 0 || width > 8) return {};
-  const ValueCoding integer{ValueKind::integer, static_cast<uint8_t>(width)};
+  for (const BytesView value : values) words.push_back(sign_extended(value));
+  return choose_fixed_coding(type, static_cast<uint8_t>(width), words);
+}
+
+ValueCoding choose_fixed_coding(TypeKind type, uint8_t width, std::span<uint64_t> words) {
+  const ValueCoding integer{ValueKind::integer, width};
   const bool is_floating = (type == TypeKind::double_ && width == 8) || (type == TypeKind::float_ && width == 4);
-  for (const BytesView value : values)
-    words.push_back(is_floating && width == 4 ? ByteReader(value).big<uint32_t>() : sign_extended(value));
+  if (width < 8) {
+    const uint64_t mask = low_bits(8u * width), sign = is_floating ? 0 : mask / 2 + 1;
+    for (uint64_t& word : words) word = ((word & mask) ^ sign) - sign;
+  }
   ValueCoding floating{ValueKind::floating, integer.width};
   return is_floating && choose_exponent(floating, words) ? floating : integer;
 }
@@ -124,6 +131,14 @@ uint64_t digits_of(const ValueCoding& coding, uint64_t word, uint64_t fallback) 
   if (std::isnan(scaled) || std::fabs(scaled) >= kDigitsMax) return fallback;
   const double rounded = scaled + std::copysign(0.5, scaled);
   return static_cast<uint64_t>(static_cast<int64_t>(rounded));
+}
+
+void split_words(ValueCoding coding, std::span<const uint64_t> words, uint64_t* digits, uint64_t* corrections) {
+  uint64_t last = 0;
+  for (const uint64_t word : words) {
+    *digits++ = last = digits_of(coding, word, last);
+    *corrections++ = word - coding.predict(last);
+  }
 }
 
 }  // namespace ringlet::columns

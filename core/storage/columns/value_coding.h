@@ -55,7 +55,11 @@ struct ValueCoding {
 
 // Chooses the coding of a column's values, and returns their words unless its kind is `bytes`. The type only guides the choice.
 ValueCoding choose_coding(TypeKind type, std::span<const BytesView> values, std::vector<uint64_t>& words);
+// The same for values other than decimals that are the last `width` bytes of `words`. It sets the other bytes as the coding needs them.
+ValueCoding choose_fixed_coding(TypeKind type, uint8_t width, std::span<uint64_t> words);
 // The digits that predict the word best; `fallback` if it is out of range.
 uint64_t digits_of(const ValueCoding& coding, uint64_t word, uint64_t fallback);
+// Writes the digits and the correction of each word. One that is out of range gets the digits of the word before.
+void split_words(ValueCoding coding, std::span<const uint64_t> words, uint64_t* digits, uint64_t* corrections);
 
 }  // namespace ringlet::columns

@@ -153,10 +153,7 @@ class Merge {
 
   Status write_run(const RowRun& run) {
     if (!announced_) TRY_STATUS(announce());
-    Status written = outputs_.writer()->add_run(run);
-    if (!written && written.error().code == Errc::corrupt && work_.damaged != nullptr)
-      work_.damaged->push_back(run.file);
-    return written;
+    return outputs_.add_run(run, work_.damaged);
   }
 
   Status take(Fragment fragment) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/must.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 
@@ -20,6 +21,12 @@ Status RewriteOutputs::open() {
   options_.id = ids_[next_id_++];
   TRY(open_, SstableWriter::create(disk_, table_, options_));
   return {};
+}
+
+Status RewriteOutputs::add_run(const RowRun& run, std::vector<FileId>* damaged) {
+  Status written = writer()->add_run(run);
+  if (!written && written.error().code == Errc::corrupt && damaged != nullptr) damaged->push_back(run.file);
+  return written;
 }
 
 Status RewriteOutputs::close() {

@@ -21,13 +21,14 @@ class RewriteOutputs {
   RewriteOutputs& operator=(const RewriteOutputs&) = delete;
 
   bool can_open() const { return next_id_ < ids_.size(); }
-  Status open();                                          // REQUIRES: can_open(), and no file is open
-  SstableWriter* writer() const { return open_.get(); }   // null: no file is open
-  Status close();                                         // the open file, if there is one
-  bool has_closed() const { return closed_ != nullptr; }  // the job should end its step
-  Task<Status> finish_closed(CompactionPause& pause);     // between two steps of the job
-  uint64_t bytes() const;                                 // of all files so far
-  std::vector<CompactionOutput> take();                   // REQUIRES: all files are finished
+  Status open();                                                    // REQUIRES: can_open(), and no file is open
+  SstableWriter* writer() const { return open_.get(); }             // null: no file is open
+  Status add_run(const RowRun& run, std::vector<FileId>* damaged);  // a corrupt run adds its file to `damaged`
+  Status close();                                                   // the open file, if there is one
+  bool has_closed() const { return closed_ != nullptr; }            // the job should end its step
+  Task<Status> finish_closed(CompactionPause& pause);               // between two steps of the job
+  uint64_t bytes() const;                                           // of all files so far
+  std::vector<CompactionOutput> take();                             // REQUIRES: all files are finished
 
  private:
   Status finish_closed_now();

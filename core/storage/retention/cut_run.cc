@@ -9,6 +9,7 @@
 #include "core/storage/compaction/rewrite_outputs.h"
 #include "core/storage/sstable/write_attempts.h"
 #include "core/storage/stream/merge_stream.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 namespace {
@@ -72,11 +73,26 @@ class Cut {
          (bytes < kCutStepBytes && !outputs_.has_closed()) || fragment.row.size() >= kLargeRowBytes;) {
       TRY(const Step step, kept_->next(fragment));
       if (step != Step::fragment) return step == Step::blocked;
-      const uint64_t size = fragment.position.size() + fragment.row.size() + 8;
+      RowRun run;
+      const bool begins_run = fragment.kind == Fragment::Kind::row && take_run(run);
+      const uint64_t size =
+          (uint64_t{8} + fragment.position.size() + fragment.row.size()) * (begins_run ? run.end - run.begin : 1);
       bytes += size;
       if (work_.progress != nullptr) work_.progress->bytes_done += size;
-      if (!work_.only_counts) TRY_STATUS(write(fragment));
+      if (!work_.only_counts) TRY_STATUS(begins_run ? outputs_.add_run(run, work_.damaged) : write(fragment));
     }
+    return true;
+  }
+
+  // The row that was just yielded and those after it in its column block, if all are kept. Near a limit, rows are written one by one.
+  bool take_run(RowRun& run) {
+    constexpr uint64_t kRunBytes = 16u << 10;  // twice the largest column block
+    const SstableWriter* const writer = outputs_.writer();
+    const bool has_room = writer != nullptr && work_.output.compress &&
+                          writer->bytes() + kRunBytes < work_.output_bytes &&
+                          outputs_.bytes() + kRunBytes < work_.workspace_bytes;
+    if ((!has_room && !work_.only_counts) || !kept_->take_run({.now = Seconds{INT64_MIN}}, run)) return false;
+    --run.begin;  // a run's conditions hold for its whole block
     return true;
   }
 

@@ -124,10 +124,12 @@ class CutStream final : public FragmentStream {
     source_->skip_partition();
   }
   Timestamp newest_timestamp() const override { return source_->newest_timestamp(); }
-  // In a read, rows at or above the horizon pass unchanged, and the row before them has released what was held back.
+  // Rows at or above the horizon pass unchanged, and the row before them has released what was held back.
   bool take_run(const RunRequest& request, RowRun& run) override {
-    if (range_ == nullptr || taken_ != queued_) return false;
+    if (rule_.kept.last != Timestamp{INT64_MAX} || taken_ != queued_) return false;
     RunRequest narrowed = request;
+    if (const Fragment* witness = rule_.removes_duplicates ? witnesses_->found() : nullptr)
+      narrowed.limit = std::min(request.limit.value_or(witness->position), witness->position);
     narrowed.covered = std::max(request.covered, rule_.kept.first);
     return source_->take_run(narrowed, run);
   }

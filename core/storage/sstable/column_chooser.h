@@ -3,8 +3,8 @@
 // Always holds
 //   - rows reach the sink in the order in which they were added
 //   - a column block is written only if it saves at least an eighth of what its rows would take compressed, the cost of one more block
-//     included
-//   - the rows that wait take at most about 64 KiB
+//     included. After a clear result, the next few blocks are compared with that measurement
+//   - the rows that wait take at most about 64 KiB when encoded. They wait either all as rows or all as columns
 #pragma once
 
 #include <vector>
@@ -30,6 +30,7 @@ class ColumnChooser {
     virtual Status put_columns(const Columns& columns) = 0;
     virtual size_t open_block_bytes() const = 0;           // of the block of rows that is being filled
     virtual size_t row_bytes_min() const = 0;              // that a compressed row takes on disk
+    virtual size_t run_bytes_min() const = 0;              // a run with fewer bytes of key tails and rows stays rows
     virtual size_t compressed_bytes(BytesView block) = 0;  // that a block of rows would take on disk
 
    protected:
@@ -40,16 +41,30 @@ class ColumnChooser {
       : table_(table), tail_(table), block_bytes_(block_bytes), sink_(sink) {}
   bool is_useful() const { return tail_.bytes() != 0; }           // for this table
   Status add(size_t prefix_bytes, BytesView key, BytesView row);  // `key` must not change until this returns
-  Status flush() { return ends_.empty() ? Status{} : emit(0); }   // before any other entry is written
-  size_t waiting_bytes() const;                                   // about what they will take on disk
+  Status add(BytesView prefix, const RowColumns& rows);
+  Status flush() { return waiting_rows() == 0 ? Status{} : emit(0); }  // before any other entry is written
+  size_t waiting_bytes() const;                                        // about what they will take on disk
 
  private:
-  using Rows = std::span<const columns::PlainRow>;
+  size_t waiting_rows() const { return ends_.size() + columns_.rows(); }
+  Status begin_run(BytesView head, BytesView first_tail);
+  Status add_as_rows(BytesView prefix, const RowColumns& rows, RowRange range);
+  bool append_to_columns(BytesView key, BytesView row);
+  bool convert_to_columns();
+  void convert_to_rows();
+  Status emit_if_full();
   Status emit(size_t rows_kept);
-  Result<size_t> emit_some(Rows rows);
-  Status put_rows(Rows rows);
-  bool is_worth_it(Rows rows);
-  BytesView key_of(const columns::PlainRow& row);
+  Result<size_t> emit_some(RowRange range);
+  size_t encode(RowRange range);
+  Status put_rows(RowRange range);
+  bool is_worth_it(RowRange range);
+  bool note_trial(size_t as_rows, size_t rows, size_t needed);
+  // Of the waiting rows. A key or a row is valid until the next one.
+  size_t offset_of(size_t row) const { return row == 0 ? 0 : ends_[row - 1]; }
+  size_t bytes_of(RowRange range) const;  // with the key tails
+  BytesView tail_of(size_t row) const;
+  BytesView key_of(size_t row);
+  BytesView row_of(size_t row);
 
   const Table& table_;
   const columns::KeyTail tail_;
@@ -59,9 +74,13 @@ class ColumnChooser {
   Bytes waiting_;               // each one's key tail and row
   std::vector<uint32_t> ends_;  // of each in waiting_
   std::vector<columns::PlainRow> rows_;
+  RowColumns columns_, spare_;
+  size_t column_bytes_ = 0;           // what columns_ would take in waiting_
   size_t rows_per_block_ = SIZE_MAX;  // learned from the last block
   size_t percent_on_disk_ = 25;       // the same
-  Bytes key_, encoded_;
+  size_t tried_row_bytes_ = 0,
+         trials_skipped_ = 0;  // the size of a compressed row in the last trial, and the blocks since
+  Bytes key_, row_, encoded_;
   BlockBuilder trial_{kDataRestartInterval};
   bool follows_columns_ = false;  // the rows before the waiting ones, with the same head_, became a column block
   Bytes last_short_run_;          // as a block of rows

@@ -10,6 +10,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/compression/zstd_block.h"
+#include "core/storage/columns/series_block.h"
 #include "core/storage/sstable/bloom.h"
 
 namespace ringlet {
@@ -60,7 +61,7 @@ uint64_t checksum_seed(uint64_t seed, uint64_t offset) { return seed + offset * 
 std::optional<BlockKind> kind_of_mark(char mark) {
   const auto kind = static_cast<uint8_t>(mark) >> 4, codec = static_cast<uint8_t>(mark) & 15;
   if (kind < static_cast<uint8_t>(BlockKind::data) || kind > static_cast<uint8_t>(BlockKind::dictionary)) return {};
-  if (codec > static_cast<uint8_t>(BlockCodec::zstd)) return {};
+  if (codec > static_cast<uint8_t>(BlockCodec::series)) return {};
   return static_cast<BlockKind>(kind);
 }
 
@@ -89,10 +90,10 @@ Result<Footer> decode_footer(BytesView bytes, const std::string& path) {
     return fail(Errc::corrupt, path + ": the footer fails its checksum");
   }
   const auto version = load_little<uint32_t>(bytes.data() + kVersionAt);
-  if (version < kSstableVersion || version > kSstableVersionOfNewCodecs) {
+  if (version < kSstableVersion || version > kSstableVersionOfSeriesBlocks) {
     return fail(Errc::invalid, path + ": sstable format version " + std::to_string(version) +
                                    ", this ringlet reads versions " + std::to_string(kSstableVersion) + " to " +
-                                   std::to_string(kSstableVersionOfNewCodecs) +
+                                   std::to_string(kSstableVersionOfSeriesBlocks) +
                                    "; start the ringlet that wrote it, or a newer one");
   }
   ByteReader in(bytes);
@@ -264,7 +265,8 @@ Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, u
   if (codec == BlockCodec::plain || (codec == BlockCodec::columns && kind == BlockKind::data))
     return SealedBlock{payload, payload.size(), codec};
   const bool is_zstd = codec == BlockCodec::zstd;
-  if (codec != BlockCodec::lz4 && !is_zstd) return corrupt_sstable(path, offset, "a block's codec is unknown");
+  if (codec != BlockCodec::lz4 && codec != BlockCodec::series && !is_zstd)
+    return corrupt_sstable(path, offset, "a block's codec is unknown");
   const size_t size = payload.size() < 4 ? 0 : load_little<uint32_t>(payload.data());
   if (payload.size() < 4 || size > uint64_t{payload.size()} * (is_zstd ? kZstdExpansionMax : kLz4ExpansionMax) ||
       size > LZ4_MAX_INPUT_SIZE) {
@@ -278,8 +280,9 @@ Status unpack_block(const SealedBlock& sealed, char* to, uint64_t offset, const 
     sealed.payload.copy(to, sealed.bytes);
     return {};
   }
-  if (sealed.codec == BlockCodec::zstd) {
-    if (unpack_zstd_block(sealed.payload, {to, sealed.bytes})) return {};
+  if (sealed.codec != BlockCodec::lz4) {
+    const auto unpack = sealed.codec == BlockCodec::zstd ? unpack_zstd_block : columns::unpack_series_block;
+    if (unpack(sealed.payload, {to, sealed.bytes})) return {};
     return corrupt_sstable(path, offset, "a block cannot be decompressed");
   }
   const int got = LZ4_decompress_safe(sealed.payload.data(), to, static_cast<int>(sealed.payload.size()),

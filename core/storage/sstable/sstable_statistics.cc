@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/storage/columns/row_columns.h"
 #include "core/storage/sstable/large_blocks.h"
 
 namespace ringlet {
@@ -34,6 +35,22 @@ void StatisticsBuilder::row(BytesView position, BytesView row) {
   ++statistics_.rows;
   place(position);
   content(row);
+}
+
+void StatisticsBuilder::rows(const RowColumns& rows) {
+  statistics_.rows += rows.rows();
+  place(rows.position(0));
+  place(rows.position(rows.rows() - 1));
+  const auto [oldest, newest] = bounds_of(rows.timestamps);
+  written(Timestamp{oldest});
+  written(Timestamp{newest});
+  uint64_t cells = 0;
+  for (const RowColumns::Column& column : rows.columns) cells += column.cells({0, rows.rows()});
+  statistics_.cells += cells;
+  if (rows.ttl != 0) statistics_.expiring_cells += cells;
+  if (rows.ttl == 0 || rows.boot != 0) return lives();
+  const auto [first, last] = bounds_of(rows.expiries);
+  for (const int64_t when : {first, last}) expires(Seconds{when}, Seconds{when - rows.ttl});
 }
 
 void StatisticsBuilder::written(Timestamp at) {

@@ -12,6 +12,7 @@ class StatisticsBuilder {
   void marker(BytesView position, const Deletion& before, const Deletion& after);
   void static_row(BytesView row);
   void row(BytesView position, BytesView row);
+  void rows(const RowColumns& rows);
   void data_block(size_t bytes);
   uint64_t tombstones() const { return statistics_.tombstones; }
   SstableStatistics result() const;

@@ -5,6 +5,7 @@
 #include "core/base/checksum.h"
 #include "core/base/error_payload.h"
 #include "core/data/keys.h"
+#include "core/storage/columns/column_decoder.h"
 #include "core/storage/sstable/bloom.h"
 #include "core/storage/sstable/data_cursor.h"
 
@@ -100,9 +101,9 @@ class Verifier final : public SstableCheck {
     TRY_STATUS(source_.get(BlockKind::data, entry.place, block));
     if (!cursor_.open(block.bytes()) || !cursor_.first()) return bad(entry.place, "a data block is corrupt");
     if (!leads_to(entry, cursor_.key())) return bad(entry.place, "the index does not match the first key of a block");
-    const bool is_copied = given_ && given_->is_copied(blocks_) && cursor_.has_columns();
+    TRY_STATUS(found_.takes_columns() && cursor_.has_columns() ? check_columns(entry.place, block.bytes())
+                                                               : check_entries(entry.place));
     ++blocks_;
-    TRY_STATUS(is_copied ? check_copied(entry.place, block.bytes()) : check_entries(entry.place));
     if (cursor_.bad()) return bad(entry.place, "a data block is corrupt");
     last_key_ = cursor_.key();
     return {};
@@ -122,10 +123,16 @@ class Verifier final : public SstableCheck {
     return partitions_ != 0 && key.size() > prefix_.size() && key.starts_with(prefix_);
   }
 
-  Status check_copied(const BlockPlace& place, BytesView prepared) {
+  Status check_columns(const BlockPlace& place, BytesView prepared) {
     if (!is_in_partition(cursor_.key())) TRY_STATUS(begin_partition(place, cursor_.key()));
-    found_.add_block(prepared);
-    rows_ += columns::head_of(prepared).rows;
+    const uint32_t rows = columns::head_of(prepared).rows;
+    if (given_ && given_->is_copied(blocks_))
+      found_.add_block(prepared);
+    else if (columns::decode_columns(prepared, 0, rows, decoded_))
+      found_.add_columns(decoded_);
+    else
+      return check_entries(place);
+    rows_ += rows;
     return cursor_.last() ? Status{} : bad(place, "a data block is corrupt");
   }
 
@@ -221,7 +228,8 @@ class Verifier final : public SstableCheck {
   SstableFile file_;
   const Properties properties_;
   const std::optional<GivenContent> given_;  // of a new file
-  ContentDigest found_;
+  ContentDigest found_{given_ && given_->digest.takes_columns()};
+  RowColumns decoded_;
   SstableSource source_, filters_;  // each block is read once, so that their bytes add up to the file
   IndexCursor index_, filter_index_;
   DataCursor cursor_;

@@ -7,8 +7,9 @@
 #include "core/base/planted.h"
 #include "core/compression/zstd_block.h"
 #include "core/data/keys.h"
+#include "core/storage/columns/column_decoder.h"
 #include "core/storage/columns/column_run.h"
-#include "core/storage/columns/row_columns.h"
+#include "core/storage/columns/series_block.h"
 #include "core/storage/sstable/bloom.h"
 #include "core/storage/sstable/column_chooser.h"
 #include "core/storage/sstable/large_blocks.h"
@@ -39,6 +40,8 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     if (columns_ && !columns_->is_useful()) columns_.reset();
     if (options_.compress && options_.format >= kColumnBlocksFormat && options_.zstd_level != 0)
       zstd_.emplace(options_.zstd_level);
+    may_pack_series_ = columns_ && !zstd_ && options_.format >= kSeriesBlocksFormat;
+    given_.digest = ContentDigest(columns_.has_value());
   }
 
   Status add(const Fragment& fragment) {
@@ -65,43 +68,44 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   }
 
   Status add_columns(const RowColumns& rows) {
-    Bytes row;
+    constexpr size_t kRowsMin = 4;  // fewer cost less as rows
+    MUST(!prefix_.empty());
+    if (columns_ && rows.rows() >= kRowsMin) {
+      given_.digest.add_columns(rows);
+      counts_.rows(rows);
+      return columns_->add(prefix_, rows);
+    }
     for (size_t i = 0; i < rows.rows(); ++i) {
-      rows.build_row(i, row);
-      TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = rows.position(i), .row = row}));
+      rows.build_row(i, value_);
+      TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = rows.position(i), .row = value_}));
     }
     return {};
   }
 
   Status add_run(const RowRun& run) {
     MUST(!prefix_.empty() && run.begin < run.end);
+    const bool is_plain = columns::decode_columns(run.block, run.begin, run.end, decoded_);
+    const bool is_copied = columns_ && run.end - run.begin == columns::head_of(run.block).rows &&
+                           is_worth_copying(run.block) && data_blocks_ < GivenContent::kCopiedBlocksMax;
+    if (is_plain && !is_copied) return add_columns(decoded_);
     if (!run_cursor_) run_cursor_ = std::make_unique_for_overwrite<columns::ColumnCursor>();
     columns::ColumnCursor& cursor = *run_cursor_;
     cursor.open(run.block);
-    const bool is_copied = columns_ && run.begin == 0 && run.end == cursor.rows() && is_worth_copying(run.block);
-    if (is_copied) TRY_STATUS(columns_->flush());
-    const bool is_digested_whole = is_copied && data_blocks_ < GivenContent::kCopiedBlocksMax;
+    if (is_plain) {
+      counts_.rows(decoded_);
+      return copy_block(cursor, decoded_.row_bytes({0, run.end}));
+    }
     size_t row_bytes = 0;
     for (uint32_t i = run.begin; i < run.end; ++i) {
       const BytesView row = cursor.row(i), position = cursor.position(i);
       if (cursor.bad()) return columns::corrupt_columns();
       row_bytes += row.size();
-      const Fragment fragment{.kind = Fragment::Kind::row, .prefix = prefix_, .position = position, .row = row};
       if (is_copied)
         count_row(position, row);
       else
-        TRY_STATUS(add(fragment));
-      if (is_copied && !is_digested_whole) given_.digest.add(fragment);
+        TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = position, .row = row}));
     }
-    if (!is_copied) return {};
-    if (is_digested_whole) {
-      given_.digest.add_block(run.block);
-      given_.copied.resize(static_cast<size_t>(data_blocks_));
-      given_.copied.push_back(true);
-    }
-    Bytes& copy = PLANTED(encoder_shares_a_buffer) ? trial_ : copied_;
-    columns::stored_form(run.block, copy);
-    return put_columns({cursor.first_key(), cursor.key(run.end - 1), copy, run.end, row_bytes});
+    return is_copied ? copy_block(cursor, row_bytes) : Status{};
   }
 
   uint64_t bytes() const {
@@ -116,7 +120,7 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     TRY_STATUS(flush_filter());
     Footer footer{.id = options_.id, .manifest = options_.manifest, .seed = seed_};
     if (counts_.result().largest_block_bytes != 0) footer.version = kSstableVersionOfLargeBlocks;
-    if (has_new_codecs_) footer.version = kSstableVersionOfNewCodecs;
+    footer.version = std::max(footer.version, version_of_codecs_);
     TRY(footer.index, index_.finish());
     TRY(footer.filter, filter_index_.finish());
     TRY(footer.properties, write_properties());
@@ -132,6 +136,16 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   }
 
  private:
+  Status copy_block(columns::ColumnCursor& cursor, size_t row_bytes) {
+    if (columns_) TRY_STATUS(columns_->flush());
+    given_.digest.add_block(cursor.block());
+    given_.copied.resize(static_cast<size_t>(data_blocks_));
+    given_.copied.push_back(true);
+    Bytes& copy = PLANTED(encoder_shares_a_buffer) ? trial_ : copied_;
+    columns::stored_form(cursor.block(), copy);
+    return put_columns({cursor.first_key(), cursor.key(cursor.rows() - 1), copy, cursor.rows(), row_bytes});
+  }
+
   void count_row(BytesView position, BytesView row) {
     if (options_.watch.row) options_.watch.row(prefix_, row);
     counts_.row(position, row);
@@ -225,7 +239,24 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
            block.size() / kZstdExpansionMax < trial_.size();
   }
 
+  // The same for a series block. It takes longer to read, so it must save a quarter of what LZ4 leaves, which some blocks are tested for.
+  bool pack_series(BytesView block) {
+    constexpr size_t kBytesMin = 1u << 10, kBlocksPerTest = 32;
+    if (!may_pack_series_ || block.size() < kBytesMin || block.size() > columns::kSeriesBlockBytesMax) return false;
+    const bool is_tested = series_candidates_++ % kBlocksPerTest == 0;
+    if (!is_tested && !packs_series_) return false;
+    const size_t otherwise = is_tested ? compressed_bytes(block) : block.size();
+    trial_.clear();
+    ByteWriter(trial_).little(static_cast<uint32_t>(block.size()));
+    packs_series_ = columns::pack_series_block(block, trial_) && trial_.size() <= otherwise - otherwise / 4;
+    return packs_series_;
+  }
+
+  // Before a column block, a static row takes a block of its own. Short runs do better beside it in a series block.
+  size_t run_bytes_min() const override { return may_pack_series_ && has_static_ ? 1200 : 0; }
+
   Result<BlockPlace> write_rows(BytesView block) {
+    if (pack_series(block)) return write_encoded(BlockCodec::series, trial_);
     auto place = pack_zstd(block) ? write_encoded(BlockCodec::zstd, trial_) : write(BlockKind::data, block);
     if (trial_.capacity() > kLargeBlockBytes) Bytes().swap(trial_);
     return place;
@@ -242,7 +273,8 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   }
 
   Result<BlockPlace> write_encoded(BlockCodec codec, BytesView payload) {
-    has_new_codecs_ = true;
+    version_of_codecs_ = std::max(
+        version_of_codecs_, codec == BlockCodec::series ? kSstableVersionOfSeriesBlocks : kSstableVersionOfNewCodecs);
     const BlockPlace place{written_ + buffer_.size(), static_cast<uint32_t>(payload.size() + kTrailerBytes)};
     seal_payload(BlockKind::data, codec, payload, seed_, place.offset, buffer_);
     if (buffer_.size() >= kWriteBytes) TRY_STATUS(flush_buffer(buffer_.size() / kWriteBytes * kWriteBytes));
@@ -362,8 +394,11 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   std::unique_ptr<columns::ColumnCursor> run_cursor_;
   std::optional<ZstdPacker> zstd_;
   Bytes offered_key_, trial_;
-  Bytes copied_;  // a column block on its way from another file; closing the open block of rows overwrites trial_
-  bool has_new_codecs_ = false;
+  Bytes copied_;        // a column block on its way from another file; closing the open block of rows overwrites trial_
+  RowColumns decoded_;  // of a run
+  uint32_t version_of_codecs_ = kSstableVersion;
+  bool may_pack_series_ = false, packs_series_ = false;
+  uint32_t series_candidates_ = 0;
 
   Bytes prefix_;  // of the current partition
   uint64_t partition_bytes_ = 0, tombstones_before_ = 0;

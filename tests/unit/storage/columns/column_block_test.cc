@@ -6,7 +6,9 @@
 
 #include "core/base/checksum.h"
 #include "core/storage/columns/column_cursor.h"
+#include "core/storage/columns/column_decoder.h"
 #include "core/storage/columns/column_encoder.h"
+#include "core/storage/columns/residual_costs.h"
 #include "tests/unit/storage/columns/column_kit.h"
 
 namespace ringlet::testing {
@@ -130,6 +132,54 @@ TEST_SUITE("column blocks") {
         REQUIRE_EQ(cursor.find_key(kKeyBegin + expected->first), found);
       }
     }
+  }
+
+  TEST_CASE("vector instructions and the scalar form measure residuals alike") {
+    std::mt19937_64 rng(1);
+    for (unsigned round = 0; round < 500; ++round) {
+      const uint64_t bound = low_bits(round % 27);
+      std::vector<uint64_t> residuals(rng() % (kGroupRows + 1));
+      for (uint64_t& residual : residuals)
+        residual = (rng() % 2 == 0 ? rng() : (bound >> rng() % 24) + rng() % 4) & bound;
+      REQUIRE(measure_residuals(residuals, bound) == measure_residuals(residuals, UINT64_MAX));
+      for (const unsigned k : {0u, 1u, round % 64})
+        REQUIRE_EQ(total_rice_bits(residuals, bound, k), total_rice_bits(residuals, UINT64_MAX, k));
+    }
+  }
+
+  TEST_CASE("columns give the same block as their rows, and any part of it decodes to them") {
+    size_t plain_blocks = 0;
+    for (uint64_t seed = 1; seed <= 200; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 rng(seed);
+      const TableRef table = random_series_table(rng);
+      Rows rows = random_series(rng, *table, 8 + rng() % 200);
+      RowColumns all, part;
+      bool is_plain = true;
+      for (auto& [position, row] : rows) {
+        if (seed % 3 == 0) row = with_fewer_cells(rng, row);
+        is_plain = is_plain && part.assign_row(position, row) && all.append(part, {0, 1}, kBlockColumnsMax);
+      }
+      const Bytes block = encode(*table, rows).block;
+      const auto end = static_cast<uint32_t>(1 + rng() % rows.size()), begin = static_cast<uint32_t>(rng() % end);
+      Bytes prepared, built;
+      REQUIRE(prepare_block(block, prepared));
+      REQUIRE_EQ(decode_columns(prepared, 0, static_cast<uint32_t>(rows.size()), part), is_plain);
+      if (!is_plain) continue;
+      ++plain_blocks;
+      const KeyTail tail(*table);
+      encode_block(*table, tail, kKeyBegin + all.positions.substr(0, all.position_bytes - tail.bytes()), all,
+                   {0, all.rows()}, built);
+      REQUIRE(built == block);
+      REQUIRE((decode_columns(prepared, begin, end, part) && part.rows() == end - begin));
+      size_t bytes = 0;
+      for (size_t i = 0; i < part.rows(); ++i, bytes += built.size()) {
+        part.build_row(i, built);
+        REQUIRE((part.position(i) == all.position(begin + i) && built == rows.at(Bytes(part.position(i)))));
+      }
+      REQUIRE_EQ(part.row_bytes({0, part.rows()}), bytes);
+    }
+    CHECK_GT(plain_blocks, 70);
   }
 
   TEST_CASE("readings of one shape come back byte for byte, also where their timestamps change their length") {

@@ -66,6 +66,15 @@ inline Bytes inserted_row(int64_t timestamp, const std::vector<Bytes>& values, u
   return row;
 }
 
+// A static row, as line protocol writes it.
+inline Bytes tag_row(int64_t timestamp, BytesView tag) {
+  Bytes row;
+  RowBuilder builder(row);
+  builder.cell({.column = ColumnId{9}, .at = Timestamp{timestamp}, .value = tag});
+  builder.finish();
+  return row;
+}
+
 // Integers of one shape that the seed picks: constant, a line, a walk, few values, spikes or noise, with rare extremes.
 class RandomIntegers {
  public:
@@ -213,6 +222,18 @@ inline std::map<Bytes, Bytes> random_series(std::mt19937_64& rng, const Table& t
     if (!row.empty()) rows[make_position(table, {components.begin(), components.end()})] = row;
   }
   return rows;
+}
+
+// Leaves out some cells, or with `column` 1 or more, those of that column.
+inline Bytes with_fewer_cells(std::mt19937_64& rng, BytesView row, uint32_t column = 0) {
+  Bytes fewer;
+  RowReader reader(row);
+  RowBuilder builder(fewer);
+  builder.liveness(reader.liveness());
+  for (CellView cell; reader.next(cell);)
+    if (column == 0 ? rng() % 3 != 0 : cell.column.raw != column) builder.cell(cell);
+  builder.finish();
+  return fewer.empty() ? Bytes(row) : fewer;
 }
 
 }  // namespace ringlet::testing

@@ -4,10 +4,13 @@
 #include <set>
 
 #include "core/storage/columns/column_run.h"
+#include "core/storage/columns/row_columns.h"
 #include "core/storage/compaction/compaction_run.h"
 #include "core/storage/compaction/split_run.h"
+#include "core/storage/retention/cut_run.h"
 #include "core/storage/retention/cut_stream.h"
 #include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/given_content.h"
 #include "core/storage/sstable/sstable_adopt.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/sstable/stray_files.h"
@@ -111,6 +114,43 @@ Fragments drain_with_runs(FragmentStream& stream, bool reversed, std::mt19937_64
   }
 }
 
+// Gives most of the plain rows to the writer as columns, in runs of random lengths. Returns their number.
+size_t write_in_columns(SstableWriter& writer, const Fragments& fragments, std::mt19937_64& rng) {
+  const uint64_t usual_rows = uint64_t{8} << rng() % 9;
+  RowColumns run, one;
+  size_t count = 0;
+  const auto end_run = [&] {
+    count += run.rows();
+    if (run.rows() != 0) REQUIRE(writer.add_columns(run));
+    run.clear();
+  };
+  for (const OwnedFragment& fragment : fragments) {
+    if (rng() % usual_rows == 0) end_run();
+    if (fragment.kind == Fragment::Kind::row && rng() % usual_rows != 0 &&
+        one.assign_row(fragment.position, fragment.row) && run.append(one, {0, 1}, SIZE_MAX))
+      continue;
+    end_run();
+    REQUIRE(writer.add(fragment.view()));
+  }
+  end_run();
+  return count;
+}
+
+// Each has a tag and one reading.
+Fragments many_series(int count) {
+  std::mt19937_64 rng(1);
+  const Bytes position = make_position(*readings_table(), {big_endian(int64_t{1'767'225'600'000})});
+  Model model;
+  for (int i = 0; i < count; ++i) {
+    const Bytes tag = "meter" + std::to_string(i);
+    const int64_t at = 1'767'312'000'000'000 + int64_t{7919} * (i / 250);
+    PartitionModel& partition = model[prefix_of_series("device=" + tag)];
+    partition.statics.push_back(tag_row(at, tag));
+    partition.rows.emplace_back(position, inserted_row(at, {double_value(static_cast<double>(rng() % 1000) / 10)}));
+  }
+  return fragments_of(model, false);
+}
+
 class StoppedClock final : public Clock {
  public:
   Instant now() const override { return {}; }
@@ -182,6 +222,117 @@ TEST_SUITE("sstable columns") {
     }
     CHECK_GT(files_with_columns, 30);
     CHECK_GT(rows_in_runs, 2000);
+  }
+
+  TEST_CASE("a file has the same rows and statistics whether they come as rows or as columns") {
+    size_t rows_in_columns = 0;
+    for (uint64_t seed = 1; seed <= 50; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 rng(seed);
+      const TableRef table = seed == 1   ? readings_table()
+                             : seed == 2 ? series_table({TypeKind::int_}, std::vector(70, TypeKind::int_))
+                                         : random_series_table(rng);
+      std::vector<Bytes> positions;
+      Fragments fragments = seed == 1 ? readings(2, 3000) : random_fragments(rng, *table, positions);
+      for (size_t i = 0; seed % 3 == 0 && i < fragments.size(); ++i)
+        if (fragments[i].kind == Fragment::Kind::row)
+          fragments[i].row = with_fewer_cells(rng, fragments[i].row, i / 50 % 4);
+      SstableOptions options{.id = FileId{8}, .format = seed % 10 == 0 ? 1 : kSeriesBlocksFormat};
+      uint64_t partition_bytes = 0;
+      options.watch.partition = [&](BytesView, uint64_t bytes, uint64_t) { partition_bytes += bytes; };
+      WrittenFile file(table, fragments, options);
+      const uint64_t expected_bytes = std::exchange(partition_bytes, 0);
+      const auto writer = SstableWriter::create(file.disk, table, options).value();
+      rows_in_columns += write_in_columns(*writer, fragments, rng);
+      SstableStatistics counts = writer->finish().value(), expected = file.open()->statistics();
+      REQUIRE(file.read_all(options.id) == fragments);
+      CHECK_EQ(partition_bytes, expected_bytes);
+      CHECK_LT(counts.file_bytes, expected.file_bytes * 21 / 20);
+      counts.file_bytes = counts.data_bytes = expected.file_bytes = expected.data_bytes =
+          0;  // blocks may end elsewhere
+      CHECK(counts == expected);
+    }
+    CHECK_GT(rows_in_columns, 15000);
+  }
+
+  TEST_CASE("the check of a new file notices a change in any part of its columns") {
+    const RowColumns rows{.position_bytes = 9,
+                          .positions = "position1position2",
+                          .timestamps = {5, 6},
+                          .ttl = 60,
+                          .expiries = {70, 71},
+                          .columns = {{ColumnId{1}, 4, {8, 9}, {}}, {ColumnId{2}, 0, {2, 10}, {}}},
+                          .strings = "overheated"};
+    std::vector<RowColumns> changed(13, rows);
+    ++changed[1].positions.front();
+    ++changed[2].positions.back();
+    ++changed[3].timestamps[1];
+    ++changed[4].ttl;
+    ++changed[5].boot;
+    ++changed[6].expiries[0];
+    ++changed[7].columns[1].id.raw;
+    ++changed[8].columns[0].width;
+    ++changed[9].strings.back();
+    changed[10].columns[0].words = {9, 8};
+    changed[11].columns[0].absent = {0, 1};
+    changed[12].columns[0].absent = {1, 0};
+    std::set<uint64_t> digests;
+    for (const RowColumns& each : changed) {
+      ContentDigest digest(true);
+      digest.add_columns(each);
+      CHECK(digests.insert(digest.value()).second);
+    }
+  }
+
+  TEST_CASE("a cut that passes whole blocks removes the same old and duplicate rows as one that reads each row") {
+    constexpr int64_t kFirst = 1'767'312'000'000'000;
+    const Fragments fragments = readings(1, 4000), duplicates = {fragments[0], fragments[1500], fragments[1501]};
+    for (const bool keeps_newest : {true, false}) {
+      WrittenFile file(readings_table(), fragments, newest());
+      const auto witness = SstableWriter::create(file.disk, file.table, {.id = FileId{8}}).value();
+      for (const OwnedFragment& fragment : duplicates) REQUIRE(witness->add(fragment.view()));
+      REQUIRE(witness->finish());
+      CutWork work;
+      work.table = file.table;
+      work.inputs = {kFile};
+      work.witness_files = {FileId{8}};
+      work.output = newest();
+      work.output_ids = {FileId{9}};
+      work.output_bytes = work.workspace_bytes = 1u << 20;
+      work.rule = {.kept = {Timestamp{kFirst + 100}, Timestamp{keeps_newest ? INT64_MAX : kFirst + 3998}},
+                   .removes_duplicates = true};
+      const StoppedClock clock;
+      Result<CutResult> result;
+      const auto cut = [&]() -> Task<void> { result = co_await run_cut(file.disk, clock, work); };
+      run_now(cut());
+      Fragments expected(fragments.begin(), fragments.end() - (keeps_newest ? 0 : 1));
+      expected.erase(expected.begin() + 1500, expected.begin() + 1502);
+      expected.erase(expected.begin() + 1, expected.begin() + 101);
+      CHECK_EQ(result.value().rows_removed, fragments.size() - expected.size());
+      CHECK(file.read_all(FileId{9}) == expected);
+    }
+  }
+
+  TEST_CASE(
+      "series with one reading take half the space from format version 3 on, and an older node adopts them in its own "
+      "version") {
+    const Fragments fragments = many_series(1000);
+    WrittenFile before(readings_table(), fragments, newest()),
+        file(readings_table(), fragments, {.format = kSeriesBlocksFormat});
+    CHECK_EQ(before.version(), 3);
+    CHECK_EQ(file.version(), 6);
+    CHECK_LT(file.bytes().size(), before.bytes().size() / 2);
+    const std::string path = sstable_path(file.table->id, kFile);
+    for (const uint32_t format : {kColumnBlocksFormat, kSeriesBlocksFormat}) {
+      const FileId copy{10 + format};
+      const auto adoption = SstableAdoption::begin(file.disk, {path, file.table, copy, Uuid{}, format}).value();
+      while (adoption->step().value()) continue;
+      CHECK_EQ(file.version(copy), format == kSeriesBlocksFormat ? 6 : 3);
+      CHECK(file.read_all(copy) == fragments);
+    }
+    file.bytes().resize(file.bytes().size() - kFooterBytes);
+    SalvageReport report;
+    CHECK(drain(*salvage_beginning(file.disk, path, kFile, {Uuid{}}, report).value()) == fragments);
   }
 
   TEST_CASE("a run holds no row below a table's retention horizon") {
@@ -277,8 +428,9 @@ TEST_SUITE("sstable columns") {
         const Fragments fragments = table_of(*table, 1200 / rows, rows, [&](int partition, int row) {
           return inserted_row(77, {values[kind](partition, row)});
         });
-        CHECK_LE(WrittenFile(table, fragments, newest()).bytes().size(),
-                 WrittenFile(table, fragments, {}).bytes().size());
+        for (const uint32_t format : {kColumnBlocksFormat, kSeriesBlocksFormat})
+          CHECK_LE(WrittenFile(table, fragments, {.format = format}).bytes().size(),
+                   WrittenFile(table, fragments, {}).bytes().size());
       }
   }
 
