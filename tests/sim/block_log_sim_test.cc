@@ -182,6 +182,7 @@ Task<void> blocks_replay_in_little_memory(BlockScene& scene) {
 
 Task<void> uplink_sends_the_rest_of_a_block(uplink::Scene& scene) {
   Site& site = scene.gateway;
+  site.node.options().memory_bytes = 512u << 20;  // so that the uplink needs no flush, which would leave it a file
   site.shards = 1;
   co_await scene.begin();
   const TableRef table = site.node.node().catalog().schema()->table("k", "t");

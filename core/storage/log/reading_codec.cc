@@ -307,9 +307,9 @@ class NumbersReader {
     if (exponent != 0) {
       const columns::ValueCoding coding{columns::ValueKind::floating, field.width, static_cast<uint8_t>(exponent - 1)};
       for (uint64_t& word : field.words) word = coding.predict(word);
-      for (size_t corrected = 0; const auto gap = static_cast<size_t>(number(rows_ - corrected));) {
+      for (uint64_t corrected = 0, gap = number(rows_); gap != 0; gap = number(rows_ - corrected)) {
         corrected += gap;
-        field.words[corrected - 1] += signed_number();
+        field.words[static_cast<size_t>(corrected - 1)] += signed_number();
       }
     }
     if (const uint64_t mask = mask_of_bytes(field.width); mask != UINT64_MAX)

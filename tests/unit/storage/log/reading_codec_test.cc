@@ -37,7 +37,8 @@ ReadingBlock meters(uint32_t series, uint32_t rows) {
     block.add_series(token_of(key), key, "\x02", tags, rows);
     for (uint64_t row = 0; row < rows; ++row) {
       block.times.push_back(1000 * row);
-      block.fields[0].words.push_back(std::bit_cast<uint64_t>(static_cast<double>((i * 7919 + row) % 1000) / 10));
+      block.fields[0].words.push_back(
+          std::bit_cast<uint64_t>(static_cast<double>((i * uint64_t{7919} + row) % 1000) / 10));
     }
   }
   block.tails.resize(block.rows());
