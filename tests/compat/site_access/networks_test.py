@@ -66,7 +66,9 @@ class Network:
             subprocess.run(["sh", "-ec", "\n".join(commands)], check=True)
 
     def add_switch(self, subnet: str) -> None:
-        self.run("ip link add name lan gso_max_segs 1 type bridge", f"ip address add {subnet}.1/24 dev lan", "ip link set lan up")
+        """Without a MAC address of its own, a bridge takes the lowest of its ports, so a new port would outdate the machines' ARP caches."""
+        self.run("ip link add name lan address 02:00:00:00:00:01 gso_max_segs 1 type bridge",
+                 f"ip address add {subnet}.1/24 dev lan", "ip link set lan up")
 
     def attach(self, subnet: str, number: int) -> "Network":
         """A new machine on this one's switch. Without segmentation offload, the counters see the headers of every packet."""
