@@ -1,12 +1,16 @@
 """Three nodes beside one, and beside three each of Apache Cassandra and etcd: requests per second of the servers' CPU, all on one machine.
 
-ring.sh [--seconds S] [--without-cassandra] [--without-etcd] [--only OP,...]     prints a table; build/bench/ring.json keeps the numbers
+ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--only OP,...]     prints a table; build/bench/ring.json keeps the numbers
 
 Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ringlet and etcd sync before they acknowledge, Cassandra every ten
 seconds. Before each row, Cassandra runs that load until its JIT compiler stops improving the rate.
+The servers take turns in N rounds of S seconds, and the table has medians with their spread (rounds.py). If RINGLET_BASELINE names an earlier
+binary, one node and three nodes of it take part too.
 Then, of ours alone: what a stopped replica costs, and how fast a node joins and a table is repaired.
 """
 import argparse
+import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -17,6 +21,10 @@ import sys
 import threading
 import time
 import urllib.request
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+import rounds
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests/compat/ring"), str(ROOT / "tests/compat")]
@@ -25,16 +33,24 @@ from members import NETWORK, Ring, all_up, states, until  # noqa: E402
 from suite import Folder, done  # noqa: E402
 
 WORK = ROOT / "build/bench"
-TICKS = os.sysconf("SC_CLK_TCK")
 MEASURED = [("read", "ONE"), ("read", "QUORUM"), ("write", "ONE"), ("write", "QUORUM"), ("condition", "QUORUM"), ("contend", "QUORUM")]
 NAMES = {"condition": "conditional write", "contend": "conditional write, all of one row"}
 KEYS, LARGE = 100_000, 1000              # rows, and the bytes of a value where megabytes a second are measured
+SCENARIO_SECONDS = 5                     # of the measurements after the table
 CASSANDRA_PORT, CASSANDRA_PEER_PORT = 9042, 7000
 ETCD_PORT, ETCD_PEER_PORT = 2379, 2380
 GOALS = {"three of Cassandra": 10, "three of etcd": 3}     # Ringlet's three nodes, as a multiple of these
+SHARES = {("write", "QUORUM"): 0.35, ("read", "QUORUM"): 0.45, ("condition", "QUORUM"): 0.18}     # and of one node
 WARM_UP_SECONDS, WARM_UP_ROUNDS_MAX, WARM_UP_GAIN = 20, 15, 1.03
 # Who joins waits until it has heard of the others, which a node that is alone need not.
 RING_OF_CASSANDRA = "-da -Dcassandra.ring_delay_ms=5000 -Dcassandra.skip_wait_for_gossip_to_settle=-1"
+
+
+class Servers(NamedTuple):
+    hosts: list[str]
+    pids: list[int]
+    is_jvm: bool = False
+    is_etcd: bool = False
 
 
 class Cassandra:
@@ -111,8 +127,7 @@ def runs(pid):
 
 
 def cpu_seconds(pids):
-    fields = [open(f"/proc/{pid}/stat").read().rpartition(")")[2].split() for pid in pids]
-    return sum(int(each[11]) + int(each[12]) for each in fields) / TICKS
+    return sum(map(rounds.cpu_seconds, pids))
 
 
 def load(hosts, pids, op, level="ONE", **options):
@@ -124,7 +139,7 @@ def load(hosts, pids, op, level="ONE", **options):
     if out.returncode != 0:
         raise RuntimeError(f"{op} at {level}: {out.stderr.strip()}")
     result = json.loads(out.stdout)
-    result["per_cpu_second"] = result["requests"] / max(cpu_seconds(pids) - before, 1 / TICKS)
+    result["per_cpu_second"] = result["requests"] / (cpu_seconds(pids) - before)
     return result
 
 
@@ -150,23 +165,23 @@ def warm_up_jvm(hosts, pids, op, level):
     print(f"  warm-up of {op} at {level}: " + ", ".join(f"{rate:.0f}" for rate in rates), file=sys.stderr)
 
 
-def measure(hosts, pids, rows, seconds, jvm=False, etcd=False):
-    """Results by (operation, level)."""
-    if not etcd:
-        create(hosts, len(hosts))
-    if any(op in ("read", "write") for op, _ in rows):
-        load(hosts, pids, "fill", "QUORUM", etcd=etcd)
-    measured = {}
-    for op, level in rows:
-        if jvm:
-            warm_up_jvm(hosts, pids, op, level)
-        else:
-            load(hosts, pids, op, level, seconds=1, etcd=etcd)
-        measured[op, level] = load(hosts, pids, op, level, seconds=seconds, etcd=etcd)
-        print(f"  {len(hosts)} at {hosts[0]}: {op} at {level}, {measured[op, level]['per_cpu_second']:,.0f} for each CPU-second", file=sys.stderr)
-        if measured[op, level]["errors"] and op != "contend":     # who fails there is part of what is measured
-            raise RuntimeError(f"{op} at {level}: {measured[op, level]['errors']} errors: {measured[op, level]['error']}")
-    return measured
+def sample(servers: Servers, op: str, level: str, seconds: float) -> dict[str, float]:
+    result = load(servers.hosts, servers.pids, op, level, seconds=seconds, etcd=servers.is_etcd)
+    if result["errors"] and op != "contend":     # there, failures are part of the measurement
+        raise RuntimeError(f"{op} at {level} on {servers.hosts[0]}: {result['errors']} errors: {result['error']}")
+    return result
+
+
+def measure(all_servers: Mapping[str, Servers], op: str, level: str, seconds: float, count: int) -> dict[str, list[dict[str, float]]]:
+    loads = {}
+    for name, servers in all_servers.items():
+        if servers.is_etcd and (op, level) == ("write", "ONE"):
+            continue
+        if servers.is_jvm:
+            warm_up_jvm(servers.hosts, servers.pids, op, level)
+        loads[name] = functools.partial(sample, servers, op, level, seconds)
+    rounds.alternate(loads, 1)     # a warm-up
+    return rounds.alternate(loads, count)
 
 
 def addresses(ring):
@@ -213,9 +228,9 @@ def wrong_node(seconds):
         create(hosts, 1)
         load(hosts, pids, "fill")
         for op in ("read", "write"):
-            rounds = [[load(hosts, pids, op, seconds=seconds / 3, route=route)["per_cpu_second"] for route in ("owner", "other", "any")] for _ in range(21)]
-            for name, goal, ratios in ((f"a {op} that arrives at the wrong node", " (goal <= 2.5)", [right / wrong for right, wrong, _ in rounds]),
-                                       ("  where every second one does", "", [2 * right / half - 1 for right, _, half in rounds])):
+            rates = [[load(hosts, pids, op, seconds=seconds / 3, route=route)["per_cpu_second"] for route in ("owner", "other", "any")] for _ in range(21)]
+            for name, goal, ratios in ((f"a {op} that arrives at the wrong node", " (goal <= 2.5)", [right / wrong for right, wrong, _ in rates]),
+                                       ("  where every second one does", "", [2 * right / half - 1 for right, _, half in rates])):
                 low, ratio, high = statistics.quantiles(ratios)
                 print(f"{name:44} {ratio:>9.2f} x the CPU{goal}; half of the rounds from {low:.1f} to {high:.1f}", flush=True)
 
@@ -244,55 +259,62 @@ def megabytes_a_second():
         print(f"{'three equal copies are compared':44} {megabytes / (time.monotonic() - begin):>9.1f} MB/s", flush=True)
 
 
-def cell(result):
-    if result is None:
-        return "-"
-    return f"{result['per_cpu_second']:,.0f} ({result['p99_us'] / 1000:.1f} ms)" + (f", {result['errors']} failed" if result["errors"] else "")
-
-
-def show(measured):
-    print(f"{'requests for each CPU-second (p99)':34}" + "".join(f"{name:>26}" for name in measured))
-    for row, ours in measured["three nodes"].items():
-        op, level = row
-        print(f"{NAMES.get(op, f'{op} at {level}'):34}" + "".join(f"{cell(each.get(row)):>26}" for each in measured.values()), end="")
-        for name, each in measured.items():
-            if name != "three nodes" and row in each and each[row]["per_cpu_second"]:
-                goal = f" (goal {GOALS[name]})" if name in GOALS else ""
-                print(f"   {ours['per_cpu_second'] / each[row]['per_cpu_second']:.2f} x {name}{goal}", end="")
-        print(flush=True)
+def show(op: str, level: str, samples: Mapping[str, Sequence[Mapping[str, float]]]) -> None:
+    rates = rounds.field(samples, "per_cpu_second")
+    print(f"{NAMES.get(op, f'{op} at {level}'):36}{'per CPU-second':>18}{'per second':>18}{'p99 in µs':>18}   three nodes as a multiple")
+    for name, each in samples.items():
+        figures = (rounds.figure([one[key] for one in each]) for key in ("per_cpu_second", "requests_per_second", "p99_us"))
+        goal = SHARES.get((op, level)) if name == "one node" else GOALS.get(name)
+        ratio = rounds.figure(rounds.ratios(rates["three nodes"], rates[name]), ".2f") if all(rates[name]) and name != "three nodes" else "-"
+        errors = sum(one["errors"] for one in each)
+        print(f"  {name:34}" + "".join(f"{figure:>18}" for figure in figures) + f"   {ratio}" + (f" (goal {goal})" if goal else "")
+              + (f", {errors} failed" if errors else ""), flush=True)
+    for name in ("one node", "three nodes"):
+        if earlier := rates.get(f"{name}, baseline"):
+            print(rounds.line(f"  {name} against the baseline", {"now": rates[name], rounds.BASELINE: earlier}), flush=True)
 
 
 def main():
     options = argparse.ArgumentParser()
-    options.add_argument("--seconds", type=float, default=5)
+    options.add_argument("--seconds", type=float, default=1, help="of each round")
+    options.add_argument("--rounds", type=int, default=15)
     options.add_argument("--without-cassandra", action="store_true")
     options.add_argument("--without-etcd", action="store_true")
     options.add_argument("--only", metavar="OP,...", help="measure only these rows of the table: read, write, condition, contend")
     given = options.parse_args()
     if given.only and (unknown := set(given.only.split(",")) - {op for op, _ in MEASURED}):
         options.error(f"--only: unknown operation {', '.join(sorted(unknown))}")
+    if given.rounds < 1 or given.seconds <= 0:
+        options.error("--rounds and --seconds must be positive")
     rows = [row for row in MEASURED if not given.only or row[0] in given.only.split(",")]
-    measured = {}
-    with Ring(1) as ring:
-        measured["one node"] = measure(*addresses(ring), rows, given.seconds)
-    if not given.without_cassandra:
-        with Cassandra(3) as cassandra:
-            measured["three of Cassandra"] = measure(cassandra.hosts, cassandra.pids, rows, given.seconds, jvm=True)
-    if not given.without_etcd:
-        with Etcd(3) as etcd:
-            supported = [row for row in rows if row != ("write", "ONE")]
-            measured["three of etcd"] = measure(etcd.hosts, [process.pid for process in etcd.processes], supported, given.seconds, etcd=True)
-    with Ring() as ring:
-        measured["three nodes"] = measure(*addresses(ring), rows, given.seconds)
-        show(measured)
-        numbers = {name: {f"{op} {level}": result for (op, level), result in each.items()} for name, each in measured.items()}
+    baseline = rounds.baseline()
+    with Ring() as ring, contextlib.ExitStack() as others:
+        servers = {"three nodes": Servers(*addresses(ring)), "one node": Servers(*addresses(others.enter_context(Ring(1, first=11))))}
+        for name, size, first in (("three nodes", 3, 21), ("one node", 1, 31)) if baseline else ():
+            servers[f"{name}, baseline"] = Servers(*addresses(others.enter_context(Ring(size, first=first, binary=baseline))))
+        if not given.without_cassandra:
+            cassandra = others.enter_context(Cassandra(3))
+            servers["three of Cassandra"] = Servers(cassandra.hosts, cassandra.pids, is_jvm=True)
+        if not given.without_etcd:
+            etcd = others.enter_context(Etcd(3))
+            servers["three of etcd"] = Servers(etcd.hosts, [process.pid for process in etcd.processes], is_etcd=True)
+        for each in servers.values():
+            if not each.is_etcd:
+                create(each.hosts, len(each.hosts))
+            if any(op in ("read", "write") for op, _ in rows):
+                load(each.hosts, each.pids, "fill", "QUORUM", etcd=each.is_etcd)
+        numbers = {}
+        for op, level in rows:
+            numbers[f"{op} {level}"] = samples = measure(servers, op, level, given.seconds, given.rounds)
+            show(op, level, samples)
+        others.close()
         (WORK / "ring.json").write_text(json.dumps(numbers, indent=1))
         print(f"{'peak memory of each, --memory 64M':44} {max(peak_mib(addresses(ring)[1])):>9.1f} MiB")
         if given.only:
             return
-        stopped_replica(ring, given.seconds)
-    wrong_node(given.seconds)
-    large_values(given.seconds)
+        stopped_replica(ring, SCENARIO_SECONDS)
+    wrong_node(SCENARIO_SECONDS)
+    large_values(SCENARIO_SECONDS)
     megabytes_a_second()
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# ring.sh [--seconds S] [--without-cassandra] [--without-etcd] [--only OP,...]: the table of ring.py. It starts nodes with RINGLET_BINARY (build/release/ringlet).
+# ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--only OP,...]: the table of ring.py.
+#   It starts nodes with RINGLET_BINARY (build/release/ringlet), and with RINGLET_BASELINE if that is set.
 # ring.sh large_values [NAME...]: the table of large_values_table.py.
 # ring.sh first_try [--rounds N] [--rate N]: the share of requests that need no retry through a rolling restart (first_try.py).
 # ring.sh series_cost ring|growth: the CPU time of queries of series (series_cost.py).

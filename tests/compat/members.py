@@ -52,12 +52,12 @@ class Member:
         self.number, self.address, self.flags = number, f"{NETWORK}.{number}", flags
         self.data, self.log = folder / f"node{number}" / "data", folder / f"node{number}.log"
         self.data.parent.mkdir()
-        self.process = None
+        self.process, self.binary = None, None
 
     def launch(self, *flags):
         """Starts the process and does not wait for it to serve."""
         with open(self.log, "ab") as log:
-            command = [BINARY, "serve", "--data", self.data, "--listen", self.address, *FLAGS, *self.flags, *flags]
+            command = [self.binary or BINARY, "serve", "--data", self.data, "--listen", self.address, *FLAGS, *self.flags, *flags]
             self.process = subprocess.Popen([*map(str, command)], stdout=log, stderr=log, stdin=subprocess.DEVNULL,
                                             group=GROUP + self.number if CAN_CUT else None)
 
@@ -118,7 +118,8 @@ class Ring:
     """Nodes 1 to `size` have joined; more can. `flags_of` gives a node's own flags by its number. All ends with the block, and a failure shows what
     the nodes had to say."""
 
-    def __init__(self, size=3, flags_of=lambda number: ()):
+    def __init__(self, size=3, flags_of=lambda number: (), first: int = 1, binary: os.PathLike | None = None):
+        self.first, self.binary = first, binary      # the first node's number, and a server other than BINARY
         self.size, self.flags_of, self.folder, self.members, self.clusters, self.disks = size, flags_of, Folder(), [], [], []
 
     def __enter__(self):
@@ -146,8 +147,9 @@ class Ring:
         self.folder.__exit__()
 
     def member(self):
-        number = len(self.members) + 1
+        number = len(self.members) + self.first
         member = Member(self.path, number, *self.flags_of(number))
+        member.binary = self.binary
         self.members.append(member)
         return member
 
