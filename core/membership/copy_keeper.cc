@@ -2,7 +2,6 @@
 #include "core/membership/copy_keeper.h"
 
 #include "core/base/planted.h"
-#include "core/data/data_set.h"
 
 namespace ringlet {
 namespace {
@@ -13,11 +12,12 @@ constexpr Duration kSendAgainAfter = seconds(2), kWitnessLeadsFor = seconds(5);
 
 }  // namespace
 
-CopyKeeper::CopyKeeper(Env& env, Catalog& catalog, Replicas& replicas, Repairs& repairs)
+CopyKeeper::CopyKeeper(Env& env, Catalog& catalog, Replicas& replicas, Repairs& repairs, CatchUp& catch_up)
     : env_(env),
       catalog_(catalog),
       replicas_(replicas),
       repairs_(repairs),
+      catch_up_(catch_up),
       ring_(replicas.ring()),
       task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
 
@@ -39,7 +39,7 @@ void CopyKeeper::ring_changed() {
 
 void CopyKeeper::stop() {
   task_.stop();
-  transfer_.stop();
+  catch_up_.stop();
 }
 
 Task<void> CopyKeeper::join() {
@@ -61,8 +61,11 @@ Task<void> CopyKeeper::run() {
     co_return co_await propose(ring, give_up_current_copy(*ring, partner->id));
   if (auto next = next_copy_state(*ring, self.host_id, facts))
     co_return co_await propose(ring, {PutNode{*std::move(next)}});
-  if (partner->copy == RingNode::Copy::catching_up && !facts.partner_is_failing && !facts.has_sent_all &&
-      sending_.running() == 0 && env_.clock.now() >= send_again_at_ && !task_.is_stopping())
+  catch_up_.follow_schema();
+  if (facts.partner_is_failing || sending_.running() > 0 || task_.is_stopping()) co_return;
+  if (lagging_node(*ring) == nullptr && facts.partner_is_ready && catch_up_.is_trim_due())
+    sending_.spawn(catch_up_.trim(ring, partner->id));
+  else if (partner->copy == RingNode::Copy::catching_up && !facts.has_sent_all && env_.clock.now() >= send_again_at_)
     sending_.spawn(catch_partner_up(ring, *ring->find(partner->id)));
 }
 
@@ -99,27 +102,13 @@ Task<void> CopyKeeper::propose(RingRef ring, std::vector<CatalogChange> changes)
 
 Task<void> CopyKeeper::catch_partner_up(RingRef ring, NodeIndex partner) {
   if (sent_.ring != ring->version()) sent_ = {ring->version()};
-  const Status sent = co_await send_all(ring, partner);
+  const Status sent = co_await catch_up_.send(ring, partner);
   sent_.is_complete = sent.has_value();
   if (sent) co_return task_.wake();
   send_again_at_ = env_.clock.now() + kSendAgainAfter;
   if (ring == ring_ && !task_.is_stopping() && !std::exchange(sent_.has_warned, true))
     env_.log.warning("ring", "sending missed writes to node " + ring->node(partner).address +
                                  " failed and will be retried: " + sent.error().detail);
-}
-
-// A table that is created meanwhile needs nothing, because its quorums have always had both nodes.
-Task<Status> CopyKeeper::send_all(RingRef ring, NodeIndex partner) {
-  const SchemaRef schema = replicas_.context().shard().schema;
-  for (const auto& [name, keyspace] : schema->keyspaces)
-    for (const auto& [table_name, table] : keyspace->tables) {
-      if (ring != ring_) co_return fail(Errc::stale_ring, "the ring has changed");
-      if (is_data_set(table->id) || sent_.tables.contains(table->id)) continue;
-      CO_TRY_STATUS(co_await repairs_.repair(table));
-      sent_.tables.insert(table->id);
-    }
-  if (PLANTED(paxos_state_not_caught_up)) co_return Status{};
-  co_return co_await transfer_.send_paxos_state(replicas_, ring, partner, Token{INT64_MIN}, Token{INT64_MAX});
 }
 
 // The leader streams rows and runs jobs of the whole ring, which a witness should not. The delay keeps this out of a takeover.

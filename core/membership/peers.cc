@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
+#include "core/env/run_on.h"
 #include "core/query/trace.h"
 
 namespace ringlet {
@@ -16,11 +17,16 @@ void Peers::suspect_missed_writes() {
   ask_for_repairs_at_ = std::min(ask_for_repairs_at_, env_.clock.now() + kRepairAfterCrash);
 }
 
+// Other rings leave such a write to the regular repair, because no node of theirs serves quorums alone.
+void Peers::note_unhinted_write() {
+  if (member_.has_unhinted_write.exchange(false) && ring_->witness()) suspect_missed_writes();
+}
+
 Task<void> Peers::ask_for_repairs() {
-  ask_for_repairs_at_ = kNever;
   const RingRef ring = ring_;
   for (const RingNode& node : ring->nodes())
     if (node.id != member_.info.host_id && !node.is_witness()) co_await member_.hints.suspect_lost(node.id);
+  ask_for_repairs_at_ = kNever;  // only now, so that CatchUp always sees the suspicion or the repair
   if (!co_await repairs_->want_all()) member_.owes_repair = true;
 }
 
@@ -37,6 +43,7 @@ Task<Status> Peers::take_part(RingRef ring) {
   const RingRef before = std::exchange(ring_, ring);
   member_.newest_ring = ring->version().raw;
   auto tell = [&](Shard& shard) -> Task<void> {
+    keep_journal(shard, *ring, member_.info, before != nullptr);
     coordinators_[shard.id.raw]->take_part(env_, member_, ring);
     // A batch's other holder may be the node that goes: all are due now.
     member_.work[shard.id.raw].leave_overdue(shard, env_.clock.now() + seconds(kBatchHeldSeconds));
@@ -50,7 +57,9 @@ Task<Status> Peers::take_part(RingRef ring) {
   if (sender_) co_return Status{};
   sender_ = std::make_unique<HintSender>(member_.hints, *coordinators_.front()->replicas());
   repairs_ = std::make_unique<Repairs>(env_, local_, shards_, *coordinators_.front()->replicas(), member_);
-  copies_ = std::make_unique<CopyKeeper>(env_, catalog_, *coordinators_.front()->replicas(), *repairs_);
+  catch_up_ = std::make_unique<CatchUp>(local_, *coordinators_.front()->replicas(), *repairs_,
+                                        [this] { return ask_for_repairs_at_ != kNever; });
+  copies_ = std::make_unique<CopyKeeper>(env_, catalog_, *coordinators_.front()->replicas(), *repairs_, *catch_up_);
   CO_TRY_STATUS(co_await repairs_->open());
   env_.net.serve(member_.info.host_id, *this);
   fence_.start(*coordinators_.front()->replicas());
@@ -82,6 +91,7 @@ Task<void> Peers::join() {
   co_await behind_.join();
   member_.generations.store_sightings_soon();
   co_await member_.generations.keep_up(local_);
+  note_unhinted_write();
   if (ask_for_repairs_at_ != kNever) co_await ask_for_repairs();
   auto settle = [this](Shard& shard) { return coordinators_[shard.id.raw]->replicas()->stop(); };
   co_await shards_.visit_all(settle);
@@ -99,6 +109,7 @@ Task<void> Peers::watch() {
   };
   co_await shards_.visit_all(look);
   if (member_.space.full()) co_await local_.look_for_space(env_);
+  note_unhinted_write();
   if (env_.clock.now() >= ask_for_repairs_at_) co_await ask_for_repairs();
   if (member_.owes_repair && co_await repairs_->want_all()) member_.owes_repair = false;
   co_await member_.generations.keep_up(local_);
@@ -111,6 +122,11 @@ Task<Bytes> Peers::hear_raft(ShardId here, PeerRequest request) {
   co_return co_await catalog_.hear(std::move(request));
 }
 
+Task<Bytes> Peers::report_copy() {
+  const auto report = [this] { return catch_up_->own_report(); };
+  co_return encode_copy_report(co_await run_on(*env_.shards.front(), report));
+}
+
 Task<Bytes> Peers::answer(PeerRequest request) {
   uint16_t here = 0;
   while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
@@ -120,6 +136,7 @@ Task<Bytes> Peers::answer(PeerRequest request) {
   if (request.traffic == Traffic::control) return hear_raft(ShardId{here}, std::move(request));
   if (PeerService* const service = router_.find(request, PeerRouter::Fencing::applies))
     return service->answer(std::move(request));
+  if (tag_of(request.bytes) == PeerTag::copies) return report_copy();
   return coordinators_[here]->replicas()->service().respond(std::move(request));
 }
 

@@ -54,7 +54,9 @@ class Peers final : public PeerService {
  private:
   Task<void> watch();
   Task<Bytes> hear_raft(ShardId here, PeerRequest request);
+  Task<Bytes> report_copy();
   Task<void> ask_for_repairs();
+  void note_unhinted_write();
 
   Env& env_;
   Shards& shards_;
@@ -66,6 +68,7 @@ class Peers final : public PeerService {
   Fence fence_;
   Cleanups cleanups_;
   std::unique_ptr<Repairs> repairs_;
+  std::unique_ptr<CatchUp> catch_up_;
   std::unique_ptr<CopyKeeper> copies_;
   std::unique_ptr<HintSender> sender_;  // null: not yet taking part
   RingRef ring_;

@@ -199,6 +199,15 @@ bool Repairs::is_repaired_here(const Keyspace& keyspace) const {
   });
 }
 
+bool Repairs::has_unfinished() const {
+  return std::ranges::any_of(marks_, [](const auto& known) { return known.second.began.raw != 0; });
+}
+
+bool Repairs::was_repaired(const TableId& table) const {
+  const auto mark = marks_.find(table);
+  return mark != marks_.end() && mark->second.through.raw != 0;
+}
+
 bool Repairs::has_repaired_replications() const {
   return std::ranges::all_of(unrepaired_, [this](const auto& known) {
     const KeyspaceRef keyspace = shards_[ShardId{0}].schema->keyspace(known.first);

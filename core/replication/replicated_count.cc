@@ -45,8 +45,10 @@ Task<Status> count_here(Replicas& replicas, PlacementRef placement, CountCommand
   const Consistency level = command.level;
   CO_TRY_STATUS(can_be_written(replicas, *placement, command.increments.token, level));
   CO_TRY(Mutation all, co_await replicas.service().increment(std::move(command), context));
-  co_return begun_before(co_await write_to_replicas(replicas, std::move(placement), std::move(all), level, context,
-                                                    {.own_copy_has_it = true}));
+  Status sent = co_await write_to_replicas(replicas, std::move(placement), std::move(all), level, context,
+                                           {.own_copy_has_it = true});
+  if (!sent && sent.error().code == Errc::unavailable) replicas.member().has_unhinted_write = true;
+  co_return begun_before(std::move(sent));
 }
 
 }  // namespace ringlet

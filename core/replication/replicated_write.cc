@@ -119,6 +119,8 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
     if (problem.empty()) problem = outcome.error().detail;
     if (why == Errc::stale_ring || node.state == RingNode::State::joining) outdated = true;
     if (range_moves && placement->ring().token_mover() != nullptr) outdated = true;  // the move may be cancelled
+    if (replicas.is_self(node) && why != Errc::stale_ring && why != Errc::invalid)
+      replicas.member().has_unhinted_write = true;
     if (!hints_count()) quorum.failed(replica, why);
     replicas.behind().spawn(keep_hint(shared_from_this(), replica, why));
   }

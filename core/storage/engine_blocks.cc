@@ -6,6 +6,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
 #include "core/storage/log/reading_codec.h"
+#include "core/storage/write_journal.h"
 
 namespace ringlet {
 namespace {
@@ -84,6 +85,7 @@ void Engine::replay(const ReadingBlock& block, LogPosition end, uint64_t bytes) 
 }
 
 void Engine::make_visible(TableStore& store, const ReadingBlock& block, LogPosition end, uint64_t log_bytes) {
+  if (journal_) journal_->record(block);
   Memtable& memtable = *store.active;
   const size_t before = memtable.bytes(), largest_before = memtable.largest_row_bytes();
   last_ = Sequence{last_.raw + 1};

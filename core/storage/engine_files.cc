@@ -2,6 +2,7 @@
 #include "core/storage/compaction/write_throttle.h"
 #include "core/storage/engine.h"
 #include "core/storage/file_store.h"
+#include "core/storage/write_journal.h"
 
 namespace ringlet {
 
@@ -58,6 +59,7 @@ void Engine::add_files(const TableLock& lock, const std::vector<std::shared_ptr<
   MUST(static_cast<bool>(lock));
   TableStore& store = *lock.store();
   store.replace_files({}, files);
+  if (journal_) journal_->record_table(store.table->id);
   store.rows->clear();
   throttle_->files_changed(store, FileChange::imported);
   shard_->request_compaction(store);

@@ -11,6 +11,7 @@
 #include "core/storage/flusher.h"
 #include "core/storage/many_tables.h"
 #include "core/storage/sstable/large_blocks.h"
+#include "core/storage/write_journal.h"
 
 namespace ringlet {
 
@@ -177,6 +178,8 @@ void Engine::finish(WriteGroup& group, const Status& status) {
 }
 
 void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
+  if (journal_) [[unlikely]]
+    journal_->record(store.table->id, token, encoded);
   MutationReader mutation(encoded);
   prefix_.clear();
   append_partition_prefix(token, mutation.partition_key, prefix_);

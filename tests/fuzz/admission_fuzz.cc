@@ -3,6 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/catalog/node_keys.h"
+#include "core/membership/copy_report.h"
 #include "core/membership/key_message.h"
 #include "core/membership/sealed_secrets.h"
 #include "core/membership/secrets_plan.h"
@@ -23,6 +24,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   seal_envelope(enveloped);
   if (const auto message = decode_secrets_message(enveloped))
     MUST(decode_secrets_message(encode_secrets_message(*message)) == *message);
+  enveloped = begin_envelope(PeerTag::copies) + Bytes(bytes);
+  seal_envelope(enveloped);
+  if (const auto report = decode_copy_report(enveloped))
+    MUST(decode_copy_report(encode_copy_report(*report)).has_value());
   const Bytes key(kSecretsKeyBytes, 'k');
   MUST(!open_secret(key, "name", bytes) && open_secret(key, "name", seal_secret(key, "name", bytes)) == bytes);
   return 0;

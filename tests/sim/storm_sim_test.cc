@@ -90,6 +90,9 @@ Task<void> live_through_storm_with_witness(SimCluster& cluster, uint64_t seed) {
   co_await compare_replicas(at_clients, clients.tables());
   for (const LogLine& line : cluster.world(kWitnessMachine).log.lines)
     add_figure("takeovers in storms", line.text.contains("marked stale"));
+  for (const size_t machine : at_clients.members)
+    for (const LogLine& line : cluster.world(machine).log.lines)
+      add_figure("catch-ups from the journal in storms", line.text.ends_with("whole tables 0"));
 }
 
 // A recovery promises the rows that the survivor holds, so the replicas are equal when the majority is lost. The lost nodes and a clone

@@ -260,35 +260,38 @@ TEST_CASE("sim: a returning node is current only when it has every row and delet
 }
 
 TEST_CASE("sim: a proposal that only the stale node accepted is not finished after its return") {
-  in_pair([](StatementScene& scene) -> Task<void> {
-    SimCluster& cluster = scene.cluster;
-    // The cut moves through the steps of a conditional write, so that some proposals reach machine 1 alone.
-    constexpr int kKeys = 60;
-    TaskGroup writes;
-    std::vector<Status> told(kKeys);
-    cluster.network.weather.usual_max = millis(20);
-    for (int key = 0; key < kKeys; ++key) {
-      writes.spawn(scene.attempt(1, "INSERT INTO k.t (k, v) VALUES (" + std::to_string(key) + ", 1) IF NOT EXISTS",
-                                 Consistency::quorum, told[key]));
-      co_await scene.pass(millis(2));
-    }
-    scene.cut_off(1);
-    co_await writes.join();
-    co_await scene.pass(seconds(5));
-    const auto read_all = [&](size_t machine) -> Task<std::vector<Numbers>> {
-      std::vector<Numbers> rows(kKeys);
-      for (int key = 0; key < kKeys; ++key)
-        rows[key] =
-            co_await scene.run(machine, "SELECT v FROM k.t WHERE k = " + std::to_string(key), Consistency::serial);
-      co_return rows;
-    };
-    const auto decided = co_await read_all(0);
-    cluster.network.mend();
-    co_await settle(cluster, 3);
-    co_await lose_partner(scene, 0);
-    const auto later = co_await read_all(1);
-    CHECK(later == decided);
-  });
+  for (const bool has_journal : {false, true})
+    in_pair([has_journal](StatementScene& scene) -> Task<void> {
+      SimCluster& cluster = scene.cluster;
+      if (has_journal) co_await scene.pass(seconds(80));
+      // The cut moves through the steps of a conditional write, so that some proposals reach machine 1 alone.
+      constexpr int kKeys = 60;
+      TaskGroup writes;
+      std::vector<Status> told(kKeys);
+      cluster.network.weather.usual_max = millis(20);
+      for (int key = 0; key < kKeys; ++key) {
+        writes.spawn(scene.attempt(1, "INSERT INTO k.t (k, v) VALUES (" + std::to_string(key) + ", 1) IF NOT EXISTS",
+                                   Consistency::quorum, told[key]));
+        co_await scene.pass(millis(2));
+      }
+      scene.cut_off(1);
+      co_await writes.join();
+      co_await scene.pass(seconds(5));
+      const auto read_all = [&](size_t machine) -> Task<std::vector<Numbers>> {
+        std::vector<Numbers> rows(kKeys);
+        for (int key = 0; key < kKeys; ++key)
+          rows[key] =
+              co_await scene.run(machine, "SELECT v FROM k.t WHERE k = " + std::to_string(key), Consistency::serial);
+        co_return rows;
+      };
+      const auto decided = co_await read_all(0);
+      cluster.network.mend();
+      co_await settle(cluster, 3);
+      co_await lose_partner(scene, 0);
+      const auto later = co_await read_all(1);
+      CHECK(later == decided);
+      CHECK_EQ(has_logged(cluster, 0, "whole tables 0"), has_journal);
+    });
 }
 
 TEST_CASE("sim: when the cable between the data nodes is cut, exactly one of them serves quorums") {

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include "core/base/checksum.h"
 #include "core/base/fields.h"
 #include "core/base/numbers.h"
+#include "core/storage/write_journal.h"
 
 namespace ringlet {
 namespace {
@@ -31,6 +33,13 @@ T readable_items(BytesView bytes, void (*fields)(Fields&, T&)) {
   ByteReader in(bytes);
   decode_fields(in, fields, items);
   return items;
+}
+
+// Unlike the list of losses, the mark is never cleared.
+Task<void> change_loss_mark(Env& env, LocalStore& local) {
+  const auto before = co_await local.setting(kLossMarkSetting);
+  const uint64_t mark = hash64(before ? before->value_or("") : "", static_cast<uint64_t>(env.clock.wall().raw));
+  (void)co_await local.set_setting(kLossMarkSetting, std::to_string(mark));
 }
 
 }  // namespace
@@ -77,6 +86,7 @@ Task<void> KnownDamage::add_scrub(TableId table, const std::vector<std::string>&
 }
 
 Task<void> KnownDamage::add(std::vector<DataLoss> found) {
+  if (!found.empty()) co_await change_loss_mark(env_, local_);
   const size_t before = losses_.size();
   for (DataLoss& loss : found)
     if (losses_.size() < kDataLossesKept) losses_.push_back(std::move(loss));
@@ -90,6 +100,7 @@ Task<void> KnownDamage::accept_losses() {
 }
 
 Task<void> KnownDamage::restored(TableId table) {
+  co_await change_loss_mark(env_, local_);
   const auto of_table = [&table](const DataLoss& loss) {
     return loss.kind == DataLoss::Kind::scrub && loss.table == table;
   };
@@ -117,6 +128,7 @@ Task<void> KnownDamage::run() {
     co_return Status{};
   };
   if (!co_await shards_->run_on_all(ask) || now == files_) co_return;
+  co_await change_loss_mark(env_, local_);
   if (co_await local_.set_setting(kFiles, encode_damaged_files(now))) files_ = std::move(now);
 }
 
