@@ -48,7 +48,7 @@ export async function uplinksPart() {
       h(
         "div",
         { class: "actions" },
-        mayManage() && u.failing_rows > 0 && button(`Give up ${many(u.failing_rows, "failing row")}`, change(u, { skip: true }), "plain"),
+        mayManage() && u.failing_rows > 0 && u.rows_may_be_invalid && button(`Give up ${many(u.failing_rows, "failing row")}`, change(u, { skip: true }), "plain"),
         mayManage() && u.state === "collecting" && button("Send now", change(u, { check: true }), "plain"),
         mayManage() && lost && button("Acknowledge", change(u, { noted: true })),
         mayManage() && button("Edit…", () => uplinkForm(u), u.trouble ? "" : "plain"),

@@ -251,7 +251,7 @@ void add_uplink_sentences(const Json& one, bool is_in_ring, std::vector<std::str
   if (const auto budget = one.value("bytes_per_month", uint64_t{0}); budget > 0)
     sentences.push_back(name + " has used " + byte_size(one.value("month_bytes", uint64_t{0})) + " of " +
                         byte_size(budget) + " this month");
-  if (one.value("failing_rows", uint64_t{0}) > 0)
+  if (one.value("failing_rows", uint64_t{0}) > 0 && one.value("rows_may_be_invalid", true))
     sentences.push_back(name + ": `ringlet uplink check " + name +
                         "` shows whether the target lacks a table or column; the rows are sent once it has them. "
                         "`ringlet uplink refused " +

@@ -53,10 +53,46 @@ Error of_other_cluster(Error error) {
   return error;
 }
 
-Result<Question> question_about(CqlClient& client, const ComparisonOptions& options, const std::string& site) {
-  const auto name = TableName::parse(options.here.name);
-  TRY(const TableFacts facts, facts_of(client, *name));
-  TRY(const CqlPrepared all, client.prepare("SELECT * FROM " + name->cql()));
+struct Described {
+  TableFacts facts;
+  CqlPrepared all;
+  ColumnRole role_of(const std::string& name) const {
+    const auto fact = std::ranges::find(facts.columns, name, &TableColumn::name);
+    return fact == facts.columns.end() ? ColumnRole::regular : fact->role;
+  }
+};
+
+Result<Described> describe_table(const ComparedTable& table, const ComparisonOptions& options) {
+  TRY(CqlClient client, CqlClient::connect(table.target, options.silent_seconds_max));
+  const auto name = TableName::parse(table.name);
+  TRY(TableFacts facts, facts_of(client, *name));
+  TRY(CqlPrepared all, client.prepare("SELECT * FROM " + name->cql()));
+  return Described{std::move(facts), std::move(all)};
+}
+
+// A hub adds a suffix if another site has taken the name for something else (core/features/fleet/intake/site_schema.h).
+std::string name_at_hub(const CqlColumn& column, const Described& here, const Described& hub) {
+  std::string name = name_beside_site(column.name), suffixed;
+  const auto own = [&here](const std::string& other) {
+    return std::ranges::find(here.all.columns, other, &CqlColumn::name);
+  };
+  for (const CqlColumn& there : hub.all.columns) {  // a name comes before those that begin with it
+    if (hub.role_of(there.name) != here.role_of(column.name) || there.type->kind != column.type->kind ||
+        !check_type_there(name, *column.type, *there.type))
+      continue;
+    const auto namesake = own(there.name);
+    const bool is_own = namesake != here.all.columns.end();
+    if (there.name == name || (there.name + "::float" == name && is_own && namesake->type->kind != there.type->kind))
+      return there.name;
+    if (suffixed.empty() && !is_own && there.name.starts_with(name + "::")) suffixed = there.name;
+  }
+  return suffixed.empty() ? name : suffixed;
+}
+
+Result<Question> question_about(const Described& here, const ComparisonOptions& options, const std::string& site) {
+  const auto& [facts, all] = here;
+  const Result<Described> hub = site.empty() ? Described{} : describe_table(options.there, options);
+  if (!hub) return fail(of_other_cluster(hub.error()));
   for (const std::string& wanted : options.columns)
     if (std::ranges::find(all.columns, wanted, &CqlColumn::name) == all.columns.end())
       return fail(Errc::invalid, options.here.name + " has no column " + wanted);
@@ -65,8 +101,8 @@ Result<Question> question_about(CqlClient& client, const ComparisonOptions& opti
   std::vector<std::string> further;
   for (const CqlColumn& column : all.columns) {  // those of the key come first, in its order
     const auto fact = std::ranges::find(facts.columns, column.name, &TableColumn::name);
-    const ColumnRole role = fact == facts.columns.end() ? ColumnRole::regular : fact->role;
-    const std::string quoted = quote_if_needed(site.empty() ? column.name : name_beside_site(column.name));
+    const ColumnRole role = here.role_of(column.name);
+    const std::string quoted = quote_if_needed(site.empty() ? column.name : name_at_hub(column, here, *hub));
     if (role == ColumnRole::partition_key || role == ColumnRole::clustering) {
       auto& of_key = role == ColumnRole::clustering ? question.key.clustering : question.key.partition_key;
       of_key.push_back({.name = column.name, .type = column.type, .descending = fact->is_descending});
@@ -285,9 +321,9 @@ class Comparer {
 
 Result<Comparison> compare_tables(const ComparisonOptions& options) {
   Progress progress("compare", options.quiet);
-  TRY(CqlClient client, CqlClient::connect(options.here.target, options.silent_seconds_max));
-  TRY(const Question question, question_about(client, options, ""));
-  TRY(const Question question_there, question_about(client, options, options.site));
+  TRY(const Described described, describe_table(options.here, options));
+  TRY(const Question question, question_about(described, options, ""));
+  TRY(const Question question_there, question_about(described, options, options.site));
   TRY(Side here, Side::open(options.here, question, options));
   auto opened = Side::open(options.there, question_there, options);
   if (!opened && options.site.empty() &&

@@ -147,7 +147,7 @@ void add_services(Node& node, ServiceOptions options) {
 
   auto& hub = node.add_service(std::make_unique<fleet::Hub>(node));
   auto& hub_client = node.add_service(std::make_unique<fleet::HubClient>(node, options.dial_uplink));
-  serve_intake(node, std::bind_front(&fleet::Hub::note_discarded, &hub));
+  serve_intake(node, std::bind_front(&fleet::Hub::store_serial, &hub));
   add_updates(node, hub, hub_client);
   health.watch_rollouts([&node] { return stopped_rollouts(node.catalog()); });
   health.watch_fleet([&hub, &hub_client](HealthFacts& facts) {

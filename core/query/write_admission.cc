@@ -49,7 +49,7 @@ Status WriteAdmission::check_permission(const Author& author, const Table& table
 
 // Retention removes the oldest timestamps first, so rows from the future would outlast those of other sites.
 [[gnu::cold]] Status WriteAdmission::check_site(const Author& author, const Write& write) const {
-  constexpr int64_t kAheadMicrosMax = int64_t{3600} * 1'000'000;
+  constexpr int64_t kAheadMicrosMax = kSiteAheadSecondsMax * 1'000'000;
   const SiteLogin& login = *author.who.site;
   const Schema& schema = *shard_.schema;  // the author's may be from before a revocation
   TRY_STATUS(check_may_write(schema, author.who, write.table));

@@ -8,6 +8,7 @@
 #include "core/catalog/logins/logins.h"
 #include "core/catalog/logins/site_logins.h"
 #include "core/env/run_on.h"
+#include "core/features/fleet/sites/hub_client.h"
 #include "core/features/uplink/uplinks.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
@@ -32,6 +33,7 @@ void add_counts(const UplinkReport& report, Json& json) {
   json["waiting_bytes"] = report.waiting_bytes;
   json["waiting_files"] = report.waiting_files;
   json["failing_rows"] = report.failing_rows;
+  json["rows_may_be_invalid"] = report.has_suspect_rows;
   json["sent_rows"] = report.sent_rows;
   json["sent_bytes"] = report.sent_bytes;
   json["refused_rows"] = report.refused_rows;
@@ -321,6 +323,10 @@ Task<Result<std::string>> change_uplink(std::string body, Node& node) {
 Task<Result<std::string>> remove_uplink(std::string body, Node& node) {
   CO_TRY(const Json json, parse_body(body));
   CO_TRY(std::string name, string_of(json, "name"));
+  if (name == fleet::kHubUplink && node.service<fleet::HubClient>().is_joined())
+    co_return fail(Errc::invalid,
+                   "the uplink hub holds this site's login: `ringlet uplink pause hub` stops sending, and `ringlet hub "
+                   "leave` removes it, after which the site needs a new token");
   CO_TRY_STATUS(co_await node.service<Uplinks>().remove(std::move(name)));
   co_return co_await list_uplinks(node);
 }
@@ -339,7 +345,7 @@ void add_uplink_requests(Routes& routes, Node& node) {
       RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
           .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
                    "date`, `sending`, `collecting`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, "
-                   "`failing_rows`, "
+                   "`failing_rows`, `rows_may_be_invalid`, "
                    "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows`, `month_bytes`, "
                    "`over_budget`, `missing_columns` (each "
                    "with `to_table`, `columns` and `statement`) and, after an error, "

@@ -7,7 +7,6 @@
 #include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/data/value.h"
-#include "core/features/fleet/intake/write_block.h"
 #include "core/features/uplink/outbox.h"
 #include "core/features/uplink/target_schema.h"
 #include "net/client/circle.h"
@@ -87,10 +86,12 @@ Status check_types(const CqlPrepared& there, const cassandra::Statement& stateme
 }
 
 void answer_block(const CqlAnswer& response, const std::vector<UplinkBatch*>& batches) {
-  Result<std::vector<Status>> answers = fail(Errc::io, "the target sent an unexpected response to a column block");
-  if (response.payload) answers = decode_block_answers(*response.payload, batches.size());
-  if (const Status whole = meaning_of(response); !whole) answers = fail(whole.error());
-  for (size_t i = 0; i < batches.size(); ++i) batches[i]->answer = answers ? (*answers)[i] : fail(answers.error());
+  Status whole = meaning_of(response);
+  if (whole)
+    whole = response.payload ? decode_block_answers(*response.payload, batches)
+                             : fail(Errc::io, "the target sent an unexpected response to a column block");
+  if (whole) return;
+  for (UplinkBatch* batch : batches) batch->answer = whole;
 }
 
 }  // namespace
@@ -341,6 +342,7 @@ Task<Result<std::unique_ptr<Stream>>> CqlUplink::dial(const UplinkHost& host, In
 
 // A statement that the target cannot even prepare is of a table that it lacks, or that looks different there.
 Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant deadline, Refusals& refusals) {
+  if (prepared_.empty()) hub_names_.clear();
   std::map<Refusals::key_type, std::pair<const cassandra::Statement*, TableRef>> texts;
   for (const UplinkBatch& batch : batches)
     for (const cassandra::Statement& statement : batch.statements)
@@ -356,6 +358,7 @@ Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant
     if (is_site_uplink(settings_)) {
       if (std::exchange(declared, first.second) != first.second) there = co_await declare(declared);
       if (!link_) co_return fail(there.error());
+      if (there) hub_names_[declared->id] = there->name;
       text = there ? there->translate(key.second, *declared) : fail(there.error());
     }
     if (text)
@@ -394,6 +397,12 @@ const std::string* CqlUplink::first_unprepared(const UplinkBatch& batch) {
   return nullptr;
 }
 
+void CqlUplink::append_block(int16_t stream, const WriteBlockBuilder& block, const Table& table, Bytes& out) const {
+  const auto renamed = hub_names_.find(table.id);
+  const std::pair name(table.keyspace, renamed == hub_names_.end() ? table.name : renamed->second);
+  append_call(stream, static_cast<uint8_t>(CallKind::blocks), block.finish(settings_.consistency, name), out);
+}
+
 // A batch that is too large for a block travels as a BATCH message.
 std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch>& batches, const Refusals& refusals,
                                                          Bytes& out) {
@@ -408,8 +417,7 @@ std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch
   };
   const auto end_block = [&] {
     if (in_block.empty()) return;
-    append_call(static_cast<int16_t>(requests.size()), static_cast<uint8_t>(CallKind::blocks),
-                std::exchange(block, {}).finish(settings_.consistency), out);
+    append_block(static_cast<int16_t>(requests.size()), std::exchange(block, {}), *in_block.front()->table, out);
     end_request({std::exchange(in_block, {}), true});
   };
   for (UplinkBatch& batch : batches) {
@@ -422,6 +430,7 @@ std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch
     ids.reserve(batch.statements.size());
     for (const cassandra::Statement& statement : batch.statements)
       ids.emplace_back(prepared_[batch.table->id].at(statement.text));
+    if (!in_block.empty() && in_block.front()->table->id != batch.table->id) end_block();
     bool is_in_block = link_->offers_calls() && block.add(batch, ids);
     if (!is_in_block && !in_block.empty()) {
       end_block();
@@ -448,10 +457,18 @@ Task<Status> CqlUplink::send_prepared(std::vector<UplinkBatch>& batches, Instant
   Status asked = co_await link_->ask(bytes, answers, deadline);
   for (size_t i = 0; i < sent.size(); ++i) {
     if (!answers[i]) continue;
-    if (sent[i].is_block)
-      answer_block(*answers[i], sent[i].batches);
-    else
-      sent[i].batches.front()->answer = meaning_of(*answers[i]);
+    if (!sent[i].is_block) {
+      UplinkBatch& batch = *sent[i].batches.front();
+      if (Status meaning = meaning_of(*answers[i]); !meaning || !link_->offers_calls()) {
+        batch.answer = std::move(meaning);
+        continue;
+      }
+      bytes.clear();  // only a block's response says whether a Ringlet has kept the rows
+      append_block(0, {}, *batch.table, bytes);
+      answers[i].reset();
+      if (asked) asked = co_await link_->ask(bytes, {&answers[i], 1}, deadline);
+    }
+    if (answers[i]) answer_block(*answers[i], sent[i].batches);
   }
   co_return asked;
 }

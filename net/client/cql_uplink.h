@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "core/features/fleet/intake/column_list.h"
+#include "core/features/fleet/intake/write_block.h"
 #include "core/features/uplink/records.h"
 #include "core/features/uplink/target.h"
 #include "net/client/cql_link.h"
@@ -42,6 +43,8 @@ class CqlUplink final : public UplinkTarget {
   Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override;
   Task<Result<Bytes>> call(CallKind kind, Bytes payload, Instant deadline) override;
   uint64_t wire_bytes() const override { return past_bytes_ + (link_ ? link_->wire_bytes() : 0); }
+  uint64_t connections() const override { return dials_; }
+  bool takes_blocks() const override { return link_ && link_->offers_calls(); }
   void stop() override;
   std::optional<Uuid> host_id() const override { return target_id_; }
 
@@ -65,6 +68,7 @@ class CqlUplink final : public UplinkTarget {
     bool is_block = false;
   };
   std::vector<Request> make_requests(std::vector<UplinkBatch>& batches, const Refusals& refusals, Bytes& out);
+  void append_block(int16_t stream, const WriteBlockBuilder& block, const Table& table, Bytes& out) const;
   const std::string* first_unprepared(const UplinkBatch& batch);
 
   const Means means_;
@@ -74,6 +78,7 @@ class CqlUplink final : public UplinkTarget {
   TlsScratch scratch_;
   std::unique_ptr<CqlLink> link_;         // null: there is none
   std::map<TableId, Prepared> prepared_;  // of this connection, by the table here: its successor may have other types
+  std::map<TableId, std::string> hub_names_;  // of the tables in prepared_
   Duration probe_after_;
   Instant dropped_at_{};     // when the network last dropped an idle connection
   uint64_t past_bytes_ = 0;  // of earlier connections

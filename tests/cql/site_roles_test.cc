@@ -236,12 +236,12 @@ Task<void> try_column_block(Hub& hub) {
   const auto prepared = co_await hub.processor.prepare(text, std::nullopt, hub.north, hub.context);
   const BytesView id = std::get<PreparedResult>(prepared->body).id;
   const cassandra::Statement own{text, {"north"}}, foreign{text, {"south"}};
-  const UplinkBatch batches[] = {{{own}}, {{foreign}}, {{own, foreign}}};
+  UplinkBatch batches[] = {{{own}}, {{foreign}}, {{own, foreign}}};
   WriteBlockBuilder block;
   for (const UplinkBatch& batch : batches) CHECK(block.add(batch, std::vector(batch.statements.size(), id)));
   const auto response = co_await sim::call_node(hub.scene.node, hub.north, CallKind::blocks, block.finish(1));
-  const std::vector<Status> answers = decode_block_answers(response.value(), std::size(batches)).value();
-  CHECK((answers[0] && !answers[1] && !answers[2]));
+  CHECK(decode_block_answers(response.value(), std::array{&batches[0], &batches[1], &batches[2]}));
+  for (const UplinkBatch& batch : batches) CHECK_EQ(batch.answer.value().has_value(), &batch == &batches[0]);
 }
 
 }  // namespace

@@ -37,8 +37,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       }
     MUST(cells == declared_cells(input) && values.size() <= kWriteBlockValueBytesMax);
   }
-  if (const auto answers = decode_block_answers(input, 8))
-    MUST(decode_block_answers(encode_block_answers(*answers), 8));
+  UplinkBatch answered;
+  if (const std::vector batches(8, &answered); decode_block_answers(input, batches))
+    MUST(decode_block_answers(encode_block_answers({answered.answer.value()}, answered.acceptance), batches));
   if (const auto charges = decode_site_charges(input)) MUST(decode_site_charges(encode_site_charges(*charges)));
   if (const auto table = decode_hub_table(input))
     std::ignore = table->translate(table->refusal, Table{.keyspace = "k", .name = "t"});

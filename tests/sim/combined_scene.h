@@ -59,8 +59,9 @@ class Scene {
   Task<void> keep_watch(
       const TaskGroup& story);  // ends and restarts nodes, and follows the horizon, while the story runs
   Task<void> draw_trouble();    // perhaps a power cut, now or within a coming disk operation, or a restart
-  Task<void> heal();            // every machine runs, and no cut is planned
-  Task<size_t> pick();          // waits for a majority, and returns a machine with the newest schema
+  void restart(size_t m) { machines_[m].wants_restart = true; }
+  Task<void> heal();    // every machine runs, and no cut is planned
+  Task<size_t> pick();  // waits for a majority, and returns a machine with the newest schema
 
   Task<Status> ask(Work work);
   Task<void> insist(std::string what,

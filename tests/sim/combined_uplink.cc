@@ -6,12 +6,17 @@
 #include <algorithm>
 
 #include "core/catalog/catalog_retry.h"
+#include "core/env/read_file.h"
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_client.h"
+#include "core/features/fleet/updates/firmware_files.h"
+#include "core/features/fleet/updates/installer.h"
+#include "core/features/fleet/updates/rollouts.h"
 #include "core/features/uplink/uplinks.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/hub_link.h"
+#include "tests/sim/update_signer.h"
 #include "tests/sim/uplink_target.h"
 
 namespace ringlet::sim::combined {
@@ -34,12 +39,18 @@ class UplinkFeature final : public Feature {
     for (size_t m = 0; m < scene_.cluster.size(); ++m)
       scene_.cluster.node(m).enable_services().dial_uplink =
           is_hub() ? hub_dialer(door) : cloud_.dialer(static_cast<int>(m));
+    if (!is_hub() || !plan_.has("hub offers an update")) co_return;
+    hub_updates::Signer signer(1);
+    update_ = signer.update(2);
+    for (size_t m = 0; m < scene_.cluster.size(); ++m)
+      scene_.cluster.node(m).enable_services().update_key = signer.public_key();
   }
   Task<void> finish() override { return cloud_.site.stop(); }
 
   Task<void> step(int round) override {
     if (round < first_round_) co_return;
     if (round == first_round_) co_await add();
+    if (!update_.empty() && round == first_round_ + kRounds / 3) co_await roll_out_update();
     if (plan_["uplink tables"].contains("roll-up") && tables_.size() == 1 && scene_.needs_change_log)
       co_await add_rollup();
     if (scene_.chance(20)) co_await add_columns_at_target();
@@ -104,6 +115,48 @@ class UplinkFeature final : public Feature {
     add_figure("combined: daily limits raised");
     limits_.bytes_per_day = limits_.bytes_per_day.value_or(0) + 200'000;
     return on_target([this](Node& node) { return node.service<fleet::Hub>().set_limits("north", limits_); });
+  }
+
+  // It meets the backlog, the weather and the planned power cuts of its round, which may also prevent it.
+  Task<void> roll_out_update() {
+    constexpr int kUpdateStepsMax = 20;
+    co_await scene_.join_background();
+    co_await on_target([this](Node& node) -> Task<Status> {
+      CO_TRY(const std::string id, co_await node.service<Rollouts>().store("", 0, update_));
+      co_return co_await node.service<Rollouts>().offer(id, [](Rollout& rollout) { rollout.share = 100; });
+    });
+    co_await scene_.insist("rollout allow", [](Node& node) { return allow_hub_updates(node.catalog(), true); });
+    for (int step = 0; step < kUpdateStepsMax && updated_.size() < scene_.cluster.size(); ++step) {
+      for (size_t m = 0; m < scene_.cluster.size(); ++m) std::ignore = act_as_firmware(m);  // it may have no power
+      co_await scene_.sleep(seconds(2));
+      std::ignore = co_await scene_.ask([](Node& node) { return node.service<fleet::HubClient>().report_now(); });
+    }
+    co_await scene_.heal();
+    co_await scene_.insist("forbid updates", [](Node& node) { return allow_hub_updates(node.catalog(), false); });
+    co_await scene_.sleep(seconds(16));  // until the update's lock no longer prevents a restore
+  }
+
+  Status act_as_firmware(size_t m) {
+    SimDisk& disk = scene_.cluster.world(m).disk;
+    TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
+    if (is_ordered && !updated_.contains(m)) {
+      TRY(const Bytes file, read_file_now(disk, kFirmwareUpdate));
+      if (file != update_) return disk.remove(kFirmwareOrder);  // a power cut has torn it
+      updated_.insert(m);
+      scene_.restart(m);
+      add_figure("combined: updates installed");
+    }
+    if (is_ordered) TRY_STATUS(disk.remove(kFirmwareOrder));
+    const std::string status = R"({"board": "box", "kept": true, "spare": "none", "doing": "", "built_s": )" +
+                               std::to_string(1 + updated_.count(m)) + "}";
+    if (read_file_now(disk, kFirmwareStatus).value_or("") == status) return {};
+    TRY_STATUS(disk.make_directory("firmware"));
+    std::ignore = disk.remove(kFirmwareStatus);
+    TRY(const auto file, disk.open(kFirmwareStatus, OpenMode::create));
+    TRY_STATUS(file->write_now(0, status));
+    TRY_STATUS(file->sync_now());
+    TRY_STATUS(disk.sync_directory("firmware"));
+    return disk.sync_directory("");
   }
 
   // --- the operator -----------------------------------------------------------------------------------------------------
@@ -346,6 +399,8 @@ class UplinkFeature final : public Feature {
   const std::string name_ = is_hub() ? fleet::kHubUplink : "cloud";
   SimTarget cloud_;
   fleet::SiteLimits limits_;
+  Bytes update_;
+  std::set<size_t> updated_;  // machines
   const int first_round_;
   std::vector<std::string> tables_;
   int64_t added_at_ = 0;

@@ -197,7 +197,7 @@ Task<void> ring_from_copies(FleetScene& scene) {
     for (size_t i = 0; i < 3; ++i) copies[i] = survivor_of(scene.cluster.world(i).disk.state(), 1, {});
     co_await box.write();
     CHECK_EQ(co_await scene.missing_rows(box), 0);
-    if (!is_declared) require_ok(co_await box.report());
+    co_await scene.sleep(millis(100));
     for (size_t i = 0; i < 3; ++i) co_await scene.crash_hub_node(i);
     co_await box.stop();
     co_await box.start();
@@ -207,8 +207,51 @@ Task<void> ring_from_copies(FleetScene& scene) {
       co_await scene.cluster.wake(i, 0);
     }
     CHECK_EQ(co_await scene.missing_rows(box), 0);
+    co_await scene.sleep(seconds(15));
     CHECK_EQ(scene.hub().facts().need_review, is_declared);
   }
+}
+
+Task<UplinkReport> uplink_of(FleetBox& box) {
+  co_return (co_await on_node(box.node.node(), box.node.node().service<Uplinks>().report())).value().front().report;
+}
+
+// A lone hub comes back undeclared, and one node of a ring with --restored.
+Task<void> one_node_from_a_copy(FleetScene& scene) {
+  const bool is_ring = scene.cluster.size() > 1;
+  FleetBox& box = *co_await joined_box(scene);
+  require_ok(co_await box.report());
+  const DiskState copy = survivor_of(scene.cluster.world(0).disk.state(), 1, {});
+  co_await box.write();
+  co_await scene.sleep(seconds(1));
+  for (const bool is_copy : {true, false}) {
+    const uint64_t sent = (co_await uplink_of(box)).sent_rows;
+    co_await scene.crash_hub_node(0);
+    if (is_copy) scene.cluster.world(0).disk.restart(copy);
+    scene.cluster.node(0).options().is_restored = is_copy && is_ring;
+    co_await scene.cluster.wake(0, 0);
+    co_await box.write();  // its acknowledgement must not hide the loss
+    co_await scene.sleep(seconds(45));
+    CHECK_EQ(co_await scene.missing_rows(box), 0);
+    if (is_ring || !is_copy) CHECK_EQ((co_await uplink_of(box)).sent_rows, sent + 1);
+  }
+}
+
+Task<void> clones_take_turns(FleetScene& scene) {
+  FleetBox &box = *co_await joined_box(scene), &clone = scene.new_box("north");
+  clone.world.disk.restart(survivor_of(box.world.disk.state(), 1, {}));
+  require_ok(co_await box.report());
+  co_await box.stop();
+  co_await clone.start();
+  require_ok(co_await clone.report());
+  CHECK_EQ(co_await scene.states(), "north ok;");  // so far, it has only returned to an older copy
+  co_await clone.stop();
+  co_await box.start();
+  require_ok(co_await box.report());
+  CHECK_EQ(co_await scene.states(), "north cloned;");
+  require_ok(co_await box.join(co_await scene.invite("north", true)));
+  CHECK_EQ(co_await scene.states(), "north ok;");
+  co_await clone.start();
 }
 
 Task<void> restored_by_a_minority(FleetScene& scene) {
@@ -230,10 +273,21 @@ Task<void> restored_by_a_minority(FleetScene& scene) {
 Task<void> below_the_horizon(FleetScene& scene) {
   FleetBox& box = *co_await joined_box(scene);
   CHECK(co_await run_as_node(scene.node(), "ALTER TABLE k.t WITH retention = {'max_age': '5s'}"));
+  co_await box.cql.must("ALTER TABLE k.t ADD s text STATIC");
+  co_await box.cql.must("INSERT INTO k.t (k, c, s) VALUES (2, 0, 'tag')");
   co_await skip_minutes(scene, 2);
   CHECK_EQ(co_await scene.states(), "north ok;");
-  co_await box.cql.must("INSERT INTO k.t (k, c, v) VALUES (2, 1, 1) USING TIMESTAMP 5");
-  co_await scene.sleep(seconds(5));
+  const uint64_t sent = (co_await uplink_of(box)).sent_rows;
+  co_await box.cql.must(
+      "BEGIN BATCH INSERT INTO k.t (k, c, v) VALUES (2, 1, 1) USING TIMESTAMP 5; "
+      "INSERT INTO k.t (k, c, s) VALUES (2, 2, 'tag'); APPLY BATCH");
+  co_await scene.sleep(seconds(1));
+  const UplinkReport report = co_await uplink_of(box);
+  CHECK_EQ(report.losses.rows, 1);
+  CHECK_EQ(report.sent_rows, sent + 1);
+  const auto tags = co_await run_as_node(scene.node(), "SELECT s FROM k.t WHERE site = 'north' AND k = 2");
+  CHECK_EQ(tags.value(), std::vector<Bytes>{"tag"});
+  require_ok(co_await box.report());
   CHECK_EQ(co_await scene.subjects_of("sites_unhealthy"), SiteNames{"north"});
 }
 
@@ -274,6 +328,22 @@ Task<void> write_large(FleetScene& scene, FleetBox& box, int rows) {
                           to_hex(noise) + ")");
     box.acknowledged.insert(box.written);
   }
+}
+
+Task<void> daily_limit_and_power_cut(FleetScene& scene) {
+  FleetBox& box = *co_await joined_box(scene);
+  co_await box.cql.must("ALTER TABLE k.t ADD b blob");
+  require_ok(co_await scene.hub().set_limits("north", {10'000}));
+  co_await write_large(scene, box, 1);
+  co_await scene.sleep(seconds(10));
+  co_await scene.crash_hub_node(0);
+  co_await scene.cluster.wake(0, 0);
+  co_await box.write();
+  co_await scene.sleep(seconds(10));
+  const UplinkReport report = co_await uplink_of(box);
+  CHECK((report.failing_rows == 1 && !report.has_suspect_rows));
+  require_ok(co_await scene.hub().set_limits("north", {20'000}));
+  CHECK_EQ(co_await scene.missing_rows(box), 0);
 }
 
 // In a ring, the two sites write through different nodes.
@@ -330,7 +400,14 @@ TEST_CASE("sim: fleet: a whole ring of older directories gets the later rows aga
 TEST_CASE("sim: fleet: a restore without a majority is announced later, also after a power cut") {
   for (const uint64_t seed : seeds(1)) run_fleet(seed, 3, restored_by_a_minority);
 }
-TEST_CASE("sim: fleet: the hub names a site whose rows arrive below its retention horizon") {
+TEST_CASE("sim: fleet: a site resends to a copy made after its last report, but not to a hub that has its rows") {
+  for (const size_t nodes : {1, 3}) run_fleet(1, nodes, one_node_from_a_copy);
+}
+TEST_CASE("sim: fleet: cloned cards that take turns are detected") { run_fleet(1, 1, clones_take_turns); }
+TEST_CASE("sim: fleet: a site's daily limit outlasts the hub's power cut") {
+  run_fleet(1, 1, daily_limit_and_power_cut);
+}
+TEST_CASE("sim: fleet: rows below the hub's retention horizon count as lost, and tags that it removed return") {
   run_fleet(1, 1, below_the_horizon);
 }
 TEST_CASE("sim: fleet: silent sites are named, and an expired token or an old format changes nothing") {

@@ -22,6 +22,7 @@ class HubLink final : public UplinkTarget {
     const auto client = co_await log_in_to(*node, settings_.user, settings_.password);
     door_.clients.leave();
     CO_TRY(client_, client);
+    ++logins_;
     co_return Status{};
   }
   Task<Result<Bytes>> call(CallKind kind, Bytes payload, Instant) override {
@@ -51,10 +52,9 @@ class HubLink final : public UplinkTarget {
       sent.push_back(&batch);
     }
     if (sent.empty()) co_return Status{};
-    CO_TRY(const Bytes response, co_await call(CallKind::blocks, block.finish(settings_.consistency), deadline));
-    CO_TRY(const auto answers, decode_block_answers(response, sent.size()));
-    for (size_t i = 0; i < sent.size(); ++i) sent[i]->answer = answers[i];
-    co_return Status{};
+    CO_TRY(const Bytes response,
+           co_await call(CallKind::blocks, block.finish(settings_.consistency, table_), deadline));
+    co_return decode_block_answers(response, sent);
   }
   Task<Status> check(TableRef table) override {
     CO_TRY(const HubTable there, co_await declare_columns(*this, table, kNever));
@@ -68,6 +68,8 @@ class HubLink final : public UplinkTarget {
     co_return std::vector<TargetColumn>{};
   }
   uint64_t wire_bytes() const override { return bytes_; }
+  uint64_t connections() const override { return logins_; }
+  bool takes_blocks() const override { return true; }
   void stop() override { is_stopped_ = true; }
 
  private:
@@ -79,6 +81,7 @@ class HubLink final : public UplinkTarget {
       Bytes& id = known[{batch.table->id, statement.text}];
       if (id.empty()) {
         CO_TRY(const HubTable there, co_await declare_columns(*this, batch.table, kNever));
+        table_.emplace(batch.table->keyspace, there.name);
         CO_TRY(const std::string text, there.translate(statement.text, *batch.table));
         Node* const node = reach();
         if (node == nullptr) co_return cut();
@@ -105,7 +108,8 @@ class HubLink final : public UplinkTarget {
   const HubDoor door_;
   const UplinkSettings settings_;
   std::optional<ClientState> client_;
-  uint64_t bytes_ = 0;
+  BlockTable table_;
+  uint64_t bytes_ = 0, logins_ = 0;
   uint64_t boot_ = 0;  // of the node, whose power cut ends the login
   bool is_stopped_ = false;
 };

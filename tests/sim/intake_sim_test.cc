@@ -184,6 +184,14 @@ TEST_SUITE("intake") {
         CHECK(co_await hub.declare("south",
                                    {"k", "u", {}, {{{}, "v", user_type("own", "place", {"x"}, {field}, true)}}}));
       CHECK_EQ(hub.table("u")->regulars.size(), 2);
+      const Column narrow{{}, "v", user_type("own", "place", {"x"}, {kInt}, true)},
+          wide{{}, "v", user_type("own", "place", {"x", "y", "z"}, {kInt, kText, kInt}, true)},
+          wider{{}, "v", user_type("own", "place", {"x", "y", "z", "w"}, {kInt, kText, kInt, kInt}, true)};
+      for (const Column& column : {wide, narrow})
+        CHECK((co_await hub.declare("north", {"k", "u", {}, {column}})).value().renamed.empty());
+      CHECK_EQ(hub.table("u")->find("v")->type->field_names.size(), 3);
+      co_await hub.ask("CREATE TABLE k.own (p int PRIMARY KEY, v frozen<place>)");
+      CHECK((co_await hub.declare("north", {"k", "u", {}, {wider}})).value().renamed.contains("v"));
 
       const TypeRef real = native_type(TypeKind::double_);
       CHECK(co_await hub.declare("north", {"k", "n", {}, {{{}, "v", real}}}));

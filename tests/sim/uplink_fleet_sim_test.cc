@@ -48,6 +48,40 @@ Task<void> rounds_are_cheap(Scene& scene) {
   co_await scene.end();
 }
 
+// Returns the number of statements that the target got for one reading of each of ten sensors.
+Task<uint64_t> send_readings(Scene& scene, int time, std::string how = "") {
+  scene.cloud.accepted_statements = 0;
+  co_await write_readings(scene, time, " USING TIMESTAMP " + std::to_string(time) + how);
+  CHECK(co_await scene.gets_through());
+  co_return scene.cloud.accepted_statements;
+}
+
+Task<void> tags_travel_once(Scene& scene) {
+  const std::string tagged = "SELECT count(*) FROM hub.t WHERE s = 'tag' AND c = ";
+  co_await scene.begin(of_site(2));
+  CHECK_EQ(co_await send_readings(scene, 10), 20);
+  CHECK_EQ(co_await send_readings(scene, 20), 10);
+  co_await scene.gateway.stop();
+  co_await scene.gateway.start();
+  co_await scene.dial();
+  // Both are newer than the tags that were sent, and older than those that were not.
+  co_await scene.gateway.cql.must("DELETE FROM k.t USING TIMESTAMP 15 WHERE p = 1");
+  co_await scene.gateway.cql.must("UPDATE k.t USING TIMESTAMP 15 SET s = 'late' WHERE p = 2");
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await scene.target.numbers(tagged + "20 ALLOW FILTERING")).at(0), 10);
+
+  for (const int time : {30, 40}) CHECK_EQ(co_await send_readings(scene, time, " AND TTL 9000"), 20);
+  CHECK_EQ(co_await send_readings(scene, 50), 20);
+  co_await scene.gateway.cql.must("DELETE FROM k.t USING TIMESTAMP 55 WHERE p = 1");
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await send_readings(scene, 60), 11);
+  co_await scene.target.cql.must("TRUNCATE hub.t");
+  co_await scene.gateway.sleep(seconds(3600));
+  CHECK_EQ(co_await send_readings(scene, 70), 20);
+  CHECK_EQ((co_await scene.target.numbers(tagged + "70 ALLOW FILTERING")).at(0), 10);
+  co_await scene.end();
+}
+
 Task<void> rounds_meet_faults(Scene& scene) {
   co_await scene.begin({.every_seconds = 2});
   scene.weather = {.cut_percent = 5, .deaf_percent = 5, .twice_percent = 5};
@@ -181,6 +215,9 @@ Task<void> options_wait_for_format(Scene& scene) {
 
 TEST_CASE("sim: an uplink's round sends each partition together, with its tags once, without a flush or a stall") {
   play(1, rounds_are_cheap);
+}
+TEST_CASE("sim: a site omits unchanged tags, and no late write, deletion or TTL makes the target lack them") {
+  play(1, tags_travel_once);
 }
 TEST_CASE("sim: an uplink's rounds lose nothing to flushes, power cuts, a bad link or a changed interval") {
   for (const uint64_t seed : seeds(3)) play(seed, rounds_meet_faults);

@@ -56,11 +56,13 @@ class SimTarget {
 
     Task<Status> connect() override {
       if (!is_connected_) co_await site_.sleep(millis(20));
+      dials_ += is_connected_ ? 0 : 1;
       target_.dials += is_connected_ ? 0 : 1;
       if (!is_connected_ && target_.weather.rejects_login) co_return fail(Errc::bad_credentials, "wrong password");
       is_connected_ = is_connected_ || is_reachable();
       co_return is_connected_ ? Status{} : fail(Errc::io, "the link is down");
     }
+    uint64_t connections() const override { return dials_; }
     Task<Status> send(std::vector<UplinkBatch>& batches, Instant) override {
       MUST(is_connected_);
       const Weather& weather = target_.weather;
@@ -166,7 +168,7 @@ class SimTarget {
     Site& site_;
     const int caller_;
     Dice dice_;
-    uint64_t wire_bytes_ = 0;
+    uint64_t wire_bytes_ = 0, dials_ = 0;
     bool is_connected_ = false, is_stopped_ = false;
   };
 

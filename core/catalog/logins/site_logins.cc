@@ -59,6 +59,41 @@ Identity SiteLogins::admit(const Schema& schema, std::shared_ptr<SiteLogin> logi
   return who;
 }
 
+ShareCounts SiteLogins::counts(const Clock& clock) {
+  if (!is_usage_restored_) return {};
+  ShareCounts counts = shares_->counts(clock);
+  counts["t"] = static_cast<uint64_t>(to_seconds(clock.wall()).raw);
+  for (auto& [name, site] : sites_) {
+    const Duration debt = site.usage->debt(clock.now());
+    site.stored_full_at = clock.now() + debt;
+    if (debt >= seconds(1)) counts["u" + name] = static_cast<uint64_t>(debt.nanos / seconds(1).nanos);
+  }
+  return counts;
+}
+
+bool SiteLogins::follow_usage(const ShareCounts& stored, const Schema& schema, const Clock& clock) {
+  constexpr Duration kUnstoredMax = seconds(1800);
+  const Instant now = clock.now();
+  if (!std::exchange(is_usage_restored_, true) && stored.contains("t")) {
+    const auto wall = static_cast<uint64_t>(to_seconds(clock.wall()).raw);
+    const uint64_t passed = wall - std::min(wall, stored.at("t"));
+    for (const auto& [key, debt] : stored) {
+      const SiteRoleRef role = key.starts_with('u') ? find_site(schema, key.substr(1)) : nullptr;
+      if (!role || debt <= passed) continue;
+      SiteUsage& usage = *sites_[role->name].usage;
+      usage.set_limit(role->bytes_per_day);
+      usage.add_debt(seconds(static_cast<int64_t>(std::min<uint64_t>(debt - passed, INT32_MAX))), now);
+    }
+  }
+  bool has_changed = false;
+  for (const auto& [name, site] : sites_) {
+    if (const SiteRoleRef role = find_site(schema, name)) site.usage->set_limit(role->bytes_per_day);
+    has_changed |=
+        std::abs((now + site.usage->debt(now) - std::max(now, site.stored_full_at)).nanos) > kUnstoredMax.nanos;
+  }
+  return has_changed;
+}
+
 std::vector<SiteTraffic> SiteLogins::take_traffic() {
   std::vector<SiteTraffic> taken;
   for (const auto& [name, site] : sites_) {

@@ -34,15 +34,21 @@ class SiteLogins {
 
   std::vector<SiteTraffic> take_traffic();  // since the last call, of the sites that had any
   SiteShares& shares() { return *shares_; }
+  // The shares' counts, and each site's use of its daily limit. Empty before follow_usage().
+  ShareCounts counts(const Clock& clock);
+  // The first call restores that use from the stored counts. Returns whether it has changed enough to be stored again.
+  bool follow_usage(const ShareCounts& stored, const Schema& schema, const Clock& clock);
 
  private:
   struct Site {
     std::shared_ptr<SiteUsage> usage = std::make_shared<SiteUsage>();
     std::vector<std::weak_ptr<SiteLogin>> enrolled, invited;  // oldest first
+    Instant stored_full_at{};  // when its allowance is complete again, according to counts()
   };
   std::map<std::string, Site> sites_;
   std::shared_ptr<SiteShares> shares_ = std::make_shared<SiteShares>();
   std::function<void()> displaced_;
+  bool is_usage_restored_ = false;
 };
 
 }  // namespace ringlet

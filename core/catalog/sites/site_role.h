@@ -19,6 +19,7 @@ inline constexpr FormatVersion kSiteRolesFormat{3};
 inline constexpr size_t kSitesMax = 4000, kSiteRoleBytesMax = 768;
 inline constexpr size_t kSiteRoleNameBytesMax = 64, kSiteHashBytes = 32;
 inline constexpr uint32_t kSiteConnectionsMax = 256;
+inline constexpr int64_t kSiteAheadSecondsMax = 3600;  // of a write timestamp
 
 struct SiteRole {
   std::string name;

@@ -10,7 +10,7 @@ namespace {
 
 // As fractions of a space. A site that waits resumes with some room, because each partial attempt wastes bytes of a metered link.
 constexpr double kFreeForAll = 0.5, kDebtMax = 0.25, kResumeDebt = 0.235, kUnflushed = 0.125, kNews = 1.0 / 64;
-constexpr double kFull = 0.8, kLeadShown = 0.5;
+constexpr double kFull = 0.8, kNearEviction = 0.875, kLeadShown = 0.5;
 constexpr double kRepaidPerByte = 2;
 constexpr uint64_t kWeekSeconds = uint64_t{7} * 86400, kHeldShownSeconds = 1200, kHeldNewsSeconds = 300;
 constexpr size_t kCountsMax = 16384;
@@ -60,6 +60,7 @@ void SiteShares::resize(Space& space, const Table& table) const {
   const RetentionLimits limits = retention_limits(table.options);
   const double disk = space.bytes + static_cast<double>(free_bytes_), limit = static_cast<double>(limits.max_bytes);
   space.is_disk = limits.max_bytes == 0 || disk < limit;
+  space.has_max_age = limits.max_age_seconds != 0 && limits.max_bytes != 0;
   space.size = space.is_disk ? disk : limit;
   const uint64_t period =
       space.is_disk || limits.max_age_seconds == 0 ? kWeekSeconds : std::min(kWeekSeconds, limits.max_age_seconds);
@@ -100,9 +101,11 @@ Status SiteShares::charge(const SiteRole& site, const Table& table, const Mutati
   const auto cost = static_cast<double>(bytes);
   const bool is_scarce =
       space.measured_at == kNever || space.bytes + space.unmeasured + cost > kFreeForAll * space.size;
-  account.is_held =
-      is_shared(space) && is_scarce &&
-      (account.debt + cost > kDebtMax * space.size || (account.is_held && account.debt > kResumeDebt * space.size));
+  const bool would_evict = space.has_max_age && account.pace <= 1 && account.lead > kDebtMax * space.size &&
+                           space.bytes + space.unmeasured + cost > kNearEviction * space.size;
+  account.is_held = is_shared(space) && is_scarce &&
+                    (would_evict || account.debt + cost > kDebtMax * space.size ||
+                     (account.is_held && account.debt > kResumeDebt * space.size));
   if (account.is_held) {
     if (wall_second(clock) - account.held_at > kHeldNewsSeconds) {
       account.held_at = wall_second(clock);
@@ -216,9 +219,8 @@ std::vector<ShareTrouble> SiteShares::troubles(const Clock& clock) {
       if (account.held_at != 0 && wall_second(clock) - account.held_at < kHeldShownSeconds)
         all.push_back({site, "It " + why_held(name, space.is_disk) + ".", true});
       else if (!space.is_disk && space.bytes > kFull * space.size && account.lead > kLeadShown * space.size)
-        all.push_back(
-            {site, "It writes most of " + name +
-                       ", which shortens the other sites' history: raise max_bytes, or set a max_age that fits."});
+        all.push_back({site, "It writes most of " + name +
+                                 ", which shortens the other sites' history: raise max_bytes, or set a max_age."});
     }
   return all;
 }

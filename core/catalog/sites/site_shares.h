@@ -4,10 +4,12 @@
 // repays two bytes, and time repays three quarters of the space in a week, or in max_age if that is shorter.
 //
 // Always holds
-//   - a write waits only if another site has written to the space, the space is half full, and the debt would exceed a quarter of it
-//   - so a site never waits for long if it writes at most twice as much as the others together, or if the space lasts ten days
+//   - a write waits if another site has written to the space, the space is half full, and the debt would exceed a quarter of it
+//   - a site never waits for long if it writes at most twice as much as the others together
 //   - a write's size on disk is estimated generously, and each measurement forgives what the space has not really grown by
 //   - time repays nothing on the last fifth of a disk
+//   - a max_age states how much history is wanted. So a site that is a quarter of the space ahead of that repayment by others also waits
+//     before max_bytes would remove younger rows, unless its daily limit was raised
 #pragma once
 
 #include <array>
@@ -30,6 +32,7 @@ struct SpaceUse {
 
 // What a node stores for its next start and for the other nodes. A key is a letter, the space, a blank and the site. The letters are
 // w: the bytes written through the node, d: the debt, l: the lead, and h: the wall clock's second when a write last had to wait.
+// SiteLogins adds u and a site: the seconds until its daily allowance is complete again, counted from the second in t.
 using ShareCounts = std::map<std::string, uint64_t>;
 
 struct ShareTrouble {
@@ -72,6 +75,7 @@ class SiteShares {
     uint64_t total = 0;
     Timestamp horizon = kNoTimestamp;
     Instant measured_at = kNever;
+    bool has_max_age = false;
     bool is_disk = false;  // which is smaller than max_bytes
     std::map<std::string, Account> accounts;
   };

@@ -13,8 +13,13 @@ Duration SiteUsage::wait(Instant now) const {
 
 void SiteUsage::charge(uint64_t bytes, Instant now) {
   const double days = static_cast<double>(bytes) / static_cast<double>(bytes_per_day_.load());
-  const auto cost = static_cast<int64_t>(std::min(days * double{kDayNanos}, double{kDebtNanosMax}));
-  const auto after = [&](int64_t at) { return std::clamp(at, now.nanos, now.nanos + kDebtNanosMax) + cost; };
+  add_debt(Duration{static_cast<int64_t>(std::min(days * double{kDayNanos}, double{kDebtNanosMax}))}, now);
+}
+
+Duration SiteUsage::debt(Instant now) const { return Duration{std::max(full_at_nanos_.load(), now.nanos) - now.nanos}; }
+
+void SiteUsage::add_debt(Duration debt, Instant now) {
+  const auto after = [&](int64_t at) { return std::clamp(at, now.nanos, now.nanos + kDebtNanosMax) + debt.nanos; };
   int64_t before = full_at_nanos_.load();
   while (!full_at_nanos_.compare_exchange_weak(before, after(before))) continue;
   if (const int64_t repaid = after(before) - kDayNanos; repaid > now.nanos) resume_at_nanos_ = repaid + kPauseNanos;

@@ -1,4 +1,4 @@
-// SiteUsage: what one site has used of one node since the node started. Any thread may use it.
+// SiteUsage: what one site has used of one node. Any thread may use it.
 //
 // A site may write one day's bytes at once, and its allowance refills evenly. A request is admitted while any allowance is left and is
 // charged afterwards, so that every request passes eventually, whatever its size. An exhausted site then waits until a quarter of an hour's
@@ -16,6 +16,8 @@ class SiteUsage {
   Duration wait(Instant now) const;  // until the site may write again; zero if it may now
   void charge(uint64_t bytes, Instant now);
   void set_limit(uint64_t bytes_per_day);  // a new limit starts with a full allowance
+  Duration debt(Instant now) const;        // until the allowance is complete again
+  void add_debt(Duration debt, Instant now);
 
   // In both directions, with TLS and TCP/IP headers.
   void add_traffic(uint64_t bytes) { traffic_ += bytes; }

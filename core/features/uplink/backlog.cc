@@ -234,6 +234,15 @@ void UplinkBacklog::note_expired(const RowTimes& times) {
   progress_.losses.add({1, times.oldest, times.newest});
 }
 
+void UplinkBacklog::note_below_horizon(const OfTable& of, const RowTimes& times) {
+  progress_.losses.add({1, times.oldest, times.newest});
+  if (here_.env.clock.now() < horizon_warning_at_) return;
+  horizon_warning_at_ = here_.env.clock.now() + seconds(3600);
+  here_.env.log.warning("uplink", settings_->name + ": rows of " + of.wanted.name() +
+                                      " arrived below the target's retention horizon, and are counted as lost. Check "
+                                      "this node's clock, or retain rows there for longer");
+}
+
 bool UplinkBacklog::note_refused() {
   store_by(here_.env.clock.now() + seconds(1));
   return progress_.refused_rows++ == 0;
@@ -521,7 +530,8 @@ UplinkReport UplinkBacklog::report() const {
                       .expired_rows = progress_.expired_rows,
                       .keep_bytes = shared_->keep_bytes,
                       .month_bytes = progress_.meter.bytes,
-                      .is_over_budget = is_over_budget()};
+                      .is_over_budget = is_over_budget(),
+                      .serials = progress_.serials};
   for (const TableLane& of : tables_) {
     UplinkLosses waiting = of->lane.waiting();
     waiting.add(of->periods.waiting());

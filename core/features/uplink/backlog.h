@@ -25,6 +25,7 @@
 #include "core/features/uplink/periods.h"
 #include "core/features/uplink/receipts.h"
 #include "core/features/uplink/report.h"
+#include "core/features/uplink/target.h"
 #include "core/features/uplink/uplink_file.h"
 #include "core/storage/shard/shard.h"
 
@@ -123,6 +124,7 @@ class UplinkBacklog {
   void note_settled(const OfTable& of, uint64_t bytes);
   void note_sent(uint64_t bytes, bool counts);
   void note_expired(const RowTimes& times);
+  void note_below_horizon(const OfTable& of, const RowTimes& times);
   bool note_refused();  // true for the first one
   void settle_file(OfTable& of, UplinkLane::Number part);
   void count_emptied(const OfTable& of, const UplinkLosses& rows);  // as lost, because their memtable was discarded
@@ -148,6 +150,7 @@ class UplinkBacklog {
   uint64_t budget() const;           // this node's share
   bool is_over_budget() const { return shared_->month_bytes >= budget(); }
   void remember_sent(OfTable& of, UplinkPeriod row, Token token);
+  void note_serial(const Acceptance& acceptance);
   uint64_t resend_id() const { return progress_.resend_id; }
   void resend(uint64_t id, Duration ago);  // REQUIRES: the sender is replaced next
   bool is_resend_stored() const { return stored_resend_id_ == progress_.resend_id; }
@@ -202,6 +205,7 @@ class UplinkBacklog {
   uint64_t file_bytes_ = 0;  // this shard's part of UplinkShared::file_bytes
   uint64_t rewinds_ = 0, tables_version_ = 0, unstored_wire_bytes_ = 0, stored_resend_id_;
   Instant store_at_ = kNever, counted_at_, metered_at_;
+  Instant horizon_warning_at_;
   Instant short_since_ = kNever, full_since_ = kNever, gives_way_until_;  // of the disk
   PeriodicTask keeper_;
   TaskGroup flushes_;

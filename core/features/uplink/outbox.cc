@@ -190,6 +190,7 @@ void Outbox::reject(const Selection& rows, const Error& error, Tally& tally) {
   for (const size_t i : rows) {
     UplinkRow& row = rows_[i];
     row.was_invalid = blame == Blame::row;
+    row.waits_for_target = blame == Blame::target;
     if (rows.size() > 1 && blame != Blame::target) {
       row.state = State::suspect;
       continue;
@@ -224,7 +225,7 @@ void Outbox::note_unanswered(const Exchange& exchange, const Error& error, Tally
   tally.has_row_broken_link = true;
   row.state = State::failed;
   row.why = error.detail;
-  row.was_invalid = row.is_misfit = false;
+  row.was_invalid = row.is_misfit = row.waits_for_target = false;
   row.strikes = 0;
   ++row.failures;
 }
@@ -239,10 +240,11 @@ Outbox::Outcome Outbox::settle(const Exchange& exchange, const Status& link, Ins
     const bool is_accepted = answer && *answer;
     tally.has_evidence |= is_accepted && exchange.rows[b].empty();
     for (const size_t i : exchange.rows[b]) {
-      const UplinkRow& row = rows_[i];
+      UplinkRow& row = rows_[i];
       tally.has_retried |= row.state == State::failed;
       if (!is_accepted) continue;
       sent.push_back(i);
+      row.is_below_horizon = row.times.has_values && row.times.newest < exchange.batches[b].acceptance.horizon;
       tally.has_advanced |= row.state == State::failed;
       tally.has_evidence |= row.times.has_values;  // a full target still accepts deletions
       if (row.times.has_values && row.bytes <= kEvidenceBytesMax) evidence = &row;

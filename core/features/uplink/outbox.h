@@ -35,6 +35,7 @@ struct UplinkRow {
   std::vector<cassandra::Statement> statements;
   TableRef table;       // there
   Bytes partition_key;  // there
+  Bytes prefix;         // of the partition here; only for a static row or the deletion of a partition
   Token token;
   RowTimes times;
   uint64_t hash = 0;
@@ -57,6 +58,8 @@ struct UplinkRow {
   uint32_t failures = 0;
   uint8_t strikes = 0, unanswered = 0;
   bool was_invalid = false;
+  bool waits_for_target = false;  // it last failed because of the target's state
+  bool is_below_horizon = false;  // the target accepted it, but does not keep it
   bool is_of_dropped_table = false;
   bool is_misfit =
       false;  // it is of a dropped table, and last failed because the target's table is missing or different

@@ -100,6 +100,7 @@ void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
   });
   if (version < kFleetProgressVersion) return;
   f(p.meter.month, p.meter.bytes, p.meter.seconds, p.meter.other_month, p.meter.other_bytes, p.resend_id);
+  f.until_end(p.serials);
 }
 
 void restore_uplinks(const EntryRestore& restore) {
@@ -235,6 +236,7 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
     heir.losses.add(one.losses);
     heir.refused_rows += one.refused_rows;
     heir.expired_rows += one.expired_rows;
+    for (const HubSerial& serial : one.serials) add_serial(heir.serials, serial, SIZE_MAX);
     if (s < shards) {
       heir.meter = one.meter;
       heir.resend_id = one.resend_id;
@@ -294,8 +296,18 @@ Result<std::vector<UplinkMark>> decode_marks(BytesView bytes) {
                                                 "metadata.db: the record of the ring's uplinks");
 }
 
+void add_serial(std::vector<HubSerial>& serials, HubSerial serial, size_t runs_max) {
+  if (const auto known = std::ranges::find(serials, serial.first, &HubSerial::first); known != serials.end()) {
+    serial = std::max(serial, *known);
+    serials.erase(known);
+  } else if (serials.size() >= runs_max) {
+    serials.erase(serials.begin());
+  }
+  serials.push_back(serial);
+}
+
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
-  bool is_of_fleet = progress.meter != UplinkMeter{} || progress.resend_id != 0;
+  bool is_of_fleet = progress.meter != UplinkMeter{} || progress.resend_id != 0 || !progress.serials.empty();
   for (const auto& [table, periods] : progress.periods) is_of_fleet |= !periods.sent.empty();
   const uint8_t newest = is_of_fleet ? kFleetProgressVersion : kRemovalsProgressVersion;
   const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : newest;

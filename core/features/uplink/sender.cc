@@ -290,14 +290,19 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
   if (!co_await connect()) co_return;
   const Instant began = clock().now();
   Outbox::Exchange exchange = lane.outbox.prepare(selection, began, to_seconds(clock().wall()));
+  if (!settings().site.empty()) co_await omit_known_tags(lane, exchange);
+  if (is_stopping_) co_return;
   int64_t bytes = 0;
   for (const UplinkBatch& batch : exchange.batches) bytes += static_cast<int64_t>(batch.bytes);
-  Status link = co_await target_->send(exchange.batches, began + kAnswerWithin + seconds(bytes / kBytesPerSecondLeast));
+  Status link =
+      co_await target_->send(exchange.batches, clock().now() + kAnswerWithin + seconds(bytes / kBytesPerSecondLeast));
   if (is_stopping_) co_return;
   uint64_t answered_bytes = 0;
   for (const UplinkBatch& batch : exchange.batches) answered_bytes += batch.answer ? batch.bytes : 0;
   if (answered_bytes == 0 && link) link = fail(Errc::io, "the target answered none of the requests");
 
+  for (const UplinkBatch& batch : exchange.batches) backlog_->note_serial(batch.acceptance);
+  known_tags_.follow(exchange.batches);
   lane.outbox.note_current_table(backlog_->definition_of(*lane.of).get());
   Outbox::Outcome outcome = lane.outbox.settle(exchange, link, clock().now());
   lane.wants_misfit_match |= outcome.has_misfits;
@@ -335,7 +340,9 @@ Task<void> UplinkSender::finish(Lane& lane, Outbox::Outcome outcome) {
   if (is_stopping_) co_return;
   const Seconds now = to_seconds(clock().wall());
   for (const UplinkRow& row : outcome.sent) {
-    if (row.times.expires > now)
+    if (row.is_below_horizon && row.counts && row.times.expires > now)
+      backlog_->note_below_horizon(*lane.of, row.times);
+    else if (row.times.expires > now)
       backlog_->note_sent(row.bytes, row.counts);
     else if (!row.is_copy && row.counts)
       backlog_->note_expired(row.times);
@@ -459,6 +466,8 @@ void UplinkSender::add_to(UplinkReport& report) const {
     const size_t failed = failing_rows_of(lane->outbox);
     report.is_checked = report.is_checked && is_checked(*lane);
     report.failing_rows += failed;
+    for (const UplinkRow& row : lane->outbox.rows())
+      report.has_suspect_rows |= row.state == UplinkRow::State::failed && !row.waits_for_target;
     if (!lane->unreadable.why.empty() && lane->of->periods.has_work())
       add(lane->unreadable, table + "its rows cannot be read: " + lane->unreadable.why, false);
     if (!link_.why.empty()) continue;  // the rest may be out of date

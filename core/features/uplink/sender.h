@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "core/features/uplink/backlog.h"
+#include "core/features/uplink/fleet/known_tags.h"
 #include "core/features/uplink/outbox.h"
 
 namespace ringlet {
@@ -97,6 +98,7 @@ class UplinkSender {
   Instant next_round(Instant after) const;
   void follow_rounds();
   void prepare_turn(Lane& lane);
+  Task<void> omit_known_tags(Lane& lane, Outbox::Exchange& exchange);
   bool is_within_budget();
   void count_wire_bytes();
   Duration retry_pause() const;
@@ -130,6 +132,7 @@ class UplinkSender {
   const std::shared_ptr<UplinkBacklog> backlog_;
   const std::unique_ptr<UplinkTarget> target_;
   std::vector<std::unique_ptr<Lane>> lanes_;
+  KnownTags known_tags_;
   size_t turn_ = 0;
   Trouble link_;
   Instant dial_at_;

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "core/base/checksum.h"
+#include "core/data/keys.h"
 #include "core/env/run_on.h"
 #include "core/features/uplink/sender.h"
 
@@ -29,6 +30,8 @@ Result<UplinkRow> UplinkSender::row_of(RouteTeller& teller, const OwedChange& ow
                 .is_partial = teller.withholds_part_of(change),
                 .position = owed.position,
                 .is_copy = copy != 0};
+  if (change.kind <= RowChange::Kind::static_row)
+    append_partition_prefix(change.token, change.partition_key, row.prefix);
   if (row.is_partial)  // a replica that withholds fewer columns must not take the receipt for its own
     for (const Column* column : row.table->star()) row.hash = hash64(column->name, row.hash);
   TRY_STATUS(teller.add(change, now, row.statements));

@@ -127,7 +127,9 @@ Result<bool> fill_page(FragmentStream& stream, TablePageReader& reader, std::opt
 }  // namespace
 
 Task<Result<std::optional<TableCursor>>> read_table_page(Shard& shard, const Clock& clock, TablePage page) {
-  const ReadRange range = range_from(page.from);
+  const ReadRange range = page.is_static_row
+                              ? ReadRange{.first_prefix = page.from.prefix, .one_partition = true, .slices = {}}
+                              : range_from(page.from);
   const RequestContext context{.clock = clock, .deadline = clock.now() + kPageWithin, .priority = Priority::background};
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(page.teller.table()->id, range, context));
   TablePageReader reader(page);

@@ -20,6 +20,7 @@ struct TablePage {
   std::span<const UplinkPeriod> periods;
   const TableCursor& from;
   const TakeChange& take;
+  bool is_static_row = false;  // only that of the partition `from`
 };
 
 // On the shard's executor. Returns where the next page begins, or nullopt after the shard's last row.

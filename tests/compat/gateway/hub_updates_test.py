@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import subprocess
 
 from answers import until
 from rolling_test import SlotBox, ring_of_boxes, system, update_of
@@ -49,6 +50,21 @@ def lone_gateway() -> None:
             assert hub.deliver(good, [box])["state"] == "done"
             assert box.ask("/api/v1/firmware")["version"] == "2.0" and not hub.rollout()["stopped"]
             until("the download is gone", lambda: not box.shell("find /data -name update.download"))
+
+
+@test
+def behind_a_proxy() -> None:
+    """A gateway joins through the proxy in its ringlet.toml, and shows the proxy's password nowhere"""
+    with Folder() as folder, UpdateHub(folder, "127.0.0.1") as hub, contextlib.ExitStack() as stack:  # only the proxy can reach it
+        (folder / "proxy.conf").write_text(f"Listen 10.25.0.1\nPort 3128\nTimeout 600\nBasicAuth north sesame7\nConnectPort {hub.port}\n")
+        proxy = stack.enter_context(subprocess.Popen(["tinyproxy", "-d", "-c", folder / "proxy.conf"], stdout=subprocess.DEVNULL))
+        stack.callback(proxy.kill)
+        files = {"hub.txt": hub.invite("north"), "ringlet.toml": 'proxy = "north:sesame7@10.25.0.1:3128"\n'}
+        with SlotBox(2, system(folder, BINARY, "1.0", 1700000000), files) as box:
+            box.start().hear("self-test passed")
+            wait_until_joined(box)
+            assert "sesame7" not in box.told + done(box.ringlet("log")).out
+            assert not [file for file in (box.root / "boot").iterdir() if file.is_file() and b"sesame7" in file.read_bytes()]
 
 
 @test

@@ -8,6 +8,7 @@ source "$(dirname "$0")/../lib.sh"
 : "${RINGLET_FROM:=f9065c6}"
 if [ "${1:-}" = --hub ]; then
   shift
+  need tinyproxy tinyproxy-bin
   script=hub_updates_test.py RINGLET_PREVIOUS=
 else
   script=rolling_test.py

@@ -73,6 +73,7 @@ def one_step() -> None:
         refused(other.ask("hub", "join", token), "was used")
         hub.wait_for(("north", 1))
         refused(box.ask("uplink", "set", "hub", "--site", "south"), "hub leave")
+        refused(box.ask("uplink", "remove", "hub"), "hub leave")
         done(box.cql("CREATE TABLE k.hits (k int PRIMARY KEY, n counter)"))
         assert "data sets: k.hits\n" in done(box.ask("hub")).out
         done(hub.ask("site", "set", "north", "--daily-limit", "1G"))
@@ -84,6 +85,29 @@ def one_step() -> None:
         assert "no hub" in done(box.ask("hub", "leave")).out
         done(hub.ask("site", "remove", "north"))
         assert not hub.sites()
+
+
+@test
+def renamed_and_late() -> None:
+    """`compare` follows the hub's names, a type grows, and rows of any size below the hub's horizon count as lost"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
+        box.write(1)
+        done(box.ask("hub", "join", hub.invite("north")))
+        hub.wait_for(("north", 1))
+        done(hub.cql("ALTER TABLE k.t ADD w double; CREATE TABLE k.r (site text, k int, v text, PRIMARY KEY ((site, k))) "
+                     "WITH retention = {'max_age': '1s'}; INSERT INTO k.r (site, k) VALUES ('', 0)", *hub.login))
+        done(box.cql("CREATE TYPE k.p (x int); ALTER TABLE k.t ADD (w text, site text, p frozen<p>); "
+                     "INSERT INTO k.t (k, w, site, p) VALUES (2, 'a', 'b', {x: 1})"))
+        hub.wait_for(("north", 1), ("north", 2))
+        done(box.cql("ALTER TYPE k.p ADD y int; INSERT INTO k.t (k, p) VALUES (3, {x: 1, y: 2})"))
+        hub.wait_for(("north", 1), ("north", 2), ("north", 3))
+        done(ringlet("compare", "k.t", "--site", "north", "--with", f"127.0.0.1:{hub.port}", "--with-user", "admin",
+                     "--with-password-file", folder / "password", *box.cql_flags()))
+
+        until(lambda: hub.cql("SELECT k FROM k.r", "--json", *hub.login).rows(), [])
+        late = "".join(f"INSERT INTO k.r (k, v) VALUES ({size}, '{'x' * size}') USING TIMESTAMP {size};" for size in (1, 600_000))
+        done(ringlet("cql", "127.0.0.1", box.port, stdin="CREATE TABLE k.r (k int PRIMARY KEY, v text);" + late))
+        until(lambda: json.loads(box.ask("uplink", "--json").out)["uplinks"][0]["lost_rows"], 2)
 
 
 @test

@@ -11,8 +11,8 @@ namespace {
 constexpr uint64_t kSpaceBytes = 4'000'000;
 
 struct SharedSpace final : Clock {
-  explicit SharedSpace(uint64_t limit) : max_bytes(limit) {
-    set_retention_limits(table->options, {max_bytes});
+  explicit SharedSpace(uint64_t limit, uint32_t days = 0) : max_bytes(limit), max_days(days) {
+    set_retention_limits(table->options, {max_bytes, days * 86400});
     const auto access = std::make_shared<Access>();
     for (const SiteRole& site : sites) access->sites.push_back(std::make_shared<SiteRole>(site));
     schema.access = access;
@@ -27,6 +27,7 @@ struct SharedSpace final : Clock {
   void live(int days, std::array<int, 2> rows) {
     for (int left = 24 * days; left > 0; --left, ++hour) {
       for (; max_bytes != 0 && bytes() > max_bytes; stored.pop_front()) horizon = stored.front();
+      for (; max_days != 0 && !stored.empty() && days_kept() >= max_days; stored.pop_front()) horizon = stored.front();
       shares.measured({{space_of(*table), {table, bytes(), horizon}}},
                       max_bytes != 0 ? UINT32_MAX : kSpaceBytes - bytes(), schema, *this);
       const Mutation row{.static_row = Bytes(1056, 'x')};
@@ -39,6 +40,7 @@ struct SharedSpace final : Clock {
   int64_t days_kept() const { return (wall().raw - stored.front().raw) / 86'400'000'000; }
 
   const uint64_t max_bytes;
+  const int64_t max_days;
   uint64_t row_bytes = 1000;  // on disk
   std::array<SiteRole, 2> sites{{{"large", {}, "hash"}, {"small", {}, "hash"}}};
   std::array<int, 2> waiting{};
@@ -57,6 +59,16 @@ TEST_SUITE("site_shares") {
     for (int day = 0; day < 20; ++day) {
       space.live(1, {10'000, 2});
       CHECK_GE(space.days_kept(), day == 0 ? 24 : 5);
+      CHECK_EQ(space.waiting[1], 0);
+    }
+  }
+
+  TEST_CASE("an endless flood takes nothing of the other site's max_age") {
+    SharedSpace space(kSpaceBytes, 25);
+    space.live(30, {1, 1});
+    for (int day = 0; day < 100; ++day) {
+      space.live(1, {10'000, 1});
+      CHECK_GE(space.days_kept(), 25);
       CHECK_EQ(space.waiting[1], 0);
     }
   }

@@ -19,11 +19,32 @@ constexpr size_t kBytesPerCell = 96;  // of memory, until its batch is written
 constexpr size_t kBatchesAtOnce = 128;
 constexpr int64_t kTransitSecondsMax = 60;  // a larger difference is that of the clocks
 
+Timestamp horizon_of(const Shard& shard, const Identity& who, const BlockTable& name) {
+  const TableRef table = name ? shard.schema->table(name->first, name->second) : nullptr;
+  return table && check_may_write(*shard.schema, who, *table) ? shard.horizons.current->of(table->id) : kNoTimestamp;
+}
+
+Task<Result<Bytes>> acknowledge(Node& node, const Call& call, const BlockTable& table,
+                                const std::vector<Status>& answers, const StoreSerial& store_serial) {
+  Result<HubSerial> serial;
+  const auto is_written = [](const Status& answer) { return answer.has_value(); };
+  if (call.client.identity.site && store_serial && (answers.empty() || std::ranges::any_of(answers, is_written))) {
+    Executor& caller = *Executor::current();
+    co_await node.env().shards.front()->hop();
+    serial = co_await store_serial();
+    co_await caller.hop();
+  }
+  if (!serial)
+    co_return fail(Errc::overloaded, "the hub cannot record that the rows have arrived: " + serial.error().detail);
+  co_return encode_block_answers(
+      answers, {horizon_of(node.shards()[call.shard], call.client.identity, table), serial->first, serial->second});
+}
+
 class BlockRun {
  public:
   BlockRun(Node& node, const Call& call) : processor_(node.processor(call.shard)), call_(call) {}
 
-  static Task<Result<Bytes>> answer(Node& node, const Call& call, const OnDiscard& on_discard) {
+  static Task<Result<Bytes>> answer(Node& node, const Call& call, const StoreSerial& store_serial) {
     MemoryBudget* const budget = call.context.memory;
     MemoryShare memory(budget);
     while (budget != nullptr &&
@@ -36,13 +57,7 @@ class BlockRun {
     TaskGroup writers;
     for (size_t i = 0; i < kBatchesAtOnce && run.next_ < run.answers_.size(); ++i) writers.spawn(run.write_batches());
     co_await writers.join();
-    if (!run.discard_warning_.empty() && call.client.identity.site && on_discard) {
-      Executor& caller = *Executor::current();
-      co_await node.env().shards.front()->hop();
-      on_discard(call.client.identity.site->name, run.discard_warning_);
-      co_await caller.hop();
-    }
-    co_return encode_block_answers(run.answers_);
+    co_return co_await acknowledge(node, call, run.block_.table, run.answers_, store_serial);
   }
 
  private:
@@ -53,9 +68,6 @@ class BlockRun {
       const BatchRequest request = take_request(index);
       if (auto done = co_await processor_.batch(request, call_.client, call_.context); !done)
         answers_[index] = fail(std::move(done).error());
-      else
-        for (const std::string& warning : done->warnings)
-          if (warning.contains("below the retention horizon")) discard_warning_ = warning;
     }
   }
 
@@ -85,7 +97,6 @@ class BlockRun {
   const Call& call_;
   WriteBlock block_;
   std::vector<Status> answers_;
-  std::string discard_warning_;
   size_t next_ = 0;
 };
 
@@ -165,10 +176,10 @@ class ColumnLists {
 
 }  // namespace
 
-void serve_intake(Node& node, OnDiscard on_discard) {
+void serve_intake(Node& node, StoreSerial store_serial) {
   node.calls().handle(
       CallKind::blocks,
-      [&node, notify = std::move(on_discard)](const Call& call) { return BlockRun::answer(node, call, notify); },
+      [&node, store = std::move(store_serial)](const Call& call) { return BlockRun::answer(node, call, store); },
       Calls::RunsOn::callers_shard);
   node.calls().handle(CallKind::columns,
                       [lists = std::make_shared<ColumnLists>(node)](const Call& call) { return lists->answer(call); });

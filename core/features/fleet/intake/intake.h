@@ -3,18 +3,21 @@
 // Always holds
 //   - a block's batches go to the query processor under the caller's role, like BATCH messages. There is no other way into a table
 //   - a block is decoded only once its shard's request memory has room for it
+//   - the horizon in a response is read after the writes, so the sender can count every row that was not kept
 //   - only a site may send a list of columns, and only for its keyspaces
 #pragma once
 
 #include <functional>
-#include <string>
+
+#include "core/env/task.h"
+#include "core/features/uplink/records.h"
 
 namespace ringlet {
 
 class Node;
 
-// Called on shard 0 for a block with rows below a retention horizon.
-using OnDiscard = std::function<void(const std::string& site, const std::string& warning)>;
-void serve_intake(Node& node, OnDiscard on_discard = {});  // before the node accepts clients
+// Called on shard 0 after a site's block is written, and before it is acknowledged.
+using StoreSerial = std::function<Task<Result<HubSerial>>()>;
+void serve_intake(Node& node, StoreSerial store_serial = {});  // before the node accepts clients
 
 }  // namespace ringlet

@@ -17,7 +17,8 @@
 namespace ringlet {
 namespace {
 
-constexpr size_t kNewTypesMax = 32;  // of one list
+constexpr size_t kNewTypesMax = 32;        // of one list
+constexpr size_t kNewFieldBytesMax = 128;  // of its type, which each use of the user type repeats
 
 void charge_fields(Fields& f, SiteCharges& charges) {
   f.version(1);
@@ -45,13 +46,30 @@ std::string other_name(const std::string& name, BytesView definition, uint64_t a
   return name.substr(0, valid_utf8_prefix(name.substr(0, 200))) + "_" + to_hex(hash);
 }
 
+// Whether the fields of one user type are the first ones of the other.
+bool is_start_of(const Type& shorter, const Type& longer) {
+  if (shorter.parameters.size() > longer.parameters.size()) return false;
+  for (size_t i = 0; i < shorter.parameters.size(); ++i)
+    if (shorter.field_names[i] != longer.field_names[i] ||
+        !same_type(*frozen_type(shorter.parameters[i]), *frozen_type(longer.parameters[i])))
+      return false;
+  return true;
+}
+
+size_t cost_of(const Table& table) {
+  size_t cost = 0;
+  for (const Column* column : table.star()) cost += cost_of(*column);
+  return cost;
+}
+
 // With user types under the names that they have or will have in the keyspace. Null for a counter or a custom type.
-TypeRef type_at_hub(const TypeRef& listed, const Keyspace& keyspace) {
+// `widening` gets the first ALTER TYPE that would help to avoid a second name.
+TypeRef type_at_hub(const TypeRef& listed, const Keyspace& keyspace, std::string& widening) {
   if (listed->is_custom() || listed->kind == TypeKind::counter) return nullptr;
   if (listed->parameters.empty()) return listed;
   const auto type = std::make_shared<Type>(*listed);
   for (TypeRef& part : type->parameters) {
-    part = type_at_hub(part, keyspace);
+    part = type_at_hub(part, keyspace, widening);
     if (!part) return nullptr;
   }
   if (type->kind != TypeKind::user) return type;
@@ -59,6 +77,12 @@ TypeRef type_at_hub(const TypeRef& listed, const Keyspace& keyspace) {
   for (uint64_t attempt = 0;; ++attempt) {
     const auto known = keyspace.types.find(type->name);
     if (known == keyspace.types.end() || same_type(*frozen_type(known->second), *frozen_type(type))) return type;
+    const Type& there = *known->second;
+    if (is_start_of(*type, there)) return type->frozen ? frozen_type(known->second) : known->second;
+    if (const size_t next = there.parameters.size(); widening.empty() && is_start_of(there, *type) &&
+                                                     definition_of(*type->parameters[next]).size() <= kNewFieldBytesMax)
+      widening = "ALTER TYPE " + quote_if_needed(keyspace.name) + "." + quote_if_needed(type->name) + " ADD " +
+                 quote_if_needed(type->field_names[next]) + " " + to_cql(*type->parameters[next]);
     type->name = other_name(listed->name, definition_of(*frozen_type(type)), attempt);
   }
 }
@@ -79,6 +103,7 @@ class Planner {
 
   Result<SiteSchemaPlan> plan(const SchemaPlanning& planning, size_t memory_bytes) {
     TRY_STATUS(choose_table());
+    if (!widening_.empty() && widen(planning, memory_bytes)) return std::move(plan_);
     for (const Column& column : list_.columns) taken_.insert(column.name);
     for (const Column& column : list_.columns)
       if (column.kind > ColumnKind::clustering) place(column);
@@ -100,7 +125,7 @@ class Planner {
     wanted_.name = list_.table;
     wanted_.partition_key.push_back({{}, kSiteColumn, native_type(TypeKind::text), ColumnKind::partition_key});
     for (Column& column : list_.columns) {
-      column.type = type_at_hub(column.type, *schema_->keyspace(list_.keyspace));
+      column.type = type_at_hub(column.type, *schema_->keyspace(list_.keyspace), widening_);
       if (column.kind > ColumnKind::clustering) continue;
       if (!column.type)
         return fail(Errc::config, "a hub takes no custom types in a key: leave this table out of the uplink");
@@ -115,7 +140,7 @@ class Planner {
         return {};
       wanted_.name = other_name(list_.table, key, attempt);
     }
-    for (const Column* column : wanted_.star()) cost_ += cost_of(*column);
+    cost_ = cost_of(wanted_);
     return {};
   }
 
@@ -201,16 +226,46 @@ class Planner {
   }
 
   // All sites together stay within the limits of line protocol, which follow the hub's memory.
-  Status check_totals(size_t memory_bytes) const {
+  Status check_totals(size_t cost, size_t memory_bytes) const {
     const Identity hub{kNodeItself};
-    const ingest::TableNeeds needs{std::make_shared<Table>(wanted_), !known_, std::vector<ingest::NeededColumn>(cost_)};
+    const ingest::TableNeeds needs{std::make_shared<Table>(wanted_), !known_, std::vector<ingest::NeededColumn>(cost)};
     TRY_STATUS(ingest::SchemaPlanner{*schema_, hub, memory_bytes, 1}.create_or_alter(needs));
+    return {};
+  }
+
+  // The site pays for the growth of every table that uses the type. After an error, its type gets a second name.
+  Status widen(const SchemaPlanning& planning, size_t memory_bytes) {
+    if (!is_valid_utf8(widening_)) return fail(Errc::config, "a name is not UTF-8");
+    TRY(const cql::ParsedStatement parsed, cql::parse_statement(widening_));
+    TRY(auto step, plan_schema_statement(parsed.statement, *schema_, planning));
+    if (!step) return fail(Errc::config, "the type has the field");
+    TRY(const SchemaRef after, ringlet::apply(*schema_, step->command));
+    size_t total = 0;
+    for (const auto& [name, table] : after->keyspace(list_.keyspace)->tables) {
+      const TableRef before = schema_->table(list_.keyspace, name);
+      const auto is_same = [](const Column* a, const Column* b) {
+        return definition_of(*a->type) == definition_of(*b->type);
+      };
+      if (std::ranges::equal(table->star(), before->star(), is_same)) continue;
+      if (table->partition_key.front().name != kSiteColumn) return fail(Errc::config, "the hub uses the type itself");
+      const size_t cost = 1 + cost_of(*table) - cost_of(*before);
+      total += cost;
+      SiteCharges charges = charges_of(*table);
+      charges.columns[site_] += cost;
+      const auto charged = std::make_shared<Table>(*table);
+      charged->options.extensions[kSiteChargesExtension] = encode_site_charges(charges);
+      step->command.changes.emplace_back(PutTable{charged});
+    }
+    if (total == 0 || total > room()) return fail(Errc::config, quota_text());
+    TRY_STATUS(check_totals(total, memory_bytes));
+    plan_.command = std::move(step->command);
+    plan_.events.push_back(step->change);
     return {};
   }
 
   Status grow(const SchemaPlanning& planning, size_t memory_bytes) {
     if (cost_ > room()) return fail(Errc::config, quota_text());
-    TRY_STATUS(check_totals(memory_bytes));
+    TRY_STATUS(check_totals(cost_, memory_bytes));
     SchemaRef schema = schema_;
     for (const std::string& text : statements()) {
       if (!is_valid_utf8(text)) return fail(Errc::config, "a name is not UTF-8");
@@ -260,6 +315,7 @@ class Planner {
   Table wanted_;                    // the key and the new columns, under the hub's names
   std::vector<std::string> added_;  // the new columns, under the site's names
   std::set<std::string> taken_;     // by the site's other columns
+  std::string widening_;
   size_t cost_ = 0;
   std::optional<uint64_t> room_;
   SiteSchemaPlan plan_;

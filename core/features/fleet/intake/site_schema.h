@@ -1,7 +1,7 @@
 // How a hub's schema grows for a site's list of columns. Pure.
 //
 // Always holds
-//   - nothing that exists is changed or dropped, and nobody is granted anything
+//   - tables and user types only grow, and nobody is granted anything. A type grows only if all of its tables are sites' tables
 //   - a name that is taken by something different is never an error. The site gets another: "v::text" for a column, and a hash as a
 //     suffix for a table or a user type. So no site can stop another by being first
 //   - what a site adds is charged to it in the table's extensions, in the same command. Dropping the table returns the charge.
@@ -26,7 +26,7 @@ Result<SiteCharges> decode_site_charges(BytesView bytes);
 
 struct SiteSchemaPlan {
   HubTable table;          // once the command is applied
-  CatalogCommand command;  // without changes if the hub has all that it will take
+  CatalogCommand command;  // plan again after it; without changes if the hub has all that it will take
   std::vector<SchemaChange> events;
 };
 

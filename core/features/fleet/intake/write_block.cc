@@ -44,6 +44,7 @@ struct Frame {
   int64_t sent_at = 0;
   std::vector<Bytes> strings;
   Bytes bits;
+  BlockTable table;
 };
 
 void frame_fields(Fields& f, Frame& frame) {
@@ -56,6 +57,7 @@ void frame_fields(Fields& f, Frame& frame) {
     f.require(frame.strings.size() < frame.cells);
   });
   f(frame.bits);
+  f.trailing(frame.table);
 }
 
 class Encoder {
@@ -289,7 +291,11 @@ struct Rejection {
   Words batches;
 };
 
-void rejection_fields(Fields& f, std::vector<Rejection>& all) {
+using Response = std::pair<Acceptance, std::vector<Rejection>>;
+
+void response_fields(Fields& f, Response& response) {
+  auto& [acceptance, all] = response;
+  f(acceptance.horizon, acceptance.run, acceptance.serial);
   f.until_end(all, [&](Rejection& one) {
     f(one.code, one.why, one.batches);
     f.require(one.code < std::size(kAnswerCodes) && one.why.size() <= kReasonBytesMax &&
@@ -327,8 +333,9 @@ bool WriteBlockBuilder::add(const UplinkBatch& batch, std::span<const BytesView>
   return true;
 }
 
-Bytes WriteBlockBuilder::finish(uint16_t consistency) const {
+Bytes WriteBlockBuilder::finish(uint16_t consistency, BlockTable table) const {
   Frame frame{static_cast<uint32_t>(cells_), static_cast<uint32_t>(batches_), consistency, sent_at_};
+  frame.table = std::move(table);
   Encoder encoder(frame);
   std::vector<const cassandra::Statement*> rows;
   Words batches;
@@ -355,6 +362,7 @@ size_t declared_cells(BytesView block) {
 
 Status decode_write_block(BytesView block, WriteBlock& out) {
   if (auto frame = decode_record<Frame>(block.substr(0, kCallBytesMax), frame_fields, "")) {
+    out.table = std::move(frame->table);
     out.consistency = frame->consistency;
     out.sent_at = Seconds{frame->sent_at};
     out.batches.resize(frame->batches);
@@ -364,7 +372,7 @@ Status decode_write_block(BytesView block, WriteBlock& out) {
   return fail(Errc::protocol, "the column block is malformed, exceeds a limit or comes from a newer release");
 }
 
-Bytes encode_block_answers(const std::vector<Status>& answers) {
+Bytes encode_block_answers(const std::vector<Status>& answers, const Acceptance& acceptance) {
   std::vector<Rejection> all;
   for (size_t i = 0; i < answers.size(); ++i) {
     if (answers[i]) continue;
@@ -372,21 +380,24 @@ Bytes encode_block_answers(const std::vector<Status>& answers) {
     if (all.empty() || all.back().code != one.code || all.back().why != one.why) all.push_back(std::move(one));
     all.back().batches.push_back(i);
   }
-  return encode_record(all, rejection_fields);
+  return encode_record(Response{acceptance, std::move(all)}, response_fields);
 }
 
-Result<std::vector<Status>> decode_block_answers(BytesView response, size_t batches) {
-  TRY(const auto all,
-      decode_record<std::vector<Rejection>>(response, rejection_fields, "the response to a column block"));
-  std::vector<Status> answers(batches);
-  for (const Rejection& one : all)
+Status decode_block_answers(BytesView response, std::span<UplinkBatch* const> batches) {
+  TRY(const auto decoded, decode_record<Response>(response, response_fields, "the response to a column block"));
+  std::vector<Status> answers(batches.size());
+  for (const Rejection& one : decoded.second)
     for (const uint64_t batch : one.batches) {
-      if (batch >= batches) return fail(Errc::corrupt, "the target rejected a batch that was not sent");
+      if (batch >= batches.size()) return fail(Errc::corrupt, "the target rejected a batch that was not sent");
       const Errc code = kAnswerCodes[one.code];
       answers[static_cast<size_t>(batch)] = fail(
           code, (code == Errc::invalid ? "" : "the target reports: ") + one.why.substr(0, valid_utf8_prefix(one.why)));
     }
-  return answers;
+  for (size_t i = 0; i < batches.size(); ++i) {
+    batches[i]->answer = std::move(answers[i]);
+    batches[i]->acceptance = decoded.first;
+  }
+  return {};
 }
 
 }  // namespace ringlet

@@ -1,7 +1,8 @@
 // A write block: batches of prepared statements, with their values stored column by column. It is the payload of a call of the kind
 // `blocks`. Version 1. Pure. The codes are those of core/storage/columns.
 //
-// Block      fields (core/base/fields.h): version, cells, batches, consistency level, the sender's time, the strings, the bits
+// Block      fields (core/base/fields.h): version, cells, batches, consistency level, the sender's time, the strings, the bits,
+//            and optionally the keyspace and the name of the table whose horizon the sender wants to know
 // Bits       groups, until all cells are there. A group's rows are uses of one statement
 // Group      numbers: the string that is the statement's ID, its markers, the marker of its TTL + 1 or 0, and the rows.
 //            Then a sequence of the rows' batches, and a column for each marker
@@ -28,11 +29,14 @@ namespace ringlet {
 // A statement counts as one cell for each value, and two more.
 inline constexpr size_t kWriteBlockCellsMax = 20480, kWriteBlockValueBytesMax = 512u << 10, kWriteBlockBatchesMax = 512;
 
+using BlockTable = std::optional<std::pair<std::string, std::string>>;
+
 class WriteBlockBuilder {
  public:
   // `ids` has the prepared ID of each statement. They and the batch outlive the builder. False: the batch does not fit.
   bool add(const UplinkBatch& batch, std::span<const BytesView> ids);
-  Bytes finish(uint16_t consistency) const;  // REQUIRES: a batch was added
+  // A block without batches asks for the Acceptance of earlier BATCH messages.
+  Bytes finish(uint16_t consistency, BlockTable table = {}) const;
 
  private:
   struct Use {
@@ -51,6 +55,7 @@ struct WriteBlock {
     uint32_t ttl = 0;  // its marker + 1; 0: none
   };
   uint16_t consistency = 0;
+  BlockTable table;
   Seconds sent_at{};  // from which the TTLs count; 0: unknown
   std::vector<std::vector<Statement>> batches;
   std::vector<Bytes> strings;  // the views point into these two
@@ -59,8 +64,9 @@ struct WriteBlock {
 size_t declared_cells(BytesView block);  // at most kWriteBlockCellsMax, and the decoder makes no more
 Status decode_write_block(BytesView block, WriteBlock& out);  // Errc::protocol
 
-// The response lists each distinct error with its batches. The decoder returns the codes of UplinkBatch::answer.
-Bytes encode_block_answers(const std::vector<Status>& answers);
-Result<std::vector<Status>> decode_block_answers(BytesView response, size_t batches);
+// The response has the Acceptance, and lists each distinct error with its batches.
+Bytes encode_block_answers(const std::vector<Status>& answers, const Acceptance& acceptance);
+// Sets each batch's answer and acceptance, or changes nothing.
+Status decode_block_answers(BytesView response, std::span<UplinkBatch* const> batches);
 
 }  // namespace ringlet

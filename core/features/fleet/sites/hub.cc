@@ -19,7 +19,6 @@ namespace ringlet::fleet {
 namespace {
 
 constexpr Duration kListPause = seconds(60), kTrafficPause = seconds(900), kMarkPause = seconds(300);
-constexpr Duration kDiscardsShownFor = seconds(3600);
 constexpr size_t kEnrollingMax = 16, kRecentReportsMax = 60, kPageRows = 100, kSecretBytes = 16, kAddressesMax = 16;
 constexpr uint64_t kInvitationHoursMax = uint64_t{366} * 24;
 
@@ -105,11 +104,9 @@ Hub::Hub(Node& node)
   node.calls().handle(CallKind::report, [this](const Call& call) { return take_report(call); });
 }
 
-// An older copy cannot know whether the other nodes have the later rows, since they may be copies too.
 Task<Status> Hub::start() {
   if (node_.info().is_restored && !sites_in(node_.catalog().schema()->access).empty()) {
-    CO_TRY(const Timestamp copied, co_await time_of_directory(node_));
-    CO_TRY_STATUS(co_await defer_announcement(node_, copied));
+    CO_TRY_STATUS(co_await declare_copy(node_));
     if (node_.is_alone()) (void)co_await announce_deferred(node_);  // before the first report
   }
   if (node_.is_alone() && !sites_in(node_.catalog().schema()->access).empty()) co_await follow_shares();
@@ -140,7 +137,7 @@ Task<void> Hub::run() {
 
 Task<Status> Hub::ensure_tables() {
   CO_TRY_STATUS(co_await ensure_own_keyspace(node_, kFleetKeyspace));
-  for (const std::string table : {"reports", "shares", "traffic"})
+  for (const std::string table : {"reports", "serials", "shares", "traffic"})
     if (!node_.catalog().schema()->table(kFleetKeyspace, table))
       CO_TRY_STATUS(co_await run_as_node(
           node_, "CREATE TABLE IF NOT EXISTS ringlet_fleet." + table + " (name text PRIMARY KEY, record blob)"));
@@ -269,26 +266,9 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
     }
     CO_TRY_STATUS(co_await add_traffic(lines));
   }
-  add_discards(lines);
   add_limit_findings(lines);
   facts_ = facts_of(lines);
   co_return lines;
-}
-
-void Hub::note_discarded(const std::string& site, const std::string& warning) {
-  if (discarded_at_.insert_or_assign(site, node_.env().clock.now()).second)
-    node_.env().log.warning("fleet", "rows of the site " + site + " arrived too late. " + warning);
-}
-
-void Hub::add_discards(std::vector<SiteLine>& lines) {
-  std::erase_if(discarded_at_,
-                [this](const auto& one) { return node_.env().clock.now() - one.second > kDiscardsShownFor; });
-  for (SiteLine& line : lines) {
-    if (!discarded_at_.contains(line.role->name)) continue;
-    line.total.findings.push_back(
-        {"sites_unhealthy", "Its rows arrived below the hub's retention horizon, and were not kept."});
-    if (line.state == SiteState::ok) line.state = SiteState::unhealthy;
-  }
 }
 
 HealthFacts::Sites Hub::facts() const {
@@ -359,13 +339,15 @@ Task<void> Hub::follow_shares() {
     else
       SiteShares::add_node(stored->bytes, others);
   }
-  SiteShares& shares = node_.logins().sites().shares();
+  SiteLogins& sites = node_.logins().sites();
+  const bool has_new_usage = sites.follow_usage(own, *node_.catalog().schema(), node_.env().clock);
+  SiteShares& shares = sites.shares();
   shares.follow(own, others, *node_.catalog().schema(), node_.env().clock);
-  if (shares.take_news() || !are_shares_stored_) co_await store_shares();
+  if (shares.take_news() || has_new_usage || !are_shares_stored_) co_await store_shares();
 }
 
 Task<void> Hub::store_shares() {
-  const MonthlyTraffic counts{0, node_.logins().sites().shares().counts(node_.env().clock)};
+  const MonthlyTraffic counts{0, node_.logins().sites().counts(node_.env().clock)};
   if (counts.bytes.empty()) co_return;
   std::vector<Bytes> row{to_string(node_.info().host_id), to_bytes(counts)};
   const auto stored = co_await run_as_node(node_, "INSERT INTO ringlet_fleet.shares (name, record) VALUES (?, ?)",
@@ -413,9 +395,33 @@ Task<Result<Bytes>> Hub::enrol(const Call& call) {
   co_return Bytes();
 }
 
+// The serial is also the write timestamp, so the highest one stays.
+Task<Result<HubSerial>> Hub::store_serial() {
+  if (!node_.catalog().schema()->table(kFleetKeyspace, "serials")) CO_TRY_STATUS(co_await ensure_tables());
+  while (serial_.first == 0) serial_.first = short_hash(node_.env().rng.secret(8));
+  const HubSerial serial{serial_.first, ++serial_.second};
+  Bytes number;
+  ByteWriter(number).big(serial.second);
+  std::vector<Bytes> row{std::to_string(serial.first), number, number};
+  CO_TRY_STATUS(co_await query(
+      node_, "INSERT INTO ringlet_fleet.serials (name, record) VALUES (?, ?) USING TIMESTAMP ?", std::move(row)));
+  co_return serial;
+}
+
+Task<Result<bool>> Hub::has_serials(const SiteReport& report) {
+  for (const auto& [run, serial] : report.serials) {
+    std::vector<Bytes> key{std::to_string(run)};
+    CO_TRY(const auto cells,
+           co_await query(node_, "SELECT record FROM ringlet_fleet.serials WHERE name = ?", std::move(key)));
+    if (cells.empty() || ByteReader(cells.front()).big<uint64_t>() < serial) co_return false;
+  }
+  co_return true;
+}
+
 // Only a quorum can tell which restores the site has missed. Without one, a report that may be evidence of a restore is not stored.
 Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAnswer& answer) {
   constexpr const char* kSelect = "SELECT record FROM ringlet_fleet.reports WHERE name = ?";
+  CO_TRY(const bool has_rows, co_await has_serials(report));
   std::vector<Bytes> row{role.name};
   auto cells = co_await run_as_node(node_, kSelect, row);
   const bool has_quorum = cells || cells.error().code != Errc::unavailable;
@@ -423,17 +429,22 @@ Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAn
   if (!cells) co_return fail(cells.error());
   SiteRecord record = from_bytes<SiteRecord>(cells->empty() ? "" : cells->front()).value_or(SiteRecord{});
   const Timestamp now = node_.env().clock.wall(), joined = times_of(role).joined;
-  const bool is_older = detect_restore(record, report, joined, now);
+  const auto missed = [&] { return restores_since(merged(restores(), record.detected), report.known_restore, joined); };
+  bool is_older = detect_restore(record, report, joined, now);
+  if (!has_rows && missed().to == Timestamp{INT64_MAX}) {
+    add_restore_since_contact(record, report, joined, now);
+    is_older = true;
+  }
   if (is_older && !has_quorum) co_return Status{};
   const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
   row.push_back(to_bytes(record));
   CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)",
                                      std::move(row), has_quorum ? Consistency::quorum : Consistency::one));
   answer.at = at;
-  if (has_quorum) answer.restore = restores_since(merged(restores(), record.detected), report.known_restore, joined);
+  if (has_quorum) answer.restore = missed();
   if (is_older && !restores().needs_review)
     node_.env().log.warning(
-        "fleet", "the hub lacks a report of the site " + role.name +
+        "fleet", "the hub lacks what it has acknowledged to the site " + role.name +
                      ", which will send its rows again. If the hub runs on an older copy, repeat later revocations");
   co_return Status{};
 }

@@ -4,6 +4,8 @@
 //   - a site exists exactly as long as its role does; the table only has its last reports
 //   - one catalog command ends an invitation and sets the site's secret, so a token admits one box
 //   - a report is answered even if it cannot be stored
+//   - a site's block is acknowledged with a serial, which is stored after its rows. Each run of a node has its own row of serials, so a
+//     copy of the hub that lacks acknowledged rows also lacks their serial for good, and the site's next report shows that
 // On shard 0's executor.
 #pragma once
 
@@ -42,8 +44,7 @@ class Hub final : public PeriodicService {
   HealthFacts::Sites facts() const;  // as of the last list(), which runs at least once a minute
   // Prepares the next CA if sites depend on the present one. Errc::busy names the online sites that lack it.
   Task<Status> prepare_rotation();
-  // Rows of the site have arrived below a retention horizon. This node lists it as unhealthy for an hour.
-  void note_discarded(const std::string& site, const std::string& warning);
+  Task<Result<HubSerial>> store_serial();
 
   std::function<Task<UpdateOffer>(std::string site, UpdateStatus)> offer_update;
 
@@ -52,12 +53,12 @@ class Hub final : public PeriodicService {
   Task<Result<Bytes>> enrol(const Call& call);
   Task<Result<Bytes>> take_report(const Call& call);
   Task<Status> store(const SiteRole& role, const SiteReport& report, ReportAnswer& answer);
+  Task<Result<bool>> has_serials(const SiteReport& report);
   using Edit = std::function<Status(SiteRole&)>;
   Task<Status> change(std::string site, bool creates, Edit edit);
   Task<Status> ensure_tables();
   Task<Status> add_traffic(std::vector<SiteLine>& lines);
   Task<void> store_traffic();
-  void add_discards(std::vector<SiteLine>& lines);
   Task<void> measure_spaces();
   Task<void> follow_shares();
   Task<void> store_shares();
@@ -71,8 +72,8 @@ class Hub final : public PeriodicService {
   Instant store_traffic_at_{}, mark_at_{};
   const Instant started_;
   std::map<std::string, uint64_t> recent_reports_;  // by site, since the last run()
-  std::map<std::string, Instant> discarded_at_;     // by site
   std::map<std::string, Instant> held_back_;        // by site, when it last met its daily limit
+  HubSerial serial_;
   size_t enrolling_ = 0;
 };
 

@@ -10,7 +10,8 @@
 namespace ringlet::fleet {
 namespace {
 
-constexpr const char *kDeferredSetting = "hub-restored-to", *kMarkSetting = "hub-running-at";
+constexpr const char *kDeferredSetting = "hub-restored-to", *kCopySetting = "hub-copied-at",
+                     *kMarkSetting = "hub-running-at";
 constexpr Timestamp kNoTime{INT64_MAX};
 
 Task<Result<Timestamp>> read_time(Node& node, const char* setting, Timestamp otherwise) {
@@ -22,6 +23,38 @@ Task<Status> write_time(Node& node, const char* setting, Timestamp time) {
   Bytes bytes;
   ByteWriter(bytes).big(time.raw);
   co_return co_await node.local().set_setting(setting, std::move(bytes));
+}
+
+Task<Status> lower_time(Node& node, const char* setting, Timestamp to) {
+  CO_TRY(const Timestamp earlier, co_await read_time(node, setting, kNoTime));
+  co_return co_await write_time(node, setting, std::min(to, earlier));
+}
+
+// Then a quorum has put each row on another node too.
+bool has_three_replicas(const Schema& schema) {
+  for (const SiteRoleRef& site : sites_in(schema.access))
+    for (const std::string& name : site->keyspaces)
+      if (const KeyspaceRef keyspace = schema.keyspace(name); keyspace && replication_factor(keyspace->replication) < 3)
+        return false;
+  return true;
+}
+
+// The first copy in a ring only leaves a note. A second one from before the first was repaired may lack the same rows.
+Task<Status> follow_copy(Node& node) {
+  constexpr uint64_t kRepairMicros = uint64_t{86400} * 1'000'000;
+  CO_TRY(const Timestamp copied, co_await read_time(node, kCopySetting, kNoTime));
+  if (copied == kNoTime) co_return Status{};
+  Timestamp to = copied;
+  EntryPlan plan = [&](const Schema& schema, const CatalogEntries& entries) -> Result<SetEntry> {
+    to = has_three_replicas(schema) ? kNoTime : copied;
+    const auto earlier = entry_or_empty<HubRestores>(entries, kCopyEntry);
+    for (const HubRestore& other : earlier.all)
+      if (std::cmp_less(copied.raw, other.id + kRepairMicros)) to = std::min(copied, other.to);
+    return SetEntry{kCopyEntry, to_bytes(HubRestores{{{static_cast<uint64_t>(node.env().clock.wall().raw), copied}}})};
+  };
+  if (!node.is_alone()) CO_TRY_STATUS(co_await change_entry(node.catalog(), "a hub", std::move(plan)));
+  CO_TRY_STATUS(co_await lower_time(node, kDeferredSetting, to));
+  co_return co_await write_time(node, kCopySetting, kNoTime);
 }
 
 }  // namespace
@@ -86,12 +119,8 @@ Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestam
   co_return Status{};
 }
 
-Task<Status> defer_announcement(Node& node, Timestamp to) {
-  CO_TRY(const Timestamp earlier, co_await read_time(node, kDeferredSetting, kNoTime));
-  co_return co_await write_time(node, kDeferredSetting, std::min(to, earlier));
-}
-
 Task<Status> announce_deferred(Node& node) {
+  CO_TRY_STATUS(co_await follow_copy(node));
   CO_TRY(const Timestamp to, co_await read_time(node, kDeferredSetting, kNoTime));
   if (to == kNoTime) co_return Status{};
   std::vector<std::string> notes;
@@ -105,13 +134,16 @@ Task<Result<RestoredRing>> restore_without_majority(Node& node, RestoreRequest r
   auto restored = co_await node.ring_snapshots().restore(request);
   if (!restored || !restores_sites(*node.catalog().schema(), restored->report, request)) co_return restored;
   const Timestamp taken = co_await time_of_snapshot(node, request.snapshot);
-  CO_TRY_STATUS(co_await defer_announcement(node, std::min(taken, request.until.value_or(taken))));
+  CO_TRY_STATUS(co_await lower_time(node, kDeferredSetting, std::min(taken, request.until.value_or(taken))));
   restored->report.notes.emplace_back("the sites will send their newer rows again once the ring has a majority");
   co_return restored;
 }
 
 Task<Status> mark_directory(Node& node) { return write_time(node, kMarkSetting, node.env().clock.wall()); }
 
-Task<Result<Timestamp>> time_of_directory(Node& node) { return read_time(node, kMarkSetting, Timestamp{0}); }
+Task<Status> declare_copy(Node& node) {
+  CO_TRY(const Timestamp copied, co_await read_time(node, kMarkSetting, Timestamp{0}));
+  co_return co_await lower_time(node, kCopySetting, copied);
+}
 
 }  // namespace ringlet::fleet

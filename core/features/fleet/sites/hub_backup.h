@@ -21,11 +21,11 @@ bool restores_sites(const Schema& schema, const RestoreReport& report, const Res
 Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestamp> until,
                               std::vector<std::string>& notes);
 // An announcement needs a majority. Until there is one, the node stores the time to which it has gone back.
-Task<Status> defer_announcement(Node& node, Timestamp to);
 Task<Status> announce_deferred(Node& node);
 Task<Result<RestoredRing>> restore_without_majority(Node& node, RestoreRequest request);
 // Stores the present time in the data directory, so that a copy of it knows its age.
 Task<Status> mark_directory(Node& node);
-Task<Result<Timestamp>> time_of_directory(Node& node);  // 0 without a mark
+// This directory is an older copy. That is announced unless the ring's other replicas have all of its rows.
+Task<Status> declare_copy(Node& node);
 
 }  // namespace ringlet::fleet

@@ -82,15 +82,17 @@ std::string finding_codes_of(const Node& node) {
   return codes;
 }
 
-SiteReport describe(const Node& node, const RingRef& ring, const std::vector<Uplinks::Line>& uplinks) {
+SiteReport describe(Node& node, const RingRef& ring, const std::vector<Uplinks::Line>& uplinks) {
   SiteReport report{.node = short_hash(to_string(node.info().host_id)),
                     .version = node.info().version,
-                    .findings = findings_of(node)};
+                    .findings = findings_of(node),
+                    .clock = to_seconds(node.env().clock.wall())};
   if (ring)
     for (const RingNode& peer : ring->nodes())
       if (peer.id != node.info().host_id) report.peers.push_back(short_hash(to_string(peer.id)));
   for (const Uplinks::Line& line : uplinks) {
     if (line.settings->name != kHubUplink) continue;
+    report.serials = line.report.serials;
     report.newest = line.report.newest_sent;
     report.backlog_rows = ring ? (line.report.waiting_thousandths + 999) / 1000 : line.report.waiting_rows;
     report.lost_rows = line.report.losses.rows + line.report.refused_rows;

@@ -46,6 +46,7 @@ class HubClient final : public NodeService {
   Task<Status> report_now();
   void report_soon();
   Task<Result<Bytes>> call(CallKind kind, Bytes payload);
+  bool is_joined() const;
   HubStatus status() const;
   std::string lasting_trouble() const;
 
@@ -73,7 +74,6 @@ class HubClient final : public NodeService {
   Task<Status> send_report();
   Task<Status> follow(ReportAnswer answer);
   void read_entries();
-  bool is_joined() const;
   Result<HubLinkEntry> plan_join(const JoinRequest& request) const;
   Task<Status> exchange(std::optional<UplinkSettings> settings, CallKind kind, Bytes& message);
   std::optional<UplinkSettings> uplink() const;

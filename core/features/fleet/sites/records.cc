@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kTokenPrefix = "site-", kPemBegin = "-----BEGIN CERTIFICATE-----\n";
 constexpr size_t kFindingsMax = 5, kCodeBytesMax = 32, kTitleBytesMax = 100, kPeersMax = 16, kPemLineBytes = 48;
-constexpr size_t kAuthorityBytesMax = 8192;
+constexpr size_t kAuthorityBytesMax = 8192, kSerialsMax = 32;
 
 // Empty if the input is invalid.
 std::string recode(decltype(mbedtls_base64_encode)* convert, std::string_view from) {
@@ -86,6 +86,7 @@ void limit_report(SiteReport& report) {
   constexpr Timestamp kEndOfYear9999{253'402'300'799'000'000};
   report.peers.resize(std::min(report.peers.size(), kPeersMax));
   report.authorities.resize(std::min<size_t>(report.authorities.size(), 2));
+  report.serials.resize(std::min(report.serials.size(), kSerialsMax));
   report.findings.resize(std::min(report.findings.size(), kFindingsMax));
   for (SiteFinding& finding : report.findings) {
     limit_text(finding.code, kCodeBytesMax);
@@ -123,7 +124,7 @@ void fields_of(Fields& f, SiteReport& report) {
     f.choice(finding.level, HealthLevel::bad);
   });
   optional_field(f, report.update);
-  f(report.last_stored);
+  f(report.last_stored, report.serials, report.clock);
   if (f.is_reading()) limit_report(report);
 }
 
@@ -142,8 +143,8 @@ void fields_of(Fields& f, ReportAnswer& answer) {
 void fields_of(Fields& f, SiteRecord& record) {
   f.version(1);
   f(record.login);
-  f.list(record.runs, [&f](SiteRun& run) { f(run.first_contact, run.last_contact, run.report); });
-  f(record.detected);
+  f.list(record.runs, [&f](SiteRun& run) { f(run.first_contact, run.last_contact, run.report, run.origin); });
+  f(record.detected, record.forked_at);
   f.require(record.runs.size() <= kSiteRunsMax);
 }
 

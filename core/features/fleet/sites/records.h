@@ -14,6 +14,7 @@ inline constexpr const char* kHubUplink = "hub";
 inline constexpr const char* kHubLinkEntry = "fleet/hub";
 inline constexpr const char* kJoiningEntry = "fleet/joining";
 inline constexpr const char* kRestoresEntry = "fleet/restores";
+inline constexpr const char* kCopyEntry = "fleet/copy";  // HubRestores: the last node that started as an older copy
 inline constexpr uint64_t kReportSeconds = 900, kReportSecondsMax = 86400;
 inline constexpr size_t kReportBytesMax = 4096, kSiteRunsMax = 8;
 
@@ -57,6 +58,8 @@ struct SiteReport {
   std::vector<SiteFinding> findings;
   std::optional<UpdateStatus> update;  // from one node of the site
   Timestamp last_stored{0};            // ReportAnswer::at of the last report that a quorum stored, in any run
+  std::vector<HubSerial> serials = {};
+  Seconds clock{0};
 };
 uint32_t short_hash(BytesView bytes);
 void limit_report(SiteReport& report);
@@ -82,11 +85,13 @@ struct ReportAnswer {
 struct SiteRun {
   Timestamp first_contact{0}, last_contact{0};
   SiteReport report;
+  Timestamp origin{0};  // `last_stored` of its first report
 };
 struct SiteRecord {
   uint32_t login = 0;  // a hash that changes when another box takes the name over
   std::vector<SiteRun> runs;
   HubRestores detected = {};  // see detect_restore()
+  Timestamp forked_at{0};     // when two copies of the site were last seen to take turns
 };
 
 // In SiteRole::record.

@@ -7,6 +7,7 @@ namespace ringlet::fleet {
 namespace {
 
 constexpr int64_t kSecondMicros = 1'000'000;
+constexpr int64_t kForkShownMicros = kSecondMicros * 86400;
 constexpr size_t kRestoresMax = 16;
 
 bool has(const std::vector<uint32_t>& hashes, uint32_t hash) { return std::ranges::count(hashes, hash) > 0; }
@@ -17,11 +18,31 @@ bool is_silent(Timestamp contact, uint64_t report_seconds, Timestamp now) {
   return contact.raw < now.raw - patience || contact.raw > now.raw + patience;
 }
 
+bool are_peers(const SiteReport& a, const SiteReport& b) { return has(a.peers, b.node) || has(b.peers, a.node); }
+
 // Each run has received an answer from after the other's first report, so both were running at once. A report that is delayed past a
 // restart cannot show that. Of runs that overlap, only different nodes of one ring are legitimate.
 bool are_clones(const SiteRun& a, const SiteRun& b) {
   return a.report.last_answer >= b.first_contact && b.report.last_answer >= a.first_contact &&
-         !has(a.report.peers, b.report.node) && !has(b.report.peers, a.report.node);
+         !are_peers(a.report, b.report);
+}
+
+// A new run remembers an answer that an earlier run had forgotten, which neither a lost answer nor a return to an older copy explains.
+// Or a silent run comes back after another has taken its place.
+bool takes_turns(const std::vector<SiteRun>& runs, const SiteRun* own, const SiteReport& report, Timestamp now) {
+  return std::ranges::any_of(runs, [&](const SiteRun& other) {
+    if (are_peers(report, other.report)) return false;
+    if (own != nullptr)
+      return own->last_contact < other.report.last_answer &&
+             is_silent(own->last_contact, own->report.next_seconds, now);
+    return report.last_stored >= runs.front().first_contact && other.origin < report.last_stored &&
+           report.last_stored < other.first_contact;
+  });
+}
+
+void add_detected(SiteRecord& record, const SiteReport& report, Timestamp contact, Timestamp now) {
+  add_restore(record.detected,
+              {std::max(static_cast<uint64_t>(now.raw), report.known_restore + 1), safely_before(contact)});
 }
 
 void add_node(const SiteReport& node, SiteReport& total) {
@@ -55,14 +76,25 @@ SiteTimes times_of(const SiteRole& role) { return from_bytes<SiteTimes>(role.rec
 Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Timestamp now) {
   std::vector<SiteRun>& runs = record.runs;
   const bool was_set_back = !runs.empty() && runs.back().last_contact.raw > now.raw + 5 * kSecondMicros;
-  if (std::exchange(record.login, login) != login || was_set_back) runs.clear();
+  if (std::exchange(record.login, login) != login || was_set_back) {
+    runs.clear();
+    record.forked_at = Timestamp{0};
+  }
   const Timestamp at = runs.empty() ? now : std::max(now, Timestamp{runs.back().last_contact.raw + 1});
   if (report.last_answer >= at) report.last_answer = Timestamp{0};
   const auto known = std::ranges::find(runs, report.run, [](const SiteRun& run) { return run.report.run; });
   const Timestamp first = known == runs.end() ? at : known->first_contact;
+  const Timestamp origin = known == runs.end() ? report.last_stored : known->origin;
+  if (takes_turns(runs, known == runs.end() ? nullptr : &*known, report, now)) record.forked_at = now;
   if (known != runs.end() || runs.size() == kSiteRunsMax) runs.erase(known != runs.end() ? known : runs.begin());
   report.update.reset();
-  runs.push_back({first, at, std::move(report)});
+  report.serials.clear();
+  if (report.clock.raw > to_seconds(now).raw + kSiteAheadSecondsMax)
+    report.findings.insert(
+        report.findings.begin(),
+        {"site_held_back",
+         "Its clock is over an hour ahead of the hub's, so its rows are not accepted: check both clocks."});
+  runs.push_back({first, at, std::move(report), origin});
   return at;
 }
 
@@ -83,7 +115,7 @@ SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_c
   line.last_contact = record.runs.back().last_contact;
   line.lacks_ca = !newest.authorities.empty() && !has(newest.authorities, newest_ca);
   std::vector<uint32_t> nodes;
-  bool is_cloned = false;
+  bool is_cloned = record.forked_at.raw != 0 && record.forked_at.raw > now.raw - kForkShownMicros;
   for (size_t i = record.runs.size(); i-- > 0;) {
     const SiteRun& run = record.runs[i];
     for (const SiteRun& later : std::span(record.runs).subspan(i + 1))
@@ -143,9 +175,15 @@ bool detect_restore(SiteRecord& record, const SiteReport& report, Timestamp join
   const Timestamp contact = record.runs.empty() ? Timestamp{0} : record.runs.back().last_contact;
   const int64_t slack = report.peers.empty() ? 0 : 10 * kSecondMicros;  // concurrent reports overwrite each other
   if (report.last_stored.raw <= contact.raw + slack) return false;
-  add_restore(record.detected,
-              {std::max(static_cast<uint64_t>(now.raw), report.known_restore + 1), safely_before(contact)});
+  add_detected(record, report, contact, now);
   return true;
+}
+
+void add_restore_since_contact(SiteRecord& record, const SiteReport& report, Timestamp joined, Timestamp now) {
+  Timestamp contact = joined;
+  for (const SiteRun& run : record.runs)
+    if (run.report.node == report.node) contact = run.last_contact;
+  add_detected(record, report, contact, now);
 }
 
 HubRestores merged(HubRestores announced, const HubRestores& detected) {

@@ -35,6 +35,8 @@ void add_restore(HubRestores& restores, HubRestore restore);
 Timestamp safely_before(Timestamp time);
 // A hub that lacks a report which it has stored runs on older data. That is only a claim, so it becomes a restore for this site alone.
 bool detect_restore(SiteRecord& record, const SiteReport& report, Timestamp joined, Timestamp now);
+// The same if the hub lacks one of the report's serials. Its data is then no older than its record of that node.
+void add_restore_since_contact(SiteRecord& record, const SiteReport& report, Timestamp joined, Timestamp now);
 HubRestores merged(HubRestores announced, const HubRestores& detected);
 // One restore that stands for all those after `known`, or after `joined` if that is 0. Without any, its time is INT64_MAX.
 HubRestore restores_since(const HubRestores& restores, uint64_t known, Timestamp joined);

@@ -125,10 +125,17 @@ void UplinkBacklog::remember_sent(OfTable& of, UplinkPeriod row, Token token) {
                        std::clamp(kSentPeriodsOfShard / (tables_.size() + 1), kSentPeriodsLeast, kSentPeriodsMost));
 }
 
+void UplinkBacklog::note_serial(const Acceptance& acceptance) {
+  constexpr size_t kRunsMax = 8;  // a report checks them long before a hub has restarted so often
+  if (acceptance.run != 0 && !settings_->site.empty())
+    add_serial(progress_.serials, {acceptance.run, acceptance.serial}, kRunsMax);
+}
+
 void UplinkBacklog::resend(uint64_t id, Duration ago) {
   count_waiting_time();  // the new periods have not waited until now
   change(settings_, true);
   progress_.resend_id = id;
+  progress_.serials.clear();
   const auto since = static_cast<uint64_t>(std::max<int64_t>(ago.nanos, 0) / seconds(1).nanos);
   for (const TableLane& of : tables_)
     count_loss(of->periods.owe_again(since + (since / kClockDriftShare) + kResendSlackSeconds),

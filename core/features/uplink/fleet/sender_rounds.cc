@@ -1,8 +1,7 @@
 // The parts of UplinkSender for metered links: rounds, the slices that they read from memtables (lane.h), and the budget.
 //
 // Always holds
-//   - a round sends each partition's static row once, with its newest timestamps. Nothing is omitted because an earlier round has sent it,
-//     since the target may have expired, deleted or lost it in the meantime
+//   - a round sends each partition's static row at most once, with its newest timestamps
 #include <algorithm>
 
 #include "core/base/numbers.h"
@@ -125,6 +124,37 @@ Status UplinkSender::take_slice_page(Lane& lane, const Placement* placement, con
   admit(lane, std::move(rows));
   follow_outbox(lane);
   return {};
+}
+
+// --- tags ---------------------------------------------------------------------------------------------------------------
+
+// A partition that cannot be read is sent as it is, and its tags stay unknown.
+Task<void> UplinkSender::omit_known_tags(Lane& lane, Outbox::Exchange& exchange) {
+  const Clock& time = clock();
+  const std::vector<KnownTags::Change> changes = known_tags_.omit(
+      exchange, lane.outbox.rows(),
+      {target_->connections(), target_->takes_blocks(), backlog_->placement_of(*lane.of) != nullptr}, time.now());
+  const TableRef table = backlog_->definition_of(*lane.of);
+  if (changes.empty() || !table) co_return;
+  auto teller = RouteTeller::make(table, lane.of->wanted.route, lane.withheld);
+  Shards& shards = backlog_->here().shards;
+  const UplinkPeriod always{.rows = {0, Timestamp{INT64_MIN}, Timestamp{INT64_MAX}}};
+  for (const KnownTags::Change& change : changes) {
+    const UplinkRow& row = *change.oldest;
+    if (is_stopping_ || !teller || row.table_id != table->id) continue;
+    const TableCursor partition{.prefix = row.prefix};
+    std::vector<cassandra::Statement> current;
+    const TakeChange take = [&](const OwedChange& owed) {
+      return teller->add(owed.change, to_seconds(time.wall()), current).has_value();
+    };
+    const auto read = [&](Shard& shard) {
+      return read_table_page(shard, time, {*teller, {&always, 1}, partition, take, true});
+    };
+    if (!co_await shards.run_on(shards.owner_of(row.token), read)) continue;
+    UplinkBatch& batch = exchange.batches[change.batch];
+    known_tags_.add_current(change, std::move(current), batch);
+    batch.table = teller->table_there();  // they may name a new column
+  }
 }
 
 // --- the budget ---------------------------------------------------------------------------------------------------------

@@ -153,13 +153,20 @@ TEST_SUITE("intake_formats") {
 
   TEST_CASE("each batch of a block has its own answer") {
     const Bytes bytes = encode_block_answers(
-        {{}, fail(Errc::invalid, "bad"), fail(Errc::invalid, "bad"), fail(Errc::unavailable, "down")});
-    CHECK_EQ(to_hex(bytes), "01036261640201020404646f776e0103");
-    const auto answers = decode_block_answers(bytes, 4).value();
-    CHECK(answers[0]);
-    CHECK_EQ(answers[2].error().detail, "bad");
-    CHECK_EQ(answers[3].error().code, Errc::overloaded);
-    CHECK_FALSE(decode_block_answers(bytes, 3));
+        {{}, fail(Errc::invalid, "bad"), fail(Errc::invalid, "bad"), fail(Errc::unavailable, "down")},
+        {Timestamp{3}, 4, 5});
+    CHECK_EQ(to_hex(bytes), "06040501036261640201020404646f776e0103");
+    UplinkBatch good, bad, down;
+    REQUIRE(decode_block_answers(bytes, std::array{&good, &bad, &bad, &down}));
+    CHECK((good.answer.value() && good.acceptance.horizon.raw == 3 && good.acceptance.serial == 5));
+    CHECK_EQ(bad.answer->error().detail, "bad");
+    CHECK_EQ(down.answer->error().code, Errc::overloaded);
+    CHECK_FALSE(decode_block_answers(bytes, std::array{&good, &bad, &bad}));
+
+    const Bytes question = WriteBlockBuilder().finish(6, std::pair("k", "t"));
+    CHECK_EQ(to_hex(question), "01000006000000016b0174");
+    WriteBlock empty;
+    CHECK((decode_write_block(question, empty) && empty.table.value().second == "t"));
   }
 
   TEST_CASE("a list of columns, its response and the charges have these bytes") {

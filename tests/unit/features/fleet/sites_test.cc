@@ -31,13 +31,13 @@ struct ReportedSite {
 }  // namespace
 
 TEST_CASE("sites: the records keep their bytes") {
-  const SiteReport report{1,  2,  {3}, Timestamp{4}, 5,  {6},          7, "v", Timestamp{8}, 9,
-                          10, 11, 12,  {{"c", "t"}}, {}, Timestamp{13}};
+  const SiteReport report{1,  2,  {3}, Timestamp{4}, 5,  {6},           7,          "v",        Timestamp{8}, 9,
+                          10, 11, 12,  {{"c", "t"}}, {}, Timestamp{13}, {{14, 15}}, Seconds{16}};
   CHECK_EQ(token_text(north_token()), "site-AQVub3J0aAFzAQVwbGFudAEBA2h1YoG7AgEDAQIDAAF4TM/KYg==");
   CHECK_EQ(hex_of_record(HubLinkEntry{north_token(), "n", 600, 900}),
            "0101056e6f72746801730105706c616e7401010368756281bb020103010203000178016e8384018258");
-  CHECK_EQ(hex_of_record(SiteRecord{1, {{Timestamp{2}, Timestamp{3}, report}}}),
-           "010101040601010201030805010607017610090a0b0c010163017401001a010000");
+  CHECK_EQ(hex_of_record(SiteRecord{1, {{Timestamp{2}, Timestamp{3}, report, Timestamp{4}}}}),
+           "010101040601010201030805010607017610090a0b0c010163017401001a010e0f200801000000");
   CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "01020206000001000178");
   CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}),
            "01020101010206010163016b");
@@ -77,6 +77,17 @@ TEST_CASE("sites: neither a ring nor a report from before a restart is a clone, 
   for (int i = 0; i < 40; ++i) site.hears(two);
   CHECK_EQ(site.line().state, SiteState::unhealthy);
   CHECK_EQ(facts_of({site.line()}).unhealthy.size(), 1);
+}
+
+TEST_CASE("sites: a silent box that returns after another is a clone, and a clock that is ahead shows at once") {
+  ReportedSite site;
+  SiteReport one{.node = 1, .run = 1, .clock = Seconds{12'000}}, two{.node = 1, .run = 2};
+  site.hears(one);
+  CHECK_EQ(site.line().state, SiteState::unhealthy);
+  for (int i = 0; i < 40; ++i) site.hears(two);
+  CHECK_EQ(site.line().state, SiteState::ok);
+  for (int i = 0; i < 40; ++i) site.hears(one);
+  CHECK_EQ(site.line().state, SiteState::cloned);
 }
 
 TEST_CASE("sites: a forgotten report shows a restore, unless another node of the site may have overwritten it") {
