@@ -532,7 +532,7 @@ uint32_t Batch::find_partition(TableUse& use, Token token, Slice key) {
   });
   if (slot != kNone) return slot;
   slot = static_cast<uint32_t>(partitions_.size());
-  partitions_.push_back({hash, &use, key});
+  partitions_.emplace_back() = {hash, &use, key};
   return slot;
 }
 

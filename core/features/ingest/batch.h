@@ -353,14 +353,18 @@ class Batch {
 
 [[gnu::always_inline]] inline void Batch::link(RowList& list, const Row& row) {
   const auto index = static_cast<uint32_t>(rows_.size());
-  rows_.push_back(row);
+  rows_.emplace_back() = row;  // push_back() would copy it through the stack
   (list.last == kNone ? list.first : rows_[list.last].next) = index;
   list.last = index;
 }
 
 [[gnu::always_inline]] inline void Batch::link_point(TableUse& use, Partition& partition, const Row& row) {
-  if (partition.rows.last != kNone && view(rows_[partition.rows.last].position) >= view(row.position))
-    partition.is_sorted = false;
+  if (partition.rows.last != kNone) {
+    const BytesView last = view(rows_[partition.rows.last].position), position = view(row.position);
+    const bool has_later_time =
+        !use.layout.epoch_position.empty() && load_big<uint64_t>(&last[1]) < load_big<uint64_t>(&position[1]);
+    if (!has_later_time && last >= position) partition.is_sorted = false;
+  }
   link(partition.rows, row);
   if (use.layout.table->options.cdc) other_bytes_ += partition.key.size;  // each row of a change log repeats the key
   ++use.points;

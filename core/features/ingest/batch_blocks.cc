@@ -30,7 +30,7 @@ uint64_t word_of(BytesView value) {
   return word;
 }
 
-size_t place_of(const std::vector<ColumnId>& columns, ColumnId column, size_t guess) {
+[[gnu::always_inline]] inline size_t place_of(const std::vector<ColumnId>& columns, ColumnId column, size_t guess) {
   if (guess < columns.size() && columns[guess] == column) [[likely]]
     return guess;
   return static_cast<size_t>(std::ranges::lower_bound(columns, column) - columns.begin());

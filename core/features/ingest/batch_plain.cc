@@ -82,7 +82,7 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
       if (!bytes || is_missing_value(field.value, *column->type)) return false;
       kept = keep(*bytes);
     }
-    cells_.push_back({column->id, kept});
+    cells_.emplace_back() = {column->id, kept};
   }
   return true;
 }

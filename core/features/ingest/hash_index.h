@@ -16,7 +16,7 @@ class HashIndex {
 
   // The slot of the matching element, or an empty one for the element that the caller appends next.
   template <class Elements, class Matches>
-  uint32_t& slot(const Elements& elements, uint64_t hash, Matches matches) {
+  [[gnu::always_inline]] uint32_t& slot(const Elements& elements, uint64_t hash, Matches matches) {
     if (2 * elements.size() >= slots_.size()) grow(elements);
     for (auto at = static_cast<size_t>(hash);; ++at) {
       uint32_t& found = slots_[at & (slots_.size() - 1)];

@@ -46,7 +46,7 @@ inline constexpr size_t kUnwrappedDigitsMax = 19;
 }
 
 // False unless the whole text is a count of at most 19 digits that fits.
-inline bool scan_count(std::string_view text, int64_t& count) {
+[[gnu::always_inline]] inline bool scan_count(std::string_view text, int64_t& count) {
   constexpr uint64_t kEachByte = 0x0101010101010101;
   uint64_t number = 0;
   size_t at = 0;
@@ -64,7 +64,7 @@ inline bool scan_count(std::string_view text, int64_t& count) {
 
 // The length of a number such as -12.5 at the front of the text. 0: there is none, or it has too many digits. The digits and the power
 // of ten are both exact in a double, so one division rounds correctly.
-inline size_t scan_decimal(std::string_view text, double& number) {
+[[gnu::always_inline]] inline size_t scan_decimal(std::string_view text, double& number) {
   static constexpr double kPowers[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8, 1e9,
                                        1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18};
   const size_t first = text.starts_with('-') ? 1 : 0;
