@@ -88,6 +88,7 @@ Task<void> blocks_through_power_cuts(BlockScene& scene) {
   Site& site = scene.site;
   site.node.set_log_segment_bytes(8u << 10);
   co_await scene.begin(" WITH caching = {'rows_per_partition': 'ALL'}");
+  scene.blocks.series_rows_max = roll(scene.dice, 3) == 0 ? 40 : 8;
   ReadRange cached{.one_partition = true};
   append_partition_prefix(token_of("sensor=s1"), "sensor=s1", cached.first_prefix);
   for (int life = 0; life < 8; ++life) {
@@ -180,6 +181,30 @@ Task<void> blocks_replay_in_little_memory(BlockScene& scene) {
   co_await site.stop();
 }
 
+// The records grow from a tenth of a page to most of one.
+Task<void> blocks_write_one_page_each(BlockScene& scene) {
+  scene.site.shards = 1;
+  co_await scene.begin();
+  constexpr uint32_t kBlocks = 40;
+  const uint64_t before = scene.node().log().counts().page_bytes_written;
+  for (uint32_t i = 0; i < kBlocks; ++i) {
+    ReadingBlock block{.table = scene.table->id, .tail_bytes = 5, .fields = {{scene.table->find("v")->id}}};
+    const std::string key = std::to_string(i);
+    block.add_series(token_of(key), key, "\x02", {}, 400);
+    for (uint64_t row = 0; row < 400; ++row) {
+      block.times.push_back(row);
+      block.fields[0].words.push_back(scene.dice() >> (kBlocks - i) * 7 / 5);
+    }
+    block.tails.resize(block.rows(), 0x02'8000'0000);
+    if (i == kBlocks / 2) scene.site.world.disk.plan({FaultKind::io_error, DiskOp::sync, 1, false, "commitlog/"});
+    require_ok(co_await scene.write(std::move(block)));
+  }
+  CHECK_LE((scene.node().log().counts().page_bytes_written - before) / 4096, kBlocks + 4);
+  co_await scene.site.lose_power(0);
+  CHECK(co_await scene.is_like_model());
+  co_await scene.site.stop();
+}
+
 Task<void> uplink_sends_the_rest_of_a_block(uplink::Scene& scene) {
   Site& site = scene.gateway;
   site.node.options().memory_bytes = 512u << 20;  // so that the uplink needs no flush, which would leave it a file
@@ -227,6 +252,7 @@ TEST_CASE("sim: blocks are logged only from format version 3 on, and only with d
 TEST_CASE("sim: after a power cut, an uplink sends the rest of a block") {
   uplink::play(1, uplink_sends_the_rest_of_a_block);
 }
+TEST_CASE("sim: a synced block writes one page if it fits into one") { run_blocks(1, blocks_write_one_page_each); }
 TEST_CASE("sim: a change log has each row of a block") { run_blocks(2, blocks_reach_a_change_log); }
 TEST_CASE("sim: blocks are replayed in less memory than they were written with") {
   run_blocks(1, blocks_replay_in_little_memory);

@@ -19,7 +19,7 @@
 //           60      4     checksum           of bytes 0 .. 60
 //
 //   record: offset  size  field              meaning
-//           0       1     mark               0xA8, + kind (0 mutation, 1 void: its append failed, 2 closed: clean stop,
+//           0       1     mark               0xA8, + kind (0 mutation, 1 void: it only fills space, 2 closed: clean stop,
 //                                            length 0, 3 group) x 2, + 1 where `table` is told by another record
 //           1       4     header_checksum    of what follows up to the payload, seeded with the segment's id, the record's
 //                                            position and the mark

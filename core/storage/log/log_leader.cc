@@ -29,8 +29,7 @@ void count(std::atomic<uint64_t>& counter, uint64_t n) { counter.fetch_add(n, st
 
 // The size of all pages that these bytes touch: the medium writes whole pages, however little of one is synced.
 uint64_t page_bytes(uint64_t offset, uint64_t bytes) {
-  constexpr uint64_t kPage = 4096;
-  return (offset + bytes + kPage - 1) / kPage * kPage - offset / kPage * kPage;
+  return (offset + bytes + kLogPageBytes - 1) / kLogPageBytes * kLogPageBytes - offset / kLogPageBytes * kLogPageBytes;
 }
 
 }  // namespace
@@ -85,6 +84,7 @@ Task<void> LogLeader::serve(LogRequestList& waiting) {
 LogLeader::Stop LogLeader::fill(LogRequestList& waiting, LogRequestList& batch, bool& must_sync) {
   const Stop stop = fill_group(waiting, batch, must_sync);
   write_group();
+  if (std::exchange(has_block_, false) && must_sync && !stopped_) tail_.fill_page();
   return stop;
 }
 
@@ -145,6 +145,7 @@ LogLeader::Stop LogLeader::put(LogAppend& append, ShardId shard) {
   if (waiting != 0 && waiting + bytes > kLogBatchBytesMax) return Stop::batch_full;
   group_.add(append, shard);
   if (append.stands_alone) write_group();
+  has_block_ |= append.stands_alone;
   return Stop::nothing_left;
 }
 

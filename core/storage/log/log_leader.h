@@ -90,6 +90,7 @@ class LogLeader {
   LogGroup group_;  // between two batches, empty
   LogSegmentMaker maker_;
   bool stopped_ = false;
+  bool has_block_ = false;  // the batch has a record that stands alone, whose sender will send more of that size
   bool look_wanted_ = false;
   bool lists_lost_ = false;  // metadata.db lists segments that are lost
   std::atomic<LogRelease*> releases_{nullptr};

@@ -49,6 +49,22 @@ LogPosition LogTail::append(log_format::RecordHeader header, BytesView payload) 
   return {segment_.id, end()};
 }
 
+void LogTail::fill_page() {
+  const uint64_t at = end();
+  const size_t waiting = unsynced_.size(), gap = kLogPageBytes - static_cast<size_t>(at % kLogPageBytes);
+  if (gap >= waiting % kLogPageBytes || gap < log_format::kRecordHeaderBytesMax || !fits(gap)) return;
+  log_format::RecordHeader header{.synced_through = synced_, .kind = log_format::RecordKind::void_};
+  // The header's size depends on the length in it, so each attempt corrects the one before.
+  size_t length = gap - log_format::kRecordHeaderBytesMax;
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    header.length = static_cast<uint32_t>(length);
+    log_format::encode(header, Bytes(length, '\0'), segment_.id, at, unsynced_);
+    if (unsynced_.size() == waiting + gap) return;
+    length += waiting + gap - unsynced_.size();
+    unsynced_.resize(waiting);
+  }
+}
+
 void LogTail::cut(uint64_t end) {
   MUST(end >= synced_ + in_flight_bytes_.size());
   unsynced_.resize(end - synced_ - in_flight_bytes_.size());

@@ -14,6 +14,8 @@
 
 namespace ringlet {
 
+inline constexpr size_t kLogPageBytes = 4096;
+
 class LogTail {
  public:
   // Sets where the replayed log ends. New records go to a new segment.
@@ -29,6 +31,9 @@ class LogTail {
   size_t unsynced_bytes() const { return in_flight_bytes_.size() + unsynced_.size(); }
 
   LogPosition append(log_format::RecordHeader header, BytesView payload);
+  // A sync writes every page that it touches. If another write of the waiting one's size would touch a page more than it needs, this fills
+  // the last page with a void record, which is smaller than that write.
+  void fill_page();
   void cut(uint64_t end);  // forgets what was appended since; not what is in flight
   Task<Status> sync();     // writes and syncs; MUST have no sync in flight; failed: no longer open
 
