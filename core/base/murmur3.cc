@@ -16,8 +16,16 @@ uint64_t final_mix(uint64_t k) {
   return k ^ (k >> 33);
 }
 
-uint64_t signed_byte(BytesView tail, size_t i) {
-  return static_cast<uint64_t>(static_cast<int64_t>(static_cast<signed char>(tail[i])));
+// The 1 to 8 bytes of the key before `end`. Each is sign-extended, which changes nothing in ASCII text.
+uint64_t tail_word(BytesView key, size_t end, size_t count) {
+  if (end >= 8) {
+    const uint64_t word = load_little<uint64_t>(key.data() + end - 8) >> (64 - 8 * count);
+    if ((word & 0x8080808080808080u) == 0) return word;
+  }
+  uint64_t word = 0;
+  for (size_t i = 0; i < count; ++i)
+    word ^= static_cast<uint64_t>(static_cast<int64_t>(static_cast<signed char>(key[end - count + i]))) << (8 * i);
+  return word;
 }
 
 }  // namespace
@@ -33,12 +41,9 @@ Token token_of(BytesView key) {
     h2 ^= std::rotl(k2 * kC2, 33) * kC1;
     h2 = (std::rotl(h2, 31) + h1) * 5 + 0x38495ab5;
   }
-  const BytesView tail = key.substr(at);
-  uint64_t k1 = 0, k2 = 0;
-  for (size_t i = tail.size(); i > 8; --i) k2 ^= signed_byte(tail, i - 1) << (8 * (i - 9));
-  if (tail.size() > 8) h2 ^= std::rotl(k2 * kC2, 33) * kC1;
-  for (size_t i = std::min<size_t>(tail.size(), 8); i > 0; --i) k1 ^= signed_byte(tail, i - 1) << (8 * (i - 1));
-  if (!tail.empty()) h1 ^= std::rotl(k1 * kC1, 31) * kC2;
+  const size_t tail = key.size() - at, low = std::min<size_t>(tail, 8);
+  if (tail > 8) h2 ^= std::rotl(tail_word(key, key.size(), tail - 8) * kC2, 33) * kC1;
+  if (tail > 0) h1 ^= std::rotl(tail_word(key, at + low, low) * kC1, 31) * kC2;
   h1 ^= key.size();
   h2 ^= key.size();
   h1 += h2;

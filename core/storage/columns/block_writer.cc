@@ -63,6 +63,20 @@ bool are_zeros(const Words& words) {
   return words[0] == 0 && std::equal(words.begin() + 1, words.end(), words.begin());
 }
 
+// A key tail that has zeros where all rows are known to be equal.
+Bytes varying_bits(const BlockWriter::Keys& keys, size_t rows) {
+  Bytes varying(keys.tail.bytes(), '\xFF');
+  for (size_t done = 0; varying.size() >= 8 && done < varying.size(); done += 8) {
+    const size_t at = std::min(done, varying.size() - 8);
+    const char* const first = keys.first_tail + at;
+    uint64_t bits = 0;
+    for (size_t row = 1; row < rows; ++row)
+      bits |= load_little<uint64_t>(first + row * keys.stride) ^ load_little<uint64_t>(first);
+    store_little(&varying[at], bits);
+  }
+  return varying;
+}
+
 // A live write's timestamp follows the row's own time, which may be in milliseconds or microseconds and may descend.
 int64_t clock_factor(const Words& field, std::span<const int64_t> timestamps) {
   int64_t best = 0;
@@ -106,11 +120,16 @@ Words BlockWriter::write_key(const Keys& keys) {
   size_t count = 0, skipped = keys.head.size() - partition_prefix_bytes(keys.head) - 1;
   const char* at = keys.first_tail;
   const size_t rows = rows_, stride = keys.stride;
+  const Bytes varying = varying_bits(keys, rows);
   for (const size_t width : keys.tail.widths()) {
     const uint64_t first = load_field(at, width);
-    for (size_t row = 0; row < rows; ++row) scratch_[row] = load_field(at + row * stride, width) - first;
+    const bool may_vary = load_field(varying.data() + (at - keys.first_tail), width) != 0;
+    if (may_vary && width == 8)
+      for (size_t row = 0; row < rows; ++row) scratch_[row] = load_big<uint64_t>(at + row * stride) - first;
+    else if (may_vary)
+      for (size_t row = 0; row < rows; ++row) scratch_[row] = load_field(at + row * stride, width) - first;
     at += width;
-    if (are_zeros(scratch_)) {
+    if (!may_vary || are_zeros(scratch_)) {
       skipped += width;
       continue;
     }
@@ -199,7 +218,8 @@ void BlockWriter::write_words(const ValueCoding& coding, const Words& words, Bit
   write_optional(corrections_, out);
 }
 
-// Whether the last words use most of the digits in their range, as a drifting reading does. Indexes would then be no shorter than digits.
+// Whether the last words are mostly distinct, or use most of the digits in their range, as a drifting reading does. A dictionary would
+// then save nothing.
 bool BlockWriter::has_dense_digits() const {
   int64_t least = INT64_MAX, greatest = INT64_MIN;
   std::array<uint8_t, 512> is_used{};
@@ -211,6 +231,7 @@ bool BlockWriter::has_dense_digits() const {
   const uint64_t range = static_cast<uint64_t>(greatest) - static_cast<uint64_t>(least);
   uint16_t used = 0;
   for (const uint8_t each : is_used) used += each;
+  if (used > rows_ / 2) return true;
   return range < is_used.size() && used > range - range / 4 && are_zeros(corrections_);
 }
 

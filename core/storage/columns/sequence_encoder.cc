@@ -2,6 +2,7 @@
 // writes the same bytes.
 #include <array>
 #include <numeric>
+#include <utility>
 
 #include "core/base/must.h"
 #include "core/storage/columns/residual_costs.h"
@@ -18,16 +19,24 @@ using Samples = std::array<int64_t, kSamples>;
 bool is_negative(uint64_t value) { return value >> 63 != 0; }
 uint64_t magnitude(uint64_t value) { return is_negative(value) ? 0 - value : value; }
 
+// An insertion sort without branches, which noise would mispredict.
+[[gnu::noinline]] Samples sorted(Samples samples) {
+#pragma unroll
+  for (size_t end = 1; end < kSamples; ++end)
+#pragma unroll
+    for (size_t i = end; i > 0; --i) {
+      const int64_t low = samples[i - 1], high = samples[i];
+      samples[i - 1] = std::min(low, high);
+      samples[i] = std::max(low, high);
+    }
+  return samples;
+}
+
 template <class At>
 Samples sorted_samples(size_t count, At at) {
   Samples samples{};
-  for (size_t i = 0; i < kSamples; ++i) {
-    const auto sample = static_cast<int64_t>(at((2 * i + 1) * count / (2 * kSamples)));
-    size_t to = i;
-    for (; to > 0 && samples[to - 1] > sample; --to) samples[to] = samples[to - 1];
-    samples[to] = sample;
-  }
-  return samples;
+  for (size_t i = 0; i < kSamples; ++i) samples[i] = static_cast<int64_t>(at((2 * i + 1) * count / (2 * kSamples)));
+  return sorted(samples);
 }
 
 // The typical difference of a sequence that steadily rises or falls; else 0.
@@ -38,7 +47,9 @@ uint64_t step_of(Values values) {
 }
 
 uint64_t factor_of(Values values, uint64_t step) {
-  uint64_t factor = 0;
+  uint64_t factor = 0, deviations = 0;
+  for (size_t i = 1; i < values.size(); ++i) deviations |= values[i] - values[i - 1] - step;  // vectorized
+  if (deviations == 0) return 0;
   for (size_t i = 1; i < values.size() && factor != 1; ++i) {
     const uint64_t difference = magnitude(values[i] - values[i - 1] - step);
     if (difference != 0 && (factor == 0 || difference % factor != 0)) factor = std::gcd(factor, difference);
@@ -60,6 +71,33 @@ uint64_t refined_step(Values values, uint64_t step, uint64_t factor) {
 bool is_mostly(Values values, uint64_t step) {
   const Samples steps = sorted_samples(values.size() - 1, [values](size_t i) { return values[i + 1] - values[i]; });
   return std::ranges::count(steps, static_cast<int64_t>(step)) > static_cast<int>(kSamples / 2);
+}
+
+// These two join several codes in a register before they write them.
+void write_packed(Values values, unsigned width, BitWriter& out) {
+  for (size_t i = 0; width != 0 && i < values.size();) {
+    uint64_t word = 0;
+    unsigned used = 0;
+    for (; used + width <= 64 && i < values.size(); used += width) word |= values[i++] << used;
+    out.bits(word, used);
+  }
+}
+
+void write_rice(Values values, unsigned k, BitWriter& out) {
+  uint64_t word = 0;
+  unsigned used = 0;
+  for (const uint64_t value : values) {
+    const bool is_short = value >> k < 4 && k < 60;  // the quotient in unary, then k bits
+    const auto zeros = static_cast<unsigned>(value >> k);
+    if (!is_short || used + k > 60) out.bits(std::exchange(word, 0), std::exchange(used, 0));
+    if (!is_short) {
+      out.rice(value, k);
+      continue;
+    }
+    word |= ((value & low_bits(k)) << 1 | 1) << (used + zeros);
+    used += zeros + 1 + k;
+  }
+  out.bits(word, used);
 }
 
 struct Mode {
@@ -157,16 +195,12 @@ class GroupEncoder {
                 kModeBits);
     out_.signed_number(residuals->anchor - anchor_);
     if (mode.code != Code::packed) out_.number(length);
-    for (unsigned i = 0; i < residuals->count; ++i) {
-      const uint64_t residual = residuals->values[i];
-      if (mode.code == Code::packed) {
-        out_.bits(residual, mode.parameter);
-      } else if (mode.code == Code::rice) {
-        out_.rice(residual, mode.parameter);
-      } else if (residual != 0) {
-        out_.bits(i, kIndexBits);
-        out_.number(residual - 1);
-      }
+    if (mode.code == Code::packed) write_packed(residuals->view(), mode.parameter, out_);
+    if (mode.code == Code::rice) write_rice(residuals->view(), mode.parameter, out_);
+    for (unsigned i = 0; mode.code == Code::sparse && i < residuals->count; ++i) {
+      if (residuals->values[i] == 0) continue;
+      out_.bits(i, kIndexBits);
+      out_.number(residuals->values[i] - 1);
     }
     mode_ = mode;
     anchor_ = residuals->anchor;
@@ -194,15 +228,16 @@ void encode_sequence(Values values, unsigned serial_penalty, BitWriter& out) {
   if (factor == 0) return;
   GroupEncoder groups(serial_penalty, out);
   std::array<uint64_t, kGroupRows> z;
-  uint64_t sum = 0;
-  for (size_t i = 0; i < values.size(); ++i) {
-    const uint64_t difference = i == 0 ? 0 : values[i] - values[i - 1] - step;
-    if (factor == 1 || difference == 0)
-      sum += difference;
-    else
-      sum += is_negative(difference) ? 0 - magnitude(difference) / factor : difference / factor;
-    z[i % kGroupRows] = sum;
-    if ((i + 1) % kGroupRows == 0 || i + 1 == values.size()) groups.encode({z.data(), i % kGroupRows + 1});
+  uint64_t sum = 0, line = values[0];
+  for (size_t first = 0; first < values.size(); first += kGroupRows) {
+    const size_t count = std::min<size_t>(values.size() - first, kGroupRows);
+    for (size_t i = 0; i < count; ++i, line += step) z[i] = values[first + i] - line;
+    for (size_t i = 0; factor != 1 && i < count; ++i) {
+      const uint64_t difference = z[i] - sum * factor;
+      if (difference != 0) sum += is_negative(difference) ? 0 - magnitude(difference) / factor : difference / factor;
+      z[i] = sum;
+    }
+    groups.encode({z.data(), count});
   }
 }
 

@@ -4,7 +4,9 @@
 #include <lz4.h>
 
 #include <array>
+#include <utility>
 
+#include "core/base/checksum.h"
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "core/storage/columns/bit_stream.h"
@@ -16,6 +18,19 @@ namespace {
 constexpr unsigned kRecentBits = 6, kExponentBits = 3;
 constexpr uint8_t kNotMoved = 7;
 constexpr uint64_t kEmptyTimestamp = uint64_t{0xFE} << 56;
+
+// Calls visit() with each byte from '0' to '9'. It may read the token that precedes the key.
+template <class Visit>
+void for_each_digit(char* key, size_t bytes, Visit visit) {
+  constexpr uint64_t kOnes = 0x0101010101010101;
+  for (size_t done = 0; done < bytes; done += 8) {
+    const size_t missing = 8 - std::min<size_t>(bytes - done, 8);
+    const uint64_t word = (load_little<uint64_t>(key + done - missing) >> (8 * missing)) ^ ('0' * kOnes);
+    for (uint64_t digits = ~(word | ((word & 0x7F * kOnes) + (0x80 - 10) * kOnes)) & 0x80 * kOnes; digits != 0;
+         digits &= digits - 1)
+      visit(key[done + static_cast<size_t>(std::countr_zero(digits)) / 8]);
+  }
+}
 
 struct ColumnHistory {
   uint64_t offset = 0, digits = 0;
@@ -46,7 +61,15 @@ struct Extractor : History {
     out.flag(value);
     return value;
   }
-  void token(char* at) {
+  // Digits move as long as the keys are mostly alike without them.
+  void partition(char* at, size_t key_bytes) {
+    key = original.substr(static_cast<size_t>(at - copy) + 8, key_bytes);
+    if (flag(patience > 0)) {
+      for_each_digit(at + 8, key_bytes, [this](char& digit) { out.bits(std::exchange(digit, '0') & 15, 4); });
+      const uint64_t shape = uint64_t{1} << hash64({at + 8, key_bytes}) % 64;
+      patience += (shapes & shape) != 0 ? 1 : -1;
+      shapes |= shape;
+    }
     if (flag(load_big<uint64_t>(at) == stored_token())) store_big(at, uint64_t{0});
   }
   void timestamp(char* at) {
@@ -89,11 +112,18 @@ struct Extractor : History {
     store_big(at, uint64_t{0});
   }
 
+  BytesView original;
+  const char* copy;
   BitWriter out;
+  uint64_t shapes = 0;  // a bit for the hash of each key without its digits
+  int patience = 6;
 };
 
 struct Restorer : History {
-  void token(char* at) {
+  void partition(char* at, size_t key_bytes) {
+    key = {at + 8, key_bytes};
+    if (in.flag())
+      for_each_digit(at + 8, key_bytes, [this](char& digit) { digit = static_cast<char>('0' + in.bits(4)); });
     if (in.flag()) store_big(at, stored_token());
   }
   void timestamp(char* at) {
@@ -127,7 +157,7 @@ void move_fields_of_row(char* row, size_t bytes, Mover& mover) {
   constexpr uint8_t kLiveness = 1, kExpires = 2, kSharesTimestamp = 8, kValue = 16;
   ByteReader in({row, bytes});
   const auto take = [&](size_t count) { return row + (in.bytes(count).data() - row); };
-  const auto move_times = [&](bool has_timestamp, bool expires) {
+  const auto move_times = [&](bool has_timestamp, bool expires) __attribute__((always_inline)) {
     if (has_timestamp && in.left() >= 8 && *in.position() == '\xFE')
       mover.timestamp(take(8));
     else if (has_timestamp)
@@ -158,10 +188,8 @@ void move_fields(std::span<char> block, Mover& mover) {
     if (key_bytes > in.left() || row_bytes > in.left() - key_bytes) return;
     char* const at = block.data() + (block.size() - in.left());
     const BytesView key = in.bytes(static_cast<size_t>(key_bytes)), row = in.bytes(static_cast<size_t>(row_bytes));
-    if (const size_t prefix_bytes = shared == 0 ? partition_prefix_bytes(key) : 0; prefix_bytes != 0) {
-      mover.key = key.substr(8, prefix_bytes - 8 - kEscapedEnd.size());
-      mover.token(at);
-    }
+    if (const size_t prefix_bytes = shared == 0 ? partition_prefix_bytes(key) : 0; prefix_bytes != 0)
+      mover.partition(at, prefix_bytes - 8 - kEscapedEnd.size());
     move_fields_of_row(at + key.size(), row.size(), mover);
   }
 }
@@ -171,7 +199,7 @@ void move_fields(std::span<char> block, Mover& mover) {
 bool pack_series_block(BytesView block, Bytes& out) {
   if (block.size() > kSeriesBlockBytesMax) return false;
   Bytes rest(block);
-  Extractor extractor;
+  Extractor extractor{{}, block, rest.data()};
   move_fields(rest, extractor);
   ByteWriter(out).unsigned_vint((extractor.out.size() + 7) / 8);
   extractor.out.finish(out);

@@ -6,6 +6,7 @@
 #include <array>
 #include <cmath>
 #include <optional>
+#include <utility>
 
 #include "core/storage/columns/bit_stream.h"
 
@@ -36,24 +37,23 @@ std::optional<uint64_t> decimal_word(BytesView bytes) {
   return unscaled << kDecimalScaleBits | scale;
 }
 
-// The least exponent at which the word has a small correction; kExponentMax + 1 if there is none.
-unsigned exponent_needed(ValueCoding coding, uint64_t word) {
-  if (coding.kind == ValueKind::decimal) return std::min(scale_of(word), kExponentMax + 1);
-  const uint64_t tolerance = coding.width == 8 ? 16 : 0;
-  for (coding.exponent = 0; coding.exponent <= kExponentMax; ++coding.exponent)
-    if (fold_sign(word - coding.predict(digits_of(coding, word, 0))) <= tolerance) break;
-  return coding.exponent;
+bool has_small_correction(ValueCoding coding, uint64_t word) {
+  if (coding.kind == ValueKind::decimal) return scale_of(word) <= coding.exponent;
+  return fold_sign(word - coding.predict(digits_of(coding, word, 0))) <= (coding.width == 8 ? 16u : 0u);
 }
 
 // Each decimal place costs every value 3.3 bits, and a value with more places pays for a long correction. Returns false if most
 // values are not short decimals.
 bool choose_exponent(ValueCoding& coding, std::span<const uint64_t> words) {
   const size_t samples = std::min(words.size(), kSamples), correction_bits = coding.width == 4 ? 24 : 52;
-  std::array<size_t, kExponentMax + 2> needing{};
-  for (size_t i = 0; i < samples; ++i) ++needing[exponent_needed(coding, words[i * words.size() / samples])];
+  std::array<uint64_t, kSamples> left;  // the samples that need a greater exponent
+  for (size_t i = 0; i < samples; ++i) left[i] = words[samples < kSamples ? i : i * words.size() / kSamples];
   size_t inexact = samples, best_cost = SIZE_MAX, best_inexact = 0;
-  for (uint8_t exponent = 0; exponent <= kExponentMax; ++exponent) {
-    inexact -= needing[exponent];
+  for (uint8_t exponent = 0; exponent <= kExponentMax && inexact != 0; ++exponent) {
+    for (const uint64_t word : std::span(left).first(std::exchange(inexact, 0))) {
+      left[inexact] = word;
+      inexact += has_small_correction({coding.kind, coding.width, exponent}, word) ? 0 : 1;
+    }
     const size_t cost = samples * exponent * 10 / 3 + inexact * correction_bits;
     if (cost >= best_cost) continue;
     best_cost = cost;

@@ -165,10 +165,9 @@ class Merge {
         forget(fragment.after);
         return fragment.before == fragment.after ? Status{} : write(fragment);
       default:
-        if (fragment.row.size() >= kLargeBlockBytes) {
-          if (!work_.timestamps_most && !may_be_purged(fragment.row, *work_.table)) return write(fragment);
-          kept_row_.reserve(fragment.row.size());
-        }
+        if (!work_.timestamps_most && !fragment.row.empty() && !may_be_purged(fragment.row, *work_.table))
+          return write(fragment);
+        if (fragment.row.size() >= kLargeBlockBytes) kept_row_.reserve(fragment.row.size());
         kept_row_.clear();
         purge_row(fragment.row, *work_.table, rule_, kept_row_);
         if (work_.timestamps_most && !kept_row_.empty()) {

@@ -2,6 +2,8 @@
 #include "core/storage/sstable/given_content.h"
 
 #include <array>
+#include <bit>
+#include <numeric>
 #include <optional>
 
 #include "core/base/checksum.h"
@@ -15,10 +17,7 @@ namespace {
 constexpr uint64_t kOddMultiplier = 0x9E3779B97F4A7C15;
 
 // A bijection of the state for each word, and of the word for each state: one differing word always changes the result.
-uint64_t mixed(uint64_t state, uint64_t word) {
-  const uint64_t product = (state ^ word) * kOddMultiplier;
-  return (product ^ product >> 29) + 1;
-}
+uint64_t mixed(uint64_t state, uint64_t word) { return std::rotl((state ^ word) * kOddMultiplier, 29) + 1; }
 
 [[gnu::always_inline]] inline uint64_t with_key(uint64_t state, BytesView position, int64_t timestamp) {
   const size_t size = position.size();
@@ -66,15 +65,20 @@ void hash_cells(const RowColumns& rows, const RowColumns::Column& column, size_t
 
 void ContentDigest::add_columns(const RowColumns& rows) {
   MUST(takes_columns_);
+  const uint64_t partition = partition_;
   std::array<uint64_t, 128> buffer;
   for (size_t first = 0; first < rows.rows(); first += buffer.size()) {
     const std::span hashes(buffer.data(), std::min(buffer.size(), rows.rows() - first));
-    for (size_t i = 0; i < hashes.size(); ++i) {
-      hashes[i] = with_key(partition_, rows.position(first + i), rows.timestamps[first + i]);
-      if (rows.ttl != 0) hashes[i] = with_expiry(hashes[i], rows.ttl, rows.boot, rows.expiries[first + i]);
-    }
+    const size_t stride = rows.position_bytes;
+    const char* const positions = rows.positions.data() + first * stride;
+    const int64_t* const timestamps = &rows.timestamps[first];
+    for (size_t i = 0; i < hashes.size(); ++i)
+      hashes[i] = with_key(partition, {positions + i * stride, stride}, timestamps[i]);
+    for (size_t i = 0; rows.ttl != 0 && i < hashes.size(); ++i)
+      hashes[i] = with_expiry(hashes[i], rows.ttl, rows.boot, rows.expiries[first + i]);
     for (const RowColumns::Column& column : rows.columns) hash_cells(rows, column, first, hashes);
-    for (const uint64_t hash : hashes) mix(hash);
+    value_ = std::accumulate(hashes.begin(), hashes.end(), value_,
+                             [](uint64_t state, uint64_t hash) { return mixed(state, hash); });
   }
 }
 

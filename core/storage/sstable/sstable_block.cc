@@ -102,21 +102,26 @@ void BlockLayout::write_head(char* to) const {
 static constexpr size_t kEntryHeadBytesMost = 3 * 9;  // three vints
 
 void BlockBuilder::add(BytesView key, BytesView value) {
-  MUST(entries_ == 0 || key > BytesView(last_key_));
   size_t shared = common_bytes(last_key_, key);
+  MUST(entries_ == 0 || (shared < key.size() &&
+                         (shared == last_key_.size() || std::char_traits<char>::lt(last_key_[shared], key[shared]))));
   if (shared < kSharedBytesLeast || ++in_group_ == restart_interval_) shared = in_group_ = 0;
   if (value.size() > bytes_.capacity()) [[unlikely]] {  // with room for finish(), which would copy the value once more
     const size_t spare_bytes = value.size() >= kLargeBlockBytes ? 4 * kLargeBlockBytes : 0;  // for the writer's buffer
     bytes_.reserve(bytes_.size() + key.size() + value.size() + kEntryHeadBytesMost + 1 + spare_bytes);
   }
-  ByteWriter out(bytes_);
-  out.unsigned_vint(shared);
-  out.unsigned_vint(key.size() - shared);
-  out.unsigned_vint(value.size());
-  out.bytes(key.substr(shared));
-  out.bytes(value);
-  last_key_.resize(shared);
-  last_key_.append(key.substr(shared));
+  const size_t start = bytes_.size();
+  bytes_.resize_and_overwrite(start + kEntryHeadBytesMost + key.size() + value.size(), [&](char* bytes, size_t) {
+    char* at = bytes + start;
+    for (const size_t length : {shared, key.size() - shared, value.size()}) {
+      *at = static_cast<char>(length);
+      at += length < 0x80 ? 1 : store_unsigned_vint(at, length);
+    }
+    at += key.copy(at, key.size(), shared);
+    return static_cast<size_t>(at - bytes) + value.copy(at, value.size());
+  });
+  resize_for_overwrite(last_key_, key.size());
+  key.copy(last_key_.data(), key.size());
   ++entries_;
 }
 

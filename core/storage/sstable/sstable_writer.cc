@@ -55,13 +55,12 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
         counts_.static_row(fragment.row);
         key_with(KeyTag::static_row);
         has_static_ = true;  // before put(): the entry of a block that begins with this row says so, too
-        return put(fragment.row, false);
+        return put(key_, fragment.row, false);
       case Fragment::Kind::row:
         count_row(fragment.position, fragment.row);
         key_with(KeyTag::rows, fragment.position, '\x01');
-        if (!columns_) return put(fragment.row, false);
-        key_.swap(offered_key_);  // key_ changes while earlier rows are written
-        return columns_->add(prefix_.size(), offered_key_, fragment.row);
+        if (!columns_) return put(key_, fragment.row, false);
+        return columns_->add(prefix_.size(), key_, fragment.row);
       default:
         return add_marker(fragment);
     }
@@ -154,7 +153,7 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   Status begin_partition(const Fragment& fragment) {
     MUST(fragment.prefix > BytesView(prefix_) && open_.none());
     end_partition();
-    prefix_ = fragment.prefix;
+    key_ = prefix_ = fragment.prefix;
     deletion_ = fragment.deletion;
     begun_ = has_static_ = false;
     if (deletion_.none()) return {};
@@ -163,7 +162,7 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     value_.clear();
     ByteWriter out(value_);
     encode_deletion(deletion_, out);
-    return put(value_, false);
+    return put(key_, value_, false);
   }
 
   void end_partition() {
@@ -180,28 +179,29 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     value_.clear();
     ByteWriter out(value_);
     encode_marker(fragment.before, fragment.after, out);
-    TRY_STATUS(put(value_, true));
+    TRY_STATUS(put(key_, value_, true));
     open_ = fragment.after;
     return {};
   }
 
   void key_with(KeyTag tag) {
-    key_ = prefix_;
+    key_.resize(prefix_.size());
     key_.push_back(static_cast<char>(tag));
   }
   void key_with(KeyTag tag, BytesView position, char kind) {
-    key_with(tag);
-    key_.append(position);
-    key_.push_back(kind);
+    resize_for_overwrite(key_, prefix_.size() + position.size() + 2);
+    key_[prefix_.size()] = static_cast<char>(tag);
+    position.copy(&key_[prefix_.size() + 1], position.size());
+    key_.back() = kind;
   }
 
-  Status put(BytesView value, bool is_marker) {
+  Status put(BytesView key, BytesView value, bool is_marker) {
     if (value.size() >= kLargeBlockBytes)
       TRY_STATUS(flush_data());  // readers of the rows before need not load this one
-    if (data_.empty()) begin_block();
+    if (data_.empty()) begin_block(key);
     if (!begun_) TRY_STATUS(begin_stored_partition());
-    data_.add(key_, value);
-    partition_bytes_ += key_.size() - prefix_.size() + value.size();
+    data_.add(key, value);
+    partition_bytes_ += key.size() - prefix_.size() + value.size();
     if (is_marker) data_.note_marker();
     // A long partition key does not count, or each row would be a block of its own and repeat the key, there and in the index.
     constexpr size_t kLongKeyBytes = 2u << 10;
@@ -210,19 +210,15 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     return flush_data();
   }
 
-  Status put_row(BytesView key, BytesView row) override {
-    key_ = key;
-    return put(row, false);
-  }
+  Status put_row(BytesView key, BytesView row) override { return put(key, row, false); }
 
   Status put_columns(const Columns& columns) override {
     constexpr size_t kEntryBytes = 6;  // about what a block of rows has beside each row
     TRY_STATUS(flush_data());
-    key_ = columns.first_key;
-    begin_block();
+    begin_block(columns.first_key);
     if (!begun_) TRY_STATUS(begin_stored_partition());
     last_key_ = columns.last_key;
-    partition_bytes_ += columns.rows * (key_.size() - prefix_.size()) + columns.row_bytes;
+    partition_bytes_ += columns.rows * (columns.first_key.size() - prefix_.size()) + columns.row_bytes;
     counts_.data_block(columns.rows * kEntryBytes + columns.row_bytes);
     TRY(block_entry_.place, write_encoded(BlockCodec::columns, columns.block));
     return index_.add(separator_, block_entry_);
@@ -282,11 +278,11 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   }
 
   // The index entry says what a reader that starts here must know of what came before.
-  void begin_block() {
-    MUST(last_key_.empty() || BytesView(key_) > BytesView(last_key_));
+  void begin_block(BytesView key) {
+    MUST(last_key_.empty() || key > BytesView(last_key_));
     ++data_blocks_;
-    separator_ = last_key_.empty() ? Bytes{} : shortest_separator(last_key_, key_);
-    if (PLANTED(encoder_misplaces_a_block) && options_.compress && data_blocks_ == 2) separator_ = key_ + '\xFF';
+    separator_ = last_key_.empty() ? Bytes{} : shortest_separator(last_key_, key);
+    if (PLANTED(encoder_misplaces_a_block) && options_.compress && data_blocks_ == 2) separator_ = Bytes(key) + '\xFF';
     block_entry_ = IndexEntry{.inside_partition = begun_};
     if (!begun_) return;
     block_entry_.has_static = has_static_;
@@ -386,14 +382,14 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
   uint64_t data_blocks_ = 0;  // that were begun
 
   BlockBuilder data_{kDataRestartInterval};
-  Bytes key_, value_, last_key_;  // last_key_: of the block before
+  Bytes key_, value_, last_key_;  // key_ begins with prefix_; last_key_ is of the block before
   Bytes separator_;               // of the block being filled
   IndexEntry block_entry_;
   BlockIndexBuilder index_{*this};
   std::optional<ColumnChooser> columns_;  // rows pass through it on their way to data_
   std::unique_ptr<columns::ColumnCursor> run_cursor_;
   std::optional<ZstdPacker> zstd_;
-  Bytes offered_key_, trial_;
+  Bytes trial_;
   Bytes copied_;        // a column block on its way from another file; closing the open block of rows overwrites trial_
   RowColumns decoded_;  // of a run
   uint32_t version_of_codecs_ = kSstableVersion;

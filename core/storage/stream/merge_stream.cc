@@ -20,6 +20,14 @@ constexpr size_t kLoadedAtOnce = 16;
 // rows, and neither other reads nor the end of a merge wait for all of them.
 constexpr size_t kHiddenAtOnce = 512;
 
+// The tokens nearly always decide.
+int compare_prefixes(BytesView a, BytesView b) {
+  if (a.size() < 8 || b.size() < 8) return a.compare(b);
+  const auto first = load_big<uint64_t>(a.data()), second = load_big<uint64_t>(b.data());
+  if (first == second) return a.compare(b);
+  return first < second ? -1 : 1;
+}
+
 struct Source {
   enum class State : uint8_t {
     wanting,  // its head was used: next() is due
@@ -201,12 +209,12 @@ class MergeStream final : public FragmentStream {
     for (const Source& source : sources_) {
       if (source.state == Source::State::ended) continue;
       MUST(source.head.kind == Fragment::Kind::partition);
-      if (first == nullptr || source.head.prefix < first->head.prefix) first = &source;
+      if (first == nullptr || compare_prefixes(source.head.prefix, first->head.prefix) < 0) first = &source;
     }
     if (first == nullptr) return Step::end;
     out = first->head;
     for (Source& source : sources_) {
-      if (source.state == Source::State::ended || source.head.prefix != out.prefix) continue;
+      if (source.state == Source::State::ended || compare_prefixes(source.head.prefix, out.prefix) != 0) continue;
       out.deletion = newer(out.deletion, source.head.deletion);
       source.open = {};
       inside_.push_back(&source);
