@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/storage/log/commit_log_format.h"
+#include "core/storage/log/log_progress.h"
 #include "core/storage/log/log_segments.h"
 #include "tests/sim/log_node.h"
 
@@ -124,6 +125,40 @@ TEST_SUITE("commit_log_sim") {
       CHECK_GT(cuts, 0);  // a kind that was never cut proves nothing
       CHECK_GT(acknowledged, 0);
       CHECK_GT(groups, 0);  // and neither does a log of single records
+    }
+  }
+
+  TEST_CASE(
+      "sim: a start does not read what was flushed before the stop, and a power cut during the stop loses nothing") {
+    bool was_cut = true;
+    for (uint64_t nth = 1; was_cut; ++nth) {
+      run_sim(nth, kTwoShards, [&](SimWorld& world) -> Task<void> {
+        LogHistory history;
+        LogNode node(world, history, {.segment_bytes = 320u << 10, .bytes_max = 2u << 20});
+        REQUIRE(co_await node.open());
+        co_await node.write(1, 2);  // these stay in the log
+        std::string record;
+        for (SeededRng dice(nth); record.size() < (300u << 10);) ByteWriter(record).little(dice.next());
+        const ShardId flushed{1};
+        LogPosition end;
+        for (int n = 0; n < 4; ++n) {
+          history.tried.insert(record += 'x');
+          end = (co_await node.log().append_one(LogNode::table(), flushed, record, true)).value();
+          node.log().release(LogNode::table(), flushed, {{end.segment, record.size()}});
+        }
+        world.disk.plan({.kind = FaultKind::crash, .nth = nth});
+        (void)co_await node.log().stop();
+        was_cut = world.disk.crashed();
+        world.disk.crash();
+        (void)co_await node.close();
+        world.disk.clear_faults();
+        world.disk.restart(nth);
+        LogNode again(world, history, LogNode::small_options());
+        REQUIRE(co_await again.open());
+        CHECK(progress_of(again.log()).found >= end);
+        if (!was_cut) CHECK_LT(again.report().bytes, 2 * (300u << 10));  // the first segment is needed
+        REQUIRE(co_await again.close());
+      });
     }
   }
 

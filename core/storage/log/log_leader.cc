@@ -54,6 +54,7 @@ Task<void> LogLeader::serve(LogRequestList& waiting) {
     count_release();
     if (tail_.sync_has_ended())
       (void)co_await end_background_sync();  // where it failed for good, no segment is open, and whoever needs one is told
+    if (waiting.front()->kind == LogRequest::Kind::stop && !stopped_) co_await drop_flushed();
     const uint64_t start = tail_.end();
     bool must_sync = false;
     const Stop stop = fill(waiting, batch, must_sync);
@@ -369,6 +370,24 @@ Task<void> LogLeader::give_space_back() {
   files_.free_unused(tail_.segment());
   files_.keep_spares(1);
   files_.note_synced(tail_.segment(), tail_.synced());
+  co_await unlink_released();
+}
+
+// A start reads every listed segment. So before it stops, a log of some size moves on to a small segment and unlinks those that are flushed.
+// A failure only leaves more to read.
+Task<void> LogLeader::drop_flushed() {
+  constexpr uint64_t kQuickBytes = 1u << 20;
+  if (counters.bytes_written.load() < kQuickBytes || !tail_.open() || reserve_.full()) co_return;
+  if (!co_await sync()) co_return;
+  co_await set_aside_made();
+  if (!files_.uses.used(tail_.segment())) {
+    maker_.start(order(std::min(options_.segment_bytes, kSmallSegmentBytes)));
+    Result<LogSegmentFile> last = co_await finish_making();
+    if (!last || !co_await go_on_in(*std::move(last)) || !co_await sync()) co_return;
+  }
+  files_.note_synced(tail_.segment(), tail_.synced());
+  files_.free_unused(tail_.segment());
+  files_.keep_spares(0);
   co_await unlink_released();
 }
 

@@ -74,6 +74,7 @@ class LogLeader {
   Task<std::vector<SegmentId>> gone();
   Task<void> leave_behind(const std::vector<SegmentId>& gone);
   Task<void> set_aside_made();
+  Task<void> drop_flushed();
   Task<void> give_space_back();
   Task<void> unlink_released();
   void note(const Status& stored);
