@@ -120,17 +120,31 @@ Status Engine::refuse_when_full(const TableId& table, const Mutation* mutation) 
   return fail(shard_->local.reserve().refusal());
 }
 
-// What arrives while a group is at the log makes the next one.
+// What arrives while a group is at the log makes the next one. Clients that write again as soon as they are answered would form two groups that
+// take turns, with twice as many syncs. So the next group stays open while their writes keep coming, but no longer than the last one took,
+// and never while the shard sleeps.
 Task<void> Engine::write_loop() {
+  constexpr int kQuietTurnsMax =
+      8;  // enough to send the responses, to look at the sockets and to execute what has come
+  const Clock& clock = shard_->env.clock;
   for (;;) {
     while (filling_.empty()) {
       if (shard_->stopping) co_return;
       co_await write_wanted_.wait();
     }
     std::swap(filling_, at_log_);
+    const Instant began = clock.now();
     const Status status = co_await shard_->log->append(at_log_.records(), shard_->id);
+    const Instant ended = clock.now(), deadline = ended + (ended - began);
+    const size_t writers = at_log_.writes().size() + filling_.writes().size();
     finish(at_log_, status);
     at_log_.clear();
+    for (int quiet = 0;
+         quiet < kQuietTurnsMax && writers > 1 && filling_.writes().size() < writers && clock.now() < deadline;) {
+      const size_t before = filling_.writes().size();
+      co_await shard_->home->yield();
+      quiet = filling_.writes().size() == before ? quiet + 1 : 0;
+    }
   }
 }
 
