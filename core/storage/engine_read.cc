@@ -14,6 +14,7 @@
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_stream.h"
 #include "core/storage/stream/merge_stream.h"
+#include "core/storage/stream/newest_row_first.h"
 
 namespace ringlet {
 namespace {
@@ -50,6 +51,12 @@ bool overlaps(const SstableStatistics& file, const ReadRange& range) {
   if (file.partitions == 0 || file.last_prefix < range.first_prefix) return false;
   if (range.one_partition) return file.first_prefix <= range.first_prefix;
   return range.last_prefix.empty() || file.first_prefix < range.last_prefix;
+}
+
+bool may_skip_older_sources(const TableStore& store, const ReadRange& range) {
+  if (!range.one_partition || !has_replaceable_rows(*store.table) || store.largest_row_bytes() != 0) return false;
+  return std::ranges::all_of(store.by_token.near(range.first_prefix),
+                             [](const auto& file) { return file->statistics().tombstones == 0; });
 }
 
 // Only wakes the Compactor, so that a read never pays for planning.
@@ -129,8 +136,11 @@ void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& r
     range.counts->sstables += in_range;
     range.counts->out_of_range += static_cast<uint32_t>(store.files->size()) - in_range;
   }
-  if (in_range > 1 && store.compaction.read_credits.add(in_range, sources_.size() - memtables))
-    request_plan_for_reads(*shard_, store);
+  size_t opened = sources_.size() - memtables;
+  if (sources_.size() > 1 && memtables <= 1 && may_skip_older_sources(store, range) &&
+      read_newest_row_first(sources_, *store.table, range))
+    opened = 1;
+  if (in_range > 1 && store.compaction.read_credits.add(in_range, opened)) request_plan_for_reads(*shard_, store);
 }
 
 // While a cut is pending (retention/table_retention.h): one stream for all earlier sources, with the horizon of each split applied in

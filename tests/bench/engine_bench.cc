@@ -116,6 +116,8 @@ TableRef bench_table(const Options& options) {
   table->id = uuid_from_bytes(BytesView("engine-bench-tbl", 16));
   table->keyspace = "bench";
   table->name = "t";
+  table->regulars = {Column{ColumnId{1}, "v", native_type(TypeKind::blob)}};
+  table->next_column_id = ColumnId{2};
   double fp_chance = 1;
   for (int probes = 4; probes <= 8; ++probes) fp_chance = std::min(fp_chance, bloom_fp_chance({10.0, probes}));
   table->options.bloom_filter_fp_chance = fp_chance;

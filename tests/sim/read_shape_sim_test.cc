@@ -1,6 +1,8 @@
 // Tables that are read and not written to any more: reads end up with one file, whatever happens on the way, and answer the same.
 #include <doctest/doctest.h>
 
+#include "core/base/murmur3.h"
+#include "core/data/keys.h"
 #include "core/storage/sstable/sstable_format.h"
 #include "tests/sim/node_driver.h"
 #include "tests/sim/random_range.h"
@@ -57,6 +59,54 @@ Task<void> wait(SimWorld& world, int64_t n) {
 }  // namespace
 
 TEST_SUITE("read_shape_sim") {
+  TEST_CASE("sim: an overwritten row is read from its newest file alone, and partial or late writes are still merged") {
+    for (const uint64_t seed : seeds(6)) {
+      run_sim(seed, [&](SimWorld& world) -> Task<void> {
+        Table table = model_table(1, "ks", false);
+        table.regulars.pop_back();  // the map
+        table.options.compaction = {
+            {"class", "SizeTieredCompactionStrategy"}, {"min_threshold", "30"}, {"adapt_to_reads", "false"}};
+        const std::vector<Table> tables = {table};
+        Dice dice(seed);
+        DataModel model;
+        NodeDriver driver(world);
+        require_ok(co_await driver.start(1));
+        require_ok(co_await driver.make(tables));
+        ReadRange range;
+        range.one_partition = true;
+        append_partition_prefix(token_of("p"), "p", range.first_prefix);
+        const auto blocks = [&] { return driver.counts().cache.hits + driver.counts().cache.misses; };
+        for (int64_t n = 1; n <= 28; ++n) {
+          const auto is_usual = [&] { return n <= 4 || roll(dice, 4) != 0; };
+          const auto stamp = [&] {
+            return Timestamp{1000 + n - (is_usual() ? 0 : static_cast<int64_t>(roll(dice, 4)))};
+          };
+          Mutation mutation;
+          mutation.table = table.id;
+          mutation.partition_key = "p";
+          mutation.token = token_of("p");
+          if (n > 20 && !is_usual()) mutation.partition_deletion = {stamp(), driver.now()};
+          RowBuilder row(mutation.rows.emplace_back().row);
+          if (is_usual()) row.liveness({.at = stamp()});
+          const std::string value = std::to_string(roll(dice, 100));
+          row.cell({.column = ColumnId{kTextColumn}, .at = stamp(), .value = value});
+          if (is_usual()) row.cell({.column = ColumnId{kOtherColumn}, .at = stamp(), .value = value});
+          row.finish();
+          model.apply(mutation);
+          require_ok(co_await driver.write(std::move(mutation)));
+          for (int read = 0; read < 6; ++read) {  // from the memtable, from the disk, and from the cache
+            if (read == 1) require_ok(co_await driver.flush(table));
+            const uint64_t before = blocks();
+            const auto seen = co_await driver.read(table, range, driver.now());
+            CHECK_EQ(seen.value(), model.read(table.id, range, driver.now()));
+            if (n == 4 && read == 5) CHECK_EQ(blocks() - before, 1);
+          }
+        }
+        require_ok(co_await driver.stop());
+      });
+    }
+  }
+
   TEST_CASE("sim: reads alone bring a table down to one file, and answer the same before, meanwhile and after") {
     for (const uint64_t seed : seeds(4)) {
       run_sim(seed, [&](SimWorld& world) -> Task<void> {

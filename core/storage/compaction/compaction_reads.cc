@@ -7,8 +7,9 @@
 
 namespace ringlet {
 
-const uint64_t kRewrittenBytesPerLook = 128;
-const uint64_t kMergeForReadsBytesLeast = 1u << 20;
+// A look at a filter in memory takes about as much CPU time as reading, merging, writing and verifying so many bytes.
+const uint64_t kRewrittenBytesPerLook = 16;
+const uint64_t kMergeForReadsBytesLeast = 128u << 10;
 
 namespace {
 

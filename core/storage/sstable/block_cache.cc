@@ -91,6 +91,9 @@ class Ghosts {
     if (slots_.size() != slots) slots_.assign(slots, Slot{});
   }
   size_t bytes() const { return slots_.size() * sizeof(Slot); }
+  void expect(uint64_t hash) const {
+    if (!slots_.empty()) __builtin_prefetch(&slots_[hash % slots_.size()]);
+  }
   void add(uint64_t hash) {
     if (!slots_.empty()) slots_[hash % slots_.size()] = Slot{static_cast<uint32_t>(hash >> 32), ++clock_};
   }
@@ -283,6 +286,7 @@ struct BlockCache::State {
     if (block == nullptr) return;
     if (!near) return __builtin_prefetch(block);
     places.expect(hash_of(block->key));
+    ghosts.expect(hash_of(block->key));
     __builtin_prefetch(block->newer);
   }
 
@@ -343,6 +347,7 @@ BlockCache::Handle BlockCache::find(const CacheKey& key) {
   Block* const block = state_->find(key);
   if (block == nullptr) {
     ++state_->misses;
+    state_->ghosts.expect(hash_of(key));
     state_->expect_eviction(false);
     return {};
   }
