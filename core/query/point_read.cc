@@ -11,6 +11,7 @@ namespace ringlet {
 PointRead::PointRead(PreparedRef statement)
     : statement_(std::move(statement)), plan_(std::get<cql::SelectPlan>(statement_->plan)), input_(plan_.shape()) {
   range_.one_partition = true;
+  range_.slices.front().end.clear();
   range_.static_row = plan_.reads_statics();
 }
 
@@ -20,6 +21,7 @@ bool PointRead::bind(const cql::Evaluation& evaluation) {
   range_.first_prefix.clear();
   append_partition_prefix(key_.token, key_.key, range_.first_prefix);
   Slice& slice = range_.slices.front();
+  if (slice.start == key_.position && !slice.end.empty()) return true;  // always, in a table without clustering
   slice.start = key_.position;
   slice.end = key_.position;
   slice.end += kPositionEnd;

@@ -1,5 +1,6 @@
 // The processor's short way: what most executions are, without a coroutine and without allocating.
 #include "core/base/answer_too_large.h"
+#include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
@@ -66,9 +67,33 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
 
 // --- reads -----------------------------------------------------------------------------------------------------------
 
+bool Processor::expect(BytesView id, std::span<const BoundValue> values) {
+  constexpr size_t kTokensAtOnce = 16;  // about as many cache misses as a processor overlaps
+  const PlanCache::Entry* entry = plans_.look(id);
+  if (entry == nullptr || !entry->point_read || values.size() != entry->statement->binds.size()) return false;
+  const Table& table = *entry->point_read->current().plan().table();
+  expected_.parts.clear();
+  for (const uint16_t bind : entry->statement->partition_key_binds) expected_.parts.push_back(values[bind].bytes);
+  expected_.key.clear();
+  if (expected_.parts.size() != table.partition_key.size() ||
+      !append_partition_key(table, expected_.parts, expected_.key))
+    return false;
+  if (table.id != expected_.table || expected_.tokens.size() == kTokensAtOnce) prefetch_expected();
+  expected_.table = table.id;
+  if (const Token token = token_of(expected_.key); services_.shards.owner_of(token) == services_.shard)
+    expected_.tokens.push_back(token);
+  return true;
+}
+
+void Processor::prefetch_expected() {
+  if (!expected_.tokens.empty()) home().engine.expect_reads(expected_.table, expected_.tokens);
+  expected_.tokens.clear();
+}
+
 QueryProcessor::Direct Processor::read_directly(const PlanCache::Entry& entry, const cql::Evaluation& evaluation,
                                                 const QueryOptions& options, const ClientState& client,
                                                 DirectWaiter& waiter, RowsResult& rows) {
+  prefetch_expected();
   PointRead& point = entry.point_read->current();
   const Guardrails& guardrails = services_.node.guardrails;
   if (options.page_size == 0 || options.paging_state ||

@@ -43,6 +43,7 @@ class Processor final : public QueryProcessor {
                                     const RequestContext& context) override;
   Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                           RowsResult& rows) override;
+  bool expect(BytesView id, std::span<const BoundValue> values) override;
   bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) override;
   Task<Result<QueryResult>> continue_read(DirectWaiter& waiter, const ClientState& client,
                                           const RequestContext& context) override;
@@ -65,6 +66,7 @@ class Processor final : public QueryProcessor {
   const Guardrails* guardrails_for(const Identity& who);  // null: none are set, or they are a superuser
   Status admit(const ModifyRequest& request, const WriteAdmission::Author& author, Timestamp horizon,
                std::vector<std::string>& warnings);
+  void prefetch_expected();
   Direct read_directly(const PlanCache::Entry& entry, const cql::Evaluation& evaluation, const QueryOptions& options,
                        const ClientState& client, DirectWaiter& waiter, RowsResult& rows);
   Task<Status> complete_read(PointRead& point, DirectWaiter& waiter, RowsResult& rows, const RequestContext& context);
@@ -112,6 +114,12 @@ class Processor final : public QueryProcessor {
   PlanCache plans_;
   uint32_t traces_writing_ = 0;
   cql::PlainWrite plain_write_;  // of execute_directly()
+  struct {
+    TableId table;
+    std::vector<Token> tokens;     // that are not prefetched yet
+    std::vector<BytesView> parts;  // scratch, as is `key`
+    Bytes key;
+  } expected_;
 };
 
 StatementKind kind_of(const cql::ModifyPlan& plan);

@@ -81,6 +81,28 @@ BytesView FrameReader::hand_over(BytesView message, Bytes& into) {
   return message;
 }
 
+size_t FrameReader::peek(std::span<BytesView> executions) const {
+  if (!ready_ || sliced_bytes_ != 0 || passed_over_bytes_ != 0) return 0;
+  BytesView envelopes = in_segments() ? packed_ : pending();
+  BytesView segments = in_segments() && compression_ == Compression::none ? pending() : BytesView{};
+  const size_t head_bytes = segment_header_bytes(Compression::none);
+  size_t count = 0;
+  for (; count < executions.size(); ++count) {
+    if (envelopes.empty() && segments.size() > head_bytes) {
+      envelopes = segments.substr(head_bytes, load_little<uint32_t>(segments.data()) & kSegmentPayloadMax);
+      segments.remove_prefix(std::min(segments.size(), head_bytes + envelopes.size() + kSegmentTrailerBytes));
+    }
+    if (envelopes.size() < kEnvelopeHeaderBytes) break;
+    const EnvelopeHeader header = decode_header(envelopes.data());
+    envelopes.remove_prefix(kEnvelopeHeaderBytes);
+    if (header.body_bytes > envelopes.size()) break;
+    const bool is_plain = header.opcode() == Opcode::execute && header.flags == 0;
+    executions[count] = envelopes.substr(0, is_plain ? header.body_bytes : 0);
+    envelopes.remove_prefix(header.body_bytes);
+  }
+  return count;
+}
+
 // --- what the session decides ----------------------------------------------------------------------------------------
 
 void FrameReader::start(Version version, Compression compression) {

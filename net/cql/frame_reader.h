@@ -42,6 +42,9 @@ class FrameReader {
   void commit(size_t bytes);  // how many of prepare()'s bytes were filled
   Next next();
   const Frame& frame() const { return frame_; }
+  // The bodies of the complete requests that follow, for hints only: nothing is verified or consumed. All but those of plain EXECUTE requests
+  // are empty. Returns how many there are.
+  size_t peek(std::span<BytesView> executions) const;
   const BadFrame& bad() const { return bad_; }
 
   void start(Version version, Compression compression);  // READY or AUTHENTICATE answers STARTUP

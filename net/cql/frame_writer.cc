@@ -49,9 +49,10 @@ ByteWriter& FrameWriter::begin(const ResponseHead& head) {
                               .flags = flags_of(head),
                               .stream = head.stream,
                               .opcode_byte = static_cast<uint8_t>(head.opcode)};
-  char raw[kEnvelopeHeaderBytes];
-  encode_header(header, raw);  // its length is patched by end()
-  out_.append(raw, sizeof raw);
+  static constexpr char kBlank[kEnvelopeHeaderBytes] = {};
+  out_.append(kBlank, sizeof kBlank);
+  encode_header(header,
+                out_.data() + envelope_at_);  // in place, since a copy would stall on its stores; end() sets the length
   write_prefixes(head, body_);
   return body_;
 }

@@ -7,6 +7,8 @@
 
 namespace ringlet::wire {
 
+constexpr size_t kFewFrames = 4;
+
 Session::Session(SessionHost& host, std::unique_ptr<Stream> stream)
     : host_(host),
       stream_(std::move(stream)),
@@ -75,8 +77,7 @@ Task<Status> Session::read_loop() {
     }
     while (must_not_read() && !closing_) co_await wait_for_room();
     if (closing_) break;
-    const auto space = reader_.prepare();
-    CO_TRY(auto got, stream_->try_read(space));
+    CO_TRY(auto got, receive());
     if (!got) {
       expect_arrival();
       if (client_.identity.site) [[unlikely]]
@@ -87,17 +88,27 @@ Task<Status> Session::read_loop() {
         count_answers();
       }
       CO_TRY_STATUS(co_await stream_->wait_readable());
-      const auto again = reader_.prepare();
-      CO_TRY(got, stream_->try_read(again));
+      CO_TRY(got, receive());
       if (!got) continue;
     }
     if (*got == 0) break;
-    reader_.commit(*got);
     moved_bytes_ += *got;
   }
   if (arrival_.passed() && reader_.incomplete_bytes() != 0) refuse_late_request();
   if (!stopping_) co_await send_the_last();  // a refusal or a last answer should still reach the client
   co_return Status{};
+}
+
+// Between requests, the connection allocates only as many bytes as have come.
+Result<std::optional<size_t>> Session::receive() {
+  char arrived[FrameReader::kReadBytes];
+  const bool is_in_place = stage_ != Stage::ready || reader_.holds_part() || reader_.bytes_held() >= sizeof arrived;
+  auto got = stream_->try_read(is_in_place ? reader_.prepare() : arrived);
+  if (const size_t bytes = got ? got->value_or(0) : 0; bytes != 0) {
+    if (!is_in_place) std::copy_n(arrived, bytes, reader_.prepare(bytes).data());
+    reader_.commit(bytes);
+  }
+  return got;
 }
 
 // --- the bounds at which it is not read ----------------------------------------------------------------------------
@@ -215,6 +226,9 @@ void Session::note_room() {
 
 Task<Status> Session::take_frames() {
   Executor& executor = *Executor::current();
+  look_ahead();
+  // The other connections of this turn receive first. Their cache misses then overlap, and no system call comes between the executions.
+  if (frames_ahead_ != 0 && frames_ahead_ < kFewFrames) co_await executor.yield();
   bursts_.begin();
   while (!closing_) {
     while (must_not_read() && !closing_) {
@@ -233,6 +247,10 @@ Task<Status> Session::take_frames() {
         take(reader_.frame());
         in_readers_turn_ = false;
         count_answers();
+        if (frames_ahead_ <= 1)
+          look_ahead();
+        else
+          --frames_ahead_;
         break;
       case FrameReader::Next::bad:
         writer_.write_refusal(reader_.bad());

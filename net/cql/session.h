@@ -136,7 +136,9 @@ class Session {
   enum class Stage : uint8_t { expects_startup, expects_login, ready };
 
   Task<Status> read_loop();
+  Result<std::optional<size_t>> receive();
   Task<Status> take_frames();
+  void look_ahead();
   void take(const Frame& frame);
   void take_startup(const Frame& frame, BytesView message);
   bool has_certificate();
@@ -216,7 +218,8 @@ class Session {
   ClientState client_;
   std::map<std::string, std::string> options_;
   uint64_t requests_ = 0, frames_ = 0;
-  uint32_t fetching_ = 0;  // reads that wait for another shard: answers that are ready leave with the next of them
+  uint32_t fetching_ = 0;    // reads that wait for another shard: answers that are ready leave with the next of them
+  size_t frames_ahead_ = 0;  // that look_ahead() has seen, and take() has not
   WriteBursts bursts_;
   bool waits_for_burst_ = false;  // all of out_ is acknowledgements of bursts that are still open
   Event burst_ended_;

@@ -17,6 +17,20 @@ ringlet::BatchRequest::Kind kind_of(BatchRequest::Kind kind) { return static_cas
 
 }  // namespace
 
+void Session::look_ahead() {
+  constexpr size_t kFramesAhead = 16, kHintBytesMax = 1024;
+  BytesView executions[kFramesAhead];
+  frames_ahead_ = reader_.peek(executions);
+  BytesView useless;  // how the executions of a statement begin that needs no hints
+  ExecuteRequest& request = host_.direct;
+  for (const BytesView message : std::span(executions, frames_ahead_)) {
+    if (message.empty() || message.size() > kHintBytesMax || (!useless.empty() && message.starts_with(useless)))
+      continue;
+    if (decode_execute(version_, message, request) && !host_.processor.expect(request.id, request.options.values))
+      useless = message.substr(0, sizeof(uint16_t) + request.id.size());
+  }
+}
+
 void Session::take(const Frame& frame) {
   ++requests_;
   ++host_.requests;
@@ -88,7 +102,13 @@ bool Session::take_directly(const EnvelopeHeader& header, BytesView message) {
   DirectRequest* waiting = write.release();
   const auto how = host_.processor.execute_directly(request.id, request.options, client_, *waiting, host_.rows);
   if (how != QueryProcessor::Direct::declined) reader_.note_good_message();
-  if (how == QueryProcessor::Direct::entered) return true;
+  if (how == QueryProcessor::Direct::entered) {
+    if (!host_.spare_direct.empty()) {  // the next one was last used before a sync
+      __builtin_prefetch(&host_.spare_direct.back()->kind);
+      __builtin_prefetch(&host_.spare_direct.back()->header);
+    }
+    return true;
+  }
   (void)bursts_.leave(waiting->burst);
   if (how == QueryProcessor::Direct::fetching || how == QueryProcessor::Direct::blocked) {
     waiting->metadata_id = request.result_metadata_id;

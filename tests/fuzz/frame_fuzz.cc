@@ -142,6 +142,8 @@ std::vector<Outcome> run(const Mode& mode, BytesView bytes, size_t piece_bytes) 
     std::copy_n(bytes.data(), n, room.data());
     bytes.remove_prefix(n);
     reader.commit(n);
+    BytesView ahead[4];
+    for (const BytesView body : std::span(ahead, reader.peek(ahead))) MUST(Bytes(body).size() <= reader.bytes_held());
     for (auto next = reader.next(); next != FrameReader::Next::more_bytes; next = reader.next())
       if (next != FrameReader::Next::large) outcomes.push_back(outcome_of(reader, next, writer));
     if (!mode.ready) MUST(reader.bytes_held() <= 3 * (kUnauthenticatedBytesMax + 64));

@@ -37,6 +37,27 @@ static Bytes patterned(size_t bytes) {
 }
 
 TEST_SUITE("net_cql versions") {
+  TEST_CASE("a look ahead finds the complete executions in every version, and consumes nothing") {
+    for (const Version version : kVersions) {
+      const Bytes first = request(version, Opcode::execute, "one") + request(version, Opcode::query, "text");
+      const Bytes second = request(version, Opcode::execute, "two");
+      const Bytes all = version == Version::v5 ? segment(first) + segment(second) : first + second;
+      for (size_t cut = 1; cut < all.size(); ++cut) {
+        const Bytes bytes = all + all.substr(0, cut);
+        FrameReader reader = started_reader(version, Compression::none);
+        reader.commit(bytes.copy(reader.prepare(bytes.size()).data(), bytes.size()));
+        BytesView ahead[8];
+        const BytesView expected[] = {"one", "", "two"};
+        const size_t count = reader.peek(ahead);
+        CHECK_GE(count, 3);
+        for (size_t i = 0; i < count; ++i) CHECK(ahead[i] == expected[i % 3]);
+        REQUIRE(reader.next() == FrameReader::Next::frame);
+        CHECK(reader.frame().body == "one");
+        CHECK_EQ(reader.peek(ahead), count - 1);
+      }
+    }
+  }
+
   TEST_CASE("an unknown high version is told the supported ones in v5's shape, and the connection closes") {
     FrameReader reader;
     const auto found = feed_all(reader, hex("42 00 0007 05 00000000"));
