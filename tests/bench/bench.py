@@ -1,11 +1,14 @@
 """Ringlet beside Redis: requests per server CPU-second, latencies, ratios, footprint.
 
-bench.py [--seconds S] [--quick]     prints a table; build/bench/result.json keeps the numbers
+bench.py [--rounds N] [--seconds S] [--only PART,...]     prints a table; build/bench/result.json keeps the numbers
+
+The servers take turns (rounds.py). RINGLET_BASELINE names an earlier binary, which then runs in every row too.
 
 The server is pinned to core 0 and the load to core 1; a second part gives Ringlet two shards and both cores. Both servers
 answer the same load generator (load.cc), 100-byte values under 100,000 keys.
 """
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -16,12 +19,19 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
+from functools import partial
+
+import rounds
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/compat"))
+from free_port import free_port  # noqa: E402
+
 RINGLET = ROOT / "build/release/ringlet"
+BINARIES = {name: path for name, path in (("ringlet", RINGLET), (rounds.BASELINE, rounds.baseline())) if path}
 LOAD = ROOT / "build/release/load"
 WORK = ROOT / "build/bench"
-CQL_PORT, HTTP_PORT, REDIS_PORT = 19542, 19580, 19579
 
 
 def wait_for_port(port, seconds=10):
@@ -51,22 +61,25 @@ class Server:
                 return int(line.split()[1])
 
 
-def ringlet(mode="group", shards=1, cores="0", fresh=True, memory="256M"):
-    data = WORK / "ringlet"
-    if fresh:
-        shutil.rmtree(data, ignore_errors=True)
-    return Server([RINGLET, "serve", "--data", data, "--cql-port", CQL_PORT, "--http-port", HTTP_PORT, "--shards", shards,
-                   "--log-mode", mode, "--memory", memory, "--telemetry", "false"], CQL_PORT, cores)
+def serve_command(name: str, port: int) -> list:
+    return [BINARIES[name], "serve", "--data", WORK / name, "--cql-port", str(port), "--http-port", str(free_port()), "--telemetry", "false"]
+
+
+def ringlet(name: str, mode: str = "group", shards: int = 1, cores: str = "0", memory: str = "256M") -> Server:
+    shutil.rmtree(WORK / name, ignore_errors=True)
+    port = free_port()
+    return Server([*serve_command(name, port), "--shards", shards, "--log-mode", mode, "--memory", memory], port, cores)
 
 
 def redis(appendfsync=None):
     data = WORK / "redis"
     shutil.rmtree(data, ignore_errors=True)
     data.mkdir(parents=True)
-    command = ["redis-server", "--port", REDIS_PORT, "--save", "", "--dir", data]
+    port = free_port()
+    command = ["redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--dir", data]
     if appendfsync:
         command += ["--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"]
-    return Server(command, REDIS_PORT, "0")
+    return Server(command, port, "0")
 
 
 def load(server, target, op, connections=50, in_flight=1, seconds=5, core="1", **more):
@@ -100,76 +113,99 @@ def durable_write_p50_us(samples=2000):
 rows = []
 
 
-def show(name, ours, theirs=None, goal=None):
-    ratio = ours["per_cpu_second"] / theirs["per_cpu_second"] if theirs else None
-    rows.append({"row": name, "ringlet": ours, "redis": theirs, "ratio": ratio, "goal": goal})
-    print(f"{name:44} {ours['requests_per_second']:>9,.0f}/s {ours['per_cpu_second']:>9,.0f}/cpu-s  p50 {ours['p50_us']:>8.1f}  "
-          f"p99 {ours['p99_us']:>8.1f}  p99.9 {ours['p999_us']:>8.1f} us" +
-          (f"   redis {theirs['per_cpu_second']:>9,.0f}/cpu-s p99 {theirs['p99_us']:>8.1f}  ratio {ratio:.2f}" if theirs else "") +
-          (f" (goal {goal})" if goal else ""), flush=True)
+def target_of(name: str) -> str:
+    return "redis" if name == "redis" else "ringlet"
 
 
-def wrong_shard(seconds):
-    """One node of two shards, which shares both cores with its load: all requests at the right shard, all at the wrong one, and at any, as most
-    drivers send them. Medians of rounds that take turns."""
-    ours = ringlet(shards=2, cores="0,1")
-    load(ours, "ringlet", "fill", in_flight=16)
-    for op, in_flight in [(op, in_flight) for op in ("read", "write") for in_flight in (1, 16)]:
-        rounds = [[load(ours, "ringlet", op, in_flight=in_flight, seconds=1, core="0,1", route=route)["per_cpu_second"]
-                   for route in ("owner", "other", "any")] for _ in range(seconds)]
-        right = statistics.median(each[0] for each in rounds)
-        wrong, mixed = (statistics.median(each[0] / each[route] for each in rounds) for route in (1, 2))
-        name = f"two shards, {op}, {in_flight} in flight"
-        print(f"{name:44} {right:>9,.0f}/cpu-s at the right shard; {wrong:.2f} x that CPU at the wrong one (goal <= 1.5); {mixed:.2f} x at any", flush=True)
-        rows.append({"row": name, "ratio": wrong, "ratio_at_any_shard": mixed, "goal": 1.5})
-    ours.stop()
+@contextlib.contextmanager
+def filled_servers(appendfsync: str | None = None, with_redis: bool = True, **options: str | int) -> Iterator[dict[str, Server]]:
+    with contextlib.ExitStack() as stack:
+        servers = {}
+        for name in [*BINARIES, "redis"] if with_redis else BINARIES:
+            servers[name] = redis(appendfsync) if name == "redis" else ringlet(name, **options)
+            stack.callback(servers[name].stop)
+            load(servers[name], target_of(name), "fill", in_flight=16)
+        yield servers
 
 
-def compare(seconds):
-    ours, theirs = ringlet(), redis()
-    for server, target in ((ours, "ringlet"), (theirs, "redis")):
-        load(server, target, "fill", in_flight=16)
-    for in_flight, goal in ((1, 1.1), (16, 1.25)):
-        show(f"read from memory, 50 connections, {in_flight} in flight", load(ours, "ringlet", "read", in_flight=in_flight, seconds=seconds),
-             load(theirs, "redis", "read", in_flight=in_flight, seconds=seconds), goal)
-    for connections in (1, 8, 64):
-        show(f"read from memory, {connections} connections, 1 in flight", load(ours, "ringlet", "read", connections, 1, seconds),
-             load(theirs, "redis", "read", connections, 1, seconds))
-    theirs.stop()
-    theirs = redis("always")
-    for in_flight, goal in ((1, 1.25), (16, 2)):
-        show(f"write group | always, 50 connections, {in_flight} in flight", load(ours, "ringlet", "write", in_flight=in_flight, seconds=seconds),
-             load(theirs, "redis", "write", in_flight=in_flight, seconds=seconds), goal)
-    one = load(ours, "ringlet", "write", 1, 1, seconds)
+def row(given: argparse.Namespace, label: str, servers: dict[str, Server], op: str, goal: float | None = None, **options: str | int) -> dict:
+    """What a server does in the background between its turns counts for its next turn."""
+    counted = {name: rounds.cpu_seconds(server.process.pid) for name, server in servers.items()}
+
+    def turn(name: str) -> dict:
+        seen = load(servers[name], target_of(name), op, seconds=given.seconds, **options)
+        before, counted[name] = counted[name], rounds.cpu_seconds(servers[name].process.pid)
+        return seen | {"per_cpu_second": seen["requests"] / (counted[name] - before)}
+
+    samples = rounds.alternate({name: partial(turn, name) for name in servers}, given.rounds)
+    rows.append({"row": label, "goal": goal, **samples})
+    print(rounds.line(label, rounds.field(samples, "per_cpu_second")) + (f" (goal {goal})" if goal else ""))
+    medians = {name: {key: statistics.median(seen[key] for seen in each) for key in each[0]} for name, each in samples.items()}
+    form = "{} {requests_per_second:,.0f}/s, p50/p99/p99.9 {p50_us:.0f}/{p99_us:.0f}/{p999_us:.0f} us"
+    print("    " + "; ".join(form.format(name, **seen) for name, seen in medians.items()), flush=True)
+    return medians["ringlet"]
+
+
+def reads(given: argparse.Namespace) -> None:
+    with filled_servers() as servers:
+        for in_flight, goal in ((1, 1.1), (16, 1.25)):
+            row(given, f"read from memory, 50 connections, {in_flight} in flight", servers, "read", goal, in_flight=in_flight)
+
+
+def writes(given: argparse.Namespace) -> None:
+    with filled_servers("always") as servers:
+        for in_flight, goal in ((1, 1.25), (16, 2)):
+            row(given, f"write group | always, 50 connections, {in_flight} in flight", servers, "write", goal, in_flight=in_flight)
+
+
+def connections(given: argparse.Namespace) -> None:
+    with filled_servers("always") as servers:
+        for count in (1, 8, 64):
+            row(given, f"read from memory, {count} connections, 1 in flight", servers, "read", connections=count)
+        row(given, "open loop, 20,000 reads/s", servers, "read", in_flight=16, rate=20000)
+        write_us = row(given, "write group | always, 1 connection", servers, "write", connections=1)["p50_us"]
     sync_us = durable_write_p50_us()
-    show("write group | always, 1 connection", one, load(theirs, "redis", "write", 1, 1, seconds))
-    print(f"{'':44} durable write p50 {one['p50_us']:.0f} us = {one['p50_us'] / sync_us:.2f} x a preallocated fdatasync ({sync_us:.0f} us; goal <= 2)")
-    rows.append({"row": "durable write p50 / fdatasync p50", "ratio": one["p50_us"] / sync_us, "goal": 2})
-    ours.stop()
-    theirs.stop()
-    ours, theirs = ringlet("periodic"), redis("everysec")
-    for in_flight in (1, 16):
-        show(f"write periodic | everysec, 50 connections, {in_flight} in flight", load(ours, "ringlet", "write", in_flight=in_flight, seconds=seconds),
-             load(theirs, "redis", "write", in_flight=in_flight, seconds=seconds), 0.75)
-    ours.stop()
-    theirs.stop()
-    wrong_shard(seconds)
-    ours = ringlet()
-    load(ours, "ringlet", "fill", in_flight=16)
-    show("open loop, 20,000 reads/s", load(ours, "ringlet", "read", in_flight=16, seconds=seconds, rate=20000))
-    ours.stop()
+    print(f"    durable write p50 {write_us:.0f} us = {write_us / sync_us:.2f} x a preallocated fdatasync ({sync_us:.0f} us; goal <= 2)")
+    rows.append({"row": "durable write p50 / fdatasync p50", "ratio": write_us / sync_us, "goal": 2})
 
 
-def first_answer_ms():
+def periodic(given: argparse.Namespace) -> None:
+    with filled_servers("everysec", mode="periodic") as servers:
+        for in_flight in (1, 16):
+            row(given, f"write periodic | everysec, {in_flight} in flight", servers, "write", 0.75, in_flight=in_flight)
+
+
+def shards(given: argparse.Namespace) -> None:
+    """One node of two shards, which shares both cores with its load: all requests at the right shard, all at the wrong one, and at any, as most
+    drivers send them."""
+    routes = ("owner", "other", "any")
+    with filled_servers(with_redis=False, shards=2, cores="0,1") as servers:
+        for op, in_flight in [(op, in_flight) for op in ("read", "write") for in_flight in (1, 16)]:
+            turn = partial(load, target="ringlet", op=op, in_flight=in_flight, seconds=given.seconds, core="0,1")
+            runs = {route: partial(turn, servers["ringlet"], route=route) for route in routes}
+            if rounds.BASELINE in servers:
+                runs[rounds.BASELINE] = partial(turn, servers[rounds.BASELINE], route="any")
+            rates = rounds.field(rounds.alternate(runs, given.rounds), "per_cpu_second")
+            label = f"two shards, {op}, {in_flight} in flight"
+            print(rounds.line(label, {route: rates[route] for route in routes}), "(goal <= 1.5)", flush=True)
+            if rounds.BASELINE in servers:
+                print(rounds.line("", {name: rates[name] for name in ("any", rounds.BASELINE)}), flush=True)
+            rows.append({"row": label, "goal": 1.5, **rates})
+
+
+def first_answer_ms(name: str) -> float:
     """From exec to the answer of a query on the table that is there."""
+    port = free_port()
+    command = serve_command(name, port)
     begin = time.perf_counter()
-    server = subprocess.Popen([RINGLET, "serve", "--data", WORK / "ringlet", "--cql-port", str(CQL_PORT), "--http-port", str(HTTP_PORT),
-                               "--telemetry", "false"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    server = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     while True:
         try:
-            peer = socket.create_connection(("127.0.0.1", CQL_PORT), 1)
+            peer = socket.create_connection(("127.0.0.1", port), 1)
             break
         except OSError:
+            if server.poll() is not None:
+                raise RuntimeError(f"{name} did not start") from None
             time.sleep(0.0005)
     def exchange(opcode, body):
         peer.sendall(bytes([4, 0, 0, 0, opcode]) + len(body).to_bytes(4, "big") + body)
@@ -192,48 +228,50 @@ def first_answer_ms():
     return took
 
 
-def footprint():
-    print(f"{'file size':44} {RINGLET.stat().st_size:>12,} bytes (limit: 14 MB)")
-    server = ringlet(memory="64M")
-    time.sleep(1)
-    print(f"{'RSS idle':44} {server.rss_kib() / 1024:>12.1f} MiB (limit: 12)")
+def footprint(given: argparse.Namespace) -> None:
     sensors = os.environ.get("RINGLET_SENSORS") or str(ROOT.parent / "shared/data/sensors.csv")
-    def run(*command):
-        subprocess.run([str(RINGLET), *map(str, command)], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    run("cql", "127.0.0.1", CQL_PORT, "-e", "CREATE KEYSPACE IF NOT EXISTS bench WITH replication = {'class': 'SimpleStrategy', "
-        "'replication_factor': 1}; CREATE TABLE bench.readings (site text, sensor text, ts timestamp, value double, "
-        "PRIMARY KEY ((site, sensor), ts))")
-    if os.path.exists(sensors):
-        begin = time.monotonic()
-        run("import", "--port", CQL_PORT, "bench.readings", sensors)
-        print(f"{'sensor table imported in':44} {time.monotonic() - begin:>12.1f} s")
-        print(f"{'peak RSS after the import (--memory 64M)':44} {server.rss_kib('VmHWM') / 1024:>12.1f} MiB (goal <= the cap)")
-    else:
-        print("the sensor readings are not there: the import was left out")
-    server.stop()
-    took = sorted(first_answer_ms() for _ in range(9))
-    print(f"{'exec to first answered query, median of 9':44} {took[4]:>12.1f} ms (goal <= 40)")
-    rows.append({"row": "footprint", "file_bytes": RINGLET.stat().st_size, "first_answer_ms": took[4]})
+    run = partial(subprocess.run, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    for name, binary in BINARIES.items():
+        server = ringlet(name, memory="64M")
+        try:
+            time.sleep(1)
+            print(f"{name}: {binary.stat().st_size:,} bytes (limit: 14 MB), {server.rss_kib() / 1024:.1f} MiB when idle (limit: 12)")
+            run([binary, "cql", "127.0.0.1", str(server.port), "-e",
+                 "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; "
+                 "CREATE TABLE bench.readings (site text, sensor text, ts timestamp, value double, PRIMARY KEY ((site, sensor), ts))"])
+            if not os.path.exists(sensors):
+                print("    the sensor readings are not there: the import was left out")
+                continue
+            begin = time.monotonic()
+            run([binary, "import", "--port", str(server.port), "bench.readings", sensors])
+            print(f"    sensor table imported in {time.monotonic() - begin:.1f} s, with a peak of {server.rss_kib('VmHWM') / 1024:.1f} of 64 MiB")
+        finally:
+            server.stop()
+    took = rounds.alternate({name: partial(first_answer_ms, name) for name in BINARIES}, given.rounds)
+    print(rounds.line("ms from exec to the first answer (goal <= 40)", took, ".1f", less_is_better=True), flush=True)
+    rows.append({"row": "footprint", "file_bytes": RINGLET.stat().st_size, "first_answer_ms": took})
 
 
 def main():
+    parts = {part.__name__: part for part in (footprint, reads, writes, connections, periodic, shards)}
     options = argparse.ArgumentParser()
-    options.add_argument("--seconds", type=int, default=5)
-    options.add_argument("--only", choices=["compare", "footprint"])
+    options.add_argument("--rounds", type=int, default=15)
+    options.add_argument("--seconds", type=float, default=0.5, help="of each turn")
+    options.add_argument("--only", type=lambda text: text.split(","), default=list(parts), help=",".join(parts))
     given = options.parse_args()
+    if given.rounds < 1 or given.seconds <= 0 or not set(given.only) <= set(parts):
+        options.error(f"--rounds and --seconds must be positive, and --only takes {', '.join(parts)}")
     WORK.mkdir(parents=True, exist_ok=True)
+    print(f"Medians of {given.rounds} rounds. Figures without a unit are requests per CPU-second of the server.")
     failed = 0
-    for part in (footprint, lambda: compare(given.seconds)):
-        name = "footprint" if part is footprint else "compare"
-        if given.only and given.only != name:
-            continue
+    for name in given.only:
         try:
-            part()
+            parts[name](given)
         except (RuntimeError, OSError, subprocess.SubprocessError) as error:
             print(f"bench: {name}: {error}", file=sys.stderr)
             failed += 1
     (WORK / "result.json").write_text(json.dumps(rows, indent=1))
-    print(f"{(1 if given.only else 2) - failed} passed, {failed} failed")
+    print(f"{len(given.only) - failed} passed, {failed} failed")
     return 1 if failed else 0
 
 

@@ -7,6 +7,7 @@ load     reads while the second set loads at 8 MiB a second
 switch   reads alone, and while the table is switched five times
 cached   the same without the cgroup, and with both sets in the page cache
 lake     reads alone and beside `ringlet lake export` of the table, by turns, without the cgroup; the export may use any core
+large    only when named: one set, for the largest sizes; reads for RINGLET_SECONDS (60), from a cold cache on
 
 No request may fail and no cap be passed; latencies are for a reader to judge. Steps that are named leave their files for the next one.
 """
@@ -84,6 +85,10 @@ def stolen_ms():
     return int(pathlib.Path("/proc/stat").read_text().split()[8]) * 1000 // os.sysconf("SC_CLK_TCK")
 
 
+def read_bytes(node: Node) -> int:
+    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("read_bytes:")[1].split()[0])
+
+
 def reads(node, seconds):
     """The generator's dice are always the same: by another number of keys each run asks for other rows."""
     keys = ROWS - random.randrange(ROWS // 1000)
@@ -97,11 +102,11 @@ def figures(process, what=None):
     seen = json.loads(out)
     if what:
         print(f"      {what}: {seen['requests']:,} reads, {seen['requests_per_second']}/s, p50 {seen['p50_us'] / 1000:.2f} ms, "
-              f"p99 {seen['p99_us'] / 1000:.2f} ms, p99.9 {seen['p999_us'] / 1000:.2f} ms", flush=True)
+              f"p95 {seen['p95_us'] / 1000:.2f} ms, p99 {seen['p99_us'] / 1000:.2f} ms, p99.9 {seen['p999_us'] / 1000:.2f} ms", flush=True)
     return seen
 
 
-def build():
+def build(stamps: tuple[int, ...] = (1, 2)) -> None:
     shutil.rmtree(PLACE, ignore_errors=True)
     PLACE.mkdir()
     (PLACE / "kv.cql").write_text(TABLE)
@@ -110,7 +115,7 @@ def build():
         for first in range(0, ROWS, 10_000):
             values = os.urandom(20 * min(10_000, ROWS - first)).hex(",", 20).split(",")
             file.write("".join([f"{key:016},0x{value}\n" for key, value in enumerate(values, first)]))
-    for stamp in (1, 2):
+    for stamp in stamps:
         process = subprocess.Popen([BINARY, "dataset", "build", "bench.kv", "--schema", PLACE / "kv.cql", "--from", PLACE / "kv.csv", "--out",
                                     PLACE / str(stamp), "--timestamp", str(stamp), "--memory", f"{BUILD_MIB}M", "--json"], stdout=subprocess.PIPE)
         _, status, used = os.wait4(process.pid, 0)
@@ -179,9 +184,23 @@ def lake():
               f"the export had {worked_seconds / (TURNS * TURN_SECONDS):.0%} of a core", flush=True)
 
 
+def large() -> None:
+    try:
+        build(stamps=(1,))
+        with running_node() as node:
+            seconds = int(os.environ.get("RINGLET_SECONDS", "60"))
+            for what in ("from the start on", "after that"):
+                before = read_bytes(node)
+                seen = figures(reads(node, seconds / 2), what)
+                print(f"        {(read_bytes(node) - before) / seen['requests']:,.0f} bytes from the disk for each read", flush=True)
+    finally:
+        shutil.rmtree(PLACE, ignore_errors=True)
+
+
 def main():
     passed = failed = 0
-    for step in [step for step in (build, load, switch, cached, lake) if not sys.argv[1:] or step.__name__ in sys.argv[1:]]:
+    usual = (build, load, switch, cached, lake)
+    for step in [step for step in (*usual, large) if step.__name__ in sys.argv[1:]] if sys.argv[1:] else usual:
         print(step.__name__, flush=True)
         try:
             step()

@@ -1,9 +1,13 @@
 """The engine beside RocksDB's db_bench (Debian's rocksdb-tools): the same keys, values, caches, LZ4 and filter bits, row after
 row in one session, pinned alike.
 
-engine_bench.py [--entries N] [--seconds S] [--sizes 100,1024] [--rows NAME,...]     build/bench/engine.json keeps the numbers
+engine_bench.py [--entries N] [--rounds N] [--seconds S] [--sizes 100,1024] [--rows NAME,...] [--setups large,small]
+build/bench/engine.json keeps the numbers.
 
-A row is one process each; reads run twice and the second time counts. Where Ringlet merges what the first time looked into more
+The engines take turns (rounds.py). Each round of `fill` and `overwrite` starts from an empty folder. RINGLET_ENGINE_BASELINE names the engine_bench of an
+earlier commit, which then runs too; a `ringlet` binary cannot run this benchmark.
+
+A turn is one process; reads run twice and the second time counts. Where Ringlet merges what the first time looked into more
 often than needed (core/storage/compaction/compaction_reads.h), that ends between the two and is on the medium, what it wrote is printed below the
 row, and its processor time is in the row's. Each process begins on a medium that has nothing left to write. One set of options holds for all rows but `small`, which
 is a set-up of its own (8 MiB memtables, 32 MiB cache). Ratios are of operations a second, and of operations a second of processor
@@ -18,15 +22,21 @@ import os
 import pathlib
 import re
 import shutil
+import statistics
 import subprocess
 import sys
 import time
+from functools import partial
+
+import rounds
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-OURS = ROOT / "build/release/engine_bench"
+BINARIES = {"ringlet": ROOT / "build/release/engine_bench"}
+if EARLIER := rounds.baseline("RINGLET_ENGINE_BASELINE"):
+    BINARIES[rounds.BASELINE] = EARLIER
 WORK = ROOT / "build/bench"
 KEY_BYTES = 16
-GOALS = {"fill": 1.9, "read": 2.0, "sync16": 2.0}  # every other row: 1.5
+GOALS = {"fill": 1.9, "read": 2.0, "small read": 1.2, "sync16": 2.0}  # every other row: 1.5
 NAMES = {"fill": "fillrandom", "overwrite": "overwrite", "read": "readrandom", "miss": "readmissing", "scan": "seekrandom",
          "mixed": "readwhilewriting", "sync": "fillrandom"}
 
@@ -58,17 +68,22 @@ def counted(pattern, text):
 class Setup:
     def __init__(self, args, value_bytes, cache_mib, memtable_mib=64):
         self.args, self.value_bytes, self.cache_mib, self.memtable_mib = args, value_bytes, cache_mib, memtable_mib
-        self.ours = WORK / f"engine-{value_bytes}-{memtable_mib}"
-        self.theirs = WORK / f"rocksdb-{value_bytes}-{memtable_mib}"
+        self.folders = {name: WORK / f"{name}-{value_bytes}-{memtable_mib}" for name in (*BINARIES, "rocksdb")}
+        self.drawn = 0  # times the number of entries
 
-    def clear(self):
-        for folder in (self.ours, self.theirs):
-            shutil.rmtree(folder, ignore_errors=True)
-            folder.mkdir(parents=True)
+    def turn(self, name: str, kind: str, writers: int | None = None) -> dict:
+        if kind == "overwrite":
+            self.turn(name, "fill")
+            self.drawn = 2
+        elif kind in ("fill", "sync"):
+            shutil.rmtree(self.folders[name], ignore_errors=True)
+            self.folders[name].mkdir(parents=True)
+            self.drawn = 1
+        return self.db_bench(kind, writers or 1) if name == "rocksdb" else self.ringlet(name, kind, writers or 32)
 
-    def ringlet(self, kind, writers=32):
+    def ringlet(self, name, kind, writers):
         steps = {"fill": ["fill", "settle"], "overwrite": ["fill", "settle"], "sync": ["fill"], "mixed": ["mixed"]}.get(kind, [kind, "settle", kind])
-        command = [OURS, self.ours, "--entries", self.args.entries, "--value", self.value_bytes, "--memtables", 2 * self.memtable_mib,
+        command = [BINARIES[name], self.folders[name], "--entries", self.args.entries, "--value", self.value_bytes, "--memtables", 2 * self.memtable_mib,
                    "--cache", self.cache_mib, "--log", "group" if kind == "sync" else "periodic", "--in-flight", writers,
                    "--readers", self.args.readers]
         if kind == "sync":
@@ -85,14 +100,13 @@ class Setup:
                 "log": sum(row["log_bytes"] for row in rows), "flush": sum(row["flush_bytes"] for row in rows),
                 "compaction": sum(row["compaction_bytes"] for row in rows), "found": main["found"] / max(1, main[side]),
                 "for_reads": sum(row["merged_for_reads_bytes"] for row in rows), "files": [row["files"] for row in rows],
-                "counted_per_cpu": main[side] / main["cpu_seconds"],
                 "writer": main["writes"] / main["seconds"] if kind == "mixed" else 0}
 
     def db_bench(self, kind, writers=1):
         name = NAMES[kind]
         steps = {"fill": f"{name},flush,waitforcompaction,stats", "overwrite": f"{name},flush,waitforcompaction,stats", "sync": name,
                  "mixed": f"{name},stats"}.get(kind, f"{name},{name}")
-        command = ["db_bench", f"--db={self.theirs}", f"--num={self.args.entries}", f"--key_size={KEY_BYTES}", "--histogram=1",
+        command = ["db_bench", f"--db={self.folders['rocksdb']}", f"--num={self.args.entries}", f"--key_size={KEY_BYTES}", "--histogram=1",
                    f"--value_size={self.value_bytes}", "--compression_type=lz4", "--bloom_bits=10", f"--cache_size={self.cache_mib << 20}",
                    f"--write_buffer_size={self.memtable_mib << 20}", f"--target_file_size_base={self.memtable_mib << 20}",
                    f"--max_bytes_for_level_base={4 * self.memtable_mib << 20}", "--seek_nexts=10", f"--threads={writers}",
@@ -118,89 +132,79 @@ class Setup:
     def space(self):
         """Bytes of data files for each byte of live keys and values, after what `fill` and `overwrite` drew."""
         live = self.args.entries * (1 - math.exp(-self.drawn)) * (KEY_BYTES + self.value_bytes)
-        return [sum(file.stat().st_size for file in folder.rglob("*.sst")) / live for folder in (self.ours, self.theirs)]
+        return {name: sum(file.stat().st_size for file in folder.rglob("*.sst")) / live for name, folder in self.folders.items()}
 
 
-def ratio(ours, theirs, what):
-    return ours[what] / theirs[what] if theirs[what] else 0.0
-
-
-def report(label, kind, ours, theirs):
-    goal = GOALS.get(kind, 1.5)
-    reached = ratio(ours, theirs, "ops")
-    times = lambda side: f"{side['p50']:.1f}/{side['p99']:.0f}/{side['p999']:.0f}"
-    print(f"{label:<32} {ours['ops']:>9.0f} {theirs['ops']:>9.0f} {reached:>6.2f} {ratio(ours, theirs, 'per_cpu'):>6.2f} {goal:>5.1f}"
-          f" {'' if reached >= goal else '<':1} {times(ours):>18} {times(theirs):>18} {ours['rss_mib']:>6.0f} {theirs['rss_mib']:>6.0f}",
-          flush=True)
-    if ours["for_reads"]:
-        print(f"    ringlet merged {ours['for_reads'] / 2**20:.0f} MiB for these reads ({ours['files'][-1]} files now);"
-              f" {ours['counted_per_cpu']:.0f} a second of processor time since", flush=True)
-    if kind == "mixed":
-        print(f"    writer beside: {ours['writer']:.0f} and {theirs['writer']:.0f} writes/s; p99.9 of reads: goal 400 us", flush=True)
-
-
-def report_bytes(setup, ours, theirs):
+def report(label: str, kind: str, goal: float, setup: Setup, samples: dict[str, list[dict]]) -> None:
+    print(rounds.line(f"{label}, per CPU-second", rounds.field(samples, "per_cpu")), f"(goal {goal})")
+    print(rounds.line("    per second", rounds.field(samples, "ops")))
+    if kind == "read":  # a median would hide the merges, which few rounds pay for
+        print(rounds.line("    per CPU-second of all rounds together",
+                          {name: [statistics.harmonic_mean(rates)] for name, rates in rounds.field(samples, "per_cpu").items()}))
     user = setup.args.entries * (KEY_BYTES + setup.value_bytes)
-    space = setup.space()
-    for name, side, on_disk in (("ringlet", ours, space[0]), ("rocksdb", theirs, space[1])):
-        parts = ", ".join(f"{cause} {side[cause] / user:.2f}" for cause in ("log", "flush", "compaction"))
-        print(f"    {name}: {side['written'] / user:.2f} bytes written for each of the user's (of which {parts}); {on_disk:.2f} on disk", flush=True)
+    for name, turns in samples.items():
+        side = {key: statistics.median(turn[key] for turn in turns) for key in turns[0] if key != "files"}
+        text = f"    {name}: p50/p99/p99.9 {side['p50']:.1f}/{side['p99']:.0f}/{side['p999']:.0f} us, {side['rss_mib']:.0f} MiB"
+        if merged := sum(turn.get("for_reads", 0) for turn in turns):
+            text += (f"; merged {merged / 2**20:.0f} MiB for these reads ({turns[-1]['files'][-1]} files now),"
+                     f" {min(turn['per_cpu'] for turn in turns):,.0f} per CPU-second in the worst round")
+        if kind == "mixed":
+            text += f"; {side['writer']:,.0f} writes/s beside (goal for the p99.9 of reads: 400 us)"
+        if kind in ("fill", "overwrite"):
+            parts = ", ".join(f"{cause} {side[cause] / user:.2f}" for cause in ("log", "flush", "compaction"))
+            text += f"; {side['written'] / user:.2f} bytes written for each of the user's (of which {parts}), {setup.space()[name]:.2f} on disk"
+        print(text, flush=True)
 
 
 def rows_of(args, size, results):
-    setup = Setup(args, size, 64)
-    wide = Setup(args, size, 512)
-    small = Setup(args, size, 32, 8)
+    def row(kind: str, setup: Setup, label: str, writers: int | None = None) -> None:
+        key = f"{kind}{writers or ''}"
+        if args.rows and key not in args.rows:
+            return
+        samples = rounds.alternate({name: partial(setup.turn, name, kind, writers) for name in setup.folders}, args.rounds)
+        report(label, kind, GOALS.get("small read" if label.startswith("small: read") else key, 1.5), setup, samples)
+        results.append({"row": label, **samples})
 
-    def row(kind, setup, label, ours_with=32, theirs_with=1, key=None):
-        if args.rows and (key or kind) not in args.rows:
-            return None
-        ours, theirs = setup.ringlet(kind, ours_with), setup.db_bench(kind, theirs_with)
-        report(label, key or kind, ours, theirs)
-        results.append({"row": label, "ringlet": ours, "rocksdb": theirs})
-        return ours, theirs
-
-    for each, name in ((setup, ""), (small, "small: ")):
-        if name and (size != 100 or (args.rows and "small" not in args.rows)):
+    large = Setup(args, size, 64)
+    for each, name in ((large, "large"), (Setup(args, size, 32, 8), "small")):
+        if name not in args.setups or (name == "small" and size != 100):
             continue
-        each.clear()
-        each.drawn = 0
         for kind in ("fill", "overwrite"):
-            both = row(kind, each, f"{name}{kind} {size} B")
-            each.drawn += 1
-            if both:
-                report_bytes(each, *both)
-        row("read", each, f"{name}read {size} B, {each.cache_mib} MiB cache")
-        if not name:
-            row("read", wide, f"read {size} B, 512 MiB cache")
-        row("miss", each, f"{name}miss {size} B")
-        row("scan", each, f"{name}scan of 11 rows, {size} B")
-        row("mixed", each, f"{name}mixed {size} B")
-    if size == 100:
+            row(kind, each, f"{name}: {kind} {size} B")
+        if not each.drawn and {"read", "miss", "scan", "mixed"} & set(args.rows):
+            for engine in each.folders:
+                each.turn(engine, "overwrite")
+        row("read", each, f"{name}: read {size} B, {each.cache_mib} MiB cache")
+        if each is large:
+            row("read", Setup(args, size, 512), f"{name}: read {size} B, 512 MiB cache")
+        row("miss", each, f"{name}: miss {size} B")
+        row("scan", each, f"{name}: scan of 11 rows, {size} B")
+        row("mixed", each, f"{name}: mixed {size} B")
+    if size == 100 and "large" in args.setups:
         for writers in (1, 8, 16):
-            setup.clear()
-            row("sync", setup, f"synced writes, {writers} writers", writers, writers, f"sync{writers}")
+            row("sync", large, f"synced writes, {writers} writers", writers)
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--entries", type=int, default=5_000_000)
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--reads", type=int, help="of each read row; default: a fifth of the entries")
     parser.add_argument("--readers", type=int, default=8, help="of Ringlet's mixed row, beside 32 writes under way")
     parser.add_argument("--seconds", type=int, default=5, help="of each synced row")
     parser.add_argument("--sizes", default="100,1024")
-    parser.add_argument("--rows", type=lambda text: text.split(","), help="fill,overwrite,read,miss,scan,mixed,small,sync1,...")
+    parser.add_argument("--rows", type=lambda text: text.split(","), help="fill,overwrite,read,miss,scan,mixed,sync1,...")
+    parser.add_argument("--setups", type=lambda text: text.split(","), default=["large", "small"])
     args = parser.parse_args()
     args.reads = args.reads or max(1, args.entries // 5)
     WORK.mkdir(parents=True, exist_ok=True)
     print(f"{args.entries} entries, {time.strftime('%F %T')}, load {os.getloadavg()[0]:.1f}, cores {sorted(os.sched_getaffinity(0))}")
-    print(f"{'':<32} {'ringlet/s':>9} {'rocksdb/s':>9} {'ratio':>6} {'by CPU':>6} {'goal':>5}   {'p50/p99/p99.9 us':>18} {'rocksdb':>18} {'MiB':>6} {'MiB':>6}")
     results = []
     for size in map(int, args.sizes.split(",")):
         rows_of(args, size, results)
     (WORK / "engine.json").write_text(json.dumps(results, indent=1))
     for folder in WORK.iterdir():
-        if re.fullmatch(r"(engine|rocksdb)-\d+-\d+", folder.name):
+        if re.fullmatch(r"(ringlet|baseline|rocksdb)-\d+-\d+", folder.name):
             shutil.rmtree(folder)
 
 

@@ -3,7 +3,7 @@
 //
 //   load --target ringlet|redis --port P [--host H] --op read|write|fill [--connections 50] [--in-flight 1] [--seconds 5]
 //        [--keys 100000] [--value-bytes 100] [--rate R] [--server-pid PID] [--overloaded-is-fine 1] [--route any|owner|other]
-//        [--spin 0]
+//        [--spin 0] [--table kv]
 // With a rate the generator spins on its core. With `--spin 0` it sends what is due once a millisecond and sleeps between; the delay counts as
 // latency. That is for loads on a virtual disk: a host goes on running a guest's core through shorter sleeps, and has no time left for the disk.
 // `owner` asks each connection for keys of its own shard alone, `other` for the other keys alone.
@@ -19,8 +19,8 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <ctime>
 #include <deque>
-#include <fstream>
 #include <map>
 #include <vector>
 
@@ -81,7 +81,7 @@ std::string blocking_exchange(int fd, const Dialect& dialect, const std::string&
   }
 }
 
-std::string prepare(int fd, const Dialect& dialect, const char* text) {
+std::string prepare(int fd, const Dialect& dialect, const std::string& text) {
   const std::string answer = blocking_exchange(fd, dialect, Cql::prepare(text));
   const auto bytes = load_big<uint16_t>(answer.data() + 9 + 4);
   return answer.substr(9 + 4 + 2, bytes);
@@ -96,10 +96,11 @@ std::unique_ptr<Dialect> make_dialect(const Options& options) {
   blocking_exchange(fd, plain,
                     Cql::query("CREATE KEYSPACE IF NOT EXISTS bench WITH replication = "
                                "{'class': 'SimpleStrategy', 'replication_factor': 1}"));
-  blocking_exchange(fd, plain, Cql::query("CREATE TABLE IF NOT EXISTS bench.kv (k text PRIMARY KEY, v blob)"));
+  const std::string table = "bench." + options.text("table", "kv");
+  blocking_exchange(fd, plain, Cql::query("CREATE TABLE IF NOT EXISTS " + table + " (k text PRIMARY KEY, v blob)"));
   const bool writes = options.text("op", "read") != "read";  // a data set refuses even to prepare a write
-  const std::string insert = writes ? prepare(fd, plain, "INSERT INTO bench.kv (k, v) VALUES (?, ?)") : "";
-  const std::string select = prepare(fd, plain, "SELECT v FROM bench.kv WHERE k = ?");
+  const std::string insert = writes ? prepare(fd, plain, "INSERT INTO " + table + " (k, v) VALUES (?, ?)") : "";
+  const std::string select = prepare(fd, plain, "SELECT v FROM " + table + " WHERE k = ?");
   close(fd);
   return std::make_unique<Cql>(insert, select, value_bytes);
 }
@@ -114,13 +115,11 @@ uint16_t supported_number(const std::string& supported, const std::string& key) 
 
 double cpu_seconds(int64_t pid) {
   if (pid == 0) return 0;
-  std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
-  std::string line;
-  std::getline(file, line);
-  unsigned long user = 0, system = 0;
-  std::sscanf(line.c_str() + line.rfind(')') + 1, " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user,
-              &system);
-  return static_cast<double>(user + system) / static_cast<double>(sysconf(_SC_CLK_TCK));
+  clockid_t clock{};
+  timespec used{};
+  if (clock_getcpuclockid(static_cast<pid_t>(pid), &clock) != 0 || clock_gettime(clock, &used) != 0)
+    die("the process of --server-pid is gone");
+  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
 }
 
 struct Connection {
@@ -211,10 +210,10 @@ class Load {
     const double rate = static_cast<double>(latency_.total()) / seconds_;
     std::printf(
         "{\"requests_per_second\": %.0f, \"per_cpu_second\": %.0f, \"server_cpu_share\": %.2f, \"p50_us\": %.1f, "
-        "\"p99_us\": %.1f, \"p99_of_tenths_us\": %.1f, "
+        "\"p95_us\": %.1f, \"p99_us\": %.1f, \"p99_of_tenths_us\": %.1f, "
         "\"p999_us\": %.1f, \"requests\": %llu, \"errors\": %llu, \"overloaded\": %llu}\n",
         rate, cpu > 0 ? static_cast<double>(latency_.total()) / cpu : 0.0, cpu / seconds_, latency_.micros(0.5),
-        latency_.micros(0.99), tenths_.median_p99(), latency_.micros(0.999),
+        latency_.micros(0.95), latency_.micros(0.99), tenths_.median_p99(), latency_.micros(0.999),
         static_cast<unsigned long long>(latency_.total()), static_cast<unsigned long long>(errors_),
         static_cast<unsigned long long>(overloaded_));
   }
@@ -356,7 +355,7 @@ int main(int argc, char** argv) {
   Load load(options, *dialect);
   const int64_t pid = options.number("server-pid", 0);
   const double before = cpu_seconds(pid);
-  load.run(static_cast<double>(options.number("seconds", options.text("op", "read") == "fill" ? 3600 : 5)));
+  load.run(std::stod(options.text("seconds", options.text("op", "read") == "fill" ? "3600" : "5")));
   load.report(cpu_seconds(pid) - before);
   return load.failed() ? 1 : 0;
 }

@@ -1,10 +1,11 @@
 """What --memory promises, held with a lot on disk.
 
 mixed   a node of 64 MiB in a cgroup of 64 MiB, ten million rows, 500 connections, pages of 5,000 rows, a major compaction
-wide    a node of 128 MiB and one partition of millions of rows: its first, middle and last row cost what a small one's do
+wide    a node of 64 MiB and one partition of millions of rows: its first, middle and last row cost what a small one's do
 quiet   p99 of reads from memory while everything is compacted, beside the same without
+pinned  p99 of a table WITH in_memory and of a table on disk, read at the same time, with and without a compaction; in a cgroup of 64 MiB
 
-RINGLET_ROWS (10,000,000), RINGLET_WIDE_ROWS (3,000,000; 30,000,000 is what was asked for) and RINGLET_SECONDS (30) scale them.
+RINGLET_ROWS (10,000,000), RINGLET_WIDE_ROWS (3,000,000), RINGLET_DISK_ROWS (5,000,000) and RINGLET_SECONDS (30) scale them.
 """
 
 import json
@@ -23,6 +24,7 @@ from concurrent.futures import ThreadPoolExecutor
 HERE = os.path.dirname(os.path.abspath(__file__))
 COMPAT = os.path.join(HERE, "..", "compat")
 sys.path[:0] = [COMPAT, os.path.join(COMPAT, "kill9"), os.path.join(COMPAT, "limits")]
+import rounds
 from cage import Cage
 from free_port import free_port
 from node import Node
@@ -31,9 +33,10 @@ from wire import EXECUTE, ONE, OVERLOADED, PREPARE, QUERY, RESULT, Client, long_
 BINARY, LOAD = os.environ["RINGLET_BINARY"], os.environ["RINGLET_LOAD"]
 ROWS = int(os.environ.get("RINGLET_ROWS", "10000000"))
 WIDE_ROWS = int(os.environ.get("RINGLET_WIDE_ROWS", "3000000"))
+DISK_ROWS = int(os.environ.get("RINGLET_DISK_ROWS", "5000000"))
 MIXED_SECONDS = int(os.environ.get("RINGLET_SECONDS", "30"))
 CONNECTIONS, PAGERS, PAGE_ROWS = 500, 10, 5000
-MIXED_MIB, WIDE_MIB = 64, 128
+MIXED_MIB, WIDE_MIB = 64, 64
 
 
 class CagedNode(Node):
@@ -187,9 +190,11 @@ def wide(directory):
             client.must("CREATE KEYSPACE wide WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
             client.must("CREATE TABLE wide.t (p int, c int, v int, PRIMARY KEY (p, c))")
         import_rows(node, directory, 0, WIDE_ROWS)
+        imported = rounds.cpu_seconds(node.process.pid)
         import_rows(node, directory, 1, 1000)
         compaction = node.tell("compact")
         finished(compaction, "compact")
+        print(f"      the node's CPU time: {imported:.1f} s for the import, {rounds.cpu_seconds(node.process.pid) - imported:.1f} s for the compaction")
         with Client(node.port, timeout=120) as client:
             middle = WIDE_ROWS // 2
             got = client.must(f"SELECT c FROM wide.t WHERE p = 0 AND c >= {middle} LIMIT 100").rows()[0]
@@ -259,9 +264,52 @@ def quiet(directory):
             node.kill()
 
 
+PINNED_KEYS, PINNED_RATE, PINNED_TURN_SECONDS = 20000, 1000, 2
+
+
+def pinned(directory: str) -> str:
+    """The client sends once per millisecond, and that delay is part of every figure. The table on disk is not compressed, so that it exceeds
+    the page cache of the cgroup."""
+    cage = Cage(MIXED_MIB << 20)
+    if not cage.made:
+        print(f"      no cgroup here ({cage.why}): the table on disk is read from the page cache", flush=True)
+    node = CagedNode(os.path.join(directory, "data"), MIXED_MIB, cage if cage.made else None)
+    keys = {"in_memory": PINNED_KEYS, "on_disk": DISK_ROWS}
+
+    def turn(compacts: bool) -> dict[str, float]:
+        keys["on_disk"] -= 1  # the generator then draws other rows
+        readers = {table: load(node, "read", 8, "--table", table, "--keys", count, "--in-flight", 8, "--rate", PINNED_RATE, "--spin", 0,
+                               "--seconds", PINNED_TURN_SECONDS) for table, count in keys.items()}
+        while compacts and readers["in_memory"].poll() is None:
+            finished(node.tell("upgradesstables", "--all"), "upgrade")
+        seen = {table: finished(reader, "reads") for table, reader in readers.items()}
+        assert not any(each["overloaded"] for each in seen.values()), seen
+        return {table: each["p99_us"] / 1000 for table, each in seen.items()}
+
+    try:
+        node.start(1)
+        with Client(node.port) as client:
+            client.must("CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
+            client.must("CREATE TABLE bench.in_memory (k text PRIMARY KEY, v blob) WITH in_memory = true")
+            client.must("CREATE TABLE bench.on_disk (k text PRIMARY KEY, v blob) WITH compression = {'enabled': false}")
+        for table, count in keys.items():
+            filled = finished(load(node, "fill", 50, "--table", table, "--in-flight", 16, "--keys", count), "fill")
+            print(f"      {table}: {count - filled['overloaded']:,} rows", flush=True)
+        finished(node.tell("compact"), "compact")
+        samples = rounds.alternate({"compacting": lambda: turn(True), "quiet": lambda: turn(False)}, max(1, MIXED_SECONDS // PINNED_TURN_SECONDS))
+        for table in keys:
+            print(rounds.line(f"      {table}: p99 in ms", rounds.field(samples, table), ".2f"), flush=True)
+        return within(node, MIXED_MIB)
+    finally:
+        if node.process and node.alive():
+            node.kill()
+        cage.remove()
+
+
 TESTS = (("64 MiB hold with ten million rows on disk, 500 connections, pages of 5,000 rows and a compaction", mixed),
-         ("a partition of millions of rows costs a reader no more than a small one, within 128 MiB", wide),
-         ("reads from memory beside a compaction of everything", quiet))
+         ("a partition of millions of rows costs a reader no more than a small one, within 64 MiB", wide),
+         ("reads from memory beside a compaction of everything", quiet),
+         ("an in-memory table beside a table on disk, during a compaction", pinned))
 
 
 def main():

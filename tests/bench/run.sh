@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Numbers, side by side with Redis in one session: run.sh [ARGUMENTS]; or of the engine alone, with RocksDB: run.sh engine [ARGUMENTS];
-# or what --memory promises, held with a lot on disk: run.sh memory [mixed|wide|quiet]; or what indexes spare and cost: run.sh indexes;
+# or what --memory promises, held with a lot on disk: run.sh memory [mixed|wide|quiet|pinned]; or what indexes spare and cost: run.sh indexes;
 # or a ring beside one node and Apache Cassandra: run.sh ring [ARGUMENTS]; or what a statement costs inside the node: run.sh language; or one
-# writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|lake];
+# writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|lake|large];
 # or column blocks beside InfluxDB: run.sh time_series [bytes|aggregates|reads].
 # run.sh ingest [ARGUMENTS] measures line protocol beside InfluxDB and VictoriaMetrics, and run.sh many_tables a node with 2,000 tables.
 # run.sh dashboard [ARGUMENTS] measures twenty InfluxQL panels beside InfluxDB, and run.sh alert_cost 100 alert rules.
@@ -15,7 +15,7 @@ if [ "${1:-}" = engine ]; then
   shift
   cmake --build build/release --target engine_bench >/dev/null
   command -v db_bench >/dev/null || as_root apt-get install -y -qq rocksdb-tools >/dev/null
-  exec python3 tests/bench/engine_bench.py "$@"
+  exec python3 -B tests/bench/engine_bench.py "$@"
 fi
 if [[ "${1:-}" =~ ^(ring|ingest|dashboard)$ ]]; then
   cmake --build build/release --target ringlet >/dev/null
@@ -32,4 +32,4 @@ if [[ "${1:-}" =~ ^(alert_cost|memory|data_sets|indexes|lone_writer|many_tables|
   exec python3 -B "tests/bench/$1.py" "${@:2}"
 fi
 command -v redis-server >/dev/null || as_root apt-get install -y -qq redis-server >/dev/null
-exec python3 tests/bench/bench.py "$@"
+exec python3 -B tests/bench/bench.py "$@"
