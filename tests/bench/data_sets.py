@@ -118,13 +118,16 @@ def build(stamps: tuple[int, ...] = (1, 2)) -> None:
     for stamp in stamps:
         process = subprocess.Popen([BINARY, "dataset", "build", "bench.kv", "--schema", PLACE / "kv.cql", "--from", PLACE / "kv.csv", "--out",
                                     PLACE / str(stamp), "--timestamp", str(stamp), "--memory", f"{BUILD_MIB}M", "--json"], stdout=subprocess.PIPE)
+        if stamp == stamps[-1]:  # the build has the file open once it has spilled rows, and its space is needed for the set
+            while not any((PLACE / str(stamp)).glob("*/*.run")) and not os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+                time.sleep(0.1)
+            (PLACE / "kv.csv").unlink()
         _, status, used = os.wait4(process.pid, 0)
         assert status == 0, "the build has failed"
         made = json.load(process.stdout)
         print(f"      {made['rows']:,} rows in {made['files']} files, {made['bytes'] / 1e6:.0f} MB: {used.ru_utime + used.ru_stime:.0f} s of a "
               f"processor, peak {used.ru_maxrss / 1024:.1f} of {BUILD_MIB} MiB", flush=True)
         assert made["rows"] == ROWS and used.ru_maxrss <= BUILD_MIB << 10
-    (PLACE / "kv.csv").unlink()
     with running_node() as node:
         done(ringlet("cql", "127.0.0.1", node.port, "-e", f"{KEYSPACE}; {TABLE}"))
         dataset(node, "load", "bench.kv", PLACE / "1", "--switch")

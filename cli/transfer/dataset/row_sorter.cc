@@ -210,17 +210,21 @@ Result<std::unique_ptr<SortedRows>> RowSorter::sort() {
   }
   if (!block_->empty()) TRY_STATUS(spill());
   block_.reset();
-  while (runs_.size() > kRunsAtOnce) {
-    TRY(auto oldest, Merge::open(disk_, runs_, kRunsAtOnce, replaced_));
+  // A merged run goes to the back, so that a pass rewrites each row once. No merge spans two passes, since its runs must be adjacent in age.
+  for (size_t left_in_pass = 0; runs_.size() > kRunsAtOnce;) {
+    if (left_in_pass == 0) left_in_pass = runs_.size();
+    const size_t count = std::min({kRunsAtOnce, left_in_pass, runs_.size() - kRunsAtOnce + 1});
+    left_in_pass -= count;
+    TRY(auto oldest, Merge::open(disk_, runs_, count, replaced_));
     Run merged = new_run();
-    merged.number = runs_[kRunsAtOnce - 1].number;  // as young as the youngest in it
-    runs_.push_back(merged);                        // so that it is removed, whatever happens
+    merged.number = runs_[count - 1].number;  // as young as the youngest in it
+    runs_.push_back(merged);                  // so that it is removed, whatever happens
     TRY_STATUS(write_run(*oldest, merged));
     oldest.reset();
-    for (size_t i = 0; i < kRunsAtOnce; ++i) remove(runs_[i]);
-    runs_.pop_back();
-    runs_.erase(runs_.begin(), runs_.begin() + kRunsAtOnce);
-    runs_.push_front(std::move(merged));
+    for (size_t i = 0; i < count; ++i) {
+      remove(runs_.front());
+      runs_.pop_front();
+    }
   }
   return Merge::open(disk_, runs_, runs_.size(), replaced_);
 }
