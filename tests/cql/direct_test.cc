@@ -71,6 +71,8 @@ struct Prepared {
   }
   Task<QueryProcessor::Direct> read(BytesView id, const QueryOptions& options) {
     messages.clear();
+    processor.expect(id, {});  // hints change no result, whether they are valid or not
+    processor.expect(id, options.values);
     auto how = processor.execute_directly(id, options, client, told, rows);
     if (how == QueryProcessor::Direct::fetching) {
       co_await told.told.wait();
