@@ -24,7 +24,7 @@ uint8_t word_width(TypeKind kind) {
 }
 
 uint64_t word_of(BytesView value) {
-  if (value.size() == sizeof(uint64_t)) return load_big<uint64_t>(value.data());
+  if (value.size() == sizeof(uint64_t)) return load_big<uint64_t>(&value.front());
   uint64_t word = 0;
   for (const char byte : value) word = word << 8 | static_cast<uint8_t>(byte);
   return word;
