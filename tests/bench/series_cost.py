@@ -17,15 +17,18 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "compat"))
 from answers import until  # noqa: E402
 from cassandra import ConsistencyLevel  # noqa: E402
+from cassandra.query import SimpleStatement  # noqa: E402
 from members import Ring, replicated  # noqa: E402
 from suite import done  # noqa: E402
 
 FIRST_SECOND, YEAR = 1_735_689_600, 365 * 86400
+SCAN_PAGE = 200  # series; a page of a full scan must fit into the timeout of one request
+COUNTS = SimpleStatement("SELECT count(value) FROM plant.m GROUP BY series", fetch_size=SCAN_PAGE)
 QUERIES = {
     "Latest values": "SELECT series, last(value) FROM plant.m GROUP BY series",
     "First rows": "SELECT series, time, value FROM plant.m PER PARTITION LIMIT 1",
     "List of series": "SELECT DISTINCT series, sensor FROM plant.m",
-    "Mean of each series": "SELECT series, avg(value) FROM plant.m GROUP BY series",
+    "Mean of each series": SimpleStatement("SELECT series, avg(value) FROM plant.m GROUP BY series", fetch_size=SCAN_PAGE),
     "Daily means of one": "SELECT avg(value) FROM plant.m WHERE series = 'sensor=s7' GROUP BY floor(time, 1d)",
     "Newest 100 of one": "SELECT time, value FROM plant.m WHERE series = 'sensor=s7' ORDER BY time DESC LIMIT 100",
 }
@@ -123,7 +126,7 @@ def growth(millions: int) -> None:
     for readings in (millions * 10_000, millions * 100_000, millions * 1_000_000):
         with Ring(1) as ring:
             costs = measure_ingest(ring, readings) | measure(ring)
-            stored = sum(row[0] for row in ring.connect().execute("SELECT count(value) FROM plant.m GROUP BY series", timeout=60))
+            stored = sum(row[0] for row in ring.connect().execute(COUNTS, timeout=60))
             assert stored == readings, f"{stored:,} of {readings:,} readings are stored"
             columns[f"{readings:,}"] = costs | {"Peak memory, MiB": process_figure(ring, "status", "VmHWM:") / 1024}
     show(columns)

@@ -195,7 +195,7 @@ void BlockWriter::values(ColumnId column, Absent absent, uint8_t width, Words& w
 
 // Spreads the words of the rows that have a value over all rows.
 const Words& BlockWriter::spread(Absent absent, const Words& words) {
-  if (words.size() == rows_) return words;
+  if (words.size() == rows_) return scratch_ = words;
   for (size_t row = 0, used = 0; row < rows_; ++row)
     scratch_[row] = words[std::max<size_t>(used += 1u - absent[row], 1) - 1];
   return scratch_;
