@@ -151,6 +151,37 @@ TEST_SUITE("intake") {
     });
   }
 
+  TEST_CASE("sim: a hub logs a site's readings as columns, and still answers each batch") {
+    play(3, [](Scene& scene) -> Task<void> {
+      const IntakeHub hub{scene.target};
+      co_await hub.start();
+      CHECK(co_await hub.declare(
+          "north",
+          {"k", "t", {}, {{{}, "c", native_type(TypeKind::timestamp), ColumnKind::clustering}, {{}, "v", kText}}}));
+      std::vector<UplinkBatch> batches(100, {.table = hub.table("t")});
+      for (int32_t p = 0; p < 100; ++p)
+        for (int64_t c = 1; c <= 20; ++c) {
+          Bytes key, time;
+          ByteWriter(key).big(p);
+          ByteWriter(time).big(c);
+          batches[p].statements.push_back({"INSERT INTO k.t (site, p, c, v) VALUES (?, ?, ?, ?) USING TIMESTAMP ?",
+                                           {"north", key, time, "on", time}});
+        }
+      batches[1].statements.back().values[0] = "south";
+      batches[2].statements.back().values[3] = "\xFF";
+      batches[3].statements.back().values[3] = std::nullopt;
+      const auto link = hub.dialer()(IntakeHub::settings("north"), ShardId{0});
+      require_ok(co_await link->connect());
+      const uint64_t before = hub.node().log().counts().records;
+      require_ok(co_await link->send(batches, kNever));
+      CHECK_LT(hub.node().log().counts().records - before, batches.size() / 4);
+      for (size_t p = 0; p < batches.size(); ++p) CHECK_EQ(batches[p].answer->has_value(), p != 1 && p != 2);
+      const Bytes found = co_await hub.ask("SELECT JSON count(*) AS n, sum(writetime(v)) AS at FROM k.t");
+      CHECK_MESSAGE(found.ends_with(R"({"n": 1960, "at": 20560})"), found);
+      co_await scene.target.stop();
+    });
+  }
+
   TEST_CASE("sim: a hub creates a site's tables in its keyspaces only, with the hub's options and no grants") {
     play(4, [](Scene& scene) -> Task<void> {
       const IntakeHub hub{scene.target};

@@ -62,6 +62,17 @@ TEST_SUITE("hints") {
     CHECK(decode_hints(flipped).damaged);
   }
 
+  TEST_CASE("a record of kind 2 is a table and a block") {
+    Bytes file = some_file();
+    for (const char* payload : {"0123456789abcdefblock", "0123456789abcdef"})
+      encode_logged_record({2, 9, payload}, file.size(), file);
+    const HintFile found = decode_hints(file);
+    REQUIRE_EQ(found.hints.size(), 3);
+    CHECK(found.hints[2].mutation.table == write_of("k").table);
+    CHECK_EQ(found.hints[2].block, "block");
+    CHECK(found.damaged);
+  }
+
   TEST_CASE("hints are there after a power cut, in their order, until they are forgotten") {
     sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
       require_ok(world.disk.make_directory("hints"));

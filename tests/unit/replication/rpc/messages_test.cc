@@ -252,6 +252,18 @@ TEST_SUITE("messages") {
     }
   }
 
+  TEST_CASE("a block and its reply have golden bytes, and late series must ascend within a block's limit") {
+    const Bytes write = encode_block_write(kKnown, some_command().table, "block");
+    CHECK_EQ(to_hex(write), "3f459c86041803812c30313233343536373839616263646566626c6f636b");
+    CHECK_EQ(std::get<BlockWrite>(decode_message(write).value().body).block, "block");
+    const auto reply = [](uint32_t second) {
+      return encode_block_stored(kKnown, {{{1, Timestamp{5}}, {second, Timestamp{6}}}});
+    };
+    CHECK_EQ(to_hex(reply(300)), "83be47b8041903812c010a812c0c");
+    CHECK_EQ(std::get<BlockStored>(decode_message(reply(300)).value().body).late.at(1).needed, Timestamp{6});
+    for (const uint32_t second : {0u, 1u, 1u << 20}) CHECK_FALSE(decode_message(reply(second)));
+  }
+
   TEST_CASE("a page of a peer is taken only in the order of its read") {
     Dice dice(7);
     for (int round = 0; round < 200; ++round) {
