@@ -11,6 +11,7 @@
 #include "core/node/client_events.h"
 #include "core/node/node.h"
 #include "core/query/write_admission.h"
+#include "core/replication/blocks/block_gatherer.h"
 
 namespace ringlet {
 namespace {
@@ -54,18 +55,23 @@ class BlockRun {
     BlockRun run(node, call);
     CO_TRY_STATUS(decode_write_block(call.payload, run.block_));
     run.answers_.resize(run.block_.batches.size());
+    BlockGatherer readings(node.coordinator(call.shard), static_cast<Consistency>(run.block_.consistency),
+                           call.context);
     TaskGroup writers;
-    for (size_t i = 0; i < kBatchesAtOnce && run.next_ < run.answers_.size(); ++i) writers.spawn(run.write_batches());
+    for (size_t i = 0; i < kBatchesAtOnce && run.next_ < run.answers_.size(); ++i)
+      writers.spawn(run.write_batches(readings));
     co_await writers.join();
+    co_await readings.join();
     co_return co_await acknowledge(node, call, run.block_.table, run.answers_, store_serial);
   }
 
  private:
-  Task<void> write_batches() {
+  Task<void> write_batches(BlockGatherer& readings) {
     while (next_ < answers_.size()) {
       const size_t index = next_++;
       co_await Executor::current()->yield_if_due();
-      const BatchRequest request = take_request(index);
+      BatchRequest request = take_request(index);
+      request.blocks = &readings;
       if (auto done = co_await processor_.batch(request, call_.client, call_.context); !done)
         answers_[index] = fail(std::move(done).error());
     }
