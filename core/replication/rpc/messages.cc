@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/base/checksum.h"
 #include "core/data/keys.h"
 #include "core/data/reading_block.h"
 #include "core/peer/peer_envelope.h"
 #include "core/replication/generations.h"
+#include "core/replication/rpc/bare_message.h"
 #include "core/replication/rpc/read_bounds.h"
 #include "core/replication/rpc/row_questions.h"
 
@@ -46,7 +46,6 @@ enum class AnswerTag : uint8_t { plain, with_rows, refused, send_alone };
 constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;                 // of a Paxos step
 constexpr uint8_t kPageReversed = 1, kMore = 2;                                           // of a page
 constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16;  // of a welcome
-constexpr auto kTraceEnvelopeTag = static_cast<uint8_t>(PeerTag::trace);  // its checksum leaves out the tag
 constexpr size_t kAddressBytesMax = 300;
 
 // A code on the wire is its place here: frozen. Every conflict travels as stale_ring, and any other code that is not here as the first.
@@ -78,18 +77,14 @@ void write_sized(const Mutation* update, ByteWriter& out, Part part) {
   out.out().insert(begin, size);
 }
 
-std::unexpected<Error> malformed(const std::string& what) {
-  return fail(Errc::corrupt, "malformed peer message: " + what);
-}
-
 Result<PageCommand> read_command(ByteReader& in) {
   PageCommand command;
   const BytesView table = in.bytes(16);
-  if (in.bad()) return malformed("a read request is truncated");
+  if (in.bad()) return bad_message("a read request is truncated");
   command.table = uuid_from_bytes(table);
   TRY(command.digest, read_range(in, command.range));
   const uint64_t rows = in.unsigned_vint();
-  if (in.bad() || !in.done() || rows > UINT32_MAX) return malformed("invalid read request");
+  if (in.bad() || !in.done() || rows > UINT32_MAX) return bad_message("invalid read request");
   command.rows_max = static_cast<uint32_t>(rows);
   return command;
 }
@@ -98,10 +93,10 @@ Result<ReplicaPage> read_page(ByteReader& in) {
   const uint8_t flags = in.u8();
   ReplicaPage page;
   page.newest_stamp = Timestamp{in.signed_vint()};
-  if (in.bad() || flags > (kPageReversed | kMore)) return malformed("invalid page");
+  if (in.bad() || flags > (kPageReversed | kMore)) return bad_message("invalid page");
   TRY(page.fragments, FragmentPage::checked(in.rest(), (flags & kPageReversed) != 0));
   if ((flags & kMore) == 0) return page;
-  if (page.fragments.empty()) return malformed("an empty page has a continuation");
+  if (page.fragments.empty()) return bad_message("an empty page has a continuation");
   page.end = end_of(page.fragments);
   return page;
 }
@@ -110,10 +105,10 @@ Result<RowsAsked> read_rows_asked(BytesView bytes) {
   RowQuestion question;
   size_t count = 0;
   for (ByteReader in(bytes); !in.done();) {
-    if (++count > kTripRequestsMax || !question.read(in)) return malformed("invalid batch of row reads");
+    if (++count > kTripRequestsMax || !question.read(in)) return bad_message("invalid batch of row reads");
     const Bytes& prefix = question.range.first_prefix;
     if (prefix.empty() || partition_prefix_bytes(prefix) != prefix.size())
-      return malformed("a read request has no valid partition key");
+      return bad_message("a read request has no valid partition key");
   }
   return RowsAsked{Bytes(bytes)};
 }
@@ -122,7 +117,7 @@ Result<RowsTold> read_rows_told(BytesView bytes) {
   for (ByteReader in(bytes); !in.done();) {
     const uint8_t number = in.u8();
     const BytesView fragments = in.sized_bytes();
-    if (in.bad() || number >= kTripRequestsMax) return malformed("invalid batch of rows");
+    if (in.bad() || number >= kTripRequestsMax) return bad_message("invalid batch of rows");
     TRY(const FragmentPage sound, FragmentPage::checked(fragments, false));
   }
   return RowsTold{Bytes(bytes)};
@@ -131,7 +126,7 @@ Result<RowsTold> read_rows_told(BytesView bytes) {
 Result<CountCommand> read_count(ByteReader& in) {
   const auto id = in.little<uint64_t>();
   const uint8_t level = in.u8();
-  if (in.bad() || level > static_cast<uint8_t>(Consistency::local_one)) return malformed("invalid counter update");
+  if (in.bad() || level > static_cast<uint8_t>(Consistency::local_one)) return bad_message("invalid counter update");
   TRY(Mutation increments, decode_mutation(in.rest()));
   return CountCommand{id, static_cast<Consistency>(level), std::move(increments)};
 }
@@ -151,7 +146,7 @@ Result<Writes> read_writes(ByteReader& in) {
   Writes writes;
   size_t count = 0;
   for (ByteReader ahead = in; !ahead.done(); (void)ahead.sized_bytes())
-    if (++count > kTripRequestsMax) return malformed("too many writes");
+    if (++count > kTripRequestsMax) return bad_message("too many writes");
   writes.mutations.reserve(count);
   while (count-- > 0) {
     TRY(Mutation mutation, decode_mutation(in.sized_bytes()));
@@ -165,7 +160,7 @@ Result<WritesTaken> read_writes_taken(ByteReader& in) {
   while (!in.done()) {
     const uint8_t number = in.u8(), left_out = in.u8();
     const bool ascends = taken.remarks.empty() || taken.remarks.back().number < number;
-    if (!ascends || number >= kTripRequestsMax || left_out > 1) return malformed("invalid batch of write results");
+    if (!ascends || number >= kTripRequestsMax || left_out > 1) return bad_message("invalid batch of write results");
     taken.remarks.push_back({number, left_out == 1, Timestamp{in.signed_vint()}});
   }
   return taken;
@@ -176,7 +171,7 @@ Result<BlockStored> read_block_stored(ByteReader& in) {
   while (!in.done()) {
     const uint64_t series = in.unsigned_vint();
     if (series >= kReadingRowsMax || (!stored.late.empty() && series <= stored.late.back().series))
-      return malformed("invalid list of late series");
+      return bad_message("invalid list of late series");
     stored.late.push_back({static_cast<uint32_t>(series), Timestamp{in.signed_vint()}});
   }
   return stored;
@@ -185,7 +180,7 @@ Result<BlockStored> read_block_stored(ByteReader& in) {
 Result<PaxosSteps> read_paxos_steps(ByteReader& in) {
   size_t count = 0;
   for (ByteReader ahead = in; !ahead.done() && count <= kPaxosStepsMax; ++count) (void)ahead.sized_bytes();
-  if (count == 0 || count > kPaxosStepsMax) return malformed("invalid number of Paxos steps");
+  if (count == 0 || count > kPaxosStepsMax) return bad_message("invalid number of Paxos steps");
   PaxosSteps batch;
   batch.steps.reserve(count);
   while (count-- > 0) {
@@ -202,7 +197,7 @@ Result<PaxosAnswers> read_paxos_answers(ByteReader& in) {
   while (!in.done()) {
     const auto tag = static_cast<AnswerTag>(in.u8());
     if (tag > AnswerTag::send_alone || batch.answers.size() == kPaxosStepsMax)
-      return malformed("invalid batch of Paxos answers");
+      return bad_message("invalid batch of Paxos answers");
     Result<paxos::Answer>& answer = batch.answers.emplace_back();
     if (tag >= AnswerTag::refused) {
       answer = fail(tag == AnswerTag::refused ? read_refusal(in) : Error{Errc::would_block, {}, {}});
@@ -219,7 +214,7 @@ Result<Greeting> read_greeting(ByteReader& in, bool moved) {
   Greeting greeting;
   if (moved) greeting.address = in.sized_bytes();
   if (moved && (greeting.address.empty() || greeting.address.size() > kAddressBytesMax))
-    return malformed("invalid address");
+    return bad_message("invalid address");
   if (in.done()) return greeting;
   TRY(greeting.generations, decode_generation_list(in));
   return greeting;
@@ -235,7 +230,8 @@ Result<Welcome> read_welcome(ByteReader& in) {
   welcome.disk = static_cast<DiskLevel>((flags & ~kOldWrites) >> kDiskLevelShift);
   welcome.holds_old_writes = (flags & kOldWrites) != 0;
   const bool says_nothing = has_flags ? flags == 0 : thousandths == 0 && welcome.lacking.raw == 0;
-  if (thousandths > 1000 || welcome.disk > DiskLevel::fail || says_nothing) return malformed("invalid heartbeat reply");
+  if (thousandths > 1000 || welcome.disk > DiskLevel::fail || says_nothing)
+    return bad_message("invalid heartbeat reply");
   welcome.serves_clients = (flags & kClosedToClients) == 0;
   welcome.is_full = (flags & kFull) != 0;
   welcome.thousandths = static_cast<uint16_t>(thousandths);
@@ -243,6 +239,10 @@ Result<Welcome> read_welcome(ByteReader& in) {
 }
 
 }  // namespace
+
+std::unexpected<Error> bad_message(const std::string& what) {
+  return fail(Errc::corrupt, "malformed peer message: " + what);
+}
 
 Bytes encode_write(const KnownVersions& known, const Mutation& mutation) {
   return message(Kind::write, known, [&](ByteWriter& out) { encode_mutation(mutation, out); });
@@ -374,7 +374,7 @@ Result<paxos::Request> decode_paxos_step(BytesView bytes) {
     TRY(std::vector<Slice> slices, read_slices(in));
     read = {std::move(slices), (flags & kReadsStaticRow) != 0};
   }
-  if (in.bad() || flags >= (read ? 2 * kReadsStaticRow : kReadsRows)) return malformed("invalid Paxos step");
+  if (in.bad() || flags >= (read ? 2 * kReadsStaticRow : kReadsRows)) return bad_message("invalid Paxos step");
   auto step = paxos::decode_request(in.rest());
   if (!step) return step;
   step->read = std::move(read);
@@ -439,31 +439,20 @@ Bytes encode_refusal(const KnownVersions& known, const Error& error) {
   return message(Kind::refused, known, [&](ByteWriter& out) { write_refusal(error, out); });
 }
 
-Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them) {
-  Bytes bytes = begin_envelope(PeerTag::horizons);
-  bytes.reserve(16 + (lists_them ? horizons.encoded().size() : 0) + message.size());
-  ByteWriter out(bytes);
-  out.little(horizons.digest());
-  lists_them ? out.bytes(horizons.encoded()) : encode_horizons({}, out);
-  seal_envelope(bytes);
-  out.bytes(message);
-  return bytes;
-}
-
-static Result<PeerMessage> decode_bare_message(BytesView bytes) {
+Result<PeerMessage> decode_bare_message(BytesView bytes) {
   static_assert(static_cast<uint8_t>(PeerTag::replicas) == kMessageVersion);
   const PeerTag tag = tag_of(bytes).value_or(PeerTag::replicas);
   const auto body = open_envelope(bytes, tag);
-  if (!body) return malformed("checksum mismatch");
+  if (!body) return bad_message("checksum mismatch");
   if (tag != PeerTag::replicas)
-    return malformed("version " + std::to_string(static_cast<int>(tag)) + ", this node speaks " +
-                     std::to_string(kMessageVersion));
+    return bad_message("version " + std::to_string(static_cast<int>(tag)) + ", this node speaks " +
+                       std::to_string(kMessageVersion));
   ByteReader in = *body;
   const auto kind = static_cast<Kind>(in.u8());
   PeerMessage message;
   message.known.ring = RingVersion{in.unsigned_vint()};
   message.known.schema = SchemaVersion{in.unsigned_vint()};
-  if (in.bad()) return malformed("truncated");
+  if (in.bad()) return bad_message("truncated");
   switch (kind) {
     case Kind::write: {
       TRY(message.body, decode_mutation(in.rest()));
@@ -496,7 +485,7 @@ static Result<PeerMessage> decode_bare_message(BytesView bytes) {
       message.body = FoldReply{Bytes(in.rest())};
       return message;
     case Kind::block:
-      if (in.left() < sizeof(TableId)) return malformed("truncated");
+      if (in.left() < sizeof(TableId)) return bad_message("truncated");
       message.body = BlockWrite{uuid_from_bytes(in.bytes(sizeof(TableId))), Bytes(in.rest())};
       return message;
     case Kind::stored: {
@@ -563,45 +552,9 @@ static Result<PeerMessage> decode_bare_message(BytesView bytes) {
       message.body = read_refusal(in);
       break;
     default:
-      return malformed("unknown message type");
+      return bad_message("unknown message type");
   }
-  if (in.bad() || !in.done()) return malformed("wrong length for its type");
-  return message;
-}
-
-Bytes with_trace(Bytes message, const std::optional<Uuid>& session) {
-  if (!session) return message;
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.little(checksum32(session->bytes(), kTraceEnvelopeTag));
-  out.u8(kTraceEnvelopeTag);
-  out.bytes(session->bytes());
-  out.bytes(message);
-  return bytes;
-}
-
-static Result<PeerMessage> decode_traced_message(BytesView bytes) {
-  ByteReader in(bytes);
-  const auto checksum = in.little<uint32_t>();
-  if (in.u8() != kTraceEnvelopeTag) return decode_bare_message(bytes);
-  const BytesView session = in.bytes(16);
-  if (in.bad() || checksum != checksum32(session, kTraceEnvelopeTag)) return malformed("checksum mismatch");
-  Result<PeerMessage> message = decode_bare_message(in.rest());
-  if (!message) return message;
-  message->trace = uuid_from_bytes(session);
-  if (auto* read = std::get_if<PageCommand>(&message->body)) read->trace = message->trace;
-  return message;
-}
-
-Result<PeerMessage> decode_message(BytesView bytes) {
-  if (tag_of(bytes) != PeerTag::horizons) return decode_traced_message(bytes);
-  ByteReader in(bytes.substr(kPeerMessageTagOffset + 1));
-  HorizonNote note{.digest = in.little<uint64_t>()};
-  TRY(note.horizons, decode_horizons(in));
-  if (!open_envelope(bytes.substr(0, bytes.size() - in.left()), PeerTag::horizons))
-    return malformed("checksum mismatch");
-  TRY(PeerMessage message, decode_traced_message(in.rest()));
-  message.retention = std::move(note);
+  if (in.bad() || !in.done()) return bad_message("wrong length for its type");
   return message;
 }
 
