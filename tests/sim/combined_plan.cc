@@ -105,6 +105,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "index", {kUnset, "plain", "sai"}},
 
       {kScene, "writers", {"cql", "line protocol", "mqtt", "all", "all"}},
+      {kScene, "requests", {"one series", "several series"}},
       {kScene, "payloads", {"plain", "as devices send them"}},
       {kScene, "meter", {kUnset, kUnset, "yes", "with keyspace retention"}},
       {kScene, "series", {"long", "short", "long and short"}},

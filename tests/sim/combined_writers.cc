@@ -182,6 +182,18 @@ Task<void> Writers::write_round() {
   }
 }
 
+// A gateway sends one reading of each of several series, so its reading block is split between shards.
+void Writers::draw_companions(const std::string& series) {
+  for (size_t count = scene_.below(6); count > 0; --count) {
+    const std::string other = draw_series(scene_.plan["series"] == "long");
+    if (other == series) continue;
+    const int64_t time = *free_times(other, draw_times(other, 1), Way::line_protocol).begin();
+    Point& point = companions_[other] = draw_point(other, time, Way::line_protocol);
+    if (scene_.model.columns.contains("host")) point.cells["host"] = {.bytes = host_of(other)};
+    scene_.follow_horizon(other);
+  }
+}
+
 Task<bool> Writers::write(std::string series, size_t count, Way way, std::string required_column) {
   const size_t machine = co_await scene_.pick();
   std::vector<Point> points;
@@ -197,6 +209,7 @@ Task<bool> Writers::write(std::string series, size_t count, Way way, std::string
     first["host"] = {.bytes = host, .cql = "'" + host + "'"};
 
   if (way == Way::line_protocol && points.size() % 2 == 0 && can_import(series, points)) way = Way::import;
+  if (way == Way::line_protocol && scene_.plan["requests"] == "several series") draw_companions(series);
   const int64_t own_ttl = way == Way::cql && scene_.chance(30) ? scene_.plan.number("write ttl") : 0;
   Work work = way == Way::cql ? by_cql(series, points, own_ttl) : by_ingest(series, points, way);
   if (scene_.plan.has("--shared-syncs") && way != Way::cql && way != Way::import && scene_.chance(30))
@@ -209,6 +222,8 @@ Task<bool> Writers::write(std::string series, size_t count, Way way, std::string
                            way == Way::import);
   for (const Point& point : points)
     for (const auto& [name, sample] : point.cells) scene_.model.put({series, point.time_ms}, name, sample);
+  for (const auto& [other, point] : companions_)
+    for (const auto& [name, sample] : point.cells) scene_.model.put({other, point.time_ms}, name, sample);
   constexpr const char* kWays[] = {"CQL", "line protocol", "MQTT JSON", "MQTT lines", "import"};
   const std::string by = kWays[static_cast<size_t>(way)];
   const bool is_stored =
@@ -254,6 +269,7 @@ Task<bool> Writers::send(size_t machine, std::string series, std::string what, W
   scene_.trace(series + " through node " + to_string(machine) + ": " + what);
   const Status written = co_await scene_.cluster.ask(machine, std::move(work));
   scene_.follow_horizon(series);  // while the write does not yet hold its rows
+  for (const auto& [other, point] : std::exchange(companions_, {})) scene_.follow_horizon(other);
   scene_.model.end_write(scene_.now(), scene_.running_time(), written.has_value());
   ++(written ? acknowledged : unacknowledged);
   if (!written) scene_.trace("it failed: " + written.error().detail);
@@ -314,22 +330,28 @@ std::string Writers::device_json(const Point& point, bool names_states) {
   return json + "}";
 }
 
+std::string Writers::line_of(const std::string& series, const Point& point) const {
+  std::string fields;
+  for (const auto& [name, sample] : point.cells)
+    if (name != "host") fields.append(fields.empty() ? "" : ",").append(name).append("=").append(sample.line);
+  return (scene_.has_tags() ? "t," : "t,device=") + series + " " + fields + " " + to_string(point.time_ms) + "000000\n";
+}
+
 Work Writers::by_ingest(const std::string& series, const std::vector<Point>& points, Way way) const {
-  const std::string tags = scene_.has_tags() ? series : "device=" + series;
   std::string lines;
   std::vector<ingest::Message> messages;
   for (const Point& point : points) {
-    std::string fields, json = "{\"time\": " + to_string(point.time_ms);
+    std::string json = "{\"time\": " + to_string(point.time_ms);
     for (const auto& [name, sample] : point.cells) {
       if (name == "host") continue;
       json.append(", \"").append(name).append("\": ").append(sample.json);
-      fields.append(fields.empty() ? "" : ",").append(name).append("=").append(sample.line);
     }
     if (!point.cells.contains("value")) json += ", \"value\": null";
-    const std::string line = ("t," + tags + " ").append(fields).append(" " + to_string(point.time_ms) + "000000\n");
+    const std::string line = line_of(series, point);
     lines += line;
     messages.push_back({.topic = "d/" + host_of(series), .payload = way == Way::mqtt_json ? json + "}" : line});
   }
+  for (const auto& [other, point] : companions_) lines += line_of(other, point);
   if (way == Way::mqtt_json && imitates_devices()) {
     messages.clear();
     for (size_t i = 0; i < points.size(); ++i) {

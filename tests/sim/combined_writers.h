@@ -37,17 +37,20 @@ class Writers {
   Point draw_point(const std::string& series, int64_t time_ms, Way way);
   bool can_import(const std::string& series, const std::vector<Point>& points) const;
   Task<bool> write(std::string series, size_t count, Way way, std::string required_column = "");
+  void draw_companions(const std::string& series);
   Task<void> delete_some();
   Task<void> delete_where(std::string series, Interval times_ms, std::string column, std::string condition);
   Task<bool> send(size_t machine, std::string series, std::string what, Work work);
   Work by_cql(const std::string& series, const std::vector<Point>& points, int64_t ttl_seconds);
   Work by_ingest(const std::string& series, const std::vector<Point>& points, Way way) const;
+  std::string line_of(const std::string& series, const Point& point) const;
   static std::string device_json(const Point& point, bool names_states);
   bool imitates_devices() const { return scene_.plan["payloads"] != "plain"; }
   bool has_nanos() const { return !scene_.plan["created by"].contains("without nanos"); }
 
   Scene& scene_;
   std::map<std::string, Series> series_;
+  std::map<std::string, Point> companions_;  // of other series in the current request
 };
 
 }  // namespace ringlet::sim::combined
