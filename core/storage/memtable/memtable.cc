@@ -48,10 +48,7 @@ Memtable::~Memtable() = default;
 
 void Memtable::expect(Token token, bool near) const {
   if (!near) return index_.prefetch_slot(token);
-  // A partition's first row follows its node in the arena.
-  if (const Partitions::Node* node = index_.prefetch_node(token))
-    for (const uintptr_t offset : {128u, 192u})
-      __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(node) + offset));
+  prefetch_partition(index_.prefetch_node(token));
 }
 
 Memtable::Version* Memtable::make_version(BytesView row, Sequence at, Version* older) {

@@ -17,6 +17,7 @@ class Memtable::BlockWriter {
   void write() {
     constexpr size_t kGroupSeries = 16;
     std::array<Partitions::Node*, kGroupSeries> nodes{};
+    std::array<const Partitions::Node*, kGroupSeries> neighbours{};  // of series that are new
     for (size_t first = 0; first < block_.series.size(); first += kGroupSeries) {
       const auto group = std::span(block_.series).subspan(first, std::min(kGroupSeries, block_.series.size() - first));
       for (const ReadingBlock::Series& series : group) memtable_.index_.prefetch_slot(series.token);
@@ -24,7 +25,14 @@ class Memtable::BlockWriter {
         nodes[i] = memtable_.index_.prefetch_node(group[i].token);
         if (nodes[i] == nullptr) memtable_.directory_.prefetch_slot(head_of(group[i]));
       }
-      for (size_t i = 0; i < group.size(); ++i) prefetch(group[i], nodes[i]);
+      for (size_t i = 0; i < group.size(); ++i) {
+        neighbours[i] = nodes[i] == nullptr ? memtable_.directory_.below(head_of(group[i])) : nullptr;
+        nodes[i] == nullptr ? prefetch_links(neighbours[i]) : prefetch_end(nodes[i]->payload.packed);
+      }
+      for (int step = 0; step < 2; ++step)
+        for (size_t i = 0; i < group.size(); ++i)
+          if (neighbours[i] != nullptr && neighbours[i]->head < head_of(group[i]))
+            prefetch_links(neighbours[i] = neighbours[i]->next[0]);
       for (size_t i = 0; i < group.size(); ++i) write_series(first + i, partition_of(group[i], nodes[i]));
     }
     for (const Timestamp at : block_.row_at) note(at);
@@ -37,16 +45,18 @@ class Memtable::BlockWriter {
     return static_cast<uint64_t>(series.token.raw) ^ (uint64_t{1} << 63);
   }
 
-  void prefetch(const ReadingBlock::Series& series, const Partitions::Node* node) const {
-    if (node == nullptr) {
-      node = memtable_.directory_.below(head_of(series));
-      if (node != nullptr) __builtin_prefetch(static_cast<const void*>(node->next));
-    } else if (const PackedRows* rows = node->payload.packed; rows != nullptr && rows->segments() != 0) {
-      const PackedSegment& last = rows->segment(rows->segments() - 1);
-      __builtin_prefetch(rows + 1);
-      __builtin_prefetch(last.record(last.rows - 1u));
-      __builtin_prefetch(last.record(last.rows + 1u));
-    }
+  static void prefetch_links(const Partitions::Node* node) {
+    if (node == nullptr) return;
+    __builtin_prefetch(node);
+    __builtin_prefetch(static_cast<const void*>(node->next));
+  }
+
+  static void prefetch_end(const PackedRows* rows) {
+    if (rows == nullptr || rows->segments() == 0) return;
+    const PackedSegment& last = rows->segment(rows->segments() - 1);
+    __builtin_prefetch(rows + 1);
+    __builtin_prefetch(last.record(last.rows - 1u));
+    __builtin_prefetch(last.record(last.rows) + std::min(last.free_bytes, last.format->bytes));
   }
 
   BytesView prefix_of(const ReadingBlock::Series& series) {

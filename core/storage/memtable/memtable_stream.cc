@@ -130,6 +130,7 @@ class MemtableStream final : public FragmentStream {
 
   void begin_partition(Fragment& out) {
     const Memtable::Partition& partition = node_->payload;
+    if (!range_.one_partition) prefetch_partition(node_->next[0]);
     out = Fragment{};
     out.prefix = node_->key();
     if (partition.tombstones != nullptr)

@@ -39,4 +39,11 @@ struct Memtable::Partition {
   PackedRows* packed = nullptr;  // a position may also be in `rows`, and a reader then merges the two
 };
 
+// A partition's key and first write follow its node in the arena.
+inline void prefetch_partition(const Memtable::Partitions::Node* node) {
+  constexpr uintptr_t kLineBytes = 64, kLines = 5;
+  for (uintptr_t line = 0; node != nullptr && line < kLines; ++line)
+    __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(node) + line * kLineBytes));
+}
+
 }  // namespace ringlet
