@@ -4,6 +4,8 @@
 //   - all parts leave for their shards at once, so the block has one place among the writes of its coordinator
 //   - a series is placed once, and resent with a higher timestamp at most once (core/time/resend.h)
 //   - a part that has begun never fails with Errc::unavailable
+#include <algorithm>
+
 #include "core/replication/blocks/block_split.h"
 #include "core/replication/blocks/replicated_block.h"
 #include "core/replication/coordinator.h"
@@ -13,7 +15,8 @@
 namespace ringlet {
 namespace {
 
-constexpr size_t kPeerBlockRowsMin = 4;  // fewer rows are cheaper as mutations, which share a message with other writes
+// Fewer rows go to a peer or another shard as mutations, which share a message, and so a sync, with other writes.
+constexpr size_t kSentBlockRowsMin = 4;
 constexpr size_t kMutationsAtOnce = 1024;
 
 // The series that need a higher timestamp, with that timestamp.
@@ -124,10 +127,13 @@ Task<Status> Coordinator::write_block(ReadingBlock& block, Consistency level, co
                                       std::map<Token, Error>* failed) {
   MUST(home().executor.is_current());
   PlacementRef placement = placement_of(block.table);
+  const auto is_sent = [&](const ReadingBlock::Series& one) {
+    return placement || shards_.owner_of(one.token) != home_;
+  };
   const bool needs_mutations =
-      context.trace != nullptr ||
-      (placement && (block.rows() < kPeerBlockRowsMin || !block.is_within_limits() ||
-                     !all_take_blocks(replicas_->context()) || !replicas_->view().check_member(level)));
+      context.trace != nullptr || (block.rows() < kSentBlockRowsMin && std::ranges::any_of(block.series, is_sent)) ||
+      (placement &&
+       (!block.is_within_limits() || !all_take_blocks(replicas_->context()) || !replicas_->view().check_member(level)));
   BlockWriter writer{*this, replica_, level, context, failed};
   if (needs_mutations)
     co_await writer.write_mutations(block);
