@@ -6,6 +6,6 @@
 namespace ringlet {
 
 Result<PeerMessage> decode_bare_message(BytesView bytes);  // without horizons or a trace session
-std::unexpected<Error> bad_message(const std::string& what);
+std::unexpected<Error> bad_peer_message(const std::string& what);
 
 }  // namespace ringlet

@@ -34,7 +34,7 @@ static Result<PeerMessage> decode_traced_message(BytesView bytes) {
   const auto checksum = in.little<uint32_t>();
   if (in.u8() != kTraceEnvelopeTag) return decode_bare_message(bytes);
   const BytesView session = in.bytes(16);
-  if (in.bad() || checksum != checksum32(session, kTraceEnvelopeTag)) return bad_message("checksum mismatch");
+  if (in.bad() || checksum != checksum32(session, kTraceEnvelopeTag)) return bad_peer_message("checksum mismatch");
   Result<PeerMessage> message = decode_bare_message(in.rest());
   if (!message) return message;
   message->trace = uuid_from_bytes(session);
@@ -48,7 +48,7 @@ Result<PeerMessage> decode_message(BytesView bytes) {
   HorizonNote note{.digest = in.little<uint64_t>()};
   TRY(note.horizons, decode_horizons(in));
   if (!open_envelope(bytes.substr(0, bytes.size() - in.left()), PeerTag::horizons))
-    return bad_message("checksum mismatch");
+    return bad_peer_message("checksum mismatch");
   TRY(PeerMessage message, decode_traced_message(in.rest()));
   message.retention = std::move(note);
   return message;

@@ -80,11 +80,11 @@ void write_sized(const Mutation* update, ByteWriter& out, Part part) {
 Result<PageCommand> read_command(ByteReader& in) {
   PageCommand command;
   const BytesView table = in.bytes(16);
-  if (in.bad()) return bad_message("a read request is truncated");
+  if (in.bad()) return bad_peer_message("a read request is truncated");
   command.table = uuid_from_bytes(table);
   TRY(command.digest, read_range(in, command.range));
   const uint64_t rows = in.unsigned_vint();
-  if (in.bad() || !in.done() || rows > UINT32_MAX) return bad_message("invalid read request");
+  if (in.bad() || !in.done() || rows > UINT32_MAX) return bad_peer_message("invalid read request");
   command.rows_max = static_cast<uint32_t>(rows);
   return command;
 }
@@ -93,10 +93,10 @@ Result<ReplicaPage> read_page(ByteReader& in) {
   const uint8_t flags = in.u8();
   ReplicaPage page;
   page.newest_stamp = Timestamp{in.signed_vint()};
-  if (in.bad() || flags > (kPageReversed | kMore)) return bad_message("invalid page");
+  if (in.bad() || flags > (kPageReversed | kMore)) return bad_peer_message("invalid page");
   TRY(page.fragments, FragmentPage::checked(in.rest(), (flags & kPageReversed) != 0));
   if ((flags & kMore) == 0) return page;
-  if (page.fragments.empty()) return bad_message("an empty page has a continuation");
+  if (page.fragments.empty()) return bad_peer_message("an empty page has a continuation");
   page.end = end_of(page.fragments);
   return page;
 }
@@ -105,10 +105,10 @@ Result<RowsAsked> read_rows_asked(BytesView bytes) {
   RowQuestion question;
   size_t count = 0;
   for (ByteReader in(bytes); !in.done();) {
-    if (++count > kTripRequestsMax || !question.read(in)) return bad_message("invalid batch of row reads");
+    if (++count > kTripRequestsMax || !question.read(in)) return bad_peer_message("invalid batch of row reads");
     const Bytes& prefix = question.range.first_prefix;
     if (prefix.empty() || partition_prefix_bytes(prefix) != prefix.size())
-      return bad_message("a read request has no valid partition key");
+      return bad_peer_message("a read request has no valid partition key");
   }
   return RowsAsked{Bytes(bytes)};
 }
@@ -117,7 +117,7 @@ Result<RowsTold> read_rows_told(BytesView bytes) {
   for (ByteReader in(bytes); !in.done();) {
     const uint8_t number = in.u8();
     const BytesView fragments = in.sized_bytes();
-    if (in.bad() || number >= kTripRequestsMax) return bad_message("invalid batch of rows");
+    if (in.bad() || number >= kTripRequestsMax) return bad_peer_message("invalid batch of rows");
     TRY(const FragmentPage sound, FragmentPage::checked(fragments, false));
   }
   return RowsTold{Bytes(bytes)};
@@ -126,7 +126,8 @@ Result<RowsTold> read_rows_told(BytesView bytes) {
 Result<CountCommand> read_count(ByteReader& in) {
   const auto id = in.little<uint64_t>();
   const uint8_t level = in.u8();
-  if (in.bad() || level > static_cast<uint8_t>(Consistency::local_one)) return bad_message("invalid counter update");
+  if (in.bad() || level > static_cast<uint8_t>(Consistency::local_one))
+    return bad_peer_message("invalid counter update");
   TRY(Mutation increments, decode_mutation(in.rest()));
   return CountCommand{id, static_cast<Consistency>(level), std::move(increments)};
 }
@@ -146,7 +147,7 @@ Result<Writes> read_writes(ByteReader& in) {
   Writes writes;
   size_t count = 0;
   for (ByteReader ahead = in; !ahead.done(); (void)ahead.sized_bytes())
-    if (++count > kTripRequestsMax) return bad_message("too many writes");
+    if (++count > kTripRequestsMax) return bad_peer_message("too many writes");
   writes.mutations.reserve(count);
   while (count-- > 0) {
     TRY(Mutation mutation, decode_mutation(in.sized_bytes()));
@@ -160,7 +161,8 @@ Result<WritesTaken> read_writes_taken(ByteReader& in) {
   while (!in.done()) {
     const uint8_t number = in.u8(), left_out = in.u8();
     const bool ascends = taken.remarks.empty() || taken.remarks.back().number < number;
-    if (!ascends || number >= kTripRequestsMax || left_out > 1) return bad_message("invalid batch of write results");
+    if (!ascends || number >= kTripRequestsMax || left_out > 1)
+      return bad_peer_message("invalid batch of write results");
     taken.remarks.push_back({number, left_out == 1, Timestamp{in.signed_vint()}});
   }
   return taken;
@@ -171,7 +173,7 @@ Result<BlockStored> read_block_stored(ByteReader& in) {
   while (!in.done()) {
     const uint64_t series = in.unsigned_vint();
     if (series >= kReadingRowsMax || (!stored.late.empty() && series <= stored.late.back().series))
-      return bad_message("invalid list of late series");
+      return bad_peer_message("invalid list of late series");
     stored.late.push_back({static_cast<uint32_t>(series), Timestamp{in.signed_vint()}});
   }
   return stored;
@@ -180,7 +182,7 @@ Result<BlockStored> read_block_stored(ByteReader& in) {
 Result<PaxosSteps> read_paxos_steps(ByteReader& in) {
   size_t count = 0;
   for (ByteReader ahead = in; !ahead.done() && count <= kPaxosStepsMax; ++count) (void)ahead.sized_bytes();
-  if (count == 0 || count > kPaxosStepsMax) return bad_message("invalid number of Paxos steps");
+  if (count == 0 || count > kPaxosStepsMax) return bad_peer_message("invalid number of Paxos steps");
   PaxosSteps batch;
   batch.steps.reserve(count);
   while (count-- > 0) {
@@ -197,7 +199,7 @@ Result<PaxosAnswers> read_paxos_answers(ByteReader& in) {
   while (!in.done()) {
     const auto tag = static_cast<AnswerTag>(in.u8());
     if (tag > AnswerTag::send_alone || batch.answers.size() == kPaxosStepsMax)
-      return bad_message("invalid batch of Paxos answers");
+      return bad_peer_message("invalid batch of Paxos answers");
     Result<paxos::Answer>& answer = batch.answers.emplace_back();
     if (tag >= AnswerTag::refused) {
       answer = fail(tag == AnswerTag::refused ? read_refusal(in) : Error{Errc::would_block, {}, {}});
@@ -214,7 +216,7 @@ Result<Greeting> read_greeting(ByteReader& in, bool moved) {
   Greeting greeting;
   if (moved) greeting.address = in.sized_bytes();
   if (moved && (greeting.address.empty() || greeting.address.size() > kAddressBytesMax))
-    return bad_message("invalid address");
+    return bad_peer_message("invalid address");
   if (in.done()) return greeting;
   TRY(greeting.generations, decode_generation_list(in));
   return greeting;
@@ -231,7 +233,7 @@ Result<Welcome> read_welcome(ByteReader& in) {
   welcome.holds_old_writes = (flags & kOldWrites) != 0;
   const bool says_nothing = has_flags ? flags == 0 : thousandths == 0 && welcome.lacking.raw == 0;
   if (thousandths > 1000 || welcome.disk > DiskLevel::fail || says_nothing)
-    return bad_message("invalid heartbeat reply");
+    return bad_peer_message("invalid heartbeat reply");
   welcome.serves_clients = (flags & kClosedToClients) == 0;
   welcome.is_full = (flags & kFull) != 0;
   welcome.thousandths = static_cast<uint16_t>(thousandths);
@@ -240,7 +242,7 @@ Result<Welcome> read_welcome(ByteReader& in) {
 
 }  // namespace
 
-std::unexpected<Error> bad_message(const std::string& what) {
+std::unexpected<Error> bad_peer_message(const std::string& what) {
   return fail(Errc::corrupt, "malformed peer message: " + what);
 }
 
@@ -374,7 +376,7 @@ Result<paxos::Request> decode_paxos_step(BytesView bytes) {
     TRY(std::vector<Slice> slices, read_slices(in));
     read = {std::move(slices), (flags & kReadsStaticRow) != 0};
   }
-  if (in.bad() || flags >= (read ? 2 * kReadsStaticRow : kReadsRows)) return bad_message("invalid Paxos step");
+  if (in.bad() || flags >= (read ? 2 * kReadsStaticRow : kReadsRows)) return bad_peer_message("invalid Paxos step");
   auto step = paxos::decode_request(in.rest());
   if (!step) return step;
   step->read = std::move(read);
@@ -443,16 +445,16 @@ Result<PeerMessage> decode_bare_message(BytesView bytes) {
   static_assert(static_cast<uint8_t>(PeerTag::replicas) == kMessageVersion);
   const PeerTag tag = tag_of(bytes).value_or(PeerTag::replicas);
   const auto body = open_envelope(bytes, tag);
-  if (!body) return bad_message("checksum mismatch");
+  if (!body) return bad_peer_message("checksum mismatch");
   if (tag != PeerTag::replicas)
-    return bad_message("version " + std::to_string(static_cast<int>(tag)) + ", this node speaks " +
-                       std::to_string(kMessageVersion));
+    return bad_peer_message("version " + std::to_string(static_cast<int>(tag)) + ", this node speaks " +
+                            std::to_string(kMessageVersion));
   ByteReader in = *body;
   const auto kind = static_cast<Kind>(in.u8());
   PeerMessage message;
   message.known.ring = RingVersion{in.unsigned_vint()};
   message.known.schema = SchemaVersion{in.unsigned_vint()};
-  if (in.bad()) return bad_message("truncated");
+  if (in.bad()) return bad_peer_message("truncated");
   switch (kind) {
     case Kind::write: {
       TRY(message.body, decode_mutation(in.rest()));
@@ -485,7 +487,7 @@ Result<PeerMessage> decode_bare_message(BytesView bytes) {
       message.body = FoldReply{Bytes(in.rest())};
       return message;
     case Kind::block:
-      if (in.left() < sizeof(TableId)) return bad_message("truncated");
+      if (in.left() < sizeof(TableId)) return bad_peer_message("truncated");
       message.body = BlockWrite{uuid_from_bytes(in.bytes(sizeof(TableId))), Bytes(in.rest())};
       return message;
     case Kind::stored: {
@@ -552,9 +554,9 @@ Result<PeerMessage> decode_bare_message(BytesView bytes) {
       message.body = read_refusal(in);
       break;
     default:
-      return bad_message("unknown message type");
+      return bad_peer_message("unknown message type");
   }
-  if (in.bad() || !in.done()) return bad_message("wrong length for its type");
+  if (in.bad() || !in.done()) return bad_peer_message("wrong length for its type");
   return message;
 }
 
