@@ -23,11 +23,10 @@ void Session::look_ahead() {
   frames_ahead_ = reader_.peek(executions);
   BytesView useless;  // how the executions of a statement begin that needs no hints
   ExecuteRequest& request = host_.direct;
-  for (const BytesView message : std::span(executions, frames_ahead_)) {
-    if (message.empty() || message.size() > kHintBytesMax || (!useless.empty() && message.starts_with(useless)))
-      continue;
-    if (decode_execute(version_, message, request) && !host_.processor.expect(request.id, request.options.values))
-      useless = message.substr(0, sizeof(uint16_t) + request.id.size());
+  for (const BytesView body : std::span(executions, frames_ahead_)) {
+    if (body.empty() || body.size() > kHintBytesMax || (!useless.empty() && body.starts_with(useless))) continue;
+    if (decode_execute(version_, body, request) && !host_.processor.expect(request.id, request.options.values))
+      useless = body.substr(0, sizeof(uint16_t) + request.id.size());
   }
 }
 

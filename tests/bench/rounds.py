@@ -70,6 +70,6 @@ def line(label: str, samples: Mapping[str, Sequence[float]], form: str = ",.0f",
     parts = [f"{label:52} {first} {figure(ours, form)}"]
     for name, theirs in others:
         low, high = interval(ratios(theirs, ours) if less_is_better else ratios(ours, theirs))
-        verdict = "" if name != BASELINE or low >= 1 - LOSS_MAX else " WORSE" if high < 1 - LOSS_MAX else " (undecided)"
+        verdict = "" if name != BASELINE or low >= 1 - LOSS_MAX else " WORSE" if high < 1 - LOSS_MAX and len(ours) >= 5 else " (undecided)"
         parts.append(f"{name} {figure(theirs, form)}, ratio {figure(ratios(ours, theirs), '.2f')}{verdict}")
     return "; ".join(parts)

@@ -114,6 +114,20 @@ TEST_SUITE("data set") {
     }
   }
 
+  TEST_CASE("hundreds of runs are rewritten only once before the last merge") {
+    MemoryDisk disk;
+    RowSorter sorter(disk, "sort", 500);
+    for (size_t i = 0; i < 6000; ++i) REQUIRE(sorter.add(key_of(i * 7 % 6000), "row " + std::to_string(i)));
+    const auto take_written = [&disk] {
+      size_t bytes = 0;
+      for (const auto& write : std::exchange(disk.writes, {})) bytes += write.second;
+      return bytes;
+    };
+    const size_t spilled = take_written();
+    CHECK_EQ(all_of(*sorter.sort().value()).size(), 6000);
+    CHECK_LT(take_written(), spilled * 5 / 4);
+  }
+
   TEST_CASE("a row that is larger than the memory is refused") {
     MemoryDisk disk;
     RowSorter sorter(disk, "sort", 1000);
