@@ -1,9 +1,9 @@
 # Optimisation by folder. Everything that a request, a row or a block passes through is built for speed. The folders below run once per
 # command, schema change, start or background job. They are built for size, which compiles sooner and leaves less to flash and to page in.
 set(RINGLET_COLD_FOLDERS
-    cli/client cli/commands cli/gateway cli/rolling cli/serve cli/shell cli/words net/admin net/client
+    cli/client cli/commands cli/gateway cli/rolling cli/serve cli/shell cli/transfer cli/words net/admin net/client
     core/catalog core/cql/syntax/ddl core/formats core/influxql core/legacy core/membership core/node core/query/ddl core/query/system
-    core/replication/repair core/snapshot core/storage/metadata
+    core/replication/repair core/snapshot core/storage/compaction core/storage/metadata core/storage/retention
     core/features/alerts core/features/backup core/features/dataset core/features/fleet core/features/health core/features/influxql
     core/features/jobs core/features/lake core/features/retention core/features/rollup core/features/stores core/features/uplink)
 # Requests do enter through some of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log,
@@ -12,6 +12,9 @@ set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_|influxql/(result|value)_)|
 string(APPEND RINGLET_ENTRANCES "|/influxql/(operators/|table_source)")  # these see every point of a query
 string(APPEND RINGLET_ENTRANCES "|/cli/serve/small_blocks")  # the allocator
 string(APPEND RINGLET_ENTRANCES "|/core/catalog/(access|ring)[.]|/uplink/(lane|uplinks_shard)[.]|/repair/copy_writes")  # these see every write
+# These see every row of an import, a merge or a cut.
+string(APPEND RINGLET_ENTRANCES "|/cli/transfer/(csv|importer|import_values|line_protocol_reader|repeat_counter|dataset/(row|json)_)")
+string(APPEND RINGLET_ENTRANCES "|/core/storage/.*(_run|_input|_filter|_stream|_throttle|_reads)[.]")
 # The tests under a sanitizer spend their time in its allocator and in the storage engine. The layers above trade run time for compile time.
 if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
   list(APPEND RINGLET_COLD_FOLDERS cli net core/catalog core/cql core/features core/query core/replication)
