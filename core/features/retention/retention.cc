@@ -78,9 +78,12 @@ Task<Status> Retention::join() {
   co_return Status{};
 }
 
-// A new max_age is in force before its statement returns.
+// A new max_age is in force before its statement returns. Among many tables, a new one gets its horizon up to a second later.
 Task<void> Retention::on_catalog_change(const CatalogState& before, const CatalogState& after) {
-  if (only_extends_keyspaces(*before.schema, *after.schema)) {
+  constexpr size_t kPromptTablesMax = 200;
+  size_t tables = 0;
+  for (const auto& [name, keyspace] : after.schema->keyspaces) tables += keyspace->tables.size();
+  if (tables > kPromptTablesMax && only_extends_keyspaces(*before.schema, *after.schema)) {
     age_at_ = {};
     looks_.run_by(parts_.env.clock.now() + seconds(1));
     co_return;
