@@ -26,7 +26,7 @@ constexpr uint16_t kLocalQuorum = 6;
 struct Question {
   Table key;  // its columns of the key, with types and order
   std::string columns, where;
-  std::string partition_columns, where_partition;
+  std::string partition_columns, where_partition, order;
   std::string site;  // leads the partition key, and is not among the columns
   size_t key_columns() const { return key.partition_key.size() + key.clustering.size(); }
   const Column& key_column(size_t i) const {
@@ -108,7 +108,11 @@ Result<Question> question_about(const Described& here, const ComparisonOptions& 
       of_key.push_back({.name = column.name, .type = column.type, .descending = fact->is_descending});
       question.where += (question.where.empty() ? "" : " AND ") + quoted + " = ?";
       question.columns += (question.columns.empty() ? "" : ", ") + quoted;
-      if (role == ColumnRole::clustering) continue;
+      if (role == ColumnRole::clustering) {
+        question.order +=
+            (question.order.empty() ? " ORDER BY " : ", ") + quoted + (fact->is_descending ? " DESC" : "");
+        continue;
+      }
       question.partition_columns = question.columns;
       question.where_partition = question.where;
       continue;
@@ -133,7 +137,8 @@ class Side {
     Side side(std::move(client), question);
     const std::string from = " FROM " + TableName::parse(table.name)->cql(),
                       select = "SELECT " + question.columns + from;
-    TRY(side.all_, side.client_.prepare(options.site.empty() ? select : select + " WHERE " + question.where_partition));
+    TRY(side.all_, side.client_.prepare(
+                       options.site.empty() ? select : select + " WHERE " + question.where_partition + question.order));
     if (!options.site.empty()) {
       TRY(side.partitions_, side.client_.prepare("SELECT DISTINCT " + question.partition_columns +
                                                  (question.site.empty() ? "" : ", site") + from));
@@ -329,11 +334,14 @@ Result<Comparison> compare_tables(const ComparisonOptions& options) {
   if (!opened && options.site.empty() &&
       (opened.error().detail.contains("site") || opened.error().detail.contains("FILTERING")))
     opened.error().detail += ". If an uplink with --site fills the table, add --site NAME";
+  const char* const hint =
+      options.site.empty() ? "" : ". At a hub, a different primary key gets a table with a suffix: name it with --as";
+  if (!opened) opened.error().detail += hint;
   if (!opened) return fail(of_other_cluster(opened.error()));
   Side& there = *opened;
   for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)
     if (auto same = check_type_there(here.columns()[i].name, *here.columns()[i].type, *there.columns()[i].type); !same)
-      return fail(Errc::invalid, same.error().detail);
+      return fail(Errc::invalid, same.error().detail + hint);
   Result<Comparison> found = Comparer(question, here, there).run(!options.site.empty(), progress);
   progress.clear();
   if (found) found->seconds = progress.seconds();

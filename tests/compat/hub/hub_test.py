@@ -101,13 +101,23 @@ def renamed_and_late() -> None:
         hub.wait_for(("north", 1), ("north", 2))
         done(box.cql("ALTER TYPE k.p ADD y int; INSERT INTO k.t (k, p) VALUES (3, {x: 1, y: 2})"))
         hub.wait_for(("north", 1), ("north", 2), ("north", 3))
-        done(ringlet("compare", "k.t", "--site", "north", "--with", f"127.0.0.1:{hub.port}", "--with-user", "admin",
-                     "--with-password-file", folder / "password", *box.cql_flags()))
+        against_hub = ["--site", "north", "--with", f"127.0.0.1:{hub.port}", "--with-user", "admin",
+                       "--with-password-file", folder / "password", *box.cql_flags()]
+        done(ringlet("compare", "k.t", *against_hub))
+        done(hub.cql("CREATE TABLE k.o (site text, k int, c int, PRIMARY KEY ((site, k), c)) WITH CLUSTERING ORDER BY (c DESC)", *hub.login))
+        done(box.cql("CREATE TABLE k.o (k int, c int, PRIMARY KEY (k, c));" + "".join(f"INSERT INTO k.o (k, c) VALUES (0, {c});" for c in range(3))))
+        until(lambda: len(hub.cql("SELECT c FROM k.o", "--json", *hub.login).rows()), 3)
+        assert done(ringlet("compare", "k.o", *against_hub)).out.startswith("3 rows")
 
         until(lambda: hub.cql("SELECT k FROM k.r", "--json", *hub.login).rows(), [])
         late = "".join(f"INSERT INTO k.r (k, v) VALUES ({size}, '{'x' * size}') USING TIMESTAMP {size};" for size in (1, 600_000))
         done(ringlet("cql", "127.0.0.1", box.port, stdin="CREATE TABLE k.r (k int PRIMARY KEY, v text);" + late))
         until(lambda: json.loads(box.ask("uplink", "--json").out)["uplinks"][0]["lost_rows"], 2)
+
+        done(hub.cql("ALTER KEYSPACE k WITH retention = {'max_age': '2s'}", *hub.login))
+        until(lambda: hub.cql("SELECT k FROM k.t", "--json", *hub.login).rows(), [])
+        done(box.cql("CREATE TABLE k.fresh (k int PRIMARY KEY); INSERT INTO k.fresh (k) VALUES (1) USING TIMESTAMP 1"))
+        until(lambda: json.loads(box.ask("uplink", "--json").out)["uplinks"][0]["lost_rows"], 3)
 
 
 @test
