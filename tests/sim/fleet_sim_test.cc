@@ -189,6 +189,19 @@ Task<void> replaced_by_a_snapshot(FleetScene& scene) {
   CHECK_EQ(co_await scene.missing_rows(box), 0);
 }
 
+Task<void> hub_with_a_full_disk(FleetScene& scene) {
+  FleetBox& box = *co_await joined_box(scene);
+  require_ok(co_await box.report());
+  scene.cluster.world(0).disk.set_capacity(1);
+  co_await scene.sleep(seconds(180));
+  co_await box.write();
+  co_await scene.sleep(seconds(60));
+  CHECK_EQ(co_await scene.missing_rows(box, SIZE_MAX), 1);
+  CHECK((co_await scene.subjects_of("sites_silent")).empty());
+  scene.cluster.world(0).disk.set_capacity(uint64_t{1} << 40);
+  CHECK_EQ(co_await scene.missing_rows(box), 0);
+}
+
 Task<void> ring_from_copies(FleetScene& scene) {
   FleetBox& box = *co_await joined_box(scene);
   std::vector<DiskState> copies(3);
@@ -208,7 +221,8 @@ Task<void> ring_from_copies(FleetScene& scene) {
     }
     CHECK_EQ(co_await scene.missing_rows(box), 0);
     co_await scene.sleep(seconds(15));
-    CHECK_EQ(scene.hub().facts().need_review, is_declared);
+    CHECK(scene.hub().facts().need_review);
+    require_ok(co_await scene.hub().end_review());
   }
 }
 
@@ -402,6 +416,9 @@ TEST_CASE("sim: fleet: a restore without a majority is announced later, also aft
 }
 TEST_CASE("sim: fleet: a site resends to a copy made after its last report, but not to a hub that has its rows") {
   for (const size_t nodes : {1, 3}) run_fleet(1, nodes, one_node_from_a_copy);
+}
+TEST_CASE("sim: fleet: a hub with a full disk lists no site as silent, and gets the rows later") {
+  run_fleet(1, 1, hub_with_a_full_disk);
 }
 TEST_CASE("sim: fleet: cloned cards that take turns are detected") { run_fleet(1, 1, clones_take_turns); }
 TEST_CASE("sim: fleet: a site's daily limit outlasts the hub's power cut") {

@@ -475,10 +475,10 @@ Found sites_lack_ca(Facts facts) {
 
 Found sites_need_review(Facts facts) {
   if (!facts.sites.need_review) return {};
-  Finding found =
-      finding(HealthLevel::warn, "The hub was restored, so its sites need a review.",
-              "Boxes and tokens that were revoked, replaced or used after the backup may have access again.",
-              "Check `ringlet site list`, revoke them again, and run `ringlet site reviewed`.");
+  Finding found = finding(HealthLevel::warn, "The hub was restored, so its sites need a review.",
+                          "Boxes and tokens that were revoked, replaced or used after the backup may have access "
+                          "again. Rollouts wait for the review.",
+                          "Check `ringlet site list`, revoke them again, and run `ringlet site reviewed`.");
   found.is_local = false;
   return found;
 }

@@ -210,16 +210,17 @@ Task<Status> Hub::remove(std::string site) {
     return Status{};
   };
   CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
+  unstored_contacts_.erase(site);
   (void)co_await query(node_, "DELETE FROM ringlet_fleet.reports WHERE name = ?", {site});  // list() ignores it anyway
   co_return Status{};
 }
 
 HubRestores Hub::restores() const { return entry_or_empty<HubRestores>(*node_.catalog().entries(), kRestoresEntry); }
 
-Task<Status> Hub::end_review() {
-  return propose_with_retry(node_.catalog(), [this](const Schema& schema) -> Result<CatalogCommand> {
+Task<Status> Hub::set_review(bool is_needed) {
+  return propose_with_retry(node_.catalog(), [this, is_needed](const Schema& schema) -> Result<CatalogCommand> {
     CatalogCommand command{schema.version, {}};
-    if (HubRestores known = restores(); std::exchange(known.needs_review, false))
+    if (HubRestores known = restores(); std::exchange(known.needs_review, is_needed) != is_needed)
       command.changes.emplace_back(SetEntry{kRestoresEntry, to_bytes(known)});
     return command;
   });
@@ -257,10 +258,13 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
       std::string select = "SELECT name, record FROM ringlet_fleet.reports";
       select += (after.empty() ? " LIMIT " : " WHERE token(name) > token(?) LIMIT ") + std::to_string(kPageRows);
       CO_TRY(const std::vector<Bytes> cells, co_await query(node_, std::move(select), after));
-      for (size_t i = 0; i < cells.size(); i += 2)
-        if (SiteLine* line = find_line(lines, cells[i]))
-          *line = summarize(line->role, from_bytes<SiteRecord>(cells[i + 1]).value_or(SiteRecord{}), newest_ca,
-                            clock.wall());
+      for (size_t i = 0; i < cells.size(); i += 2) {
+        SiteRecord record = from_bytes<SiteRecord>(cells[i + 1]).value_or(SiteRecord{});
+        if (const auto heard = unstored_contacts_.find(cells[i]);
+            heard != unstored_contacts_.end() && !record.runs.empty())
+          record.runs.back().last_contact = std::max(record.runs.back().last_contact, heard->second);
+        if (SiteLine* line = find_line(lines, cells[i])) *line = summarize(line->role, record, newest_ca, clock.wall());
+      }
       if (cells.size() < 2 * kPageRows) break;
       after = {cells[cells.size() - 2]};
     }
@@ -436,16 +440,19 @@ Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAn
     is_older = true;
   }
   if (is_older && !has_quorum) co_return Status{};
+  const bool is_announced = restores_since(restores(), report.known_restore, joined).to != Timestamp{INT64_MAX};
+  if (is_older && !is_announced && !restores().needs_review) {
+    node_.env().log.warning(
+        "fleet", "the hub lacks what it has acknowledged to the site " + role.name +
+                     ", which will send its rows again. If the hub runs on an older copy, repeat later revocations");
+    CO_TRY_STATUS(co_await set_review(true));  // first, because storing the report removes the evidence
+  }
   const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
   row.push_back(to_bytes(record));
   CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)",
                                      std::move(row), has_quorum ? Consistency::quorum : Consistency::one));
   answer.at = at;
   if (has_quorum) answer.restore = missed();
-  if (is_older && !restores().needs_review)
-    node_.env().log.warning(
-        "fleet", "the hub lacks what it has acknowledged to the site " + role.name +
-                     ", which will send its rows again. If the hub runs on an older copy, repeat later revocations");
   co_return Status{};
 }
 
@@ -458,8 +465,14 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
     answer.authorities.clear();
-  (void)co_await store(*role, *report, answer);
-  if (report->update && offer_update) answer.update = co_await offer_update(role->name, *report->update);
+  if (co_await store(*role, *report, answer))
+    unstored_contacts_.erase(role->name);
+  else
+    unstored_contacts_[role->name] = answer.at;
+  // An older copy of the hub may have forgotten that a rollout was stopped. One site's claim does not delay the others' updates.
+  const bool awaits_review = restores().needs_review && answer.restore.id != kNeverRestored;
+  if (report->update && offer_update && !awaits_review)
+    answer.update = co_await offer_update(role->name, *report->update);
   co_return to_bytes(answer);
 }
 

@@ -38,7 +38,7 @@ class Hub final : public PeriodicService {
   Task<Status> set_limits(std::string site, SiteLimits limits);
   Task<Status> revoke(std::string site);  // its name stays, so that a restore does not bring it back
   Task<Status> remove(std::string site);
-  Task<Status> end_review();
+  Task<Status> end_review() { return set_review(false); }
   Task<Result<std::vector<SiteLine>>> list();  // in the order of the names
   HubRestores restores() const;
   HealthFacts::Sites facts() const;  // as of the last list(), which runs at least once a minute
@@ -56,6 +56,7 @@ class Hub final : public PeriodicService {
   Task<Result<bool>> has_serials(const SiteReport& report);
   using Edit = std::function<Status(SiteRole&)>;
   Task<Status> change(std::string site, bool creates, Edit edit);
+  Task<Status> set_review(bool is_needed);
   Task<Status> ensure_tables();
   Task<Status> add_traffic(std::vector<SiteLine>& lines);
   Task<void> store_traffic();
@@ -71,8 +72,9 @@ class Hub final : public PeriodicService {
   bool is_traffic_stored_ = true, are_shares_stored_ = true;
   Instant store_traffic_at_{}, mark_at_{};
   const Instant started_;
-  std::map<std::string, uint64_t> recent_reports_;  // by site, since the last run()
-  std::map<std::string, Instant> held_back_;        // by site, when it last met its daily limit
+  std::map<std::string, uint64_t> recent_reports_;      // by site, since the last run()
+  std::map<std::string, Instant> held_back_;            // by site, when it last met its daily limit
+  std::map<std::string, Timestamp> unstored_contacts_;  // by site, while a full disk rejects its reports
   HubSerial serial_;
   size_t enrolling_ = 0;
 };

@@ -194,7 +194,7 @@ HubRestores merged(HubRestores announced, const HubRestores& detected) {
 
 // The last restore counts for a site that knows another one even if its ID is lower, because a rebuilt hub's clock may be behind.
 HubRestore restores_since(const HubRestores& restores, uint64_t known, Timestamp joined) {
-  HubRestore sum{restores.all.empty() ? 1 : restores.all.back().id, Timestamp{INT64_MAX}};
+  HubRestore sum{restores.all.empty() ? kNeverRestored : restores.all.back().id, Timestamp{INT64_MAX}};
   for (const HubRestore& restore : restores.all)
     if (known == 0 ? std::cmp_greater(restore.id, joined.raw)
                    : restore.id > known || (restore.id == sum.id && known != sum.id))

@@ -6,6 +6,8 @@
 
 namespace ringlet::fleet {
 
+inline constexpr uint64_t kNeverRestored = 1;  // as a HubRestore::id
+
 enum class SiteState : uint8_t { cloned, silent, unhealthy, expired, invited, ok, revoked };  // the worst first
 const char* name_of(SiteState state);
 
