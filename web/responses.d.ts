@@ -72,6 +72,7 @@ export interface Site {
   lost_rows: number;
   findings: { title: string }[];
   disk_free_bytes: number;
+  disk_total_bytes: number;
   version: string;
   month_bytes: number;
   lacks_ca: boolean;

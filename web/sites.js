@@ -21,7 +21,7 @@ const figures = [
   ["Newest reading", (site) => timeOf(site.newest_reading_ms)],
   ["Rows waiting", (site) => short(site.backlog_rows)],
   ["Rows lost", (site) => short(site.lost_rows)],
-  ["Free disk", (site) => bytes(site.disk_free_bytes)],
+  ["Free disk", (site) => (site.disk_total_bytes === 0 ? "unknown" : bytes(site.disk_free_bytes))],
   ["Version", (site) => site.version],
   ["This month", (site) => bytes(site.month_bytes)],
 ];

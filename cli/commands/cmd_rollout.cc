@@ -47,7 +47,8 @@ void print_rollouts(const Json& json) {
 }
 
 void print_hub_updates(const Json& json) {
-  std::printf("this site %s updates from its hub\n", json.at("allowed") == true ? "installs" : "does not install");
+  std::printf("this site's gateways %s updates from its hub\n",
+              json.at("allowed") == true ? "install" : "do not install");
   if (json.at("version") != "")
     std::printf("version %s: %s, %s%% downloaded. %s\n", rollout_word(json, "version").c_str(),
                 rollout_word(json, "state").c_str(), rollout_word(json, "percent").c_str(),

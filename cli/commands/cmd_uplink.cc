@@ -220,6 +220,8 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
     const std::string result = text("result"), table = text("to_table");
     if (result == "unreachable") {
       sentences.push_back("the target was not reached, so rows will wait until it is: " + text("detail"));
+      sentences.push_back("no table was created there; once it is reached, `ringlet uplink check " + name +
+                          " --create-table` creates missing ones");
       break;
     }
     for (const Json& column : check.value("added_columns", Json::array()))
