@@ -210,7 +210,7 @@ Task<Status> Hub::remove(std::string site) {
     return Status{};
   };
   CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
-  unstored_contacts_.erase(site);
+  heard_at_.erase(site);
   (void)co_await query(node_, "DELETE FROM ringlet_fleet.reports WHERE name = ?", {site});  // list() ignores it anyway
   co_return Status{};
 }
@@ -260,9 +260,10 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
       CO_TRY(const std::vector<Bytes> cells, co_await query(node_, std::move(select), after));
       for (size_t i = 0; i < cells.size(); i += 2) {
         SiteRecord record = from_bytes<SiteRecord>(cells[i + 1]).value_or(SiteRecord{});
-        if (const auto heard = unstored_contacts_.find(cells[i]);
-            heard != unstored_contacts_.end() && !record.runs.empty())
-          record.runs.back().last_contact = std::max(record.runs.back().last_contact, heard->second);
+        if (const auto heard = heard_at_.find(cells[i]); heard != heard_at_.end() && !record.runs.empty()) {
+          Timestamp& contact = record.runs.back().last_contact;
+          if (contact < heard->second || safely_before(contact) > clock.wall()) contact = heard->second;
+        }
         if (SiteLine* line = find_line(lines, cells[i])) *line = summarize(line->role, record, newest_ca, clock.wall());
       }
       if (cells.size() < 2 * kPageRows) break;
@@ -465,10 +466,8 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
     answer.authorities.clear();
-  if (co_await store(*role, *report, answer))
-    unstored_contacts_.erase(role->name);
-  else
-    unstored_contacts_[role->name] = answer.at;
+  heard_at_[role->name] = answer.at;
+  (void)co_await store(*role, *report, answer);
   // An older copy of the hub may have forgotten that a rollout was stopped. One site's claim does not delay the others' updates.
   const bool awaits_review = restores().needs_review && answer.restore.id != kNeverRestored;
   if (report->update && offer_update && !awaits_review)

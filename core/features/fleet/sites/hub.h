@@ -72,9 +72,10 @@ class Hub final : public PeriodicService {
   bool is_traffic_stored_ = true, are_shares_stored_ = true;
   Instant store_traffic_at_{}, mark_at_{};
   const Instant started_;
-  std::map<std::string, uint64_t> recent_reports_;      // by site, since the last run()
-  std::map<std::string, Instant> held_back_;            // by site, when it last met its daily limit
-  std::map<std::string, Timestamp> unstored_contacts_;  // by site, while a full disk rejects its reports
+  std::map<std::string, uint64_t> recent_reports_;  // by site, since the last run()
+  std::map<std::string, Instant> held_back_;        // by site, when it last met its daily limit
+  std::map<std::string, Timestamp>
+      heard_at_;  // by site; a full disk or a clock that was set back keeps a report from the table
   HubSerial serial_;
   size_t enrolling_ = 0;
 };
