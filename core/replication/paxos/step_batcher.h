@@ -27,8 +27,7 @@ struct ReplicatedRequest {
   KnownVersions known;
   mutable Bytes step{};  // a small request is encoded once, when the first peer is asked
   mutable SharedMessage large_message{};
-  std::optional<Uuid> trace{};    // a traced step travels alone
-  std::optional<NodeId> spare{};  // of a commit: see CopyWaiter::is_spare()
+  std::optional<Uuid> trace{};  // a traced step travels alone
 };
 
 class StepBatcher {

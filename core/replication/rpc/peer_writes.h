@@ -22,8 +22,6 @@ class Batcher;
 class CopyWaiter {
  public:
   virtual void copied(NodeIndex replica, const Result<Timestamp>& above) = 0;  // see Replica::write_copy()
-  // Whether other replicas meet the level, so that a busy link may send this copy with later ones.
-  virtual bool is_spare(NodeIndex /*replica*/) const { return false; }
 
  protected:
   ~CopyWaiter() = default;
