@@ -6,6 +6,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
 #include "core/storage/log/reading_codec.h"
+#include "core/storage/row_joiner.h"
 #include "core/storage/write_journal.h"
 
 namespace ringlet {
@@ -26,6 +27,8 @@ struct JoinedWrites final : WriteWaiter {
   AwaitedWrite all;
 };
 
+}  // namespace
+
 // A change log has a position for each partition's write, and retention needs memtables that are no larger than a slice.
 bool takes_whole(const ShardStore& shard, const ReadingBlock& block) {
   const StoreRef store = shard.find(block.table);
@@ -36,8 +39,6 @@ bool takes_whole(const ShardStore& shard, const ReadingBlock& block) {
   return shard.options.format() >= kReadingBlocksFormat && block.is_within_limits() &&
          key_bytes <= kRepeatedKeyBytesMax;
 }
-
-}  // namespace
 
 Task<Status> Engine::apply_block(const ReadingBlock& block, const RequestContext& context, BytesView encoded) {
   shard_->must_be_home();

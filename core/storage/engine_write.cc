@@ -10,6 +10,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
 #include "core/storage/many_tables.h"
+#include "core/storage/row_joiner.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/write_journal.h"
 
@@ -127,18 +128,22 @@ Task<void> Engine::write_loop() {
   constexpr int kQuietTurnsMax =
       8;  // enough to send the responses, to look at the sockets and to execute what has come
   const Clock& clock = shard_->env.clock;
+  RowJoiner joiner(*shard_, *codec_);
   for (;;) {
     while (filling_.empty()) {
       if (shard_->stopping) co_return;
       co_await write_wanted_.wait();
     }
     std::swap(filling_, at_log_);
+    const size_t answered = at_log_.writes().size();
+    const std::span<LogAppend> records = joiner.join(at_log_);
     const Instant began = clock.now();
-    const Status status = co_await shard_->log->append(at_log_.records(), shard_->id);
+    const Status status = co_await shard_->log->append(records, shard_->id);
     const Instant ended = clock.now(), deadline = ended + (ended - began);
-    const size_t writers = at_log_.writes().size() + filling_.writes().size();
+    const size_t writers = answered + filling_.writes().size();
     finish(at_log_, status);
     at_log_.clear();
+    joiner.clear();
     for (int quiet = 0;
          quiet < kQuietTurnsMax && writers > 1 && filling_.writes().size() < writers && clock.now() < deadline;) {
       const size_t before = filling_.writes().size();

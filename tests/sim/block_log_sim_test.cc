@@ -56,6 +56,27 @@ struct BlockScene : LoneSite {
     co_return written;
   }
 
+  // Sends each row by itself, in one group and in any order, with a deletion here and there. Returns how many writes that were.
+  Task<size_t> write_rows(ReadingBlock block) {
+    std::vector<Mutation> writes;
+    for (size_t i = 0; i < block.series.size(); ++i) {
+      Mutation one = mutation_of(block, i);
+      for (const RowWrite& row : std::exchange(one.rows, {})) {
+        one.rows = {row};
+        one.partition_deletion = roll(dice, 50) == 0 ? Deletion{blocks.stamp(), blocks.now} : Deletion{};
+        writes.push_back(one);
+      }
+    }
+    std::ranges::shuffle(writes, dice);
+    std::vector<AwaitedWrite> answers(writes.size());
+    for (size_t i = 0; i < writes.size(); ++i) {
+      require_ok(node().shards()[ShardId{0}].engine.enter(writes[i], answers[i]));
+      model.apply(writes[i]);
+    }
+    for (AwaitedWrite& answer : answers) require_ok(co_await answer);
+    co_return writes.size();
+  }
+
   Task<void> flush_one_shard() {
     auto flush = [this](Shard& shard) { return shard.engine.flush(table->id); };
     require_ok(co_await node().shards().run_on(ShardId{static_cast<uint16_t>(roll(dice, site.shards))}, flush));
@@ -136,6 +157,33 @@ Task<void> blocks_wait_for_the_gate(BlockScene& scene) {
   CHECK(co_await scene.is_like_model());
   co_await site.cql.must("DROP TABLE k.t");
   CHECK_FALSE(co_await scene.write(scene.next_block()));
+  co_await site.stop();
+}
+
+Task<void> single_rows_become_blocks(BlockScene& scene) {
+  Site& site = scene.site;
+  site.shards = 1;
+  site.node.options().versions.supported = FormatVersion{2};
+  co_await scene.begin();
+  co_await site.stop();
+  site.node.options().versions.supported = kNewestFormat;
+  co_await site.start();
+  scene.blocks.series_rows_max = 60;
+  for (const bool is_finalized : {false, true}) {
+    if (is_finalized) CHECK(co_await scene.node().version_gate().finalize());
+    co_await site.sleep(seconds(1));
+    const Engine& engine = scene.node().shards()[ShardId{0}].engine;
+    const uint64_t before = engine.counts().writes;
+    size_t writes = 0;
+    while (writes < 1000) writes += co_await scene.write_rows(scene.next_block());
+    CHECK_EQ(engine.counts().writes - before, writes);
+    CHECK_EQ(scene.logged_blocks() > 0, is_finalized);
+    CHECK(co_await scene.is_like_model());
+    co_await site.lose_power(0);
+    CHECK(co_await scene.is_like_model());
+  }
+  for (size_t writes = 0; writes < 300;) writes += co_await scene.write_rows(scene.next_block());
+  require_ok(co_await site.node.truncate(*scene.table));  // it waits for each write that has begun
   co_await site.stop();
 }
 
@@ -248,6 +296,9 @@ TEST_CASE("sim: a block equals its mutations through power cuts, flushes and oth
 }
 TEST_CASE("sim: blocks are logged only from format version 3 on, and only with durable writes") {
   run_blocks(1, blocks_wait_for_the_gate);
+}
+TEST_CASE("sim: single rows that arrive together are logged as blocks from format version 3 on") {
+  run_blocks(4, single_rows_become_blocks);
 }
 TEST_CASE("sim: after a power cut, an uplink sends the rest of a block") {
   uplink::play(1, uplink_sends_the_rest_of_a_block);
