@@ -125,8 +125,7 @@ Status Engine::refuse_when_full(const TableId& table, const Mutation* mutation) 
 // take turns, with twice as many syncs. So the next group stays open while their writes keep coming, but no longer than the last one took,
 // and never while the shard sleeps.
 Task<void> Engine::write_loop() {
-  constexpr int kQuietTurnsMax =
-      8;  // enough to send the responses, to look at the sockets and to execute what has come
+  constexpr int kQuietTurnsMax = 8;  // enough to send responses, poll the sockets and execute new requests
   const Clock& clock = shard_->env.clock;
   RowJoiner joiner(*shard_, *codec_);
   for (;;) {

@@ -48,8 +48,8 @@ Blame blame_for(const Error& rejection) {
     case Errc::invalid:
     case Errc::syntax:
       break;
-    default:  // a full Ringlet responds with a server error
-      return rejection.detail.contains(" is full: writes are rejected") ? Blame::target : Blame::unknown;
+    default:
+      return Blame::unknown;
   }
   // The protocol has one code for these and for bad values. One full node rejects only its own partitions, so accepted rows prove nothing.
   const std::string text = upper_case(rejection.detail);

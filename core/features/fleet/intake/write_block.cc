@@ -305,7 +305,7 @@ void response_fields(Fields& f, Response& response) {
 
 uint64_t answer_code(Errc code) {
   if (code == Errc::unauthorized) code = Errc::config;
-  if (code == Errc::unavailable) code = Errc::overloaded;
+  if (code == Errc::unavailable || code == Errc::no_space) code = Errc::overloaded;
   return static_cast<uint64_t>(std::ranges::find(kAnswerCodes, code) - kAnswerCodes) % std::size(kAnswerCodes);
 }
 
