@@ -177,6 +177,55 @@ TEST_CASE("sim: bursts of conditional writes are linearizable, whatever fails") 
   if (every_seed()) CHECK_GT(applied, 500);
 }
 
+// Runs the statement on machine 0, whose messages to the machines from `first` on are lost after a delay.
+static Task<bool> run_into_cut(SimCluster& cluster, std::string statement, size_t first, Duration delay) {
+  const auto cut = [&]() -> Task<void> {
+    co_await Executor::current()->sleep_until(cluster.world(0).clock.now() + delay);
+    for (size_t machine = first; machine < cluster.size(); ++machine)
+      cluster.network.cut(cluster.world(0).net, cluster.world(machine).net);
+  };
+  TaskGroup cutting;
+  cutting.spawn(cut());
+  const auto done = co_await cluster.query(0, std::move(statement));
+  co_await cutting.join();
+  cluster.network.mend();
+  co_return done.has_value();
+}
+
+// The first proposal may reach only its coordinator, and the second may miss machine 2, which then reads.
+TEST_CASE("sim: a conditional write that timed out is not applied beside its coordinator's next one") {
+  for (const uint64_t seed : seeds(3))
+    run_cluster(seed, {}, [](SimCluster& cluster) -> Task<void> {
+      NodeDriver::Wishes wishes = cluster.node(0).wishes();
+      wishes.patience = millis(300);
+      cluster.wish(wishes);
+      std::vector<Table> tables{table_of(1, "r", native_type(TypeKind::int_))};
+      tables[0].regulars.push_back({ColumnId{3}, "w", native_type(TypeKind::int_), ColumnKind::regular, 0});
+      tables[0].next_column_id = ColumnId{4};
+      co_await cluster.start(tables);
+      const Clock& clock = cluster.world(0).clock;
+      int judged = 0;
+      for (int64_t key = 0; key < 144; ++key) {
+        const std::string where = " WHERE k = " + std::to_string(key);
+        const Instant began = clock.now();
+        if (!co_await cluster.query(0, "UPDATE k.r SET v = 0" + where + " IF v = null")) continue;
+        const int64_t step = (clock.now() - began).nanos / 24;
+        const bool is_answered = co_await run_into_cut(cluster, "UPDATE k.r SET v = 1, w = 1" + where + " IF v = 0", 1,
+                                                       Duration{key % 12 * step});
+        co_await run_into_cut(cluster, "UPDATE k.r SET v = 2" + where + " IF v = 0", 2, Duration{key / 12 * step});
+        cluster.network.cut(cluster.world(2).net, cluster.world(1).net);
+        const auto seen = co_await cluster.query(2, "SELECT v, w FROM k.r" + where, Consistency::serial);
+        cluster.network.mend();
+        if (!seen) continue;
+        ByteReader cells(std::get<RowsResult>(seen->body).cells);
+        const int64_t v = next_value(cells), w = next_value(cells);
+        CHECK_MESSAGE((v == 1) == (w == 1), "key ", key);
+        judged += is_answered ? 0 : 1;
+      }
+      CHECK_GT(judged, 10);
+    });
+}
+
 static Task<Status> finalize_ring(Node& node) {
   CO_TRY_STATUS(co_await node.version_gate().finalize());
   co_return Status{};
