@@ -202,6 +202,14 @@ Task<void> hub_with_a_full_disk(FleetScene& scene) {
   CHECK_EQ(co_await scene.missing_rows(box), 0);
 }
 
+Task<bool> gets_an_offer(FleetScene& scene, FleetBox& box) {
+  const auto has_offer = std::make_shared<bool>();
+  scene.hub().offer_update = [](auto, auto) -> Task<UpdateOffer> { co_return UpdateOffer{.text = "an update"}; };
+  box.client().on_offer = [has_offer](const UpdateOffer& offer) { *has_offer = !offer.text.empty(); };
+  require_ok(co_await box.report());
+  co_return *has_offer;
+}
+
 Task<void> ring_from_copies(FleetScene& scene) {
   FleetBox& box = *co_await joined_box(scene);
   std::vector<DiskState> copies(3);
@@ -222,7 +230,9 @@ Task<void> ring_from_copies(FleetScene& scene) {
     CHECK_EQ(co_await scene.missing_rows(box), 0);
     co_await scene.sleep(seconds(15));
     CHECK(scene.hub().facts().need_review);
+    CHECK_FALSE(co_await gets_an_offer(scene, box));
     require_ok(co_await scene.hub().end_review());
+    CHECK(co_await gets_an_offer(scene, box));
   }
 }
 
