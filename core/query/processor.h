@@ -55,8 +55,8 @@ struct BatchRequest {
   Kind kind = Kind::logged;
   std::vector<BatchStatement> statements;
   QueryOptions options;  // no values of its own
-  BlockGatherer* blocks =
-      nullptr;  // if set, plain readings join those of other batches; it has the same level and context
+  // If set, plain readings join those of other batches. It has the same level and context.
+  BlockGatherer* blocks = nullptr;
 };
 
 class PointRead;

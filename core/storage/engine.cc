@@ -260,6 +260,8 @@ std::map<TableId, TableCounts> Engine::table_counts() const {
     TableCounts& counts = all[id] = store->counts;
     counts.memtable_bytes = store->memtable_bytes();
     counts.memtable_partitions = store->active->partitions();
+    counts.memtable_rows = store->active->rows();
+    for (const auto& frozen : store->frozen) counts.memtable_rows += frozen->rows();
     counts.sstables = store->files->size();
     counts.damaged_sstables = store->damaged_files().size();
     store->count_ages(counts, shard_->env.clock.wall(), shard_->env.clock.now() - shard_->started);

@@ -8,6 +8,7 @@ namespace ringlet {
 void add_up(TableCounts& sum, const TableCounts& one) {
   sum.memtable_bytes += one.memtable_bytes;
   sum.memtable_partitions += one.memtable_partitions;
+  sum.memtable_rows += one.memtable_rows;
   sum.sstables += one.sstables;
   sum.damaged_sstables += one.damaged_sstables;
   sum.sstable_bytes += one.sstable_bytes;

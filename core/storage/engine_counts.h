@@ -10,6 +10,7 @@ namespace ringlet {
 
 struct TableCounts {
   uint64_t memtable_bytes = 0, memtable_partitions = 0, sstables = 0, sstable_bytes = 0, rows = 0, tombstones = 0;
+  uint64_t memtable_rows = 0;
   uint64_t damaged_sstables = 0;    // files that somebody could not read
   uint64_t sstable_partitions = 0;  // a partition counts in each file that has it
   uint64_t largest_sstable_bytes = 0;

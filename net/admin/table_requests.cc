@@ -16,11 +16,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Memtables do not count their rows, so those are estimated from their size.
-uint64_t rows_estimate(const TableCounts& c) {
-  constexpr uint64_t kMemtableRowBytes = 110;
-  return c.rows + c.memtable_bytes / kMemtableRowBytes;
-}
+// A row counts in each file and memtable that has it.
+uint64_t rows_estimate(const TableCounts& c) { return c.rows + c.memtable_rows; }
 
 Json counts_json(const TableCounts& c) {
   return {{"memtable_bytes", c.memtable_bytes},

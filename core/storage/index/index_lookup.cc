@@ -12,9 +12,9 @@ namespace {
 
 // Estimates the table's rows and partitions.
 std::pair<uint64_t, uint64_t> rows_and_partitions(const TableStore& store) {
-  std::pair<uint64_t, uint64_t> sum{store.active->mutations(), store.active->partitions()};
+  std::pair<uint64_t, uint64_t> sum{store.active->rows(), store.active->partitions()};
   for (const auto& memtable : store.frozen) {
-    sum.first += memtable->mutations();
+    sum.first += memtable->rows();
     sum.second += memtable->partitions();
   }
   for (const auto& file : *store.files) {

@@ -1,4 +1,4 @@
-// Applies mutations. A row is overwritten in place unless a read under way may still need its
+// Applies mutations. A row is overwritten in place unless a running read may still need its
 // older version; then the new version is linked in front of it.
 #include "core/storage/memtable/memtable.h"
 
@@ -104,7 +104,7 @@ void Memtable::note_timestamps(BytesView row) {
 void Memtable::begin_write(Sequence at) {
   MUST(newest_ < at);
   newest_ = at;
-  if (mutations_++ == 0) oldest_ = at;
+  if (oldest_ == Sequence{0}) oldest_ = at;
 }
 
 void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
@@ -223,10 +223,14 @@ void Memtable::delete_range(Partition& partition, const RangeWrite& range, Seque
 }
 
 void Memtable::write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin) {
-  if (position.empty()) return write_version(partition.bare_row, row, at, newest_pin);
+  if (position.empty()) {
+    rows_ += partition.bare_row == nullptr ? 1 : 0;
+    return write_version(partition.bare_row, row, at, newest_pin);
+  }
   bool made = false;
   if (partition.rows == nullptr) partition.rows = new (arena_.allocate(sizeof(VersionedRows))) VersionedRows(arena_);
   write_version(partition.rows->insert(position, made)->payload, row, at, newest_pin);
+  rows_ += made ? 1 : 0;
 }
 
 void Memtable::use_log(LogPosition end, uint64_t bytes) {

@@ -80,7 +80,7 @@ class Memtable {
   size_t largest_row_bytes() const {
     return largest_row_bytes_;
   }  // with all its versions; 0: none has kLargeBlockBytes
-  uint64_t mutations() const { return mutations_; }
+  uint64_t rows() const { return rows_; }                     // a packed reading that was overwritten counts twice
   Timestamp min_timestamp() const { return min_timestamp_; }  // of everything in it: purging elsewhere must respect it
   Timestamp max_timestamp() const { return max_timestamp_; }
   const TableRef& table() const { return table_; }
@@ -119,7 +119,7 @@ class Memtable {
   std::vector<std::unique_ptr<Tombstones>> tombstones_;
   RowPacker* packer_ = nullptr;  // in the arena, from the first block on
   size_t other_bytes_ = 0, largest_row_bytes_ = 0;
-  uint64_t mutations_ = 0;
+  uint64_t rows_ = 0;
   Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};
   std::vector<LogUse> uses_;
   LogPosition through_{};

@@ -96,6 +96,7 @@ class Memtable::BlockWriter {
     }
     declined_.clear();
     memtable_.packer_->add(index, *partition.packed, declined_);
+    memtable_.rows_ += series.rows - declined_.size();
     for (const uint32_t row : declined_) {
       position_.clear();
       row_.clear();

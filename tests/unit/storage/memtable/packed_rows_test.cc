@@ -260,6 +260,8 @@ TEST_SUITE("memtable") {
       for (uint64_t step = 0; step < 50; ++step) shuffled.write(regular_block(2, step * 37 % 50 * 100, 100, descends));
       for (const MemtablePair* pair : {&live, &shuffled}) {
         CHECK_LT(pair->packed.bytes(), 28 * 10'000);
+        CHECK_EQ(pair->packed.rows(), 10'000);
+        CHECK_EQ(pair->plain.rows(), 10'000);
         CHECK_EQ(pair->check_flush(), 10'000);
         const ReadRange all;
         CHECK_GT(check_runs(*pair->packed.stream(all, pair->at), *pair->plain.stream(all, pair->at), {}, false), 9500);
