@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import time
+import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -114,9 +115,12 @@ def renamed_and_late() -> None:
         done(ringlet("cql", "127.0.0.1", box.port, stdin="CREATE TABLE k.r (k int PRIMARY KEY, v text);" + late))
         until(lambda: json.loads(box.ask("uplink", "--json").out)["uplinks"][0]["lost_rows"], 2)
 
-        done(hub.cql("ALTER KEYSPACE k WITH retention = {'max_age': '2s'}", *hub.login))
-        until(lambda: hub.cql("SELECT k FROM k.t", "--json", *hub.login).rows(), [])
-        done(box.cql("CREATE TABLE k.fresh (k int PRIMARY KEY); INSERT INTO k.fresh (k) VALUES (1) USING TIMESTAMP 1"))
+        done(hub.cql("ALTER KEYSPACE k WITH retention = {'max_age': '1s'}", *hub.login))
+        done(box.ask("uplink", "pause", "hub"))
+        urllib.request.urlopen(f"http://127.0.0.1:{box.http_port}/write?db=k", b"new_to_the_hub v=1").close()
+        done(hub.cql("INSERT INTO k.r (site, k) VALUES ('', 0)", *hub.login))
+        until(lambda: hub.cql("SELECT k FROM k.r", "--json", *hub.login).rows(), [])  # so the earlier reading is too old as well
+        done(box.ask("uplink", "resume", "hub"))
         until(lambda: json.loads(box.ask("uplink", "--json").out)["uplinks"][0]["lost_rows"], 3)
 
 
