@@ -23,7 +23,7 @@ uint64_t mixed(uint64_t state, uint64_t word) { return std::rotl((state ^ word) 
   const size_t size = position.size();
   state = mixed(state + size * kOddMultiplier, static_cast<uint64_t>(timestamp));
   if (size < 8 || size > 16) return hash64(position, state);
-  return mixed(mixed(state, load_little<uint64_t>(position.data())), load_little<uint64_t>(position.data() + size - 8));
+  return mixed(mixed(state, load_little<uint64_t>(&position.front())), load_little<uint64_t>(&position[size - 8]));
 }
 
 uint64_t with_expiry(uint64_t state, uint32_t ttl, uint32_t boot, int64_t expiry) {

@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <deque>
+
 #include "core/data/retention_limits.h"
 
 namespace ringlet {
@@ -12,7 +14,7 @@ constexpr uint64_t kSpaceBytes = 4'000'000;
 
 struct SharedSpace final : Clock {
   explicit SharedSpace(uint64_t limit, uint32_t days = 0) : max_bytes(limit), max_days(days) {
-    set_retention_limits(table->options, {max_bytes, days * 86400});
+    set_retention_limits(table->options, {max_bytes, uint64_t{days} * 86400});
     const auto access = std::make_shared<Access>();
     for (const SiteRole& site : sites) access->sites.push_back(std::make_shared<SiteRole>(site));
     schema.access = access;
