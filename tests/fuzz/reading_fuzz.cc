@@ -3,7 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/storage/log/reading_codec.h"
-#include "tests/sim/block_dice.h"
+#include "tests/sim/block_generator.h"
 
 using namespace ringlet;
 

@@ -6,7 +6,7 @@
 #include "core/membership/version_gate.h"
 #include "core/storage/log/log_replay.h"
 #include "core/storage/log/reading_codec.h"
-#include "tests/sim/block_dice.h"
+#include "tests/sim/block_generator.h"
 #include "tests/sim/uplink_scene.h"
 
 namespace ringlet::sim {
@@ -28,7 +28,7 @@ struct BlockScene : LoneSite {
     blocks.now = site.node.now();
     blocks.statics = {table->find("tag")->id};
     blocks.fields = {{table->find("v")->id, 8}, {table->find("f")->id, 4}, {table->find("note")->id, 0}};
-    std::ranges::sort(blocks.fields, {}, &BlockDice::Field::column);
+    std::ranges::sort(blocks.fields, {}, &BlockGenerator::Field::column);
   }
 
   ReadingBlock next_block() {  // with the series of one shard
@@ -100,7 +100,7 @@ struct BlockScene : LoneSite {
     return count;
   }
 
-  BlockDice blocks{dice};
+  BlockGenerator blocks{dice};
   TableRef table;
   DataModel model;
 };

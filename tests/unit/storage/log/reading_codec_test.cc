@@ -5,17 +5,17 @@
 #include "core/data/logged_mutation.h"
 #include "core/storage/columns/bit_stream.h"
 #include "core/storage/log/series_names.h"
-#include "tests/sim/block_dice.h"
+#include "tests/sim/block_generator.h"
 
 namespace ringlet::sim {
 namespace {
 
 ReadingBlock random_block(uint64_t seed, uint64_t series_max = 40, uint64_t rows_max = 12) {
-  return BlockDice{std::mt19937_64(seed),
-                   {ColumnId{3}, ColumnId{300}},
-                   {{ColumnId{4}, 8}, {ColumnId{5}, 4}, {ColumnId{6}, 0}, {ColumnId{700}, 1}},
-                   series_max,
-                   rows_max}
+  return BlockGenerator{std::mt19937_64(seed),
+                        {ColumnId{3}, ColumnId{300}},
+                        {{ColumnId{4}, 8}, {ColumnId{5}, 4}, {ColumnId{6}, 0}, {ColumnId{700}, 1}},
+                        series_max,
+                        rows_max}
       .block();
 }
 

@@ -95,9 +95,9 @@ struct MemtablePair {
 };
 
 // Mostly readings that advance in time. Every other feature of a block has a chance that depends on the seed.
-class BlockDice {
+class BlockGenerator {
  public:
-  explicit BlockDice(uint64_t seed)
+  explicit BlockGenerator(uint64_t seed)
       : table(packed_table(seed % 2 == 0, seed % 5 == 0)), dice_(seed), rarity_(2 + seed % 7 * 5) {}
   uint64_t roll(uint64_t below) { return sim::roll(dice_, below); }
 
@@ -217,8 +217,8 @@ TEST_SUITE("memtable") {
   TEST_CASE("every reader of blocks sees what it would see of their mutations") {
     for (uint64_t seed = 1; seed <= 70; ++seed) {
       CAPTURE(seed);
-      BlockDice dice(seed);
-      MemtablePair pair(dice.table);
+      BlockGenerator generator(seed);
+      MemtablePair pair(generator.table);
       struct Reader {
         ReadRange range;
         Sequence at;
@@ -229,11 +229,11 @@ TEST_SUITE("memtable") {
       for (int step = 0; step < 100; ++step) {
         CAPTURE(step);
         pair.pin = readers.empty() ? Sequence{0} : readers.back().at;
-        dice.roll(6) == 0 ? pair.write(dice.mutation()) : pair.write(dice.block());
+        generator.roll(6) == 0 ? pair.write(generator.mutation()) : pair.write(generator.block());
         REQUIRE((pair.packed.min_timestamp() == pair.plain.min_timestamp()));
         REQUIRE((pair.packed.max_timestamp() == pair.plain.max_timestamp()));
-        if (dice.roll(5) == 0) {
-          Reader& reader = readers.emplace_back(dice.range(), pair.at);
+        if (generator.roll(5) == 0) {
+          Reader& reader = readers.emplace_back(generator.range(), pair.at);
           reader.packed = pair.packed.stream(reader.range, pair.at);
           reader.plain = pair.plain.stream(reader.range, pair.at);
           REQUIRE((listed(pair.packed.stream_since(reader.range, since).get()) ==
@@ -241,10 +241,10 @@ TEST_SUITE("memtable") {
           since.raw = pair.at.raw + 1;
         }
         readers.remove_if([&](const Reader& reader) {
-          const size_t count = dice.roll(12) == 0 ? SIZE_MAX : dice.roll(20);
-          if (count == SIZE_MAX) check_runs(*reader.packed, *reader.plain, dice.request(), reader.range.reversed);
+          const size_t count = generator.roll(12) == 0 ? SIZE_MAX : generator.roll(20);
+          if (count == SIZE_MAX) check_runs(*reader.packed, *reader.plain, generator.request(), reader.range.reversed);
           REQUIRE((listed(reader.packed.get(), count) == listed(reader.plain.get(), count)));
-          if (dice.roll(10) == 0)
+          if (generator.roll(10) == 0)
             for (FragmentStream* stream : {reader.packed.get(), reader.plain.get()}) stream->skip_partition();
           return count == SIZE_MAX;
         });

@@ -9,13 +9,13 @@
 namespace ringlet::sim {
 
 // For PRIMARY KEY (series text, time timestamp, nanos int).
-struct BlockDice {
+struct BlockGenerator {
   struct Field {
     ColumnId column;
     uint8_t width;
   };
 
-  uint64_t below(uint64_t end) { return dice() % end; }
+  uint64_t below(uint64_t end) { return rng() % end; }
   Timestamp stamp() { return Timestamp{base + static_cast<int64_t>(below(40))}; }
 
   ReadingBlock block() {
@@ -57,15 +57,15 @@ struct BlockDice {
       const double value = static_cast<double>(static_cast<int64_t>(word)) / 10;
       if (is_floating)
         word = shape.width == 4 ? std::bit_cast<uint32_t>(static_cast<float>(value)) : std::bit_cast<uint64_t>(value);
-      if (below(30) == 0) word = below(2) == 0 ? dice() : UINT64_MAX << (52 + below(12));  // infinity to negative zero
+      if (below(30) == 0) word = below(2) == 0 ? rng() : UINT64_MAX << (52 + below(12));  // infinity to negative zero
       if (shape.width < 8) word %= uint64_t{1} << (8 * shape.width);
       if (shape.width == 0) word = made.add_text(Bytes(below(12), 't'));
-      field.words.push_back(field.has(row) ? word : dice());
+      field.words.push_back(field.has(row) ? word : rng());
     }
     made.fields.push_back(std::move(field));
   }
 
-  std::mt19937_64 dice;
+  std::mt19937_64 rng;
   std::vector<ColumnId> statics;  // both ascend by column
   std::vector<Field> fields;
   uint64_t series_max = 12, series_rows_max = 8;
