@@ -3,6 +3,7 @@
 #include "core/storage/metadata/sqlite_log.h"
 
 #include <bit>
+#include <numeric>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,14 +24,14 @@ class LogLook {
   // The bytes that were not right, as they are now.
   std::vector<size_t> run() {
     if (bytes_.size() < kSqliteLogHeaderBytes) return {};
-    if (!header_right() && !mend(0, kSqliteLogHeaderBytes, &LogLook::header_right)) {
+    if (!header_right() && !mend(0, bits_of(kSqliteLogHeaderBytes), &LogLook::header_right)) {
       if (!header_begun_anew() && built_upon_in_any_way()) damaged_at_ = 0;
       return {};
     }
     salts_ = load_big<uint64_t>(&bytes_[kHeaderSalts]);
     before_ = sum_of_header();
     for (at_ = kSqliteLogHeaderBytes; at_ + kSqliteFrameBytes <= bytes_.size(); at_ += kSqliteFrameBytes) {
-      if (!frame_right() && !(looks_written() && mend(at_, kSqliteFrameBytes, &LogLook::frame_right))) {
+      if (!frame_right() && !(looks_written() && mend(at_, suspect_bits(), &LogLook::frame_right))) {
         if (built_upon(at_, salts_)) damaged_at_ = at_;
         break;
       }
@@ -65,17 +66,41 @@ class LogLook {
     return SqliteLogChecksum::stored(&bytes_[at + kSqliteFrameHeaderBytes - kChecksumBytes]);
   }
   uint64_t salts_of(size_t at) const { return load_big<uint64_t>(&bytes_[at + kFrameSalts]); }
-  bool goes_on_from(SqliteLogChecksum sum, size_t at) const {
+  bool goes_on_from(SqliteLogChecksum sum, size_t at) const { return with_frame(sum, at) == sum_of_frame(at); }
+  SqliteLogChecksum with_frame(SqliteLogChecksum sum, size_t at) const {
     sum.add(part(at, kFrameSalts), big_endian());
     sum.add(part(at + kSqliteFrameHeaderBytes, kSqlitePageBytes), big_endian());
-    return sum == sum_of_frame(at);
+    return sum;
   }
   // Frames of the log's earlier rounds have other salts: most logs end in front of one.
   bool looks_written() const { return std::popcount(salts_ ^ salts_of(at_)) <= 1; }
 
-  bool mend(size_t from, size_t size, bool (LogLook::*right)()) {
+  static std::vector<size_t> bits_of(size_t bytes) {
+    std::vector<size_t> bits(bytes * 8);
+    std::iota(bits.begin(), bits.end(), size_t{0});
+    return bits;
+  }
+  // The bits of the frame that are worth trying. The checksum is linear: a word of the page counts with two consecutive Fibonacci
+  // numbers, which grow from the last word backwards. Trying every bit would sum 135 MB after each power cut that tears a frame.
+  std::vector<size_t> suspect_bits() const {
+    std::vector<size_t> bits = bits_of(kSqliteFrameHeaderBytes);
+    const SqliteLogChecksum found = with_frame(before_, at_), wanted = sum_of_frame(at_);
+    const SqliteLogChecksum surplus{found.first - wanted.first, found.second - wanted.second};
+    const SqliteLogChecksum lack{-surplus.first, -surplus.second};
+    SqliteLogChecksum weight{0, 1};
+    for (size_t word = kSqliteFrameBytes - 4; word >= kSqliteFrameHeaderBytes; word -= 4) {
+      for (size_t bit = 0; bit < 32; ++bit)
+        if (const SqliteLogChecksum change{weight.first << bit, weight.second << bit};
+            change == surplus || change == lack)
+          bits.push_back(word * 8 + (big_endian() ? bit ^ 24 : bit));
+      weight = {weight.second, weight.first + weight.second};
+    }
+    return bits;
+  }
+
+  bool mend(size_t from, const std::vector<size_t>& suspects, bool (LogLook::*right)()) {
     std::vector<size_t> bits;
-    for (size_t bit = 0; bit < size * 8; ++bit) {
+    for (const size_t bit : suspects) {
       flip(from, bit);
       if ((this->*right)()) bits.push_back(bit);
       flip(from, bit);

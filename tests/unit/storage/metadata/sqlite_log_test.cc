@@ -18,22 +18,23 @@ void add_checksum(const SqliteLogChecksum& sum, Bytes& out) {
 
 constexpr uint32_t kFrames = 4;
 
-// Frames as SQLite writes them on machines of little-endian words, each a transaction of its own. The last transaction has `last_frames`.
-Bytes sound_log(uint32_t frames = kFrames, uint32_t last_frames = 1) {
+// Frames as SQLite writes them, each a transaction of its own. The last transaction has `last_frames`.
+Bytes sound_log(uint32_t frames = kFrames, uint32_t last_frames = 1, bool big_endian = false) {
   Bytes log;
   ByteWriter writer(log);
-  for (const uint32_t word : {0x377F0682u, 3007000u, uint32_t{kSqlitePageBytes}, 1u, 0xABCDEF01u, 0x12345678u})
+  for (const uint32_t word :
+       {0x377F0682u + big_endian, 3007000u, uint32_t{kSqlitePageBytes}, 1u, 0xABCDEF01u, 0x12345678u})
     writer.big(word);
   SqliteLogChecksum sum;
-  sum.add(log, false);
+  sum.add(log, big_endian);
   add_checksum(sum, log);
   for (uint32_t page = 1; page <= frames; ++page) {
     Bytes header, content;
     ByteWriter(header).big(page);
     ByteWriter(header).big(page > frames - last_frames && page < frames ? 0u : 2u);  // not zero in a commit
     while (content.size() < kSqlitePageBytes) ByteWriter(content).big(hash64("page", content.size() + page));
-    sum.add(header, false);
-    sum.add(content, false);
+    sum.add(header, big_endian);
+    sum.add(content, big_endian);
     log += header;
     log += BytesView(log).substr(16, 8);
     add_checksum(sum, log);
@@ -82,6 +83,22 @@ TEST_SUITE("sqlite_log") {
     }
     CHECK_GT(mended, unclear);
     CHECK_GT(unclear, 0);
+  }
+
+  TEST_CASE_FIXTURE(Fixture,
+                    "a flipped low bit is corrected in the first and last words of a page, in either byte order") {
+    for (const bool big_endian : {false, true})
+      for (const size_t word : {size_t{0}, size_t{4}, kSqlitePageBytes - 8, kSqlitePageBytes - 4})
+        for (unsigned bit = 0; bit < 16; bit += 5) {
+          const Bytes whole = sound_log(kFrames, 1, big_endian);
+          Bytes flipped = whole, after;
+          const size_t byte = word + (big_endian ? 3 - bit / 8 : bit / 8);
+          flipped[kSqliteLogHeaderBytes + kSqliteFrameHeaderBytes + byte] ^= static_cast<char>(1u << bit % 8);
+          const Status status = mend(flipped, after);
+          // The last word counts exactly like the stored checksum, so its flip can be ambiguous.
+          CHECK((status || word == kSqlitePageBytes - 4));
+          CHECK(after == (status ? whole : flipped));
+        }
   }
 
   TEST_CASE_FIXTURE(Fixture,
