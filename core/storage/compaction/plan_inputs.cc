@@ -49,6 +49,15 @@ std::vector<PlanFile> plan_files(const ShardStore& shard, const TableStore& stor
   return files;
 }
 
+// A merge holds only one large row at a time (merge_stream.h). Index blocks have at least 16 keys, and the cursors have more copies.
+uint64_t merge_input_bytes(const SstableStatistics& file, uint64_t row_bytes) {
+  constexpr uint64_t kKeysHeld = 40;
+  const uint64_t key_bytes = std::max(file.first_prefix.size(), file.last_prefix.size()) +
+                             std::max(file.first_position.size(), file.last_position.size());
+  return std::max(kKeysHeld * key_bytes,
+                  std::min<uint64_t>(std::max(file.largest_block_bytes, row_bytes), kLargeRowBytes));
+}
+
 PlanContext plan_context(const ShardStore& shard, const TableStore& store) {
   PlanContext plan;
   const TimeService* time = shard.options.time;
@@ -61,9 +70,7 @@ PlanContext plan_context(const ShardStore& shard, const TableStore& store) {
   plan.is_counter = store.table->is_counter;
   plan.flush_bytes = usual_flush_bytes(shard, store);
   std::vector<uint64_t> block_bytes;
-  for (const auto& file : *store.files)  // a merge holds only one large row at a time (merge_stream.h)
-    block_bytes.push_back(std::min<uint64_t>(
-        std::max<uint64_t>(file->statistics().largest_block_bytes, store.row_bytes), kLargeRowBytes));
+  for (const auto& file : *store.files) block_bytes.push_back(merge_input_bytes(file->statistics(), store.row_bytes));
   plan.merge_files_max = merge_files_within(shard.options.read_bytes, std::move(block_bytes));
   return plan;
 }

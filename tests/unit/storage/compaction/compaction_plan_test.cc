@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/storage/compaction/compaction_levels.h"
+#include "core/storage/compaction/plan_inputs.h"
 
 namespace ringlet::testing {
 namespace {
@@ -51,6 +52,15 @@ TEST_SUITE("compaction_plan") {
     CHECK_EQ(merge_files_within(20 * kMiB, block_bytes), 21);
     std::fill_n(block_bytes.begin(), 30, 16 * kMiB);
     CHECK_EQ(merge_files_within(20 * kMiB, block_bytes), 2);
+  }
+
+  TEST_CASE("a merge takes few files if their keys are very long") {
+    const auto files_max = [](const SstableStatistics& file) {
+      return merge_files_within(4 * kMiB, std::vector<uint64_t>(100, merge_input_bytes(file, 100)));
+    };
+    CHECK_EQ(files_max({.first_prefix = Bytes(200, 'k'), .first_position = Bytes(200, 'c')}), kMergeFilesMax);
+    CHECK_EQ(files_max({.last_prefix = Bytes(60'000, 'k')}), 2);
+    CHECK_EQ(files_max({.last_position = Bytes(60'000, 'c')}), 2);
   }
 
   TEST_CASE("size tiered: four files of a level are merged, three are not") {
