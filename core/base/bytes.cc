@@ -1,6 +1,8 @@
 // Vints as Cassandra writes them: the leading ones of the first byte count the bytes that follow.
 #include "core/base/bytes.h"
 
+#include <array>
+
 namespace ringlet {
 
 size_t store_unsigned_vint(char* at, uint64_t v) {
@@ -41,20 +43,25 @@ uint64_t ByteReader::long_vint() {
 
 std::string to_hex(BytesView bytes) {
   static constexpr char kDigits[] = "0123456789abcdef";
-  std::string out;
-  out.reserve(bytes.size() * 2);
+  std::string out(bytes.size() * 2, '\0');
+  char* next = out.data();
   for (const char c : bytes) {
-    out.push_back(kDigits[static_cast<uint8_t>(c) >> 4]);
-    out.push_back(kDigits[static_cast<uint8_t>(c) & 15]);
+    *next++ = kDigits[static_cast<uint8_t>(c) >> 4];
+    *next++ = kDigits[static_cast<uint8_t>(c) & 15];
   }
   return out;
 }
 
+// The processor cannot predict whether a digit or a letter comes next, so this uses a table.
 static int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
+  static constexpr auto kValues = [] {
+    std::array<int8_t, 256> values{};
+    values.fill(-1);
+    for (int8_t i = 0; i < 10; ++i) values['0' + i] = i;
+    for (int8_t i = 10; i < 16; ++i) values['a' + i - 10] = values['A' + i - 10] = i;
+    return values;
+  }();
+  return kValues[static_cast<uint8_t>(c)];
 }
 
 bool from_hex(std::string_view text, Bytes& out) {
