@@ -10,13 +10,6 @@ namespace {
 // Enough versions of one sector to choose from; dropping one in the middle only narrows what a crash may leave.
 constexpr size_t kVersionsKept = 6;
 
-void put(std::string& into, uint64_t sector, std::string_view bytes) {
-  const uint64_t at = sector * kSectorBytes;
-  if (at >= into.size()) return;
-  const auto count = std::min<uint64_t>(bytes.size(), into.size() - at);
-  into.replace(at, count, bytes.substr(0, count));
-}
-
 // A later change of the same name may be durable already: then an earlier one has nothing to say.
 void apply(Inode::Name& name, const NameChange::One& part, uint64_t order) {
   if (name.order < order) name = {part.inode, order};
@@ -67,29 +60,26 @@ class Survival {
     }
   }
 
-  std::string survive(InodeId id, const Inode& file) {
-    std::string bytes = file.medium;
+  FileBytes survive(InodeId id, const Inode& file) {
+    FileBytes bytes = file.medium;
     if (!file.unsynced_sizes.empty() && kept())
-      bytes.resize(file.unsynced_sizes[which(file.unsynced_sizes.size())].bytes, '\0');
+      bytes.resize(file.unsynced_sizes[which(file.unsynced_sizes.size())].bytes);
     for (const auto& [sector, versions] : file.unsynced) {
       if (!kept()) continue;
-      std::string chosen = versions[which(versions.size())].bytes;
+      std::string chosen(versions[which(versions.size())].bytes.get(), kSectorBytes);
       damage(id, sector, bytes, chosen);
-      put(bytes, sector, chosen);
+      bytes.write(sector * kSectorBytes, chosen);
     }
     return bytes;
   }
 
-  void damage(InodeId id, uint64_t sector, const std::string& old, std::string& chosen) {
+  void damage(InodeId id, uint64_t sector, const FileBytes& old, std::string& chosen) {
     const auto& last = frozen_.last_write;
     if (seed_ <= 1 || !last || last->inode != id || sector < last->first_sector || sector > last->last_sector) return;
     if (options_.tear_last_write && !torn_ && rng_.below(4) == 0) {
       torn_ = true;
       const uint64_t cut = rng_.below(kSectorBytes);
-      for (uint64_t n = cut; n < kSectorBytes; ++n) {
-        const uint64_t at = sector * kSectorBytes + n;
-        chosen[n] = at < old.size() ? old[at] : '\0';
-      }
+      std::copy_n(old.snapshot(sector * kSectorBytes).get() + cut, kSectorBytes - cut, &chosen[cut]);
     }
     if (options_.flip_a_bit && !flipped_ && rng_.below(4) == 0) {
       flipped_ = true;
@@ -110,22 +100,18 @@ class Survival {
 }  // namespace
 
 void Inode::remember_sector(uint64_t number, uint64_t order) {
-  std::string bytes(kSectorBytes, '\0');
-  const uint64_t at = number * kSectorBytes;
-  if (at < cache.size()) bytes.replace(0, std::min(kSectorBytes, cache.size() - at), cache, at, kSectorBytes);
-  bytes.resize(kSectorBytes, '\0');
   std::vector<Sector>& versions = unsynced[number];
   if (versions.size() >= kVersionsKept) versions.erase(versions.begin() + 1);
-  versions.push_back({order, std::move(bytes)});
+  versions.push_back({order, cache.snapshot(number * kSectorBytes)});
 }
 
 void Inode::write(uint64_t offset, std::string_view bytes, uint64_t order) {
   if (bytes.empty()) return;
-  if (offset + bytes.size() > cache.size()) cache.resize(offset + bytes.size(), '\0');
+  if (offset + bytes.size() > cache.size()) cache.resize(offset + bytes.size());
   // Also where a failed sync lost the file's growth: what is written beyond the medium's end takes the size along.
   const uint64_t grown_to = unsynced_sizes.empty() ? medium.size() : unsynced_sizes.back().bytes;
   if (offset + bytes.size() > grown_to) unsynced_sizes.push_back({order, cache.size()});
-  cache.replace(offset, bytes.size(), bytes);
+  cache.write(offset, bytes);
   for (uint64_t s = offset / kSectorBytes; s <= (offset + bytes.size() - 1) / kSectorBytes; ++s)
     remember_sector(s, order);
 }
@@ -133,7 +119,7 @@ void Inode::write(uint64_t offset, std::string_view bytes, uint64_t order) {
 void Inode::resize(uint64_t size, uint64_t order) {
   const uint64_t before = cache.size();
   if (size == before) return;
-  cache.resize(size, '\0');
+  cache.resize(size);
   unsynced_sizes.push_back({order, size});
   // What a truncation cut off must read as zeros if the file grows again.
   if (size >= before) return;
@@ -143,13 +129,13 @@ void Inode::resize(uint64_t size, uint64_t order) {
 void Inode::make_durable(uint64_t through_order, SectorRange sectors) {
   synced_hole_bytes = hole_bytes;
   for (const Size& size : unsynced_sizes) {
-    if (size.order <= through_order) medium.resize(size.bytes, '\0');
+    if (size.order <= through_order) medium.resize(size.bytes);
   }
   std::erase_if(unsynced_sizes, [&](const Size& size) { return size.order <= through_order; });
   for (auto at = unsynced.lower_bound(sectors.first); at != unsynced.end() && at->first <= sectors.last;) {
     std::vector<Sector>& versions = at->second;
     for (const Sector& version : versions) {
-      if (version.order <= through_order) put(medium, at->first, version.bytes);
+      if (version.order <= through_order) medium.write(at->first * kSectorBytes, {version.bytes.get(), kSectorBytes});
     }
     std::erase_if(versions, [&](const Sector& version) { return version.order <= through_order; });
     at = versions.empty() ? unsynced.erase(at) : std::next(at);

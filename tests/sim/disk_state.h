@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/file_bytes.h"
+
 namespace ringlet::sim {
 
 inline constexpr uint64_t kSectorBytes = 512;
@@ -26,11 +28,11 @@ struct SectorRange {
 struct Inode {
   bool folder = false;
   // a file
-  std::string cache;   // what reads see
-  std::string medium;  // what the last sync made sure of
+  FileBytes cache;   // what reads see
+  FileBytes medium;  // what the last sync made sure of
   struct Sector {
     uint64_t order;
-    std::string bytes;
+    std::shared_ptr<const char> bytes;  // kSectorBytes of them
   };
   std::map<uint64_t, std::vector<Sector>> unsynced;  // by sector number, oldest first
   struct Size {

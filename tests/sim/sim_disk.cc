@@ -181,9 +181,8 @@ void SimDisk::flip_bit(const std::string& path, uint64_t byte, unsigned bit) {
   const Result<Place> place = find_existing(path, "damage");
   MUST(place.has_value());
   Inode& file = state_.inodes.at(place->inode);
-  const auto mask = static_cast<char>(1u << bit);
-  if (byte < file.medium.size()) file.medium[byte] ^= mask;
-  if (byte < file.cache.size()) file.cache[byte] ^= mask;
+  file.medium.flip_bit(byte, bit);
+  file.cache.flip_bit(byte, bit);
 }
 
 // --- space ----------------------------------------------------------------------------------------------------------

@@ -1,7 +1,6 @@
 #include "tests/sim/sim_file.h"
 
 #include <algorithm>
-#include <cstring>
 
 namespace ringlet::sim {
 
@@ -22,13 +21,7 @@ Status SimFile::check_writable() const {
 
 // --- reads ----------------------------------------------------------------------------------------------------------
 
-size_t SimFile::copy_out(uint64_t offset, std::span<char> out) {
-  const std::string& bytes = file().cache;
-  if (offset >= bytes.size()) return 0;
-  const auto count = static_cast<size_t>(std::min<uint64_t>(out.size(), bytes.size() - offset));
-  std::memcpy(out.data(), bytes.data() + offset, count);
-  return count;
-}
+size_t SimFile::copy_out(uint64_t offset, std::span<char> out) { return file().cache.read(offset, out); }
 
 Result<size_t> SimFile::read_now(uint64_t offset, std::span<char> out) {
   TRY(const Plan plan, begin(DiskOp::read));

@@ -14,7 +14,7 @@ constexpr const char *kSecretEntry = "other/secret", *kAdminPassword = "the pass
 bool folder_holds(const DiskState& state, InodeId folder, BytesView text) {
   return std::ranges::any_of(state.inodes.at(folder).names, [&](const auto& name) {
     const Inode& inode = state.inodes.at(name.second);
-    return inode.folder ? folder_holds(state, name.second, text) : inode.cache.contains(text);
+    return inode.folder ? folder_holds(state, name.second, text) : inode.cache.text().contains(text);
   });
 }
 

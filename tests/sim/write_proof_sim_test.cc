@@ -144,7 +144,7 @@ class ProofScene {
     if (sstables == inodes.at(kRootFolder).names.end()) return {};
     for (const auto& [table, folder] : inodes.at(sstables->second).names)
       for (const auto& [name, file] : inodes.at(folder).names)
-        if (name.ends_with(kUnfinishedSuffix) && inodes.at(file).cache.ends_with("RINGLSST"))
+        if (name.ends_with(kUnfinishedSuffix) && inodes.at(file).cache.text().ends_with("RINGLSST"))
           return "sstables/" + table + "/" + name;
     return {};
   }
