@@ -3,5 +3,5 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-run_counted tests/bench/run.sh --seconds "${RINGLET_SECONDS:-5}"
+run_counted tests/bench/run.sh --seconds "${RINGLET_SECONDS:-0.5}" --rounds "${RINGLET_ROUNDS:-15}"
 report
