@@ -46,7 +46,9 @@ void FileBytes::write(uint64_t offset, std::string_view bytes) {
 }
 
 void FileBytes::flip_bit(uint64_t offset, unsigned bit) {
-  if (offset < size_) own_page(offset)[offset % kPageBytes] ^= static_cast<char>(1u << bit);
+  if (offset >= size_) return;
+  char& byte = own_page(offset)[offset % kPageBytes];
+  byte = static_cast<char>(byte ^ (1u << bit));
 }
 
 std::shared_ptr<const char> FileBytes::snapshot(uint64_t offset) const {
