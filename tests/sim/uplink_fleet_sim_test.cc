@@ -56,11 +56,9 @@ Task<uint64_t> send_readings(Scene& scene, int time, std::string how = "") {
   co_return scene.cloud.accepted_statements;
 }
 
-Task<void> tags_travel_once(Scene& scene, std::string site) {
+Task<void> tags_travel_once(Scene& scene) {
   const std::string tagged = "SELECT count(*) FROM hub.t WHERE s = 'tag' AND c = ";
-  UplinkSettings settings = of_site(2);
-  settings.site = std::move(site);
-  co_await scene.begin(settings);
+  co_await scene.begin(of_site(2));
   CHECK_EQ(co_await send_readings(scene, 10), 20);
   CHECK_EQ(co_await send_readings(scene, 20), 10);
   co_await scene.gateway.stop();
@@ -218,9 +216,8 @@ Task<void> options_wait_for_format(Scene& scene) {
 TEST_CASE("sim: an uplink's round sends each partition together, with its tags once, without a flush or a stall") {
   play(1, rounds_are_cheap);
 }
-TEST_CASE("sim: rounds omit unchanged tags, and no late write, deletion or TTL makes the target lack them") {
-  play(1, [](Scene& scene) { return tags_travel_once(scene, "north"); });
-  play(1, [](Scene& scene) { return tags_travel_once(scene, ""); });
+TEST_CASE("sim: a site omits unchanged tags, and no late write, deletion or TTL makes the target lack them") {
+  play(1, tags_travel_once);
 }
 TEST_CASE("sim: an uplink's rounds lose nothing to flushes, power cuts, a bad link or a changed interval") {
   for (const uint64_t seed : seeds(3)) play(seed, rounds_meet_faults);

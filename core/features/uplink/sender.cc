@@ -290,7 +290,8 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
   if (!co_await connect()) co_return;
   const Instant began = clock().now();
   Outbox::Exchange exchange = lane.outbox.prepare(selection, began, to_seconds(clock().wall()));
-  if (!settings().site.empty() || settings().every_seconds > 0) co_await omit_known_tags(lane, exchange);
+  // Without a site's name, others may write the same partition, and their older value would win over an omitted write.
+  if (!settings().site.empty()) co_await omit_known_tags(lane, exchange);
   if (is_stopping_) co_return;
   int64_t bytes = 0;
   for (const UplinkBatch& batch : exchange.batches) bytes += static_cast<int64_t>(batch.bytes);

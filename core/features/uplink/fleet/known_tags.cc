@@ -11,8 +11,7 @@ namespace {
 using cassandra::Statement;
 
 constexpr size_t kKnownPartitionsMax = 4096, kKnownStatementsMax = 8, kFirstValue = 2;
-// Somebody may have deleted them at the target. It is less than an hour, so that the round after an hour always repeats them.
-constexpr Duration kKnownFor = seconds(3540);
+constexpr Duration kKnownFor = seconds(3600);  // somebody may have deleted them at the target
 
 bool is_lasting(const Statement& statement) { return statement.ttl == 1 && statement.expires == kNoExpiry; }
 Timestamp written_at(const Statement& update) { return Timestamp{ByteReader(*update.values[0]).big<int64_t>()}; }

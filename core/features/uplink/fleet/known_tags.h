@@ -1,4 +1,4 @@
-// KnownTags: the static values that the target has, so that an exchange need not repeat them with a newer timestamp. Pure.
+// KnownTags: the static values that a site's target has, so that an exchange need not repeat them with a newer timestamp. Pure.
 //
 // Always holds
 //   - a value is known only if it was the table's current one, had no TTL, and was acknowledged on this connection within the hour
