@@ -24,14 +24,14 @@ class LogLook {
   // The bytes that were not right, as they are now.
   std::vector<size_t> run() {
     if (bytes_.size() < kSqliteLogHeaderBytes) return {};
-    if (!header_right() && !mend(0, bits_of(kSqliteLogHeaderBytes), &LogLook::header_right)) {
+    if (!header_right() && !correct_one_bit(0, bits_of(kSqliteLogHeaderBytes), &LogLook::header_right)) {
       if (!header_begun_anew() && built_upon_in_any_way()) damaged_at_ = 0;
       return {};
     }
     salts_ = load_big<uint64_t>(&bytes_[kHeaderSalts]);
     before_ = sum_of_header();
     for (at_ = kSqliteLogHeaderBytes; at_ + kSqliteFrameBytes <= bytes_.size(); at_ += kSqliteFrameBytes) {
-      if (!frame_right() && !(looks_written() && mend(at_, suspect_bits(), &LogLook::frame_right))) {
+      if (!frame_right() && !(looks_written() && correct_one_bit(at_, suspect_bits(), &LogLook::frame_right))) {
         if (built_upon(at_, salts_)) damaged_at_ = at_;
         break;
       }
@@ -98,7 +98,7 @@ class LogLook {
     return bits;
   }
 
-  bool mend(size_t from, const std::vector<size_t>& suspects, bool (LogLook::*right)()) {
+  bool correct_one_bit(size_t from, const std::vector<size_t>& suspects, bool (LogLook::*right)()) {
     std::vector<size_t> bits;
     for (const size_t bit : suspects) {
       flip(from, bit);
