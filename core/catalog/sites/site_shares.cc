@@ -11,7 +11,7 @@ namespace {
 // As fractions of a space. A site that waits resumes with some room, because each partial attempt wastes bytes of a metered link.
 constexpr double kFreeForAll = 0.5, kDebtMax = 0.25, kResumeDebt = 0.235, kUnflushed = 0.125, kNews = 1.0 / 64;
 constexpr double kFull = 0.8, kNearEviction = 0.875, kLeadShown = 0.5;
-constexpr double kRepaidPerByte = 2;
+constexpr double kRepaidPerByte = 2, kProtectedHistory = 0.5;
 constexpr uint64_t kWeekSeconds = uint64_t{7} * 86400, kHeldShownSeconds = 1200, kHeldNewsSeconds = 300;
 constexpr size_t kCountsMax = 16384;
 
@@ -68,6 +68,18 @@ void SiteShares::resize(Space& space, const Table& table) const {
   space.repaid_per_second = is_disk_full ? 0 : (1 - kDebtMax) * space.size / static_cast<double>(period);
 }
 
+// REQUIRES: measured_at is still that of the previous measurement
+void SiteShares::follow_history(Space& space, const SpaceUse& use, const Clock& clock) {
+  const uint64_t max_bytes = retention_limits(use.table->options).max_bytes;
+  if (const uint64_t before = std::exchange(space.history_max_bytes, max_bytes); max_bytes < before)
+    space.longest_history *= static_cast<double>(max_bytes) / static_cast<double>(before);
+  if (max_bytes == 0 || space.measured_at == kNever) return;
+  double history = space.longest_history + seconds_between(space.measured_at, clock.now());
+  if (use.horizon.raw > 0) history = std::min(history, static_cast<double>(clock.wall().raw - use.horizon.raw) / 1e6);
+  space.longest_history = space.accounts.size() > 1 ? std::max(space.longest_history, history) : 0;
+  space.is_history_short = history < kProtectedHistory * space.longest_history;
+}
+
 void SiteShares::settle(const Space& space, Account& account, Instant now) {
   const double by_others = kRepaidPerByte * static_cast<double>(space.total - account.settled_total);
   const double by_time = account.pace * space.repaid_per_second * seconds_between(account.settled_at, now);
@@ -101,7 +113,8 @@ Status SiteShares::charge(const SiteRole& site, const Table& table, const Mutati
   const auto cost = static_cast<double>(bytes);
   const bool is_scarce =
       space.measured_at == kNever || space.bytes + space.unmeasured + cost > kFreeForAll * space.size;
-  const bool would_evict = space.has_max_age && account.pace <= 1 && account.lead > kDebtMax * space.size &&
+  const bool would_evict = (space.has_max_age || space.is_history_short) && account.pace <= 1 &&
+                           account.lead > kDebtMax * space.size &&
                            space.bytes + space.unmeasured + cost > kNearEviction * space.size;
   account.is_held = is_shared(space) && is_scarce &&
                     (would_evict || account.debt + cost > kDebtMax * space.size ||
@@ -139,6 +152,7 @@ void SiteShares::measured(const std::map<std::string, SpaceUse>& uses, uint64_t 
                   static_cast<double>(std::max(clock.wall(), use.horizon).raw - space.horizon.raw);
       grown = bytes - space.bytes + removed - space.repaid_per_second * seconds_between(space.measured_at, now);
     }
+    follow_history(space, use, clock);
     space.bytes = bytes;
     space.horizon = use.horizon;
     space.measured_at = now;
@@ -156,7 +170,7 @@ void SiteShares::measured(const std::map<std::string, SpaceUse>& uses, uint64_t 
 void SiteShares::add_node(const ShareCounts& node, ShareCounts& others) {
   for (const auto& [key, count] : node) {
     if (key.starts_with('w')) others[key] += count;
-    if (key.starts_with('h')) others[key] = std::max(others[key], count);
+    if (key.find_first_of("hkm") == 0) others[key] = std::max(others[key], count);
   }
 }
 
@@ -169,8 +183,14 @@ void SiteShares::follow(const ShareCounts& own, const ShareCounts& others, const
       if (blank == std::string::npos || (counts == &own && !is_first)) continue;
       const std::string site = key.substr(blank + 1);
       const auto found = spaces_.find(key.substr(1, blank - 1));
-      if (found == spaces_.end() || !has_access(schema, site)) continue;
+      if (found == spaces_.end()) continue;
       Space& space = found->second;
+      // The row of a node that has left is never updated, so only a node without a history takes that of the others.
+      if (is_first && (counts == &own || !own.contains(key))) {
+        if (key[0] == 'k') space.longest_history = static_cast<double>(count);
+        if (key[0] == 'm') space.history_max_bytes = count;
+      }
+      if (!has_access(schema, site)) continue;
       Account& account = space.accounts[site];
       settle(space, account, clock.now());
       if (key[0] == 'h') {
@@ -194,6 +214,10 @@ ShareCounts SiteShares::counts(const Clock& clock) {
   if (!is_restored_) return counts;
   for (auto& [name, space] : spaces_) {
     space.unstored = 0;
+    if (space.history_max_bytes != 0 && !space.accounts.empty() && counts.size() + 2 <= kCountsMax) {
+      counts["k" + name + " "] = static_cast<uint64_t>(space.longest_history);
+      counts["m" + name + " "] = space.history_max_bytes;
+    }
     for (auto& [site, account] : space.accounts) {
       settle(space, account, clock.now());
       const uint64_t values[] = {account.here, static_cast<uint64_t>(account.debt), static_cast<uint64_t>(account.lead),

@@ -10,6 +10,8 @@
 //   - time repays nothing on the last fifth of a disk
 //   - a max_age states how much history is wanted. So a site that is a quarter of the space ahead of that repayment by others also waits
 //     before max_bytes would remove younger rows, unless its daily limit was raised
+//   - without a max_age, half of the longest history that the sites have shared takes its place. That history grows no faster than this
+//     node's monotonic clock, so neither old timestamps nor a wrong wall clock can stretch it
 #pragma once
 
 #include <array>
@@ -32,6 +34,7 @@ struct SpaceUse {
 
 // What a node stores for its next start and for the other nodes. A key is a letter, the space, a blank and the site. The letters are
 // w: the bytes written through the node, d: the debt, l: the lead, and h: the wall clock's second when a write last had to wait.
+// Two have no site. k: the seconds of the longest history, and m: the max_bytes that held it.
 // SiteLogins adds u and a site: the seconds until its daily allowance is complete again, counted from the second in t.
 using ShareCounts = std::map<std::string, uint64_t>;
 
@@ -75,11 +78,14 @@ class SiteShares {
     uint64_t total = 0;
     Timestamp horizon = kNoTimestamp;
     Instant measured_at = kNever;
-    bool has_max_age = false;
+    double longest_history = 0;  // in seconds
+    uint64_t history_max_bytes = 0;
+    bool has_max_age = false, is_history_short = false;
     bool is_disk = false;  // which is smaller than max_bytes
     std::map<std::string, Account> accounts;
   };
   void resize(Space& space, const Table& table) const;
+  static void follow_history(Space& space, const SpaceUse& use, const Clock& clock);
   static void settle(const Space& space, Account& account, Instant now);
   void add(Space& space, Account& account, uint64_t bytes) const;
   // Just after a start, the other sites are not known yet.
