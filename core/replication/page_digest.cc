@@ -5,6 +5,7 @@
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
 #include "core/replication/borrowed_stream.h"
+#include "core/replication/page_merge.h"
 #include "core/storage/compaction/tombstone_gc.h"
 #include "core/storage/stream/merge_stream.h"
 
@@ -83,7 +84,8 @@ Task<Result<uint64_t>> digest_of_all(FragmentStream& stream, const Table& table,
 
 uint64_t digest_of(const ReplicaPage& page, const Table& table, Seconds now, bool reversed) {
   Digest digest(table, now);
-  const auto stream = apply_own_deletions(std::make_unique<PageStream>(page.fragments), reversed);
+  std::unique_ptr<FragmentStream> stream = std::make_unique<PageStream>(page.fragments);
+  if (may_hide_rows(page.fragments)) stream = apply_own_deletions(std::move(stream), reversed);
   for (Fragment fragment;;) {
     const auto step = stream->next(fragment);
     MUST(step.has_value());  // pages were checked when they came

@@ -179,12 +179,25 @@ std::vector<Mutation> writes_of(const FragmentPage& merged, const TableId& table
   return missing(pieces_of(merged, false), FragmentPage(), table, false);
 }
 
+bool may_hide_rows(const FragmentPage& page) {
+  PageReader reader(page);
+  for (Fragment fragment; !reader.at_end();) {
+    reader.next(fragment);
+    if (fragment.kind == Fragment::Kind::marker) return true;
+    if (fragment.kind == Fragment::Kind::partition ? !fragment.deletion.none() : fragment.row.empty()) return true;
+  }
+  return false;
+}
+
 MergedPage merge_pages(std::vector<ReplicaPage> pages, const TableId& table, bool reversed) {
   MergedPage merged;
   merged.page.end = first_end(pages, reversed);
   merged.lacking.resize(pages.size());
   if (pages.size() == 1) {
-    merged.page.fragments = up_to(merged.page.end, applied(pages.front(), reversed), reversed);
+    ReplicaPage& only = pages.front();
+    merged.page.fragments = only.end || may_hide_rows(only.fragments)
+                                ? up_to(only.end, applied(only, reversed), reversed)
+                                : std::move(only.fragments);
     return merged;
   }
   std::vector<std::unique_ptr<FragmentStream>> streams;

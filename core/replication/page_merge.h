@@ -19,6 +19,9 @@ struct MergedPage {
   std::vector<std::vector<Mutation>> lacking;  // by replica, in the order of the pages
 };
 
+// False if applying the page's own deletions certainly changes nothing, as for most pages.
+bool may_hide_rows(const FragmentPage& page);
+
 // REQUIRES: one page at least, all of the same command. Each is freed once it has been compared, because it may hold a large row.
 MergedPage merge_pages(std::vector<ReplicaPage> pages, const TableId& table, bool reversed);
 

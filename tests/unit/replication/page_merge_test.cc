@@ -107,6 +107,23 @@ TEST_SUITE("page_merge") {
     CHECK_GT(repaired, 100);
   }
 
+  TEST_CASE("a single page shows no row that its own deletions hide, and is otherwise unchanged") {
+    size_t plain = 0, changed = 0;
+    for (uint64_t seed = 0; seed < 200; ++seed) {
+      CAPTURE(seed);
+      Dice random(seed);
+      const bool reversed = seed % 2 == 1;
+      const Model model = random_model(random, {.partitions = 2, .rows = 3, .ranges = 1});
+      const FragmentPage page = packed(whole(model, reversed, false));
+      const FragmentPage shown = merge_pages({{page, std::nullopt}}, kTable, reversed).page.fragments;
+      CHECK((shown == packed(whole(model, reversed, true))));
+      plain += page.empty() || may_hide_rows(page) ? 0 : 1;
+      changed += shown == page ? 0 : 1;
+    }
+    CHECK_GT(plain, 5);
+    CHECK_GT(changed, 5);
+  }
+
   TEST_CASE("a deletion that is open where a page ends is closed there") {
     const Deletion deletion{Timestamp{9}, Seconds{1}};
     Dice dice(1);
