@@ -82,6 +82,14 @@ Task<void> tags_travel_once(Scene& scene) {
   co_await scene.end();
 }
 
+Task<void> repeated_tags_beat_another_writer(Scene& scene) {
+  co_await scene.begin({.every_seconds = 2});
+  for (const int time : {10, 20}) co_await send_readings(scene, time);
+  co_await scene.target.cql.must("UPDATE k.t USING TIMESTAMP 15 SET s = 'other' WHERE p = 2");
+  CHECK_EQ((co_await scene.target.numbers("SELECT count(*) FROM k.t WHERE s = 'tag' ALLOW FILTERING")).at(0), 20);
+  co_await scene.end();
+}
+
 Task<void> rounds_meet_faults(Scene& scene) {
   co_await scene.begin({.every_seconds = 2});
   scene.weather = {.cut_percent = 5, .deaf_percent = 5, .twice_percent = 5};
@@ -218,6 +226,9 @@ TEST_CASE("sim: an uplink's round sends each partition together, with its tags o
 }
 TEST_CASE("sim: a site omits unchanged tags, and no late write, deletion or TTL makes the target lack them") {
   play(1, tags_travel_once);
+}
+TEST_CASE("sim: without a site's name, a repeated tag wins over another writer's older value at the target") {
+  play(1, repeated_tags_beat_another_writer);
 }
 TEST_CASE("sim: an uplink's rounds lose nothing to flushes, power cuts, a bad link or a changed interval") {
   for (const uint64_t seed : seeds(3)) play(seed, rounds_meet_faults);
