@@ -11,7 +11,7 @@ namespace {
 // As fractions of a space. A site that waits resumes with some room, because each partial attempt wastes bytes of a metered link.
 constexpr double kFreeForAll = 0.5, kDebtMax = 0.25, kResumeDebt = 0.235, kUnflushed = 0.125, kNews = 1.0 / 64;
 constexpr double kFull = 0.8, kNearEviction = 0.875, kLeadShown = 0.5;
-constexpr double kRepaidPerByte = 2, kProtectedHistory = 0.5;
+constexpr double kRepaidPerByte = 2, kRepaidInHistory = 0.5;
 constexpr uint64_t kWeekSeconds = uint64_t{7} * 86400, kHeldShownSeconds = 1200, kHeldNewsSeconds = 300;
 constexpr size_t kCountsMax = 16384;
 
@@ -62,8 +62,10 @@ void SiteShares::resize(Space& space, const Table& table) const {
   space.is_disk = limits.max_bytes == 0 || disk < limit;
   space.has_max_age = limits.max_age_seconds != 0 && limits.max_bytes != 0;
   space.size = space.is_disk ? disk : limit;
-  const uint64_t period =
-      space.is_disk || limits.max_age_seconds == 0 ? kWeekSeconds : std::min(kWeekSeconds, limits.max_age_seconds);
+  uint64_t period = kWeekSeconds;
+  if (!space.is_disk)
+    period = space.has_max_age ? std::min(period, limits.max_age_seconds)
+                               : std::max(period, static_cast<uint64_t>(kRepaidInHistory * space.longest_history));
   const bool is_disk_full = space.is_disk && space.bytes > kFull * space.size;
   space.repaid_per_second = is_disk_full ? 0 : (1 - kDebtMax) * space.size / static_cast<double>(period);
 }
@@ -77,7 +79,6 @@ void SiteShares::follow_history(Space& space, const SpaceUse& use, const Clock& 
   double history = space.longest_history + seconds_between(space.measured_at, clock.now());
   if (use.horizon.raw > 0) history = std::min(history, static_cast<double>(clock.wall().raw - use.horizon.raw) / 1e6);
   space.longest_history = space.accounts.size() > 1 ? std::max(space.longest_history, history) : 0;
-  space.is_history_short = history < kProtectedHistory * space.longest_history;
 }
 
 void SiteShares::settle(const Space& space, Account& account, Instant now) {
@@ -113,8 +114,7 @@ Status SiteShares::charge(const SiteRole& site, const Table& table, const Mutati
   const auto cost = static_cast<double>(bytes);
   const bool is_scarce =
       space.measured_at == kNever || space.bytes + space.unmeasured + cost > kFreeForAll * space.size;
-  const bool would_evict = (space.has_max_age || space.is_history_short) && account.pace <= 1 &&
-                           account.lead > kDebtMax * space.size &&
+  const bool would_evict = space.has_max_age && account.pace <= 1 && account.lead > kDebtMax * space.size &&
                            space.bytes + space.unmeasured + cost > kNearEviction * space.size;
   account.is_held = is_shared(space) && is_scarce &&
                     (would_evict || account.debt + cost > kDebtMax * space.size ||

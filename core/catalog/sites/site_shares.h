@@ -10,8 +10,8 @@
 //   - time repays nothing on the last fifth of a disk
 //   - a max_age states how much history is wanted. So a site that is a quarter of the space ahead of that repayment by others also waits
 //     before max_bytes would remove younger rows, unless its daily limit was raised
-//   - without a max_age, half of the longest history that the sites have shared takes its place. That history grows no faster than this
-//     node's monotonic clock, so neither old timestamps nor a wrong wall clock can stretch it
+//   - without a max_age, the week stretches to half of the longest history that the sites have shared, so a flood leaves them a sixth of it
+//     or more. That history grows no faster than the monotonic clock, so neither old timestamps nor a wrong wall clock can inflate it
 #pragma once
 
 #include <array>
@@ -80,7 +80,7 @@ class SiteShares {
     Instant measured_at = kNever;
     double longest_history = 0;  // in seconds
     uint64_t history_max_bytes = 0;
-    bool has_max_age = false, is_history_short = false;
+    bool has_max_age = false;
     bool is_disk = false;  // which is smaller than max_bytes
     std::map<std::string, Account> accounts;
   };

@@ -69,16 +69,30 @@ struct SharedSpace final : Clock {
 };
 
 TEST_SUITE("site_shares") {
-  TEST_CASE("an endless flood leaves the other site about half of its history, and never delays it") {
+  TEST_CASE("an endless flood leaves the other site days of history, and never delays it") {
     SharedSpace space(kSpaceBytes);
     space.live(50, {2, 2});
-    REQUIRE_EQ(space.days_kept(), 41);
-    space.restart(true);
-    for (int day = 0; day < 200; ++day) {
+    for (int day = 0; day < 20; ++day) {
       space.live(1, {10'000, 2});
-      CHECK_GE(space.days_kept(), day == 0 ? 24 : 19);
+      CHECK_GE(space.days_kept(), day == 0 ? 24 : 9);
       CHECK_EQ(space.waiting[1], 0);
-      if (day % 3 == 0) space.restart();
+    }
+  }
+
+  TEST_CASE("an endless flood leaves months of a year's history, through restarts and on a new node") {
+    for (const int others : {1, 9}) {
+      SharedSpace space(uint64_t{365} * 24 * 10 * 1000);
+      space.live(400, {10 - others, others});
+      space.restart(true);
+      int64_t least = space.days_kept();
+      REQUIRE_EQ(least, 365);
+      for (int day = 0; day < 700; ++day) {
+        space.live(1, {10'000, others});
+        least = std::min(least, space.days_kept());
+        if (day % 30 == 0) space.restart();
+      }
+      CHECK_GE(least, 365 / (others == 1 ? 3 : 6));
+      CHECK_EQ(space.waiting[1], 0);
     }
   }
 
@@ -100,7 +114,7 @@ TEST_SUITE("site_shares") {
       space.live(30, {10, 1});
       CHECK_GT(space.waiting[0], 0);
       if (adds_space) space.set_max_bytes(4 * kSpaceBytes);
-      space.sites[0].bytes_per_day *= adds_space ? 1 : 2;
+      space.sites[0].bytes_per_day *= adds_space ? 1 : 4;
       space.live(200, {10, 1});
       CHECK_EQ(space.waiting, std::array{0, 0});
     }
