@@ -132,6 +132,8 @@ class History:
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
         fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or known.fails_on_a_row(outcomes[1]))
         remarks += " -- on a table with indexes" if self.table.indexes else ""
+        if any(c.role == "static" and f" {c.name} CONTAINS" in statement.text for c in self.table.columns):
+            remarks += " -- in a static collection"
         indexed = [i.column for i in self.table.indexes]
         for role, columns in (("key", ("partition", "clustering")), ("static column", ("static",))):
             names = [c.name for c in indexed if c.role in columns]

@@ -31,7 +31,7 @@ KNOWN = [
     ("^invalid and rows", r"IN \(\).*ORDER BY", "Cannot page queries", "", "an answer that can have no row needs no pages"),
     ("^rows$", r"\b(\w+)\[(.*?)(\.\.|\]).*\b\1\[\2(\.\.|\]).* FROM", "", "", "of two slices of a collection that begin alike Cassandra reads the first alone"),
     ("^rows$", r"log10\(", "", "", "Cassandra gives the logarithm of 1 another scale"),
-    (FINDS_MORE, r" s\d CONTAINS", "", "", "Cassandra finds elements that were removed from a static collection"),
+    (FINDS_MORE, " -- in a static collection", "", "", "Cassandra finds elements that were removed from a static collection"),
     (FINDS_LESS, " -- in a frozen collection beside SAI", "", "", "Cassandra finds nothing in frozen collections where it goes by an SAI index"),
     (FINDS_MORE, " -- a vector beside SAI", "", "", "Cassandra counts, or shows, rows with other vectors where it goes by an SAI index"),
     (FINDS_LESS, " -- finds less by the index of a key", "", "", "Cassandra's index of a key misses rows without a marker, static rows, and empty texts in descending order"),
@@ -46,6 +46,7 @@ KNOWN = [
     ("^invalid and rows", "", "Multi-column slice restrictions cannot be used for filtering", "", "Cassandra compares several columns together in slices alone"),
     ("^invalid and rows", " -- on a table with indexes", "Multicolumn IN filters are not supported", "", "an index of an earlier clustering column makes Cassandra refuse what it answers without one"),
     ("^invalid and rows", r"^BEGIN.* IF ", "list which is null", "", "of a batch with conditions Cassandra reads the rows under conditions alone, and takes other lists for null"),
+    ("^invalid and (rows|function_failed)$", "GROUP BY .*ALLOW FILTERING", "(?i)(order|group) by|when selecting only static columns", "", "with ALLOW FILTERING, Ringlet groups and sorts by any column"),
     ("^function_failed and rows$", r"[/%].* LIMIT ", "by zero|undefined", "", "Cassandra divides by zero in a row beyond the LIMIT"),
     ("tombstones|server", "", "UNKNOWN|Exception|Error|^$", "", "Cassandra fails inside"),
 ]
