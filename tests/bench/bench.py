@@ -1,8 +1,9 @@
 """Ringlet beside Redis: requests per server CPU-second, latencies, ratios, footprint.
 
-bench.py [--rounds N] [--seconds S] [--only PART,...]     prints a table; build/bench/result.json keeps the numbers
+bench.py [--rounds N] [--seconds S] [--only PART,...] [--together]     prints a table; build/bench/result.json keeps the numbers
 
 The servers take turns (rounds.py). RINGLET_BASELINE names an earlier binary, which then runs in every row too.
+With --together, it and the present binary are loaded at the same time, and Redis is not measured.
 
 The server is pinned to core 0 and the load to core 1; a second part gives Ringlet two shards and both cores. Both servers
 answer the same load generator (load.cc), 100-byte values under 100,000 keys.
@@ -137,9 +138,10 @@ def row(given: argparse.Namespace, label: str, servers: dict[str, Server], op: s
         before, counted[name] = counted[name], rounds.cpu_seconds(servers[name].process.pid)
         return seen | {"per_cpu_second": seen["requests"] / (counted[name] - before)}
 
-    samples = rounds.alternate({name: partial(turn, name) for name in servers}, given.rounds)
+    compare, names = (rounds.together, BINARIES) if given.together else (rounds.alternate, servers)
+    samples = compare({name: partial(turn, name) for name in names}, given.rounds)
     rows.append({"row": label, "goal": goal, **samples})
-    print(rounds.line(label, rounds.field(samples, "per_cpu_second")) + (f" (goal {goal})" if goal else ""))
+    print(rounds.line(label, rounds.field(samples, "per_cpu_second")) + (f" (goal {goal})" if goal and not given.together else ""))
     medians = {name: {key: statistics.median(seen[key] for seen in each) for key in each[0]} for name, each in samples.items()}
     form = "{} {requests_per_second:,.0f}/s, p50/p99/p99.9 {p50_us:.0f}/{p99_us:.0f}/{p999_us:.0f} us"
     print("    " + "; ".join(form.format(name, **seen) for name, seen in medians.items()), flush=True)
@@ -188,6 +190,8 @@ def shards(given: argparse.Namespace) -> None:
             rates = rounds.field(rounds.alternate(runs, given.rounds), "per_cpu_second")
             label = f"two shards, {op}, {in_flight} in flight"
             print(rounds.line(label, {route: rates[route] for route in routes}), "(goal <= 1.5)", flush=True)
+            if given.together:
+                rates |= rounds.field(rounds.together({name: runs[name] for name in ("any", rounds.BASELINE)}, given.rounds), "per_cpu_second")
             if rounds.BASELINE in servers:
                 print(rounds.line("", {name: rates[name] for name in ("any", rounds.BASELINE)}), flush=True)
             rows.append({"row": label, "goal": 1.5, **rates})
@@ -258,7 +262,10 @@ def main():
     options.add_argument("--rounds", type=int, default=15)
     options.add_argument("--seconds", type=float, default=0.5, help="of each turn")
     options.add_argument("--only", type=lambda text: text.split(","), default=list(parts), help=",".join(parts))
+    options.add_argument("--together", action="store_true", help="compare only with RINGLET_BASELINE, under simultaneous load")
     given = options.parse_args()
+    if given.together and not rounds.baseline():
+        options.error("--together needs an earlier binary: set RINGLET_BASELINE")
     if given.rounds < 1 or given.seconds <= 0 or not set(given.only) <= set(parts):
         options.error(f"--rounds and --seconds must be positive, and --only takes {', '.join(parts)}")
     WORK.mkdir(parents=True, exist_ok=True)

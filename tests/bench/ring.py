@@ -5,7 +5,7 @@ ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--onl
 Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ringlet and etcd sync before they acknowledge, Cassandra every ten
 seconds. Before each row, Cassandra runs that load until its JIT compiler stops improving the rate.
 The servers take turns in N rounds of S seconds, and the table has medians with their spread (rounds.py). If RINGLET_BASELINE names an earlier
-binary, one node and three nodes of it take part too.
+binary, one node and three nodes of it take part too. With --together, only those are compared, under simultaneous load on one core.
 Then, of ours alone: what a stopped replica costs, and how fast a node joins and a table is repaired.
 """
 import argparse
@@ -184,6 +184,20 @@ def measure(all_servers: Mapping[str, Servers], op: str, level: str, seconds: fl
     return rounds.alternate(loads, count)
 
 
+def compare_together(all_servers: Mapping[str, Servers], rows: Sequence[tuple[str, str]], seconds: float, count: int) -> None:
+    """All nodes share the first core, and the drivers get the others."""
+    first, *others = sorted(os.sched_getaffinity(0))
+    for servers in all_servers.values():
+        for pid in servers.pids:
+            subprocess.run(["taskset", "-apc", str(first), str(pid)], check=True, stdout=subprocess.DEVNULL)
+    os.sched_setaffinity(0, others or [first])
+    for name in ("one node", "three nodes"):
+        pair = {"now": all_servers[name], rounds.BASELINE: all_servers[f"{name}, baseline"]}
+        for op, level in rows:
+            samples = rounds.together({key: functools.partial(sample, each, op, level, seconds) for key, each in pair.items()}, count)
+            print(rounds.line(f"{name}: {NAMES.get(op, f'{op} at {level}')}", rounds.field(samples, "per_cpu_second")), flush=True)
+
+
 def addresses(ring):
     return [member.address for member in ring.members], [member.process.pid for member in ring.members]
 
@@ -281,7 +295,10 @@ def main():
     options.add_argument("--without-cassandra", action="store_true")
     options.add_argument("--without-etcd", action="store_true")
     options.add_argument("--only", metavar="OP,...", help="measure only these rows of the table: read, write, condition, contend")
+    options.add_argument("--together", action="store_true", help="compare only with RINGLET_BASELINE, under simultaneous load")
     given = options.parse_args()
+    if given.together and not rounds.baseline():
+        options.error("--together needs an earlier binary: set RINGLET_BASELINE")
     if given.only and (unknown := set(given.only.split(",")) - {op for op, _ in MEASURED}):
         options.error(f"--only: unknown operation {', '.join(sorted(unknown))}")
     if given.rounds < 1 or given.seconds <= 0:
@@ -292,10 +309,10 @@ def main():
         servers = {"three nodes": Servers(*addresses(ring)), "one node": Servers(*addresses(others.enter_context(Ring(1, first=11))))}
         for name, size, first in (("three nodes", 3, 21), ("one node", 1, 31)) if baseline else ():
             servers[f"{name}, baseline"] = Servers(*addresses(others.enter_context(Ring(size, first=first, binary=baseline))))
-        if not given.without_cassandra:
+        if not (given.without_cassandra or given.together):
             cassandra = others.enter_context(Cassandra(3))
             servers["three of Cassandra"] = Servers(cassandra.hosts, cassandra.pids, is_jvm=True)
-        if not given.without_etcd:
+        if not (given.without_etcd or given.together):
             etcd = others.enter_context(Etcd(3))
             servers["three of etcd"] = Servers(etcd.hosts, [process.pid for process in etcd.processes], is_etcd=True)
         for each in servers.values():
@@ -303,6 +320,9 @@ def main():
                 create(each.hosts, len(each.hosts))
             if any(op in ("read", "write") for op, _ in rows):
                 load(each.hosts, each.pids, "fill", "QUORUM", etcd=each.is_etcd)
+        if given.together:
+            compare_together(servers, rows, given.seconds, given.rounds)
+            return
         numbers = {}
         for op, level in rows:
             numbers[f"{op} {level}"] = samples = measure(servers, op, level, given.seconds, given.rounds)

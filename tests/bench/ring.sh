@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--only OP,...]: the table of ring.py.
+# ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--only OP,...] [--together]: the table of ring.py.
 #   It starts nodes with RINGLET_BINARY (build/release/ringlet), and with RINGLET_BASELINE if that is set.
 # ring.sh large_values [NAME...]: the table of large_values_table.py.
 # ring.sh first_try [--rounds N] [--rate N]: the share of requests that need no retry through a rolling restart (first_try.py).
@@ -14,7 +14,7 @@ export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 [ "${1:-}" != first_try ] || PYTHONPATH=$root/tests/compat exec "$python" -B -W ignore "$here/first_try.py" "${@:2}"
 [ "${1:-}" != series_cost ] || exec "$python" -B -W ignore "$here/series_cost.py" "${@:2}"
 need go golang-go ca-certificates
-[[ " $* " == *" --without-etcd "* ]] || need etcd etcd-server
+[[ " $* " == *" --without-etcd "* || " $* " == *" --together "* ]] || need etcd etcd-server
 export RINGLET_DRIVER=$RINGLET_CACHE/driver
 (cd "$here/driver" && go build -o "$RINGLET_DRIVER" .)
 exec "$python" -B -W ignore "$here/ring.py" "$@"

@@ -12,6 +12,7 @@ import pathlib
 import statistics
 import time
 from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
 Sample = TypeVar("Sample")
@@ -38,6 +39,18 @@ def alternate(runs: Mapping[str, Callable[[], Sample]], count: int) -> dict[str,
     for number in range(count):
         for name in list(runs)[::-1 if number % 2 else 1]:
             samples[name].append(runs[name]())
+    return samples
+
+
+def together(runs: Mapping[str, Callable[[], Sample]], count: int) -> dict[str, list[Sample]]:
+    """Calls all runs at once in every round. Servers on one core then meet the same noise, so their ratio per CPU-second is far steadier.
+    Their absolute figures are not those of a server that runs alone."""
+    samples: dict[str, list[Sample]] = {name: [] for name in runs}
+    with ThreadPoolExecutor(len(runs)) as pool:
+        for number in range(count):
+            started = {name: pool.submit(runs[name]) for name in list(runs)[::-1 if number % 2 else 1]}
+            for name, run in started.items():
+                samples[name].append(run.result())
     return samples
 
 
