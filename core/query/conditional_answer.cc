@@ -2,6 +2,7 @@
 #include "core/query/conditional_answer.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "core/data/keys.h"
@@ -17,11 +18,9 @@ void append_value(std::optional<BytesView> value, Bytes& out) {
 
 void append_applied(bool applied, Bytes& out) { append_value(applied ? BytesView("\1", 1) : BytesView("\0", 1), out); }
 
-std::vector<const cql::BoundModify*> conditional_writes(const cql::PartitionWork& work) {
-  std::vector<const cql::BoundModify*> writes;
-  for (const auto& part : work.parts)
-    if (part.write->plan->conditional()) writes.push_back(part.write);
-  return writes;
+auto conditional_writes(const cql::PartitionWork& work) {
+  return work.parts | std::views::transform(&cql::PartitionWork::Part::write) |
+         std::views::filter([](const cql::BoundModify* write) { return write->plan->conditional(); });
 }
 
 bool asks_whether_it_exists(const cql::BoundModify* write) {
@@ -33,7 +32,7 @@ class RefusedRows {
  public:
   RefusedRows(const cql::PartitionWork& work, bool in_batch) : work_(work), shape_(work.table) {
     const Table& table = *work.table;
-    const auto writes = conditional_writes(work);
+    auto writes = conditional_writes(work);
     const bool writes_statics =
         std::ranges::any_of(writes, [](const auto* write) { return write->plan->writes_statics(); });
     if (std::ranges::any_of(writes, asks_whether_it_exists)) {
@@ -57,15 +56,19 @@ class RefusedRows {
   }
 
   ResultMetadataRef metadata(bool with_columns) const {
-    std::vector<ResultColumn> shown = conditional_writes(work_).front()->plan->applied()->columns;
-    if (with_columns)
-      for (const Column* column : columns_) shown.push_back(cql::receiver_of(*work_.table, *column));
+    ResultMetadataRef applied = conditional_writes(work_).front()->plan->applied();
+    if (!with_columns) return applied;
+    std::vector<ResultColumn> shown;
+    shown.reserve(applied->columns.size() + columns_.size());
+    shown = applied->columns;
+    for (const Column* column : columns_) shown.push_back(cql::receiver_of(*work_.table, *column));
     return make_result_metadata(std::move(shown));
   }
 
   // Is there a static value to show, or does one of any column count as the row?
   Result<bool> has_statics(const cql::ExistingPartition& partition) const {
-    if (shows_any_statics_ && !partition.static_row.empty()) return true;
+    if (partition.static_row.empty()) return false;
+    if (shows_any_statics_) return true;
     cql::RowInput input(shape_);
     TRY_STATUS(input.static_row(partition.static_row, partition.now));
     for (const Column* column : columns_)
@@ -85,10 +88,11 @@ class RefusedRows {
       TRY(clustering, split_position(*work_.table, *position, RowReader(row).clustering_as_written()));
       TRY_STATUS(input.row({}, regulars_ ? row : BytesView{}, partition.now));
     }
-    const std::vector<BytesView> key = split_partition_key(*work_.table, work_.key);
+    std::vector<BytesView> key;
     append_applied(false, out);
     for (const Column* column : columns_) {
       if (column->kind == ColumnKind::partition_key) {
+        if (key.empty()) key = split_partition_key(*work_.table, work_.key);
         append_value(key[column->position], out);
       } else if (column->kind == ColumnKind::clustering) {
         const bool there = column->position < clustering.size();  // rows of compact tables may lack the last ones
