@@ -39,7 +39,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   list(TRANSFORM innermost REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
   # So do the files that every point read passes through.
   set(point_reads core/query/point_read core/query/live_rows core/cql/expr/row_input core/storage/sstable/block_cache
-                  core/storage/sstable/sstable_block core/storage/sstable/sstable_top core/storage/sstable/bloom)
+                  core/storage/sstable/sstable_block core/storage/sstable/sstable_top core/storage/sstable/bloom
+                  core/replication/fragment_page core/replication/rpc/peer_reads core/replication/rpc/row_questions)
   list(TRANSFORM point_reads REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1.cc")
   file(GLOB innermost_sources CONFIGURE_DEPENDS ${patterns} ${point_reads})
   set_source_files_properties(${innermost_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_LOOPS}")

@@ -53,6 +53,15 @@ std::optional<Errc> error_on_ring_change(const PeerMessage& message) {
   return std::nullopt;
 }
 
+// Overlaps the cache misses of a batch's memtable lookups. Nearly every batch asks for one table.
+void prefetch_rows(const Engine& engine, BytesView questions, RowQuestion& scratch) {
+  std::array<Token, kTripRequestsMax> tokens;
+  size_t count = 0;
+  for (ByteReader in(questions); count < tokens.size() && !in.done() && scratch.read(in);)
+    tokens[count++] = token_of_prefix(scratch.range.first_prefix);
+  if (count > 1) engine.expect_reads(scratch.table, std::span(tokens).first(count));
+}
+
 Task<Result<paxos::Answer>> run_step_here(ShardContext& context, Shard& owner, const paxos::Request& step,
                                           const RequestContext& request) {
   return paxos::Request::is_of_acceptors(step.kind)
@@ -198,6 +207,7 @@ Task<Result<Bytes>> ReplicaService::handle(RowsAsked& asked, const RequestContex
     ByteWriter out(told.rows);
     RowQuestion question;
     FragmentPage fragments;
+    prefetch_rows(shard.engine, asked.questions, question);
     uint8_t number = 0;
     for (ByteReader in(asked.questions); !in.done() && question.read(in); ++number) {
       const ShardId owner = context_.shards.owner_of(token_of_prefix(question.range.first_prefix));
