@@ -34,7 +34,7 @@ def lone_gateway() -> None:
             bad = update_of(folder, b"DEAD", "1.9", 1705000000)
             done(hub.run("rollout", "offer", bad, "--sites", "north"))
             done(box.ringlet("hub", "report"))
-            assert hub.rollout()["sites"] == [] and "does not install" in done(box.ringlet("rollout", "status")).out
+            assert hub.rollout()["sites"] == [] and "do not install" in done(box.ringlet("rollout", "status")).out
             done(hub.run("rollout", "remove"))
             box.cut_power()
             box.put({"hub.txt": "updates = yes\n"})
@@ -83,7 +83,7 @@ def ring_of_gateways() -> None:
 def commands() -> None:
     """The hub rejects a key, a damaged update and an unknown site, and a stop outlasts a restart and a repeated offer"""
     with Folder() as folder, UpdateHub(folder, "127.0.0.1") as hub:
-        update, damaged = update_of(folder, os.urandom(1 << 20), "2.0", 1710000000), folder / "damaged"
+        update, damaged = update_of(folder, os.urandom((1 << 20) - 1) + b"\0", "2.0", 1710000000), folder / "damaged"
         assert hub.run("rollout", "offer", update).code == 2
         refused(hub.run("rollout", "stop"), "no such update")
         refused(hub.run("rollout", "offer", os.environ["RINGLET_SIGNING_KEY"], "--share", 5), "not a Ringlet firmware update")
