@@ -111,7 +111,7 @@ TEST_SUITE("page_merge") {
     size_t plain = 0, changed = 0;
     for (uint64_t seed = 0; seed < 200; ++seed) {
       CAPTURE(seed);
-      Dice random(seed);
+      std::mt19937_64 random(seed);
       const bool reversed = seed % 2 == 1;
       const Model model = random_model(random, {.partitions = 2, .rows = 3, .ranges = 1});
       const FragmentPage page = packed(whole(model, reversed, false));
