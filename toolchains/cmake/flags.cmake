@@ -42,7 +42,9 @@ if(RINGLET_SANITIZE)
   # finds most of what they do. The preset `fuzz` keeps them.
   if(RINGLET_SANITIZE MATCHES undefined AND NOT RINGLET_FUZZ)
     list(APPEND RINGLET_SANITIZER_FLAGS -fno-sanitize=null,alignment,object-size,pointer-overflow,vptr,function -UNDEBUG)
-    # The other checks trap, which needs less code than a message. With handle_sigill (tests/lib.sh), the report has the line.
+  endif()
+  if(RINGLET_SANITIZE MATCHES undefined)
+    # The checks trap, which needs less code than a message. With handle_sigill (tests/lib.sh), the report has the line.
     list(APPEND RINGLET_SANITIZER_FLAGS -fsanitize-trap=undefined)
   endif()
   # A target with the property RINGLET_PLAIN gets exactly the flags of the release build (cases.cmake).
