@@ -4,6 +4,7 @@
 # ring.sh large_values [NAME...]: the table of large_values_table.py.
 # ring.sh first_try [--rounds N] [--rate N]: the share of requests that need no retry through a rolling restart (first_try.py).
 # ring.sh series_cost ring|growth: the CPU time of queries of series (series_cost.py).
+# ring.sh idle_traffic: the bytes a day between idle nodes (idle_traffic.py).
 set -euo pipefail
 RINGLET_CACHE=$(cd "$(dirname "$0")/../.." && pwd)/build/bench
 source "$(dirname "$0")/../compat/lib.sh"
@@ -13,6 +14,7 @@ export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 [ "${1:-}" != large_values ] || exec "$python" -B -W ignore "$here/large_values_table.py" "${@:2}"
 [ "${1:-}" != first_try ] || PYTHONPATH=$root/tests/compat exec "$python" -B -W ignore "$here/first_try.py" "${@:2}"
 [ "${1:-}" != series_cost ] || exec "$python" -B -W ignore "$here/series_cost.py" "${@:2}"
+[ "${1:-}" != idle_traffic ] || { need ss iproute2 && exec "$python" -B -W ignore "$here/idle_traffic.py"; }
 need go golang-go ca-certificates
 [[ " $* " == *" --without-etcd "* || " $* " == *" --together "* ]] || need etcd etcd-server
 export RINGLET_DRIVER=$RINGLET_CACHE/driver
