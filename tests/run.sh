@@ -7,5 +7,9 @@ source "$(dirname "$0")/../toolchains/lib.sh"
 cd "$root"
 
 # A background job must not hold apt's lock while a suite waits for it, so CI installs the background jobs' packages first.
-if [ $# -eq 0 ] || [ "$1" = release ]; then toolchains/install.sh build tests sanitizers unity lint; else toolchains/install.sh build tests; fi
+case ${1:-} in
+  "") toolchains/install.sh build tests sanitizers unity lint ;;
+  release) toolchains/install.sh build tests sanitizers unity lint release ;;
+  *) toolchains/install.sh build tests ;;
+esac
 exec python3 -B tests/schedule.py "$@"

@@ -8,19 +8,16 @@ read -ra architectures <<<"${RINGLET_ARCHITECTURES:-amd64 arm64 armhf}"
 [ $# -gt 0 ] || set -- "${architectures[@]}"
 export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
 second=$root/build/twice
-[ -d "$second" ] || git clone --quiet "$root" "$second"
-git -C "$second" fetch --quiet --tags "$root" HEAD
-git -C "$second" checkout --quiet --detach FETCH_HEAD
+tests/groups/rebuild.sh "$@"
+toolchains/release.sh "$@"
 
 boards=()
 [[ " $* " != *" arm64 "* ]] || boards=(qemu-arm64 raspberry-pi)
 [[ " $* " != *" amd64 "* ]] || boards+=(x86-64)
-make_all() {
-  toolchains/release.sh "$@"
-  for board in "${boards[@]}"; do firmware/build.sh "$board"; done
-}
-make_all "$@"
-(cd "$second" && CCACHE_DISABLE=1 make_all "$@")
+for board in "${boards[@]}"; do
+  firmware/build.sh "$board"
+  CCACHE_DISABLE=1 "$second/firmware/build.sh" "$board"
+done
 
 files=(build/dist/ringlet[-_]*)
 for board in "${boards[@]}"; do files+=("build/firmware/ringlet-$board.img"); done
