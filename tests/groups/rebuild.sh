@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # rebuild.sh [ARCH...]: the packages of HEAD build in another clone, build/twice, without the compiler cache. twice.sh compares them.
-# It changes no file that another group reads, so it can run in the background.
+# Only twice.sh reads that clone, so this group can run in the background.
 set -euo pipefail
 # shellcheck source=tests/lib.sh
 source "$(dirname "$0")/../lib.sh"
