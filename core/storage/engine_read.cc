@@ -20,6 +20,8 @@ namespace ringlet {
 namespace {
 
 constexpr Memtable::LargeRows kGated = Memtable::LargeRows::gated;
+// A scan merges every partition that it passes, so each extra file costs it several times as much as it costs a read of one partition.
+constexpr size_t kStreamsPerScannedFile = 8;
 
 // Passes over the partitions of other shards, which a file written under another number of shards holds, too.
 class OnlyMine final : public FragmentStream {
@@ -140,6 +142,7 @@ void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& r
   if (sources_.size() > 1 && memtables <= 1 && may_skip_older_sources(store, range) &&
       read_newest_row_first(sources_, *store.table, range))
     opened = 1;
+  if (!range.one_partition && opened > 1) opened = 1 + ((opened - 1) * kStreamsPerScannedFile);
   if (in_range > 1 && store.compaction.read_credits.add(in_range, opened)) request_plan_for_reads(*shard_, store);
 }
 

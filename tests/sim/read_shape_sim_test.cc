@@ -133,6 +133,29 @@ TEST_SUITE("read_shape_sim") {
     }
   }
 
+  TEST_CASE("sim: 150 scans of a small table pay for merging its files, and 20 do not") {
+    run_sim(1, [&](SimWorld& world) -> Task<void> {
+      const Table table = model_table(1, "ks", true);
+      const std::vector<Table> tables = {table};
+      Dice random(1);
+      DataModel model;
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      require_ok(co_await driver.make(tables));
+      co_await write_files(driver, table, model, random);
+      const ReadRange everything;
+      for (int scans = 1; scans <= 150; ++scans) {
+        const Seconds now = driver.now();
+        const auto seen = co_await driver.read(table, everything, now);
+        CHECK_EQ(seen.value(), model.read(table.id, everything, now));
+        co_await wait(world, 1);
+        if (scans == 20) CHECK_EQ(driver.sstables(table), kFiles);
+      }
+      CHECK_EQ(driver.sstables(table), 1);
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE("sim: a power cut at any disk operation of a merge for reads costs nothing but that merge") {
     size_t cuts = 0;
     for (const uint64_t seed : seeds(2)) {
