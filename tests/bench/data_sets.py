@@ -29,6 +29,7 @@ COMPAT = pathlib.Path(__file__).resolve().parents[1] / "compat"
 sys.path[:0] = [str(COMPAT), str(COMPAT / "kill9")]
 from cage import Cage  # noqa: E402
 from node import Node  # noqa: E402
+from rounds import cpu_seconds  # noqa: E402
 from suite import BINARY, done, ringlet  # noqa: E402
 
 ROWS, MIB = int(os.environ.get("RINGLET_ROWS", "20000000")), int(os.environ.get("RINGLET_MIB", "256"))
@@ -151,13 +152,15 @@ def switch(caged=True):
         names = {int(pathlib.Path(one["source"]).name): one["name"] for one in sets}
         stamp = next(iter(names))  # the set in use comes first
         reading, stolen_before_ms = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS), stolen_ms()
+        cpu_before = cpu_seconds(node.process.pid)
         for turn in range(SWITCHES):
             time.sleep(SWITCH_EVERY_SECONDS)
             stamp = 3 - stamp
             dataset(node, "switch", "bench.kv", names[stamp])
             must_serve(node, stamp)
         assert reading.poll() is None, "the reads have ended before the last switch"
-        figures(reading, f"through {SWITCHES} switches")
+        seen = figures(reading, f"through {SWITCHES} switches")
+        print(f"      the node used {(cpu_seconds(node.process.pid) - cpu_before) * 1e6 / seen['requests']:.1f} CPU-microseconds a read")
         print(f"      the host kept the cores waiting for {stolen_ms() - stolen_before_ms} ms of that", flush=True)
 
 

@@ -1,7 +1,7 @@
 """The engine beside RocksDB's db_bench (Debian's rocksdb-tools): the same keys, values, caches, LZ4 and filter bits, row after
 row in one session, pinned alike.
 
-engine_bench.py [--entries N] [--rounds N] [--seconds S] [--sizes 100,1024] [--rows NAME,...] [--setups large,small]
+engine_bench.py [--entries N] [--rounds N] [--seconds S] [--sizes 100,1024] [--rows NAME,...] [--setups large,small] [--together]
 build/bench/engine.json keeps the numbers.
 
 The engines take turns (rounds.py). Each round of `fill` and `overwrite` starts from an empty folder. RINGLET_ENGINE_BASELINE names the engine_bench of an
@@ -68,7 +68,7 @@ def counted(pattern, text):
 class Setup:
     def __init__(self, args, value_bytes, cache_mib, memtable_mib=64):
         self.args, self.value_bytes, self.cache_mib, self.memtable_mib = args, value_bytes, cache_mib, memtable_mib
-        self.folders = {name: WORK / f"{name}-{value_bytes}-{memtable_mib}" for name in (*BINARIES, "rocksdb")}
+        self.folders = {name: WORK / f"{name}-{value_bytes}-{memtable_mib}" for name in (BINARIES if args.together else (*BINARIES, "rocksdb"))}
         self.drawn = 0  # times the number of entries
 
     def turn(self, name: str, kind: str, writers: int | None = None) -> dict:
@@ -136,8 +136,9 @@ class Setup:
 
 
 def report(label: str, kind: str, goal: float, setup: Setup, samples: dict[str, list[dict]]) -> None:
-    print(rounds.line(f"{label}, per CPU-second", rounds.field(samples, "per_cpu")), f"(goal {goal})")
-    print(rounds.line("    per second", rounds.field(samples, "ops")))
+    print(rounds.line(f"{label}, per CPU-second", rounds.field(samples, "per_cpu")), "" if setup.args.together else f"(goal {goal})")
+    if not setup.args.together:
+        print(rounds.line("    per second", rounds.field(samples, "ops")))
     if kind == "read":  # a median would hide the merges, which few rounds pay for
         print(rounds.line("    per CPU-second of all rounds together",
                           {name: [statistics.harmonic_mean(rates)] for name, rates in rounds.field(samples, "per_cpu").items()}))
@@ -161,7 +162,8 @@ def rows_of(args, size, results):
         key = f"{kind}{writers or ''}"
         if args.rows and key not in args.rows:
             return
-        samples = rounds.alternate({name: partial(setup.turn, name, kind, writers) for name in setup.folders}, args.rounds)
+        compare = rounds.together if args.together else rounds.alternate
+        samples = compare({name: partial(setup.turn, name, kind, writers) for name in setup.folders}, args.rounds)
         report(label, kind, GOALS.get("small read" if label.startswith("small: read") else key, 1.5), setup, samples)
         results.append({"row": label, **samples})
 
@@ -195,7 +197,12 @@ def main():
     parser.add_argument("--sizes", default="100,1024")
     parser.add_argument("--rows", type=lambda text: text.split(","), help="fill,overwrite,read,miss,scan,mixed,sync1,...")
     parser.add_argument("--setups", type=lambda text: text.split(","), default=["large", "small"])
+    parser.add_argument("--together", action="store_true", help="run this engine and the baseline at once on one core, without RocksDB")
     args = parser.parse_args()
+    if args.together:
+        if not EARLIER:
+            parser.error("--together compares two engines: set RINGLET_ENGINE_BASELINE to the engine_bench of an earlier commit")
+        os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
     args.reads = args.reads or max(1, args.entries // 5)
     WORK.mkdir(parents=True, exist_ok=True)
     print(f"{args.entries} entries, {time.strftime('%F %T')}, load {os.getloadavg()[0]:.1f}, cores {sorted(os.sched_getaffinity(0))}")
