@@ -137,7 +137,7 @@ TEST_SUITE("read_shape_sim") {
     run_sim(1, [&](SimWorld& world) -> Task<void> {
       const Table table = model_table(1, "ks", true);
       const std::vector<Table> tables = {table};
-      Dice random(1);
+      std::mt19937_64 random(1);
       DataModel model;
       NodeDriver driver(world);
       require_ok(co_await driver.start(1));
