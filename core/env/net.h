@@ -67,6 +67,10 @@ class Net {
                                              Instant deadline) {
     return call(to, traffic, std::move(head.append(*body)), deadline);
   }
+  // A small call of Traffic::data that finds out whether the peer is alive. It overtakes large messages, which can take seconds.
+  virtual Task<Result<Bytes>> probe(NodeId to, Bytes request, Instant deadline) {
+    return call(to, Traffic::data, std::move(request), deadline);
+  }
 
   // Takes requests for `self` from now on. The service outlives stop(), which fails calls under way and later ones, and returns once
   // no request is being answered.

@@ -219,7 +219,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline, bool wi
   const Instant sent = env_.clock.now();
   CheckIn request = own_message(kind, id);
   if (with_heartbeat) request.heartbeat = replicas_->detector().greeting_for(id);
-  auto bytes = co_await env_.net.call(id, Traffic::data, encode_check_in(request), deadline);
+  auto bytes = co_await env_.net.probe(id, encode_check_in(request), deadline);
   Peer& peer = peers_[id];
   if (!bytes && with_heartbeat && peer.current) checks_.spawn(record_response(id, fail(bytes.error())));
   if (!bytes || with_heartbeat) peer.current.reset();

@@ -14,8 +14,7 @@ Task<std::optional<KnownVersions>> FailureDetector::heartbeat(NodeId node) {
       co_return std::nullopt;
     }
   const Instant deadline = context_.now() + millis(kPeerGreetingMillis);
-  co_return co_await take_response(node,
-                                   co_await context_.env.net.call(node, Traffic::data, greeting_for(node), deadline));
+  co_return co_await take_response(node, co_await context_.env.net.probe(node, greeting_for(node), deadline));
 }
 
 Task<std::optional<KnownVersions>> FailureDetector::current_heartbeat(NodeId node) {

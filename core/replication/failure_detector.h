@@ -3,7 +3,8 @@
 //
 // Always holds
 //   - a silent peer gets heartbeats until it responds or leaves the ring, so no client request has to discover that it is back
-//   - heartbeats use the connections of client requests, because those are the ones that must work
+//   - heartbeats use the connections of client requests, because those are the ones that must work. They overtake large messages
+//     (Net::probe()), so a peer that is busy with those is not marked down
 // Used only on the shard's executor.
 #pragma once
 

@@ -47,6 +47,7 @@ Task<Result<Bytes>> PeerConnection::call(Traffic traffic, Bytes request, Instant
   const auto call = std::make_shared<Call>();
   const uint32_t number = ++last_call_;
   calls_[number] = call;
+  if (bytes > kReadBytes) large_call_ = number;
   const uint32_t milliseconds = milliseconds_until(deadline, clock_.now());
   send({PeerFrame::Kind::request, number, traffic, milliseconds, {}}, std::move(request), std::move(body));
   while (!call->answer && co_await call->told.wait_until(deadline)) {
@@ -66,6 +67,7 @@ Task<Status> PeerConnection::read() {
     const size_t before = received.size();
     const size_t announced = frame_bytes(received);
     const bool is_large = announced > kReadBytes;  // then `received` gets this frame and nothing else
+    receives_large_ = is_large;
     if (is_large && !permit && large_messages() != nullptr)
       permit = co_await large_messages()->acquire({announced}, kNever);  // each holder has a deadline
     if (permit) receiving_.set(clock_.now() + seconds(kPeerSilenceSeconds));
@@ -92,6 +94,7 @@ Task<Status> PeerConnection::read() {
 
 Status PeerConnection::take(const PeerFrame& frame, Bytes message, ByteSemaphore::Permit permit) {
   if (frame.kind == PeerFrame::Kind::answer) {
+    if (large_call_ == frame.call) large_call_.reset();
     const auto found = calls_.find(frame.call);
     if (found == calls_.end()) return {};  // its caller has given up
     found->second->answer = std::move(message);

@@ -41,6 +41,8 @@ class PeerConnection {
   Task<void> run();  // until the stream ends
   void stop();
   Task<Result<Bytes>> call(Traffic traffic, Bytes request, Instant deadline, SharedBytes body = nullptr);  // see Net
+  // Whether a call would now wait behind a large request that the peer may not have read, or behind a large response.
+  bool has_large_message() const { return large_call_.has_value() || receives_large_; }
 
  private:
   struct Call {
@@ -68,6 +70,8 @@ class PeerConnection {
   PeerDeadline receiving_, sending_;  // set while a permit waits for the peer
   std::map<uint32_t, std::shared_ptr<Call>> calls_;
   uint32_t last_call_ = 0;
+  std::optional<uint32_t> large_call_;  // the last large request, until the peer responds to it
+  bool receives_large_ = false;
   size_t asked_bytes_ = 0, answering_bytes_ = 0;
   std::list<Queued> queued_;  // large messages and what preceded them; sent before unsent_
   size_t queued_bytes_ = 0;

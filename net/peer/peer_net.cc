@@ -89,10 +89,17 @@ struct PeerNet::Link {
   Error problem{Errc::unavailable, {}, {}};
 };
 
+struct PeerNet::Route {
+  NodeId peer;
+  Traffic traffic = Traffic::data;
+  bool is_bypass = false;  // the second connection, for probes
+  auto operator<=>(const Route&) const = default;
+};
+
 struct PeerNet::Part {
   LoopExecutor* loop;
   TlsScratch scratch;
-  std::map<std::pair<NodeId, Traffic>, Link> links;
+  std::map<Route, Link> links;
   std::list<PeerConnection*> heard;
   size_t shaking = 0, guests = 0, unproven = 0;
   TaskGroup tasks;
@@ -169,17 +176,29 @@ PeerNet::Part& PeerNet::here() {
 // --- calling ---------------------------------------------------------------------------------------------------------
 
 Task<Result<Bytes>> PeerNet::call(NodeId to, Traffic traffic, Bytes request, Instant deadline) {
-  return call_with_body(to, traffic, std::move(request), nullptr, deadline);
+  return call_by({to, traffic}, std::move(request), nullptr, deadline);
 }
 
 Task<Result<Bytes>> PeerNet::call_with_body(NodeId to, Traffic traffic, Bytes head, SharedBytes body,
                                             Instant deadline) {
+  return call_by({to, traffic}, std::move(head), std::move(body), deadline);
+}
+
+Task<Result<Bytes>> PeerNet::probe(NodeId to, Bytes request, Instant deadline) {
+  const auto& links = here().links;
+  const auto data = links.find({to, Traffic::data});
+  const bool is_occupied =
+      data != links.end() && data->second.connection && data->second.connection->has_large_message();
+  return call_by({to, Traffic::data, is_occupied}, std::move(request), nullptr, deadline);
+}
+
+Task<Result<Bytes>> PeerNet::call_by(Route route, Bytes head, SharedBytes body, Instant deadline) {
   MUST(deadline != kNever);
   if (head.size() + (body ? body->size() : 0) > kPeerMessageBytesMax)
     co_return fail(Errc::invalid, "the message is too large for a peer");
-  if (!is_peer(to)) co_return fail(Errc::unavailable, "this ring has no such node");
+  if (!is_peer(route.peer)) co_return fail(Errc::unavailable, "this ring has no such node");
   Part& part = here();
-  Link& link = part.links[{to, traffic}];
+  Link& link = part.links[route];
   if (link.connection && (link.certificate != certificate_.load() || standing_of(link.remote) != PeerStanding::member))
     part.tasks.spawn(retire(part, std::exchange(link.connection, nullptr)));
   bool has_dialled = false;
@@ -191,13 +210,13 @@ Task<Result<Bytes>> PeerNet::call_with_body(NodeId to, Traffic traffic, Bytes he
       link.arrivals = arrivals;
       has_dialled = true;
       link.dialling = true;
-      part.tasks.spawn(connect(part, link, to));
+      part.tasks.spawn(connect(part, link, route.peer));
       continue;
     }
     if (!co_await link.changed.wait_until(deadline)) co_return fail(Errc::unavailable, "timed out while connecting");
   }
   const std::shared_ptr<PeerConnection> connection = link.connection;
-  co_return co_await connection->call(traffic, std::move(head), deadline, std::move(body));
+  co_return co_await connection->call(route.traffic, std::move(head), deadline, std::move(body));
 }
 
 // New calls go over another connection, under the new certificate. Those that are under way have as long as any may have.

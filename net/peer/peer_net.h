@@ -6,6 +6,7 @@
 //   - each shard has connections of its own, one for each class of traffic: none waits for another's. They are made when first needed,
 //     and made again after a failure, not more often than ten times a second. A member that connects ends that pause, so a call to a node
 //     that has restarted does not fail with the error of an earlier attempt
+//   - a probe uses the connection for data, or a second one while a large message occupies that
 //   - a peer that is gone without a word is noticed within kPeerSilenceSeconds
 // Until use() and listen() this node is alone: every call is Errc::unavailable.
 #pragma once
@@ -57,19 +58,22 @@ class PeerNet final : public Net, public GuestNet {
   Task<Result<Bytes>> call(NodeId to, Traffic traffic, Bytes request, Instant deadline) override;
   Task<Result<Bytes>> call_with_body(NodeId to, Traffic traffic, Bytes head, SharedBytes body,
                                      Instant deadline) override;
+  Task<Result<Bytes>> probe(NodeId to, Bytes request, Instant deadline) override;
   void serve(NodeId self, PeerService& service) override;
   Task<void> stop() override;
   void set_peers(std::vector<PeerAddress> peers) override;
 
  private:
-  struct Link;  // to one peer, for one class of traffic
-  struct Part;  // of one loop
+  struct Link;   // to one peer, for one class of traffic
+  struct Route;  // names a link
+  struct Part;   // of one loop
   class ForPeers;
   struct Remote;
   PeerStanding standing_of(Remote& remote) const;
   Part& here();
   std::string address_of(const NodeId& peer) const;  // empty: it is none
   bool is_peer(const NodeId& node) const;
+  Task<Result<Bytes>> call_by(Route route, Bytes head, SharedBytes body, Instant deadline);
   Task<void> retire(Part& part, std::shared_ptr<PeerConnection> connection);
   Task<void> connect(Part& part, Link& link, NodeId peer);
   Task<Result<std::unique_ptr<Stream>>> open_tcp(Part& part, std::string address);

@@ -139,6 +139,36 @@ TEST_SUITE("peer_net") {
     CHECK_EQ(two.most_at_once.load(), 1);
   }
 
+  TEST_CASE("a peer responds to probes while a large request waits for its memory, and other calls keep their order") {
+    const TlsAuthority authority;
+    Node one(1, authority), two(2, authority);
+    introduce(one, two);
+    CHECK_EQ(one.ask(two, "hello"), "heard 5 bytes");
+    ByteSemaphore::Permit all_memory;
+    two.run([&]() -> Task<void> { all_memory = co_await two.memory.acquire({two.memory.capacity()}, kNever); });
+
+    std::vector<Bytes> responses;
+    TaskGroup calls;
+    const auto ask = [&](size_t bytes) -> Task<void> {
+      const Instant deadline = one.clock.now() + seconds(60);
+      responses.push_back((co_await one.net.call(two.id, Traffic::data, Bytes(bytes, 'x'), deadline)).value_or(""));
+    };
+    const auto probe = [&]() -> Task<void> {
+      responses.push_back((co_await one.net.probe(two.id, "alive?", one.clock.now() + seconds(10))).value_or(""));
+    };
+    one.run([&]() -> Task<void> {
+      calls.spawn(ask(70'000));
+      calls.spawn(ask(1));
+      co_await probe();
+    });
+    two.run([&]() -> Task<void> {
+      all_memory.release();
+      co_return;
+    });
+    one.run([&] { return calls.join(); });
+    CHECK_EQ(responses, std::vector<Bytes>{"heard 6 bytes", "heard 70000 bytes", "heard 1 bytes"});
+  }
+
   TEST_CASE("who has a certificate of another authority is not heard, and who is no peer has no say in the ring") {
     const TlsAuthority authority, other;
     Node one(1, authority), stranger(2, other), alone(2, authority);
