@@ -2,7 +2,9 @@
 //
 // The C library does so, too, but keeps seven of each size, and a node has hundreds of requests under way that begin and end together: its
 // heap then took a seventh of a ring's processor time. Sanitizers keep their own operators.
+// Very large blocks get huge pages where the kernel offers them.
 #include <malloc.h>
+#include <sys/mman.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -26,6 +28,17 @@ struct SizeClass {
 };
 constinit thread_local SizeClass classes[kClasses] = {};
 
+// Each copy of a very large value is a new mapping, and faulting it in page by page costs several times as much as the copy. A huge page
+// can make up to 2 MiB resident that the block never uses, so the blocks that a small --memory allows do not get any.
+constexpr size_t kHugeBlockBytesMin = 8u << 20;
+
+void request_huge_pages(void* block, size_t bytes) {
+  constexpr size_t kPageBytes = 4096, kMappingHeaderBytesMax = 16;
+  const size_t offset = reinterpret_cast<uintptr_t>(block) % kPageBytes;
+  if (offset > kMappingHeaderBytesMax) return;  // it is part of the heap, where the advice would outlive it
+  (void)madvise(static_cast<char*>(block) - offset, offset + bytes, MADV_HUGEPAGE);
+}
+
 }  // namespace
 
 void* operator new(size_t bytes) {
@@ -41,6 +54,8 @@ void* operator new(size_t bytes) {
   }
   void* const block = std::malloc(bytes);
   if (block == nullptr) std::abort();
+  if (bytes >= kHugeBlockBytesMin) [[unlikely]]
+    request_huge_pages(block, bytes);
   return block;
 }
 

@@ -3,7 +3,7 @@
 ring.sh large_values [NAME...]     runs the rows with these names, by default all
 
 The load is that of tests/compat/large_values.py. A row with an outage kills one node for a third of the requests, starts it again, and repairs
-the table while the load goes on. The exit code is 1 if any peak exceeds the budget.
+the table while the load goes on. The exit code is 1 if any peak exceeds the budget, or if a node marks a running peer down.
 """
 import pathlib
 import sys
@@ -46,6 +46,10 @@ def with_outage(ring, load, kinds, requests):
     return before
 
 
+def times_marked_down(ring):
+    return sum(line.endswith(" is down") for member in ring.members for line in member.words().splitlines())
+
+
 def measure(nodes, shards, memory, fraction, kinds, requests, outage):
     value_bytes = int(largest_value(memory) * fraction)
     with Ring(nodes, lambda _: ("--memory", f"{memory}M", "--shards", shards)) as ring:
@@ -58,10 +62,11 @@ def measure(nodes, shards, memory, fraction, kinds, requests, outage):
             load.run(kinds, CLIENTS if memory < 256 else CLIENTS_OF_16_MIB, requests)
         took = time.monotonic() - began
         peak = max(peaks + [peak_kib(member) for member in ring.members]) / 1024
+        marked_down = times_marked_down(ring)
     what = ("Writes and reads" if kinds == PLAIN else "All kinds") + (", with an outage" if outage else "")
     print(f"| {nodes} | {shards} | `{memory}M` | {value_bytes / (1 << 20):.2f} MiB | {what} | {peak:.0f} MiB |", flush=True)
-    print(f"  {requests / took:.1f} requests per second; repeated: {dict(load.repeated)}", file=sys.stderr)
-    return peak <= memory
+    print(f"  {requests / took:.1f} requests per second; peers marked down: {marked_down}; repeated: {dict(load.repeated)}", file=sys.stderr)
+    return peak <= memory and (outage or marked_down == 0)
 
 
 def main():
