@@ -26,11 +26,16 @@ bool is_majority(Consistency level) {
   return level == Consistency::quorum || (level >= Consistency::local_quorum && level <= Consistency::local_serial);
 }
 
-// Follows Cassandra's text, which stays the beginning of the message.
-std::string down_replicas(const Ring& ring, const NodeSet& down) {
+std::string addresses_of(const Ring& ring, const NodeSet& nodes) {
   std::string addresses;
   for (size_t i = 0; i < ring.nodes().size(); ++i)
-    if (down.test(i)) addresses += (addresses.empty() ? "" : ", ") + ring.nodes()[i].address;
+    if (nodes.test(i)) addresses += (addresses.empty() ? "" : ", ") + ring.nodes()[i].address;
+  return addresses;
+}
+
+// Follows Cassandra's text, which stays the beginning of the message.
+std::string down_replicas(const Ring& ring, const NodeSet& down) {
+  const std::string addresses = addresses_of(ring, down);
   if (addresses.empty()) return {};
   return down.count() == 1 ? ": replica " + addresses + " is down" : ": replicas " + addresses + " are down";
 }
@@ -166,11 +171,16 @@ uint32_t Quorum::received() const {
 }
 
 std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, const std::string& problem) const {
-  std::string late;
   const NodeSet waited_for = verdict() == Verdict::impossible ? failed_ : asked_;  // the others have had no time yet
-  for (size_t i = 0; i < ring.nodes().size(); ++i)
-    if ((waited_for & ~answered_ & ~refused_).test(i)) late += (late.empty() ? "" : ", ") + ring.nodes()[i].address;
-  const std::string why = late.empty() ? problem : "no response in time from " + late;
+  std::string late = addresses_of(ring, waited_for & ~answered_ & ~refused_);
+  std::string why = problem;
+  if (!late.empty()) {
+    why = "no response in time from " + late;
+    if (const NodeSet broken = broken_ & ~answered_; broken.any())
+      why += "; full disk or storage error on " + addresses_of(ring, broken) + " (run `ringlet status` there)";
+    if (const NodeSet others = refused_ & ~broken_ & ~answered_; others.any())
+      why += "; refused by " + addresses_of(ring, others);
+  }
   auto error = ringlet::timed_out(received(), required(), what + (why.empty() ? "" : ": " + why));
   blame(error.error(), std::move(late));
   const auto is_lost = [this](const Part& part) { return count(part.replicas & (answered_ | ~broken_)) < part.needed; };

@@ -78,6 +78,23 @@ TEST_SUITE("quorum") {
     CHECK_EQ(late_nodes({Errc::timeout, "the deadline passed", {}}), "");
   }
 
+  TEST_CASE("a timeout also names the replica that refused, beside the one that did not respond") {
+    const Placement placement(two_centers(), by_center({{"dc1", "3"}}));
+    const auto message = [&](Errc refusal) {
+      Quorum quorum = write_at(Consistency::quorum, placement);
+      quorum.answered(node(0));
+      quorum.failed(node(1), Errc::unavailable);
+      quorum.failed(node(2), refusal);
+      return quorum.timed_out(placement.ring(), "too few", "unreachable").error().detail;
+    };
+    const auto address = [&](int number) { return placement.ring().node(node(number)).address; };
+    const std::string late = "too few: no response in time from " + address(1);
+    CHECK_EQ(message(Errc::no_space),
+             late + "; full disk or storage error on " + address(2) + " (run `ringlet status` there)");
+    CHECK_EQ(message(Errc::overloaded), late + "; refused by " + address(2));
+    CHECK_EQ(message(Errc::timeout), late + ", " + address(2));
+  }
+
   TEST_CASE("replicas whose disks fail are named where they alone are why the level cannot be met") {
     const Placement placement(two_centers(), by_center({{"dc1", "3"}}));
     const auto broken = [&](Consistency level, Errc second, Errc third) {
