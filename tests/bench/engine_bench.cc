@@ -10,6 +10,7 @@
 //   read, miss  point reads, one after the other, of keys below --entries, and of keys that nobody wrote
 //   scan        from a random token on, 11 rows
 //   mixed       --readers readers, each waiting its turn on the shard, beside writers that never pause
+//   paired      one point read before each write, so that the mix does not depend on the engine's speed
 //   settle      flushes everything and waits until no compaction is due or runs, and the medium has nothing to write
 //
 // One line of JSON for each. Memory is reserved as for a node: --memtables holds active and frozen ones.
@@ -290,7 +291,7 @@ class Bench {
     return true;
   }
 
-  Task<void> write_all(bool until_readers_end) {
+  Task<void> write_all(bool until_readers_end, ReadRange* paired_read = nullptr) {
     std::vector<Slot> slots(options_.in_flight);
     free_slots_.clear();
     for (Slot& slot : slots) {
@@ -298,6 +299,11 @@ class Bench {
       free_slots_.push_back(&slot);
     }
     while (until_readers_end ? readers_left_ > 0 : more()) {
+      if (paired_read != nullptr) {
+        const Instant begun = clock_.now();
+        co_await read_one(dice_.below(options_.entries), '0', *paired_read);
+        reads_->add((clock_.now() - begun).nanos);
+      }
       while (free_slots_.empty()) co_await slot_free_.wait();
       Slot& slot = *free_slots_.back();
       free_slots_.pop_back();
@@ -405,6 +411,11 @@ class Bench {
       group.spawn(write_all(true));
       for (size_t i = 0; i < options_.readers; ++i) group.spawn(read_all(false, '0', true));
       co_await group.join();
+    } else if (operation == "paired") {
+      ReadRange range;
+      range.one_partition = true;
+      range.static_row = false;
+      co_await write_all(false, &range);
     } else if (operation == "settle") {
       co_await settle();
     } else {

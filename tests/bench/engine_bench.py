@@ -14,6 +14,8 @@ is a set-up of its own (8 MiB memtables, 32 MiB cache). Ratios are of operations
 time, which a busy machine disturbs less. Everything written is what the kernel counted (log, metadata and all) until no
 compaction was due; "of which" is what each engine says itself. A read that Ringlet's shard answers waits for nobody in `read` and
 `scan`; in `mixed` one thread reads and writes, where db_bench has one for each: its latency is from a reader's turn being asked for.
+The writers of `mixed` never pause and only its reads count, so faster writes lower that row. `paired` does one write for each read and includes
+the merges that follow. It runs only when --rows names it, because an earlier engine_bench may lack it.
 """
 import argparse
 import json
@@ -38,7 +40,7 @@ WORK = ROOT / "build/bench"
 KEY_BYTES = 16
 GOALS = {"fill": 1.9, "read": 2.0, "small read": 1.2, "sync16": 2.0}  # every other row: 1.5
 NAMES = {"fill": "fillrandom", "overwrite": "overwrite", "read": "readrandom", "miss": "readmissing", "scan": "seekrandom",
-         "mixed": "readwhilewriting", "sync": "fillrandom"}
+         "mixed": "readwhilewriting", "paired": "readrandomwriterandom", "sync": "fillrandom"}
 
 
 def run(command):
@@ -82,7 +84,8 @@ class Setup:
         return self.db_bench(kind, writers or 1) if name == "rocksdb" else self.ringlet(name, kind, writers or 32)
 
     def ringlet(self, name, kind, writers):
-        steps = {"fill": ["fill", "settle"], "overwrite": ["fill", "settle"], "sync": ["fill"], "mixed": ["mixed"]}.get(kind, [kind, "settle", kind])
+        steps = {"fill": ["fill", "settle"], "overwrite": ["fill", "settle"], "sync": ["fill"], "mixed": ["mixed"],
+                 "paired": ["paired", "settle"]}.get(kind, [kind, "settle", kind])
         command = [BINARIES[name], self.folders[name], "--entries", self.args.entries, "--value", self.value_bytes, "--memtables", 2 * self.memtable_mib,
                    "--cache", self.cache_mib, "--log", "group" if kind == "sync" else "periodic", "--in-flight", writers,
                    "--readers", self.args.readers]
@@ -92,7 +95,7 @@ class Setup:
             command += ["--operations", self.args.reads]
         output, usage = run(command + steps)
         rows = [json.loads(line) for line in output.splitlines()]
-        main = rows[0] if kind in ("fill", "overwrite", "sync", "mixed") else rows[-1]
+        main = rows[0] if kind in ("fill", "overwrite", "sync", "mixed", "paired") else rows[-1]
         side = "writes" if kind in ("fill", "overwrite", "sync") else "reads"
         total = sum(row[side] for row in rows)
         return {"ops": main[side] / main["seconds"], "per_cpu": total / usage["cpu"], "p50": main[side + "_p50"],
@@ -105,16 +108,17 @@ class Setup:
     def db_bench(self, kind, writers=1):
         name = NAMES[kind]
         steps = {"fill": f"{name},flush,waitforcompaction,stats", "overwrite": f"{name},flush,waitforcompaction,stats", "sync": name,
-                 "mixed": f"{name},stats"}.get(kind, f"{name},{name}")
+                 "mixed": f"{name},stats", "paired": f"{name},flush,waitforcompaction,stats"}.get(kind, f"{name},{name}")
         command = ["db_bench", f"--db={self.folders['rocksdb']}", f"--num={self.args.entries}", f"--key_size={KEY_BYTES}", "--histogram=1",
                    f"--value_size={self.value_bytes}", "--compression_type=lz4", "--bloom_bits=10", f"--cache_size={self.cache_mib << 20}",
                    f"--write_buffer_size={self.memtable_mib << 20}", f"--target_file_size_base={self.memtable_mib << 20}",
                    f"--max_bytes_for_level_base={4 * self.memtable_mib << 20}", "--seek_nexts=10", f"--threads={writers}",
                    f"--use_existing_db={0 if kind in ('fill', 'sync') else 1}", f"--benchmarks={steps}"]
+        per_operation = 2 if kind == "paired" else 1  # db_bench counts the read and the write of a pair separately
         if kind == "sync":
             command += ["--sync=1", f"--duration={self.args.seconds}"]
         elif kind not in ("fill", "overwrite"):
-            command += [f"--reads={self.args.reads}"]
+            command += [f"--reads={per_operation * self.args.reads}", "--readwritepercent=50"]
         output, usage = run(command)
         lines = re.findall(r"^(\w+) +: +([\d.]+) micros/op (\d+) ops/sec ([\d.]+) seconds (\d+) operations;(.*)", output, re.M)
         timed = [line for line in lines if line[0] == name]
@@ -122,7 +126,7 @@ class Setup:
         times = re.findall(r"Percentiles: P50: ([\d.]+) .*?P99: ([\d.]+) P99.9: ([\d.]+)", output)[-1]
         flush = number(r"Flush\(GB\): cumulative ([\d.]+)", output, 2**30)
         writes = counted(r"Cumulative writes: (\d+)([KMG]?) writes", output)
-        return {"ops": float(ops), "per_cpu": sum(float(line[4]) for line in timed) / usage["cpu"], "p50": float(times[0]),
+        return {"ops": float(ops) / per_operation, "per_cpu": sum(float(line[4]) for line in timed) / per_operation / usage["cpu"], "p50": float(times[0]),
                 "p99": float(times[1]), "p999": float(times[2]), "rss_mib": usage["rss_mib"], "written": usage["written"],
                 "log": number(r"Cumulative WAL: .* written: ([\d.]+) GB", output, 2**30), "flush": flush,
                 "compaction": max(0.0, number(r"Cumulative compaction: ([\d.]+) GB write", output, 2**30) - flush),
@@ -150,7 +154,7 @@ def report(label: str, kind: str, goal: float, setup: Setup, samples: dict[str, 
             text += (f"; merged {merged / 2**20:.0f} MiB for these reads ({turns[-1]['files'][-1]} files now),"
                      f" {min(turn['per_cpu'] for turn in turns):,.0f} per CPU-second in the worst round")
         if kind == "mixed":
-            text += f"; {side['writer']:,.0f} writes/s beside (goal for the p99.9 of reads: 400 us)"
+            text += f"; {side['writer']:,.0f} writes/s beside, {side['writer'] / side['ops']:.2f} for each read (goal for the p99.9 of reads: 400 us)"
         if kind in ("fill", "overwrite"):
             parts = ", ".join(f"{cause} {side[cause] / user:.2f}" for cause in ("log", "flush", "compaction"))
             text += f"; {side['written'] / user:.2f} bytes written for each of the user's (of which {parts}), {setup.space()[name]:.2f} on disk"
@@ -173,7 +177,7 @@ def rows_of(args, size, results):
             continue
         for kind in ("fill", "overwrite"):
             row(kind, each, f"{name}: {kind} {size} B")
-        if not each.drawn and {"read", "miss", "scan", "mixed"} & set(args.rows):
+        if not each.drawn and {"read", "miss", "scan", "paired", "mixed"} & set(args.rows):
             for engine in each.folders:
                 each.turn(engine, "overwrite")
         row("read", each, f"{name}: read {size} B, {each.cache_mib} MiB cache")
@@ -181,6 +185,8 @@ def rows_of(args, size, results):
             row("read", Setup(args, size, 512), f"{name}: read {size} B, 512 MiB cache")
         row("miss", each, f"{name}: miss {size} B")
         row("scan", each, f"{name}: scan of 11 rows, {size} B")
+        if args.rows:
+            row("paired", each, f"{name}: a read and a write, {size} B")
         row("mixed", each, f"{name}: mixed {size} B")
     if size == 100 and "large" in args.setups:
         for writers in (1, 8, 16):
@@ -195,7 +201,7 @@ def main():
     parser.add_argument("--readers", type=int, default=8, help="of Ringlet's mixed row, beside 32 writes under way")
     parser.add_argument("--seconds", type=int, default=5, help="of each synced row")
     parser.add_argument("--sizes", default="100,1024")
-    parser.add_argument("--rows", type=lambda text: text.split(","), help="fill,overwrite,read,miss,scan,mixed,sync1,...")
+    parser.add_argument("--rows", type=lambda text: text.split(","), help="fill,overwrite,read,miss,scan,paired,mixed,sync1,...")
     parser.add_argument("--setups", type=lambda text: text.split(","), default=["large", "small"])
     parser.add_argument("--together", action="store_true", help="run this engine and the baseline at once on one core, without RocksDB")
     args = parser.parse_args()
