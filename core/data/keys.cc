@@ -12,12 +12,17 @@ constexpr uint64_t kSignBit = uint64_t{1} << 63;
 
 bool is_composite(const Table& table) { return table.partition_key.size() > 1; }
 
+// Integers in keys have runs of zeros, for which a call of memchr costs more than it saves.
+size_t find_zero(BytesView bytes, size_t from) {
+  return from < bytes.size() && bytes[from] == '\0' ? from : bytes.find('\0', from);
+}
+
 }  // namespace
 
 void append_escaped(BytesView bytes, Bytes& out) {
   while (true) {
-    const size_t zero = bytes.find('\0');
-    out.append(bytes.substr(0, zero));
+    const size_t zero = find_zero(bytes, 0);
+    if (zero != 0) out.append(bytes.substr(0, zero));
     if (zero == BytesView::npos) return;
     out.append("\x00\xFF", 2);
     bytes.remove_prefix(zero + 1);
@@ -38,7 +43,7 @@ Token token_of_prefix(BytesView prefix) {
 }
 
 size_t partition_prefix_bytes(BytesView key) {
-  for (size_t at = key.find('\0', kTokenBytes); at < key.size() && at + 1 < key.size(); at = key.find('\0', at + 2)) {
+  for (size_t at = find_zero(key, kTokenBytes); at < key.size() && at + 1 < key.size(); at = find_zero(key, at + 2)) {
     if (key[at + 1] == '\x01') return at + 2;
     if (key[at + 1] != '\xFF') return 0;
   }

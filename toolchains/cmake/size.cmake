@@ -40,6 +40,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   # So do the files that every point read passes through.
   set(point_reads core/query/point_read core/query/live_rows core/cql/expr/row_input core/storage/sstable/block_cache
                   core/storage/sstable/sstable_block core/storage/sstable/sstable_top core/storage/sstable/bloom
+                  core/storage/sstable/sstable_stream core/storage/sstable/key_cursor
                   core/replication/fragment_page core/replication/rpc/peer_reads core/replication/rpc/row_questions)
   list(TRANSFORM point_reads REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1.cc")
   file(GLOB innermost_sources CONFIGURE_DEPENDS ${patterns} ${point_reads})
