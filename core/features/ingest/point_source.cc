@@ -1,6 +1,8 @@
 // Splits, parses and adds lines.
 #include "core/features/ingest/point_source.h"
 
+#include <cstdlib>
+
 #include "core/base/numbers.h"
 #include "core/features/ingest/limits.h"
 
@@ -13,8 +15,13 @@ int64_t unit_by_magnitude(int64_t time) {
   return unit_ns;
 }
 
+bool is_doubtful_guess(int64_t time_ns, int64_t arrival_ns) {
+  constexpr int64_t kDayNanos = 86'400'000'000'000, kYearDays = 366;
+  return std::abs((time_ns / kDayNanos) - (arrival_ns / kDayNanos)) > kYearDays;
+}
+
 bool add_lines(LinePosition& position, const Destination& to, const LineFormat& format, std::optional<uint32_t> message,
-               LineParser& parser, Batch& batch) {
+               LineParser& parser, Batch& batch, bool* has_doubtful_unit) {
   Point point;
   std::string_view line;
   do {
@@ -24,8 +31,11 @@ bool add_lines(LinePosition& position, const Destination& to, const LineFormat& 
     Status parsed = next == LineSplitter::Next::line
                         ? parser.parse(line, std::max<int64_t>(format.unit_ns, 1), point)
                         : fail(Errc::invalid, "the line is longer than " + byte_size(kLineBytesMax));
-    if (parsed && format.unit_ns == 0 && point.time_ns && unit_by_magnitude(*point.time_ns) != 1)
+    if (parsed && format.unit_ns == 0 && point.time_ns && unit_by_magnitude(*point.time_ns) != 1) {
       parsed = parser.parse(line, unit_by_magnitude(*point.time_ns), point);
+      if (has_doubtful_unit != nullptr)  // the second parse fails only if the time is out of range
+        *has_doubtful_unit |= !parsed || is_doubtful_guess(point.time_ns.value_or(0), format.arrival_ns);
+    }
     if (parsed)
       batch.add(to, point, format.arrival_ns, source);
     else

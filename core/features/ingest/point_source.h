@@ -32,14 +32,17 @@ struct LineFormat {
 };
 
 // Adds lines until the batch is full, and returns true if no complete line is left. Their source is `message`, or else their number.
+// A time for which is_doubtful_guess() holds sets `has_doubtful_unit`.
 bool add_lines(LinePosition& position, const Destination& to, const LineFormat& format, std::optional<uint32_t> message,
-               LineParser& parser, Batch& batch);
+               LineParser& parser, Batch& batch, bool* has_doubtful_unit = nullptr);
 
 // Moves past the line with this number and returns it. Empty if there is none.
 std::string_view find_line(LinePosition& position, uint32_t number);
 
 // Nanoseconds per unit of a time since 1970 in seconds, milliseconds, microseconds or nanoseconds. It is right from the year 1974 on.
 int64_t unit_by_magnitude(int64_t time);
+// Whether a time in such a unit is over a year from its arrival. It may then be a count of finer units from a clock that started in 1970.
+bool is_doubtful_guess(int64_t time_ns, int64_t arrival_ns);
 
 class LineSource final : public PointSource {
  public:

@@ -3,6 +3,7 @@
 import json
 import socket
 import subprocess
+import time
 
 import paho.mqtt.client as paho
 from kit import ADMIN, PATIENCE, Bridge, Publisher, RawClient, Server, mqtt_head, mqtt_packet, mqtt_publish, mqtt_string, until
@@ -99,6 +100,25 @@ def with_mosquitto_pub():
         node.mqtt("add", "coarse/{sensor}", "--table", "plant.coarse")
         assert mosquitto_pub(node, "-q", 1, "-t", "coarse/a", "-l", stdin="".join(f"{i}\n" for i in range(500))).returncode == 0
         assert node.values("SELECT reading FROM plant.coarse") == [(i,) for i in range(500)]
+
+
+@test
+def unset_device_clocks():
+    """A rule warns once if it may have guessed a time's unit wrongly, and with a unit it keeps every reading of a clock that starts in 1970."""
+    now, since_boot = int(time.time()), [seconds * 10**9 for seconds in (5, 60, 600, 5000)]
+    doubtful = {"line": [f"m value=1 {ns}" for ns in since_boot], "json": [{"time": 5000, "value": 1}],
+                "line_range": [f"m value=1 {since_boot[1]}"], "json_range": [{"time": since_boot[1], "value": 1}]}
+    clear = {"current": [f"m value=1 {now}", {"time": now * 1000, "value": 1}, "1"],
+             "old": [f"m value=1 {10**18}", {"time": 10**18, "value": 1}, {"time": "1970-01-01T00:00:05Z", "value": 1}],
+             "malformed": [{"time": "noon", "value": 1}], "fixed": doubtful["line"]}
+    with Server() as node, Publisher(node) as sensor:
+        for topic, messages in (clear | doubtful).items():
+            node.mqtt("add", topic, "--table", f"plant.of_{topic}", "--time-unit", "ns" if topic == "fixed" else "auto")
+            for message in messages:
+                sensor.publish(topic, message)
+        until("the last rule warns", lambda: "the rule 'json_range'" in node.log())
+        assert [line.split("'")[1] for line in node.log().splitlines() if "guessed the wrong unit" in line] == list(doubtful), node.log()
+        assert node.values("SELECT toUnixTimestamp(time) FROM plant.of_fixed") == [(ns // 10**6,) for ns in since_boot]
 
 
 @test

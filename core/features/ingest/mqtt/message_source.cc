@@ -142,7 +142,8 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   } else if (format == PayloadFormat::line) {
     if (to.unknown == UnknownNames::reject || rule.table.empty()) to.unknown = UnknownNames::add;
     if (!filled_.lines) filled_.lines = LinePosition{payload, {}};
-    return add_lines(*filled_.lines, to, {rule.time_unit_ns, message.arrival_ns}, source, parser_, batch);
+    return add_lines(*filled_.lines, to, {rule.time_unit_ns, message.arrival_ns}, source, parser_, batch,
+                     &message.has_doubtful_unit);
   } else if (format == PayloadFormat::json) {
     Result<bool> is_done = add_json(message, to, batch);
     if (is_done) return *is_done;
@@ -202,6 +203,11 @@ Status MessageSource::add_object(Message& message, const JsonValue& object, cons
   Point point{.fields = fields_};
   if (time_member != nullptr)
     point.time_ns = parse_message_time(time_member->text, {rule.time_unit_ns, rule.time_zone, message.arrival_ns});
+  // The unit was guessed if the same text means another time in nanoseconds.
+  if (time_member != nullptr && rule.time_unit_ns == 0 &&
+      (!point.time_ns || is_doubtful_guess(*point.time_ns, message.arrival_ns)))
+    message.has_doubtful_unit |=
+        point.time_ns != parse_message_time(time_member->text, {1, rule.time_zone, message.arrival_ns});
   if (time_member != nullptr && !point.time_ns)
     return fail(Errc::invalid,
                 "the time " + excerpt(time_member->text) +

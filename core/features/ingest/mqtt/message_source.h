@@ -24,6 +24,7 @@ struct Message {
   std::string skip_reason = {};  // of the first of them
   bool is_repeat = false;        // so it was not stored
   bool has_object_as_text = false;
+  bool has_doubtful_unit = false;  // of a time: see is_doubtful_guess()
 };
 
 class MessageSource final : public PointSource {

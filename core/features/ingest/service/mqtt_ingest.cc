@@ -2,6 +2,7 @@
 #include "core/features/ingest/service/mqtt_ingest.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/numbers.h"
 #include "core/catalog/catalog_retry.h"
@@ -62,6 +63,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
     const MqttRule* const rule = message.rule < current->size() ? &(*current)[message.rule] : nullptr;
     count(message, counts_);
     if (rule != nullptr) count(message, by_filter_[rule->filter]);
+    if (rule != nullptr && message.has_doubtful_unit) warn_of_doubtful_unit(message, *rule);
     if (message.is_repeat && !message.has_marked_rounds) warn_of_unmarked_bridge(publisher);
     if (message.rejection) {
       ingest_.recent_rejections().note(Rejected::mqtt_message, target_of(rule), *message.rejection,
@@ -83,6 +85,15 @@ void MqttIngest::warn_of_unmarked_bridge(const Publisher& publisher) {
   node_.env().log.warning("mqtt", "skipped retained messages that the bridge at " + publisher.writer.address +
                                       " seems to have repeated. Equal readings that it had queued look the same: "
                                       "use the settings in `ringlet manual mqtt`, which tell them apart");
+}
+
+void MqttIngest::warn_of_doubtful_unit(const Message& message, const MqttRule& rule) {
+  if (std::exchange(by_filter_[rule.filter].has_warned_of_unit, true)) return;
+  node_.env().log.warning(
+      "mqtt", "a message to " + excerpt(message.topic) +
+                  " has a time over a year from this node's clock, so the rule " + excerpt(rule.filter) +
+                  " may have guessed the wrong unit. Such readings are misdated and can replace each other. Check both "
+                  "clocks, and set the unit with `ringlet mqtt set FILTER --time-unit UNIT`");
 }
 
 void MqttIngest::count_lost(const Message& message, const Publisher& publisher, const Error& error) {

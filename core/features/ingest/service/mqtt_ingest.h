@@ -21,6 +21,7 @@ struct MessageCounts {
   uint64_t stored = 0, rejected = 0, repeats = 0;
   uint64_t skipped_members = 0;
   bool has_objects_as_text = false;
+  bool has_warned_of_unit = false;
 };
 
 struct ListenerState {
@@ -53,6 +54,7 @@ class MqttIngest final : public Service {
   void keep(const Message& message, const Publisher& publisher, const std::string& table, const std::string& reason,
             size_t skipped_members);
   void warn_of_unmarked_bridge(const Publisher& publisher);
+  void warn_of_doubtful_unit(const Message& message, const MqttRule& rule);  // once for each rule
   Task<Result<bool>> prepare_table(const MqttRule& rule, const Writer& administrator);
 
   Node& node_;
