@@ -1,13 +1,16 @@
 """Nodes of any release as processes, and the Python driver on them."""
 
 import contextlib
-import fcntl
+import errno
+import http.server
 import json
 import logging
-import pathlib
 import socket
+import socketserver
 import subprocess
-import tempfile
+import threading
+import time
+import urllib.parse
 import urllib.request
 
 from answers import until
@@ -24,23 +27,55 @@ logging.getLogger("cassandra").setLevel(logging.CRITICAL)
 
 # A ring and an uplink store addresses, so their fixtures live on this network. No other suite uses it.
 FIXED_NETWORK = "127.251.0"
+ALERT_RECEIVER = (f"{FIXED_NETWORK}.10", 9093)
 ADMIN_PASSWORD = "correct horse battery"
 
 
 @contextlib.contextmanager
 def fixed_network():
-    """Makes other runs on this machine wait while this one uses FIXED_NETWORK."""
-    with open(pathlib.Path(tempfile.gettempdir()) / "ringlet-releases-network.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    """Makes other runs on this machine wait while this one uses FIXED_NETWORK. The lock is an abstract socket, which any user can take."""
+    with socket.socket(socket.AF_UNIX) as lock:
+        while True:
+            try:
+                lock.bind("\0ringlet-releases-network")
+                break
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
+                time.sleep(0.1)
         yield
 
 
-def publish(port, token, topic, payload):
+@contextlib.contextmanager
+def alert_receiver():
+    """Yields the list of the requests to ALERT_RECEIVER, each as its path, its authorization and its body."""
+    requests = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            requests.append((self.path, self.headers["Authorization"], self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
+            self.send_response_only(204)
+            self.end_headers()
+
+        do_GET = do_POST
+
+    class Server(socketserver.ThreadingTCPServer):  # HTTPServer would look its address up in DNS
+        allow_reuse_address = daemon_threads = True
+
+    with Server(ALERT_RECEIVER, Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        try:
+            yield requests
+        finally:
+            server.shutdown()
+
+
+def publish(port, token, topic, payload, address="127.0.0.1"):
     """Sends one short message with MQTT 3.1.1 at QoS 1, and waits for its acknowledgement."""
     def text(value):
         return len(value).to_bytes(2, "big") + value.encode()
 
-    with socket.create_connection(("127.0.0.1", port), 60) as connection, connection.makefile("rb") as received:
+    with socket.create_connection((address, port), 60) as connection, connection.makefile("rb") as received:
         for kind, body, answer in ((0x10, text("MQTT") + b"\4\x82\0\0" + text("device") + text(token), b"\x20\2\0\0"),
                                    (0x32, text(topic) + b"\0\1" + payload.encode(), b"\x40\2\0\1")):
             assert len(body) < 128
@@ -120,11 +155,21 @@ class Node:
     def json(self, *arguments):
         return json.loads(self.admin(*arguments, "--json"))
 
-    def write_lines(self, token, keyspace, lines):
+    def http(self, path, body=None, token=None, **parameters):
+        """Sends a GET, or a POST if there is a body, and returns the response's JSON."""
+        url = f"http://{self.address}:{self.http_port}{path}?{urllib.parse.urlencode(parameters)}"
+        request = urllib.request.Request(url, None if body is None else body.encode(), {"Authorization": f"Token {token}"} if token else {})
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
+            return json.loads(response.read() or "null")
+
+    def write_lines(self, token, keyspace, lines, **parameters):
         """Line protocol with times in seconds."""
-        url = f"http://{self.address}:{self.http_port}/write?db={keyspace}&precision=s"
-        request = urllib.request.Request(url, "\n".join(lines).encode(), {"Authorization": f"Token {token}"})
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
+        self.http("/write", "\n".join(lines), token, db=keyspace, precision="s", **parameters)
+
+    def influxql(self, database, statement):
+        [result] = self.http("/query", "", db=database, q=statement, epoch="ns")["results"]
+        assert "error" not in result, result
+        return result.get("series")
 
     def use_admin_login(self):
         """Returns the password file that admin commands use from now on."""

@@ -1,19 +1,22 @@
 """record.py BINARY RELEASE [SCENE...]: lets a release's binary play each scene, and packs what it stored with the answers it gave."""
 
+import contextlib
 import functools
 import http.server
 import json
 import shutil
 import sys
 import threading
+import urllib.error
 
 import workload
 from answers import until
 from cassandra import ConsistencyLevel
 from free_port import free_port
-from nodes import FIXED_NETWORK, Node, fixed_network, publish
+from nodes import ALERT_RECEIVER, FIXED_NETWORK, Node, alert_receiver, fixed_network, publish
 from recorded import GOLDEN, ask, pack, table_queries
 from suite import Folder, done
+from update_file import unsigned_update
 
 SNAPSHOT = "halfway"
 UPLINK_TARGET = 9  # its number on the fixed network
@@ -120,7 +123,7 @@ def services(folder, binary):
                 node.admin("flush")
         workload.execute(session, ["DELETE FROM site.outbox WHERE p = 1 AND c < 10", "DELETE FROM site.orders WHERE id = 3",
                                    "DELETE FROM site.devices WHERE id = 12"])
-        until("the roll-up is complete", lambda: sum(row[0] for row in session.execute("SELECT samples FROM site.power_60s")) == 40)
+        until("the roll-up is complete", lambda: sum(row[0] for row in session.execute("SELECT samples FROM site.power_60s")) == 40, 180)
         streams = [row[0] for row in session.execute('SELECT DISTINCT "cdc$stream_id" FROM site.orders_cdc_log')]
         answers["rows"] = rows_of(session, ["site"]) + [ask(session, query) for query in [
             "SELECT id FROM site.devices WHERE model = 'model 2'", "SELECT id FROM site.devices WHERE watts > 25",
@@ -131,9 +134,9 @@ def services(folder, binary):
     return ["data"], answers
 
 
-def tables_with_columns_or_zstd(node):
+def tables_with_sstables(node, *versions):
     files = [json.loads(done(node.run("inspect", path, "--json")).out) for path in node.data.glob("sstables/*/*.sst")]
-    return {facts["table"] for facts in files if facts["format_version"] == 5}
+    return {facts["table"] for facts in files if facts["format_version"] in versions}
 
 
 def sensors(folder, binary):
@@ -173,7 +176,7 @@ def sensors(folder, binary):
                 until("the schedule has run", lambda: len(node.json("backup", "list", "--from", OFFSITE)["backups"]) == 2)
         answers["rows"] = rows_of(session, ["farm"]) + [ask(session, query) for query in workload.SENSOR_QUERIES]
         answers["rules"] = node.json("mqtt")["rules"]
-    assert tables_with_columns_or_zstd(node) >= {"farm.meters", "farm.packed", "farm.notes", "farm.weather"}
+    assert tables_with_sstables(node, 5, 6) >= {"farm.meters", "farm.packed", "farm.notes", "farm.weather"}
     return ["data", "offsite", "backup.key"], answers
 
 
@@ -290,6 +293,151 @@ def recovered(folder, binary):
     return [node.name for node in nodes], answers
 
 
+def by_name(items):
+    return {item["name"]: item for item in items}
+
+
+def alerts(folder, binary):
+    """One killed node with rules of every kind, and firing alerts. One change was delivered, and the others wait for their destinations."""
+    url = "http://{}:{}".format(*ALERT_RECEIVER)
+    (folder / "authorization").write_text("Bearer of a fixture")
+    (folder / "authorization").chmod(0o600)
+    with fixed_network(), Node(folder, "data", "--auto-snapshot-hours", 0, binary=binary) as node:
+        def queues():
+            return {each["name"]: (each["delivered"], each["waiting"]) for each in node.json("alert")["destinations"]}
+
+        node.start().write_lines(None, "plant", ["boiler,sensor=calm temp=50", "door,sensor=gate open=1"])
+        with alert_receiver():
+            for words in (f"destination add ops --url {url}/ops --authorization-file authorization",
+                          f"destination add phone --url {url}/phone --format text", "pause phone",
+                          f"destination add manager --url {url} --format alertmanager",
+                          "add hot --to ops,phone --table plant.boiler --column temp --above 90 --clear 85 --every 1s",
+                          "add cold --to ops --table plant.boiler --column temp --below 5 --for 5m --late 2h --tag sensor=calm",
+                          "add health --health bad --for 1h"):
+                node.admin("alert", *words.split())
+            node.write_lines(None, "plant", ["boiler,sensor=delivered temp=95"])
+            until("the first change is delivered", lambda: queues()["ops"] == (1, 0))
+        node.admin("alert", "heartbeat", "--url", f"{url}/heartbeat", "--every", "1s")
+        node.admin("alert", *"add quiet --to manager --table plant.door --silent 1s --every 1s".split())
+        node.write_lines(None, "plant", ["boiler,sensor=waiting temp=96", "boiler,sensor=spike temp=97"])
+        until("two changes wait", lambda: queues()["ops"] == (1, 2))
+        node.write_lines(None, "plant", ["boiler,sensor=spike temp=60"])
+        until("the history is complete", lambda: len(node.json("alert", "history")["history"]) == 5)
+        until("all changes wait", lambda: queues().items() >= {"ops": (1, 3), "phone": (0, 4), "manager": (0, 1)}.items())
+        answers = {**node.json("alert"), **node.json("alert", "history")}
+    return ["data"], answers
+
+
+def fleet_nodes(folder, **options):
+    """The hub and its sites."""
+    nodes = [Node(folder, name, "--auto-snapshot-hours", 0, number=n, shards=1, **options) for n, name in enumerate(("hub", "north", "south", "stolen"), 1)]
+    nodes[0].flags += ["--admin-password-file", nodes[0].use_admin_login()]
+    return nodes
+
+
+def fleet(folder, binary):
+    """A killed hub with an open invitation and a rollout, and three killed sites. North has a backlog in sstables and in the commit log,
+    south disagrees with it on a column's type, and the third is revoked."""
+    hub, north, south, stolen = nodes = fleet_nodes(folder, binary=binary)
+    with fixed_network(), hub, north, south, stolen:
+        there = hub.start().connect()
+        for site, lines, flags in ((north, workload.boiler_lines(0), []), (south, ['boiler,unit=0 temp="warm" 1'], ["--every", "1s"]),
+                                   (stolen, ["boiler,unit=0 temp=1 1"], [])):
+            site.start().write_lines(None, "plant", lines)
+            site.admin("hub", "join", hub.admin("site", "invite", site.name, "--keyspace", "plant").strip(), *flags)
+            until("the hub has the table", lambda: "plant.boiler" in hub.admin("tables", "--names"))
+            until("the rows have arrived", lambda site=site, lines=lines: list(there.execute("SELECT site FROM plant.boiler")).count((site.name,)) == len(lines))
+            site.admin("hub", "report")
+        stolen.kill()
+        (folder / "update").write_bytes(unsigned_update())
+        for words in ("site revoke stolen", "site invite planned --keyspace plant", "site set north --daily-limit 1G --connections 5",
+                      "rollout offer update --sites south --max-failed 25"):
+            hub.admin(*words.split())
+        north.admin("rollout", "forbid")
+        answers = {"hub": rows_of(there, ["plant"]), "sites": hub.json("site")["sites"], "rollouts": hub.json("rollout")["rollouts"]}
+        hub.kill()
+        session = north.connect()
+        north.write_lines(None, "plant", workload.boiler_lines(1))
+        north.admin("flush")
+        north.write_lines(None, "plant", [*workload.boiler_lines(2), "boiler,unit=0 new_to_the_hub=1 1", "pump,unit=0 rpm=900i 1"])
+        session.execute("DELETE FROM plant.boiler WHERE series = %s AND time = %s", session.execute("SELECT series, time FROM plant.boiler WHERE starts = 3 ALLOW FILTERING").one())
+        until("the backlog is counted", lambda: north.json("uplink")["uplinks"][0]["waiting_rows"] >= 2 * len(workload.boiler_lines(1)))
+        answers["north"] = rows_of(session, ["plant"])
+    return [node.name for node in nodes], answers
+
+
+def policies(folder, binary):
+    """One killed node with InfluxDB's retention policies and a bucket, under names that CQL does not allow."""
+    with Node(folder, "data", "--auto-snapshot-hours", 0, binary=binary) as node:
+        session = node.start().connect()
+        for statement in ('CREATE DATABASE "My-Farm" WITH DURATION 20000d NAME "raw"',
+                          'CREATE RETENTION POLICY "long-term" ON "My-Farm" DURATION 25000d REPLICATION 1',
+                          'ALTER RETENTION POLICY "long-term" ON "My-Farm" DURATION 30000d'):
+            node.influxql("My-Farm", statement)
+        node.http("/api/v2/buckets", json.dumps({"name": "barn", "retentionRules": [{"type": "expire", "everySeconds": 36500 * 86400}]}))
+        session.execute("ALTER KEYSPACE barn WITH retention = {'max_age': '36500d', 'max_bytes': '1G'}")
+        for part in range(2):  # the first part is flushed, and the second stays in the commit log
+            for value, (database, policy) in enumerate((("My-Farm", "raw"), ("My-Farm", "long-term"), ("barn", ""))):
+                node.write_lines(None, database, [f"Air.Temp,room=a v={value} {workload.EPOCH + part}"], rp=policy)
+            if part == 0:
+                node.admin("flush")
+        keyspaces = sorted({table["keyspace"] for table in node.json("tables")["tables"]})
+        assert len(keyspaces) == 3, keyspaces
+        answers = {"rows": rows_of(session, keyspaces), "buckets": node.http("/api/v2/buckets")["buckets"],
+                   "influxql": {query: node.influxql("My-Farm", query) for query in workload.POLICY_QUERIES}}
+    return ["data"], answers
+
+
+def devices(folder, binary):
+    """One stopped node with an MQTT port chosen at run time, a device token, a rule that flattens and has a time zone, and a rejected line."""
+    with fixed_network(), Node(folder, "data", "--auto-snapshot-hours", 0, binary=binary, number=1, shards=1) as node:
+        node.start("--admin-password-file", node.use_admin_login())
+        answers = {name: node.json("token", "create", name, "--role", "admin", *flags)["token"] for name, flags in (("full", []), ("device", ["--device"]))}
+        node.http("/api/v1/mqtt/listener", '{"port": 1883}', answers["full"])
+        node.admin("mqtt", "add", "tele/{plug}", "--table", "home.plugs", "--flatten", "--time-zone", "Europe/Berlin")
+        with contextlib.suppress(urllib.error.HTTPError):
+            node.write_lines(answers["device"], "home", ["nonsense"])
+        [answers["rejection"]] = node.http("/api/v1/rejections", token=answers["full"])["rejections"]
+        node.stop()
+    return ["data"], answers
+
+
+def reading_blocks(folder, binary):
+    """One killed node with column and series blocks in sstables, and reading blocks in the commit log that add rows and overwrite some."""
+    with Node(folder, "data", "--auto-snapshot-hours", 0, binary=binary) as node:
+        session = node.start().connect()
+        node.write_lines(None, "plant", workload.boiler_lines(0, units=40))
+        node.write_lines(None, "plant", [f"meter,serial=m{n * 7919:08} kwh={n * 1.25} {workload.EPOCH}" for n in range(200)])
+        node.admin("flush")
+        node.write_lines(None, "plant", workload.boiler_lines(1, units=40))
+        node.write_lines(None, "plant", [f"boiler,hall=h{unit % 3},unit={unit} temp=-1.25,added={unit}i {workload.EPOCH}" for unit in range(40)])
+        session.execute(f"ALTER TABLE plant.boiler WITH default_time_to_live = {workload.LONG_TTL}")
+        node.write_lines(None, "plant", workload.boiler_lines(2))
+        node.http("/api/v1/import", "\n".join(f"imported,unit={i % 4} v={i / 7} {workload.EPOCH * 10**9 + i * 1_000_003}" for i in range(60)),
+                  db="plant", precision="ns")
+        answers = {"rows": rows_of(session, ["plant"]), "influxql": {query: node.influxql("plant", query) for query in workload.BOILER_QUERIES}}
+    records = sum(json.loads(done(node.run("inspect", path, "--json")).out)["records"] for path in node.data.glob("commitlog/*.log"))
+    assert 6 <= records <= 14, f"{records} records are not one block for each request and shard"
+    assert tables_with_sstables(node, 6) == {"plant.meter"}
+    return ["data"], answers
+
+
+def hinted_blocks(folder, binary):
+    """Two killed nodes. The first keeps a reading block as a hint for the second."""
+    first, second = nodes = pair_nodes(folder, binary=binary)
+    with fixed_network(), first, second:
+        form_ring(*nodes)
+        first.connect().execute(pair_schema()[0])
+        first.write_lines(None, "pair", workload.boiler_lines(0), consistency="all")
+        second.kill()
+        until("the second node is down", lambda: not all_up(first, 2))
+        first.write_lines(None, "pair", workload.boiler_lines(1))
+        start = first.connect().execute("SELECT id FROM system_schema.tables WHERE keyspace_name = 'pair'").one()[0].bytes + b"\0\0\1"
+        until("the block is on disk", lambda: any(start in path.read_bytes() for path in first.data.glob("hints/*/*")))
+        answers = {"rows": rows_of(first.connect(), ["pair"])}
+    return [node.name for node in nodes], answers
+
+
 def tiny(folder, binary):
     """A killed node with one table, a snapshot and backups, as plain files: small enough to migrate once for every power cut in the simulator.
     The commit log lacks the zeros at its end."""
@@ -309,12 +457,13 @@ def tiny(folder, binary):
     return ["data"], None
 
 
-SCENES = [stopped, killed, killed_after_flush, services, ring, sensors, ring_uplink, witness, recovered]
+SCENES = [stopped, killed, killed_after_flush, services, ring, sensors, ring_uplink, witness, recovered,
+          alerts, fleet, policies, devices, reading_blocks, hinted_blocks]
 
 
 def scenes_of(release):
     """A release plays the scenes whose features it has. Only 49c4b78 needs `tiny`, because core/legacy reads no other release."""
-    return {"49c4b78": [*SCENES[:3], tiny], "c8fff28": SCENES[:5]}.get(release, SCENES)
+    return {"49c4b78": [*SCENES[:3], tiny], "c8fff28": SCENES[:5], "f9065c6": SCENES[:9]}.get(release, SCENES)
 
 
 def main(binary, release, *wanted):

@@ -88,7 +88,7 @@ def table_queries(session, keyspace):
         columns[table].append(f'"{name}"')
         if kind in ("regular", "static") and cql_type != "counter":
             columns[table] += [f'writetime("{name}")', f'ttl("{name}")']
-    return [f'SELECT {", ".join(selectors)} FROM {keyspace}."{table}"' for table, selectors in sorted(columns.items())]
+    return [f'SELECT {", ".join(selectors)} FROM "{keyspace}"."{table}"' for table, selectors in sorted(columns.items())]
 
 
 def same_expiry(ttl, between, recorded_ttl, recorded_between):

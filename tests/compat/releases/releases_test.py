@@ -7,32 +7,16 @@ import struct
 import time
 import urllib.error
 
-import damage_test  # noqa: F401
+import workload
 from answers import until
 from cassandra import ConsistencyLevel, Unauthorized
 from cassandra.cluster import NoHostAvailable
+from each_release import for_each_release
 from free_port import free_port
-from nodes import Node, fixed_network, publish
-from record import OFFSITE, SNAPSHOT, UPLINK_TARGET, all_up, pair_nodes, scenes_of, witness_node
-from recorded import checksum, compare, difference, releases, unpack
-from suite import Folder, done, refused, run_all, test
-
-
-def for_each_release(scene):
-    """Makes a test of `check(folder, answers)` for each release that has this scene."""
-    def register(check):
-        for release in releases():
-            if scene not in [each.__name__ for each in scenes_of(release)]:
-                continue
-
-            def run(release=release):
-                with Folder() as folder:
-                    check(folder, unpack(release, scene, folder))
-
-            run.__name__, run.__doc__ = f"{check.__name__}:{scene}:{release}", f"{release}, {scene}: {check.__doc__}"
-            test(run)
-        return check
-    return register
+from nodes import Node, alert_receiver, fixed_network, publish
+from record import OFFSITE, SNAPSHOT, UPLINK_TARGET, all_up, by_name, fleet_nodes, pair_nodes, witness_node
+from recorded import checksum, compare, difference
+from suite import refused, run_all
 
 
 def findings(node):
@@ -43,18 +27,13 @@ def findings(node):
 @for_each_release("killed")
 @for_each_release("killed_after_flush")
 def rows(folder, answers):
-    """Rows, write times and TTLs are the same at the first start, and after a compaction and a restart with another number of shards."""
+    """Rows, write times and TTLs are the same at the first start, and `verify` finds no damage."""
     with Node(folder) as node:
         session = node.start().connect()
         compare(session, answers["rows"])
         node.admin("verify")
         assert not (node.data / "quarantine").exists(), node.output()
         assert "clock_behind" not in str(findings(node)), findings(node)
-        node.admin("flush")
-        node.admin("compact")
-        node.stop()
-    with Node(folder, shards=1) as node:
-        compare(node.start().connect(), answers["rows"])
 
 
 @for_each_release("killed")
@@ -72,104 +51,6 @@ def writes(folder, _):
         assert set(session.execute("SELECT gone, again FROM plant.altered")) == {(None, None)}
         session.execute("INSERT INTO plant.\"Options\" (\"Id\", \"a b\") VALUES (3, 'new')")
         assert (3, "new") in list(session.execute('SELECT "Id", "a b" FROM plant."Options_cdc_log"'))
-
-
-@for_each_release("killed_after_flush")
-def joined(folder, answers):
-    """The upgraded node becomes a ring of two, and the new node gets its schema and its share of the rows."""
-    with fixed_network(), Node(folder, number=1) as first, Node(folder, "second", number=2) as second:
-        second.start("--join", first.address, "--token", first.start().admin("invite").strip())
-        until("the node has joined", lambda: all_up(first, 2) and all_up(second, 2))
-        compare(second.connect(), [answer for answer in answers["rows"] if "host_id" not in answer["query"]])
-
-
-@for_each_release("stopped")
-def telemetry(folder, _):
-    """The node goes on recording into the telemetry tables that the release made."""
-    with Node(folder, telemetry=True) as node:
-        begun = time.time()
-        session = node.start().connect()
-        until("there is a new reading", lambda: any(row[0] > begun * 1e6 for row in session.execute("SELECT writetime(value) FROM telemetry.latest")))
-
-
-@for_each_release("stopped")
-def restore_in_place(folder, answers):
-    """In its own directory the snapshot restores, and the backups go on without a gap."""
-    with Node(folder, "data", "--incremental-backups", "on") as node:
-        session = node.start().connect()
-        session.execute("INSERT INTO plant.emptied (id, v) VALUES (8, 'after the upgrade')")
-        node.admin("backup", "flush")
-        with Node(folder, "other") as other:
-            other.start()
-            for part in ("snapshots", "backups"):
-                shutil.copytree(node.data / part, other.data / part, dirs_exist_ok=True)
-            other.admin("restore", SNAPSHOT, "--with-backups")
-            assert sorted(other.connect().execute("SELECT id FROM plant.emptied")) == [(7,), (8,)]
-        for keyspace in ("plant", "volatile"):
-            session.execute(f"DROP KEYSPACE {keyspace}")
-        node.admin("restore", SNAPSHOT, "plant")
-        node.admin("restore", SNAPSHOT, "volatile")
-        compare(session, answers["snapshot"])
-
-
-@for_each_release("stopped")
-def converted_files(folder, _):
-    """After the first start no sstable is of 49c4b78, in snapshots and backups neither, and hard links are still hard links."""
-    def linked_names():
-        names = {}
-        for path in [*node.data.glob("snapshots/*/*/*.sst"), *node.data.glob("backups/*/*/*.sst")]:
-            names.setdefault(path.stat().st_ino, set()).add(path)
-        return {frozenset(paths) for paths in names.values()}
-
-    with Node(folder, "data", "--incremental-backups", "off") as node:
-        before = linked_names()
-        node.start().stop()
-        assert linked_names() == before and max(map(len, before)) > 1
-        assert {path.read_bytes()[-16] for path in node.data.rglob("*.sst")} == {3, 4}  # 4 marks the file with the large row
-
-
-@for_each_release("stopped")
-def restore_elsewhere(folder, answers):
-    """Copied into a running new node, the snapshot restores to what the release restored, alone and with its backups."""
-    for name, flags in (("snapshot", []), ("backups", ["--with-backups"])):
-        with Node(folder, name) as node:
-            node.start()
-            for part in ("snapshots", "backups"):
-                shutil.copytree(folder / "data" / part, node.data / part, dirs_exist_ok=True)
-            node.admin("restore", SNAPSHOT, *flags)
-            compare(node.connect(), answers[name])
-            node.admin("verify")
-
-
-@for_each_release("stopped")
-def lake_export(folder, answers):
-    """The snapshot is exported to a data lake without a node."""
-    done(Node(folder).run("lake", "export", f"data/snapshots/{SNAPSHOT}", "--out", "lake", "--format", "json"))
-    exported = [json.loads(line) for path in folder.glob("lake/plant.readings/**/part*") for line in path.read_text().splitlines()]
-    recorded = next(answer for answer in answers["snapshot"] if answer["query"].endswith('"readings"'))
-    assert recorded["query"].startswith('SELECT "at", "note", writetime("note"), ttl("note"), "sensor"')
-    assert sorted((row["at"], row["note"], row["sensor"]) for row in exported) == sorted((row[0], row[1], row[4]) for row in recorded["rows"])
-
-
-@for_each_release("stopped")
-def sstable_export(folder, _):
-    """The snapshot is exported as Cassandra's sstables without a node."""
-    said = done(Node(folder).run("sstable", "export", f"data/snapshots/{SNAPSHOT}", "--table", "plant.readings", "--out", "files")).out
-    assert "500 rows" in said and list(folder.glob("files/plant/readings/*-Data.db")), said
-
-
-@for_each_release("stopped")
-def inspect(folder, _):
-    """`inspect` finds no damage in any kind of file, and changes nothing."""
-    node = Node(folder)
-    patterns = ["metadata.db", "schema.log", "commitlog/*.log", "sstables/*/*.sst", "snapshots/*/manifest", "backups/*/log"]
-    for pattern in patterns:
-        paths = sorted(node.data.glob(pattern))[:8]
-        assert paths, pattern
-        for path in paths:
-            before = path.read_bytes()
-            facts = json.loads(done(node.run("inspect", path, "--json")).out)
-            assert facts["damage"] == [] and facts.get("file_bytes", len(before)) == len(before) and path.read_bytes() == before, facts
 
 
 def refuses(error, action):
@@ -350,6 +231,137 @@ def recovered(folder, answers):
         lost.launch()
         until("the lost node learns of the recovery", lambda: "recovered without it" in lost.output())
         assert all_up(survivor, 1)
+
+
+def assert_kept(items, recorded, *changing):
+    """The items have the recorded fields, except those that change by themselves. A later release may add fields."""
+    for item, before in zip(items, recorded, strict=True):
+        assert item.items() >= {name: value for name, value in before.items() if name not in changing}.items(), (item, before)
+
+
+@for_each_release("alerts")
+def alerts(folder, answers):
+    """Rules, states and history are kept, waiting changes are delivered under their keys, nothing fires again, and an old alert resolves."""
+    def bodies(path):
+        return [body for at, _, body in requests if at == path]
+
+    def delivered():
+        return {change["key"]: (change["tags"]["sensor"], change["state"]) for body in bodies("/ops") for change in json.loads(body)["changes"]}
+
+    with fixed_network(), alert_receiver() as requests, Node(folder) as node:
+        node.start()
+        waiting = {change["key"]: (change["tags"]["sensor"], change["state"]) for change in answers["history"]
+                   if change["rule"] == "hot" and change["tags"]["sensor"] != "delivered"}
+        until("the waiting changes have arrived", lambda: len(delivered()) >= 3)
+        assert delivered() == waiting, delivered()
+        assert {login for path, login, _ in requests if path == "/ops"} == {"Bearer of a fixture"}
+        until("Alertmanager has the silent sensor", lambda: "gate" in "".join(bodies("/api/v2/alerts")))
+        listed = node.json("alert")
+        assert_kept(listed["rules"], answers["rules"], "evaluated_ms", "series", "pending")
+        assert_kept(listed["firing"], answers["firing"])
+        assert_kept(listed["destinations"], answers["destinations"], "waiting", "delivered", "attempts")
+        assert_kept(node.json("alert", "history")["history"], answers["history"])
+
+        assert not bodies("/phone") and by_name(listed["destinations"])["phone"]["waiting"] == 4
+        node.admin("alert", "resume", "phone")
+        until("the paused destination has its changes", lambda: all(sensor in "".join(bodies("/phone")) for sensor in ("delivered", "waiting", "spike")))
+
+        node.write_lines(None, "plant", ["boiler,sensor=waiting temp=87", "boiler,sensor=delivered temp=80", "boiler,sensor=calm temp=99"])
+        until("the new changes have arrived", lambda: len(delivered()) >= 5)
+        assert sorted(delivered().values()) == sorted([*waiting.values(), ("delivered", "resolved"), ("calm", "firing")]), delivered()
+
+
+@for_each_release("fleet")
+def fleet(folder, answers):
+    """The hub keeps its sites and its rollout, the backlog arrives with a new column and a new table, and the revoked site stays out."""
+    hub, north, south, stolen = fleet_nodes(folder)
+    with fixed_network(), hub, north, south, stolen:
+        there = hub.start().connect()
+        compare(there, answers["hub"])
+        assert_kept(hub.json("rollout")["rollouts"], answers["rollouts"])
+        sites = by_name(hub.json("site")["sites"])
+        assert len(sites) == len(answers["sites"]) and sites["stolen"]["state"] == "revoked", sites
+        assert_kept([sites[site["name"]] for site in answers["sites"]], answers["sites"], "state", "level", "month_bytes", "last_contact_ms")
+
+        compare(north.start().connect(), answers["north"])
+        assert not north.json("rollout", "status")["allowed"]
+        for table in ("plant.boiler", "plant.pump"):
+            until(f"the backlog of {table} has arrived", lambda table=table: north.run(
+                "compare", table, "--host", north.address, "--site", "north", "--with", hub.address, "--with-user", "admin",
+                "--with-password-file", hub.use_admin_login()).code == 0)
+        south.start().write_lines(None, "plant", ['boiler,unit=0 temp="hot" 2'])
+        until("the text is in its own column", lambda: ("south", "hot") in list(there.execute('SELECT site, "temp::text" FROM plant.boiler')))
+        refused(stolen.start().ask("hub", "report"), "revoked")
+        for site in (north, south):
+            site.admin("hub", "report")
+        listed = hub.json("site")
+        assert not listed["needs_review"], listed
+        for site in map(by_name(listed["sites"]).get, ("north", "south")):
+            assert site["state"] not in ("cloned", "silent") and site["lost_rows"] == 0, site
+
+
+def compare_influxql(node, database, answers):
+    for query, recorded in answers["influxql"].items():
+        answer = node.influxql(database, query)
+        assert answer and answer == recorded, (query, answer)
+
+
+@for_each_release("policies")
+def policies(folder, answers):
+    """Retention policies and buckets keep their names, durations and rows, a write finds its policy, and a policy can be changed."""
+    with Node(folder) as node:
+        session = node.start().connect()
+        compare(session, answers["rows"])
+        compare_influxql(node, "My-Farm", answers)
+        assert_kept(node.http("/api/v2/buckets")["buckets"], answers["buckets"])
+        assert "retention = {'max_age': '36500d', 'max_bytes': '1G'}" in session.execute("DESCRIBE KEYSPACE barn").one()[-1]
+        node.write_lines(None, "My-Farm", [f"Air.Temp,room=a v=9 {workload.EPOCH + 9}"], rp="long-term")
+        for policy, values in (("raw", [0, 0]), ("long-term", [1, 1, 9])):
+            assert [row[1] for row in node.influxql("My-Farm", f'SELECT v FROM "{policy}"."Air.Temp"')[0]["values"]] == values
+        node.influxql("My-Farm", 'ALTER RETENTION POLICY "long-term" ON "My-Farm" DURATION 35000d')
+        assert ["long-term", "840000h0m0s"] in [row[:2] for row in node.influxql("My-Farm", "SHOW RETENTION POLICIES")[0]["values"]]
+
+
+@for_each_release("devices")
+def devices(folder, answers):
+    """The MQTT port opens, the rule flattens and keeps its time zone, the device token can only write, and the rejected line is listed."""
+    with fixed_network(), Node(folder, number=1, shards=1) as node:
+        node.use_admin_login()
+        assert_kept(node.start().http("/api/v1/rejections", token=answers["full"])["rejections"], [answers["rejection"]])
+        assert refuses(urllib.error.HTTPError, lambda: node.http("/api/v1/rejections", token=answers["device"]))
+        until("the port is open", lambda: node.json("mqtt")["port"] == 1883)
+        publish(1883, answers["device"], "tele/lamp", '{"time": "2026-07-01T02:00:00", "energy": {"watts": 40}}', node.address)
+        assert list(node.connect().execute("SELECT plug, toUnixTimestamp(time), energy_watts FROM home.plugs")) == [("lamp", 1782864000000, 40)]
+
+
+@for_each_release("reading_blocks")
+def reading_blocks(folder, answers):
+    """The commit log's reading blocks are replayed with the same and with another number of shards, survive a kill and a compaction, and take new rows."""
+    shutil.copytree(folder / "data", folder / "copy")
+    for name, shards in (("data", 2), ("copy", 1)):
+        with Node(folder, name, shards=shards) as node:
+            compare(node.start().connect(), answers["rows"])
+            compare_influxql(node, "plant", answers)
+            node.kill()
+            session = node.start().connect()
+            for command in ("flush", "compact", "verify"):
+                node.admin(command)
+            compare(session, answers["rows"])
+            node.write_lines(None, "plant", workload.boiler_lines(2) + workload.boiler_lines(3))  # the first 40 rows exist
+            assert session.execute("SELECT count(*) FROM plant.boiler").one() == (len(answers["rows"][0]["rows"]) + 40,)
+
+
+@for_each_release("hinted_blocks")
+def hinted_blocks(folder, answers):
+    """A hint that holds a reading block reaches the node that was down."""
+    [hints] = folder.glob("node1/hints/*/[0-9]*")
+    make_hints_recent(hints)
+    first, second = nodes = pair_nodes(folder)
+    with fixed_network(), first, second:
+        start_ring(nodes)
+        until("the hints are gone", lambda: not hints.exists())
+        first.kill()
+        compare(second.connect(), answers["rows"])
 
 
 if __name__ == "__main__":

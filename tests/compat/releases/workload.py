@@ -197,3 +197,16 @@ SENSOR_QUERIES = [
     "SELECT table_name, compression FROM system_schema.tables WHERE keyspace_name = 'farm'",
     "LIST ALL PERMISSIONS OF device",
 ]
+
+
+EPOCH = 1_790_000_000  # in seconds: the time of the first reading
+BOILER_QUERIES = ["SELECT count(temp), min(temp), sum(starts) FROM boiler GROUP BY hall", "SELECT * FROM imported"]
+POLICY_QUERIES = ["SHOW DATABASES", "SHOW RETENTION POLICIES", "SHOW RETENTION POLICIES ON barn", "SHOW MEASUREMENTS",
+                  'SELECT * FROM "Air.Temp"', 'SELECT * FROM "raw"."Air.Temp"', 'SELECT * FROM "long-term"."Air.Temp"']
+
+
+def boiler_lines(part, units=4):
+    """Ten readings of each unit, with fields of every type. Some lack the text, and a few values have no short decimal form."""
+    return [f"boiler,hall=h{unit % 3},unit={unit} temp={1 / 3 if at % 10 == 7 else 60 + unit + at / 4},starts={at - unit * 1000}i,hours={at}u,lit={at % 3 == 0}"
+            + (f',note="note {at}"' if at % 4 == 0 else "") + f" {EPOCH + at * 10}"
+            for at in range(part * 10, part * 10 + 10) for unit in range(units)]

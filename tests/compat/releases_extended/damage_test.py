@@ -1,4 +1,4 @@
-"""Damaged files of release 49c4b78, and files of versions that no release knows. Run by releases_test.py."""
+"""Damaged files of release 49c4b78, and files of versions that no release knows. Run by extended_test.py."""
 
 import json
 import struct
