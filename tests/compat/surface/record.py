@@ -9,6 +9,7 @@ release does not support records nothing. Entries hold only what programs rely o
 
 import contextlib
 import http.client
+import http.server
 import json
 import pathlib
 import re
@@ -16,25 +17,31 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import threading
 import time
+import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from free_port import free_port  # noqa: E402
+from releases.update_file import unsigned_update  # noqa: E402
 
 # JSON fields whose values are recorded too: enumerations, and echoes that show that a request's field took effect.
 VALUES = {"state", "kind", "type", "change", "target", "table", "into", "deleted", "on", "auto_hours", "bytes_per_second",
           "flash_write_budget", "every_seconds", "keep_bytes", "keep_seconds", "to_table", "vouched", "step_seconds"}
 # JSON whose presence depends on the machine or on timing, and the release's own format version.
 VOLATILE = re.compile(r"findings\[\]\.action\.|tasks\[\]|waiting_since_ms|trouble_since_ms|behind\[\]|flash_days\[\]|\.series\.\w+\[\]"
-                      r"|uplinks\[\]\.state = |rollups\[\]\.state = |nodes\[\]\.progress|last\.kind = |format\.target = ")
+                      r"|uplinks\[\]\.state = |rollups\[\]\.state = |nodes\[\]\.progress|last\.kind = |format\.target = "
+                      r"|sites\[\]\.(state = \"(ok|unhealthy)|findings\[\]|newest_reading_ms:)|evaluated_ms$|\.states\.(ok|unhealthy)")
 # Paths that the binary assembles at run time, so that they are not among its strings.
 PATHS = ["/", "/metrics", "/healthz", "/readyz", "/api/v1/traces/0", "/write", "/api/v2/write", "/api/v3/write_lp", "/query", "/ping",
+         "/health", "/ready", "/api/v2/orgs", "/api/v2/buckets", "/api/v2/buckets/0", "/api/v2/query",
          *(f"/api/v1/{work}" for work in ("flush", "compact", "cleanup", "scrub", "upgrade", "verify", "timestamps", "repair"))]
 FLAG_VALUES = [*(f"--compaction {word}" for word in "on off true false 1 0 yes no TRUE Off y n t f enable disable 2 -1 ''".split()),
                "--telemetry=1", "--telemetry=off", "--shards +1", "--shards 0x1", "--shards ''",
                "--incremental-backups ''", "--incremental-backups on", "--log-mode periodic"]
 TOML_VALUES = ["compaction = false", "compaction = 0", "telemetry = 1", 'telemetry = "off"', "shards = 1", "shards = 1.0",
                'incremental-backups = ""', 'incremental-backups = "on"']
+LOGIN = "--user admin --password-file password"
 SCHEMA = """
 CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
 CREATE KEYSPACE list WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
@@ -77,10 +84,31 @@ def until(what, condition):
         time.sleep(0.05)
 
 
+@contextlib.contextmanager
+def receiver():
+    """Yields its URL, and the first body that each path has received."""
+    messages = {}
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            messages.setdefault(self.path, self.rfile.read(int(self.headers["Content-Length"] or 0)))
+            self.send_response_only(204)
+            self.end_headers()
+
+        do_GET = do_POST
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}", messages
+        finally:
+            server.shutdown()
+
+
 class Recorder:
     def __init__(self, binary, folder):
         self.binary, self.folder = str(pathlib.Path(binary).resolve()), folder
-        self.entries, self.flags = set(), {}
+        self.entries, self.flags, self.headers = set(), {}, {}
         self.cql_port, self.http_port, self.peer_port = free_port(), free_port(), free_port()
 
     def run(self, *arguments):
@@ -143,18 +171,20 @@ class Recorder:
 
     def fetch(self, method, path, body=None):
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=120)) as connection:
-            connection.request(method, path, body)
+            connection.request(method, path, body, self.headers)
             response = connection.getresponse()
             return response, response.read()
 
     def get(self, path):
         return json.loads(self.fetch("GET", path)[1])
 
-    def request(self, method, path, body=None, shown=None):
+    def request(self, method, path, body=None, shown=None, shown_body=None):
+        """`shown` and `shown_body` stand for a path and a body that vary between runs. A body of bytes is sent as it is."""
         if f"route {method} {(shown or path).partition('?')[0]}" not in self.entries:
             return None
-        text = None if body is None else json.dumps(body, separators=(",", ":"))
+        text = body if body is None or isinstance(body, bytes) else json.dumps(body, separators=(",", ":"))
         response, content = self.fetch(method, path, text)
+        text = shown_body or text
         name = f"`{method} {shown or path}{' ' + text if text else ''}`".replace(f":{self.cql_port}", ":PORT")
         self.entries.add(f"status {name} {response.status}")
         self.add_json(name, json.loads(content))
@@ -347,13 +377,121 @@ class Recorder:
         """API tokens need a node with passwords, from f9065c6 on."""
         (self.folder / "password").write_text("a password for tests")
         (self.folder / "password").chmod(0o600)
-        login = "--user admin --password-file password"
         with self.node("locked", "--admin-password-file", "password"):
             for line in ("token create one --role admin --json", "token create one --role admin", "token --json", "token revoke one --json"):
-                self.command(f"{line} {login}")
-            if re.fullmatch(r"\S+\n", self.command(f"token create two --role admin {login}")):
+                self.command(f"{line} {LOGIN}")
+            if re.fullmatch(r"\S+\n", self.command(f"token create two --role admin {LOGIN}")):
                 self.entries.add("output `token create` is one word on one line")
             self.entries.add(f"status `POST /write` without a login {self.fetch('POST', '/write?db=k', 'm v=1')[0].status}")
+
+    def use_influxdb(self):
+        """InfluxQL, retention policies and buckets, from d7b394f on."""
+        for statement in ("CREATE DATABASE farm WITH DURATION 20000d", "CREATE RETENTION POLICY long ON farm DURATION 30000d REPLICATION 1"):
+            self.request("POST", f"/query?q={urllib.parse.quote_plus(statement)}")
+        self.request("POST", "/api/v1/import?db=farm&precision=s", b"air,room=a v=1.5 1790000000\nnonsense", shown_body="LINES")
+        for statement in ("SELECT * FROM air", "SELECT mean(v) FROM air GROUP BY room", "SHOW RETENTION POLICIES", "SHOW FIELD KEYS"):
+            path = f"/query?db=farm&epoch=s&q={urllib.parse.quote_plus(statement)}"
+            self.entries.add(f"output `GET {path}` {json.dumps(self.request('GET', path), sort_keys=True)}")
+        bucket = self.request("POST", "/api/v2/buckets", {"name": "barn", "retentionRules": [{"everySeconds": 86400}]})
+        for method, body in (("GET", None), ("PATCH", {"retentionRules": []})):
+            self.request(method, f"/api/v2/buckets/{bucket['id']}", body, shown="/api/v2/buckets/0")
+        for path in ("/query?q=nonsense", "/health", "/ready", "/ping?verbose=true", "/api/v2/orgs?org=o", "/api/v2/buckets?name=farm"):
+            self.request("GET", path)
+        flux = 'import "influxdata/influxdb/schema" schema.tagKeys(bucket: "farm")'
+        self.entries.add(f"output `POST /api/v2/query {flux}` {json.dumps(self.fetch('POST', '/api/v2/query', flux)[1].decode())}")
+        self.command("cql --influxql --database farm --json -e 'SELECT * FROM air'", output=True)
+        (self.folder / "points.lp").write_text("air,room=b v=2 1790000000\n")
+        self.command("import farm points.lp --precision s --json")
+
+    def use_devices_and_uploads(self):
+        """Changes of MQTT rules, rejections, uploads and jobs, from d7b394f on."""
+        for line in ("mqtt add t/{plug} --table farm.plugs --flatten --time-zone Europe/Berlin --json", "mqtt set t/{plug} --no-flatten --json",
+                     "mqtt set missing --flatten", "import farm.t rows.csv --create --dry-run --json", "job --json", "job cancel missing"):
+            self.command(line)
+        self.fetch("POST", "/write?db=farm", "nonsense")
+        for method, path, body in (
+                ("POST", "mqtt/change", {"filter": "t/{plug}", "flatten": True}),
+                ("POST", "mqtt/preview", {"filter": "t/{plug}", "topic": "t/a", "payload": '{"a":{"b":1}}'}),
+                ("POST", "mqtt/listener", {"port": 0}), ("GET", "mqtt/listener", None), ("GET", "rejections", None), ("GET", "jobs", None),
+                ("POST", "jobs/cancel", {"id": "missing"}), ("POST", "ring/lock", {"holder": "a"}), ("POST", "ring/lock", {"holder": "b"}),
+                ("POST", "ring/lock", {"holder": "a", "release": True})):
+            self.request(method, f"/api/v1/{path}", body)
+        rows = (self.folder / "rows.csv").read_bytes()
+        upload = self.request("POST", f"/api/v1/upload?bytes={len(rows)}")["id"]
+        self.request("POST", f"/api/v1/upload/part?id={upload}", rows, shown="/api/v1/upload/part?id=ID", shown_body="CSV")
+        response, _ = self.fetch("POST", f"/api/v1/upload/import?id={upload}", '{"into": "farm.uploaded"}')
+        self.entries.add(f"status `POST /api/v1/upload/import?id=ID` {response.status}")
+        until("the import has ended", lambda: self.get("/api/v1/upload")["state"] != "running")
+        self.request("GET", "/api/v1/upload")
+        self.request("DELETE", f"/api/v1/upload?id={upload}", shown="/api/v1/upload?id=ID")
+
+    def use_alerts(self):
+        """Alerts and the messages that they send, from d7b394f on."""
+        self.fetch("POST", "/write?db=farm", "boiler,unit=a temp=50")
+        with receiver() as (url, messages):
+            self.command(f"alert destination add ops --url {url}/ops", shown="alert destination add ops --url URL")
+            self.command(f"alert destination add manager --url {url} --format alertmanager", shown="alert destination add manager --url URL --format alertmanager")
+            self.command("alert add hot --to ops,manager --table farm.boiler --column temp --above 90 --clear 85 --tag unit=a --every 1s")
+            self.fetch("POST", "/write?db=farm", "boiler,unit=a temp=95")
+            until("the alert is delivered and in the history", lambda: self.get("/api/v1/alerts/history")["history"]
+                  and self.get("/api/v1/alerts")["rules"][0]["evaluated_ms"]
+                  and [each["delivered"] for each in self.get("/api/v1/alerts")["destinations"]] == [1, 1])
+            self.add_json("`alert message as json`", json.loads(messages["/ops"]))
+            self.add_json("`alert message for Alertmanager`", json.loads(messages["/api/v2/alerts"])[0])
+            for line in ("list", "history hot --limit 1", "attempts ops", "test ops", "mute hot --for 1h", "unmute hot", "pause ops", "resume ops",
+                         "add quiet --table farm.boiler --silent 1h", "remove quiet", "remove missing", "destination remove ops"):
+                self.command(f"alert {line} --json")
+            self.request("POST", "/api/v1/alerts/destinations", {"name": "text", "url": url, "format": "text"}, shown_body="DESTINATION")
+            for method, path, body in (
+                    ("GET", "", None), ("GET", "/history?rule=hot&limit=1", None),
+                    ("POST", "", {"name": "health", "kind": "health", "level": "bad", "for_seconds": 3600, "every_seconds": 45}),
+                    ("POST", "/mute", {"name": "health", "seconds": 60}), ("POST", "/dismiss", {"name": "health"}), ("DELETE", "", {"name": "health"}),
+                    ("POST", "/destinations/test", {"name": "text"}), ("POST", "/destinations/pause", {"name": "text"}),
+                    ("DELETE", "/destinations", {"name": "text"})):
+                self.request(method, f"/api/v1/alerts{path}", body)
+            self.read_metrics()
+            self.command(f"alert heartbeat --url {url} --every 1m", shown="alert heartbeat --url URL --every 1m")
+            for line in ("dismiss hot --series unit=a", "remove hot", *(f"destination remove {name}" for name in ("ops", "manager", "heartbeat"))):
+                self.command(f"alert {line}")
+
+    def use_hub(self):
+        """The running node becomes a site of a second one, from d7b394f on."""
+        hub = Recorder(self.binary, self.folder)
+        hub.entries, hub.flags = self.entries, self.flags
+        with hub.node("hub", "--admin-password-file", "password"):
+            hub.headers = {"Authorization": "Token " + hub.command(f"token create two --role admin {LOGIN}").strip()}
+            hub.command(f"token create pump --role admin --device --json {LOGIN}")
+            hub.request("POST", "/api/v1/tokens/device", {"name": "valve", "role": "admin"})
+            self.command("hub status --json", shown="hub status --json, without a hub")
+            token = hub.command(f"site invite north --keyspace farm {LOGIN}")
+            if re.fullmatch(r"\S+\n", token):
+                self.entries.add("output `site invite` is one word on one line")
+            self.command("hub join nonsense")
+            self.command(f"hub join {token} --report-every 1h", shown="hub join TOKEN --report-every 1h")
+            for line in ("hub report --json", "hub --json", "rollout forbid --json", "rollout allow --json", "rollout status --json"):
+                self.command(line)
+            for path, body in (("hub", {"action": "report"}), ("hub/updates", {"allowed": False})):
+                self.request("POST", f"/api/v1/{path}", body)
+                self.request("GET", f"/api/v1/{path}")
+            for line in ("invite south --keyspace farm --hours 1", "invite north --keyspace farm", "set north --daily-limit 1G", "list",
+                         "revoke missing", "reviewed"):
+                hub.command(f"site {line} --json {LOGIN}")
+            hub.request("POST", "/api/v1/sites", {"action": "invite", "name": "west", "keyspaces": ["farm"]})
+            hub.request("GET", "/api/v1/sites?find=north&count=1")
+            hub.roll_out()
+            hub.read_metrics()
+            hub.command(f"site revoke north --json {LOGIN}")
+            self.command("hub report", shown="hub report, when revoked")
+            self.command("hub leave --json")
+            hub.command(f"site remove north --json {LOGIN}")
+
+    def roll_out(self):
+        (self.folder / "update").write_bytes(unsigned_update())
+        for line in ("offer update --sites south --max-failed 20", "list", "stop", "resume", "remove", "offer rows.csv --share 1"):
+            self.command(f"rollout {line} --json {LOGIN}")
+        update = self.request("POST", "/api/v1/rollouts/file", unsigned_update(), shown_body="UPDATE")["id"]
+        self.request("POST", "/api/v1/rollouts", {"action": "offer", "id": update, "sites": ["south"]})
+        self.request("GET", "/api/v1/rollouts")
 
 
 def record(binary):
@@ -376,6 +514,12 @@ def record(binary):
                 recorder.use_later_features()
         if "token" in recorder.flags:
             recorder.use_tokens()
+        if "hub" in recorder.flags:
+            with recorder.node("site"):
+                recorder.use_influxdb()
+                recorder.use_devices_and_uploads()
+                recorder.use_alerts()
+                recorder.use_hub()
         return recorder.entries
 
 

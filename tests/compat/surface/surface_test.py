@@ -39,7 +39,8 @@ def releases():
 @test
 def older_nodes():
     """Client commands read the recorded responses of nodes of earlier releases, and say so when such a node lacks a route."""
-    for release, headline in (("49c4b78", "without health checks"), ("c8fff28", "The node is healthy."), ("f9065c6", "The node is healthy.")):
+    for release, _ in map(str.split, lines_of(HERE.parent / "releases/releases.txt")):
+        headline = "without health checks" if release == "49c4b78" else "The node is healthy."
         responses = json.loads((HERE / f"{release}.responses.json").read_text())
 
         class OldNode(http.server.BaseHTTPRequestHandler):
