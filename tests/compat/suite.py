@@ -27,6 +27,10 @@ for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
         signal.signal(number, lambda *_: None)
 
 
+def host_sysroot():
+    return ROOT / "build/sysroot" / subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+
+
 class Skip(Exception):
     """The test cannot run here. tests/skips.txt lists the reasons that CI accepts."""
 
@@ -67,8 +71,8 @@ class Outcome:
         return f"exit {self.code}, stdout {self.out[-500:]!r}, stderr {self.err[-500:]!r}"
 
 
-def ringlet(*arguments, stdin=None, timeout=120, folder=None):
-    return Outcome(subprocess.run([BINARY, *map(str, arguments)], input=stdin, capture_output=True, text=True, timeout=timeout, cwd=folder))
+def ringlet(*arguments, stdin=None, timeout=120, folder=None, binary=None):
+    return Outcome(subprocess.run([binary or BINARY, *map(str, arguments)], input=stdin, capture_output=True, text=True, timeout=timeout, cwd=folder))
 
 
 def done(outcome):
@@ -108,6 +112,8 @@ def flipped(path, at, copy):
 class Node:
     """A node of the test's own."""
 
+    binary = None  # a server other than BINARY
+
     def __init__(self, data, *flags):
         self.data, self.flags = data, flags
         self.port, self.http_port = free_port(), free_port()
@@ -117,7 +123,7 @@ class Node:
         return ["serve", "--data", self.data, "--cql-port", self.port, "--http-port", self.http_port, *self.flags]
 
     def start(self, wait=30):
-        self.process = subprocess.Popen([BINARY, *map(str, self.serve_arguments())], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen([self.binary or BINARY, *map(str, self.serve_arguments())], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         end = time.time() + wait
         while time.time() < end and self.process.poll() is None:
             try:

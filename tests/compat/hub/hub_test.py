@@ -1,4 +1,4 @@
-"""Sites join a hub, and stay with it through a new CA and a rebuild."""
+"""Sites join a hub, and stay with it through a new CA, a rebuild and an upgrade from the last release's published binary."""
 
 import json
 import os
@@ -10,17 +10,19 @@ from pathlib import Path
 from typing import Any
 
 from free_port import free_port
-from suite import Folder, Node, Outcome, done, refused, ringlet, run_all, test
+from suite import Folder, Node, Outcome, Skip, done, refused, ringlet, run_all, test
+
+PREVIOUS = os.environ.get("RINGLET_PREVIOUS")
 
 
 class Box(Node):
-    def __init__(self, data: Path, *flags: object) -> None:
-        self.peer_port = free_port()
+    def __init__(self, data: Path, *flags: object, binary: str | None = None) -> None:
+        self.peer_port, self.binary = free_port(), binary
         self.login: list[object] = []
         super().__init__(data, "--memory", "64M", "--shards", 1, "--peer-port", self.peer_port, *flags)
 
     def ask(self, *words: object) -> Outcome:
-        return ringlet(*words, "--http-port", self.http_port, *self.login)
+        return ringlet(*words, "--http-port", self.http_port, *self.login, binary=self.binary)
 
     def write(self, row: int) -> None:
         done(self.cql("CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
@@ -28,10 +30,10 @@ class Box(Node):
 
 
 class Hub(Box):
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, binary: str | None = None) -> None:
         (folder / "password").touch(0o600)
         (folder / "password").write_text("a long secret")
-        super().__init__(folder / "hub", "--admin-password-file", folder / "password")
+        super().__init__(folder / "hub", "--admin-password-file", folder / "password", binary=binary)
         self.login = ["--user", "admin", "--password-file", folder / "password"]
 
     def invite(self, name: str, *flags: object) -> str:
@@ -160,6 +162,72 @@ def new_ca_and_rebuild() -> None:
             assert "need a review" in hub.ask("status").out
             done(hub.ask("site", "reviewed"))
             assert "restored" not in done(hub.ask("site")).out
+
+
+def across_releases(hub_binary: str | None, site_binary: str | None) -> None:
+    """One of the two runs the last release. It is upgraded in place while there is a backlog, goes back, is upgraded again and is finalized."""
+    if not PREVIOUS:
+        raise Skip("the published binary of the last release is missing")
+    with Folder() as folder, Hub(folder, hub_binary) as hub, Box(folder / "a", binary=site_binary) as box:
+        older = hub if hub_binary else box
+        rows: list[tuple[str, int]] = []
+
+        def write() -> None:
+            """A row, and enough readings for a column block, with a field that the hub does not have yet."""
+            step = len(rows)
+            box.write(step)
+            lines = "".join(f'boiler,unit={at % 2} temp={at / 4},field{step}="text" {step * 100 + at}\n' for at in range(100))
+            urllib.request.urlopen(f"http://127.0.0.1:{box.http_port}/write?db=k&precision=s", lines.encode(), 60).close()
+            rows.append(("north", step))
+
+        def uplink() -> dict[str, Any]:
+            return json.loads(done(box.ask("uplink", "--json")).out)["uplinks"][0]
+
+        def check() -> None:
+            hub.wait_for(*rows)
+            until(lambda: len(hub.cql("SELECT temp FROM k.boiler", "--json", *hub.login).rows()), 100 * len(rows))
+            until(lambda: uplink()["state"], "up to date")
+            done(ringlet("compare", "k.boiler", "--site", "north", "--with", f"127.0.0.1:{hub.port}", "--with-user", "admin",
+                         "--with-password-file", folder / "password", *box.cql_flags()))
+            done(box.ask("hub", "report"))
+            north = hub.sites()["north"]
+            assert north["version"] == done(ringlet("--version", binary=box.binary)).out.split()[1], north
+            assert (north["nodes"], north["lost_rows"], uplink()["refused_rows"]) == (1, 0, 0) and north["state"] != "cloned", north
+
+        def active_format(node: Box) -> int:
+            return json.loads(node.ask("status", "--json").out)["format"]["active"]
+
+        write()
+        done(box.ask("hub", "join", hub.invite("north")))
+        check()
+        write()
+        check()
+        for binary in (PREVIOUS, None, PREVIOUS, None):  # the first outage changes no release
+            hub.kill()
+            write()
+            until(lambda: uplink()["waiting_rows"] > 0, True)
+            older.binary = binary
+            box.stop()
+            hub.start()
+            box.start()
+            check()
+        assert active_format(hub) != active_format(box)
+        done(older.ask("ring", "finalize"))
+        assert active_format(hub) == active_format(box)
+        write()
+        check()
+
+
+@test
+def previous_site() -> None:
+    """A site of the last release joins this release's hub, sends its rows, backlog and reports, and is upgraded in place"""
+    across_releases(hub_binary=None, site_binary=PREVIOUS)
+
+
+@test
+def previous_hub() -> None:
+    """A hub of the last release takes this release's site with its rows, backlog and reports, and is upgraded in place"""
+    across_releases(hub_binary=PREVIOUS, site_binary=None)
 
 
 if __name__ == "__main__":
