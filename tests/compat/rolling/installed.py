@@ -8,6 +8,8 @@ import urllib.request
 from members import FLAGS, Member, Ring
 from suite import BINARY, done, ringlet
 
+NEWEST_FORMAT = 4
+
 
 class InstalledMember(Member):
     def __init__(self, folder, number, binary, *flags):

@@ -4,14 +4,13 @@ import os
 import subprocess
 
 from answers import until
-from installed import InstalledRing, active_format, restart, steps
+from installed import NEWEST_FORMAT, InstalledRing, active_format, restart, steps
 from members import all_up
 from mixed_load import MixedLoad
 from suite import BINARY, Node, done, refused, run_all, test
 
 PREVIOUS = os.environ["RINGLET_PREVIOUS"]
-PREVIOUS_FORMAT = {"c8fff28": 1, "f9065c6": 2}[os.environ["RINGLET_FROM"]]
-NEWEST_FORMAT = 3
+PREVIOUS_FORMAT = {"c8fff28": 1, "f9065c6": 2, "d7b394f": 3}[os.environ["RINGLET_FROM"]]
 
 
 def restart_as_asked(ring, contact, *flags):
