@@ -6,6 +6,7 @@
 //   1   release 0.1.0. That release knows no format versions, so a catalog without an entry and a peer that reports nothing mean 1
 //   2   release 0.2.0: the catalog stores the active version, and a joining node states its own
 //   3   release 0.3.0: core/FORMATS.md names the records that need it
+//   4   release 0.4.0: likewise
 #pragma once
 
 #include <string>
@@ -20,7 +21,7 @@ using FormatVersion = Strong<uint32_t, struct FormatVersionTag>;
 
 // firmware/update.py reads the next two lines.
 inline constexpr FormatVersion kFirstFormat{1};
-inline constexpr FormatVersion kNewestFormat{3};
+inline constexpr FormatVersion kNewestFormat{4};
 
 inline constexpr uint32_t kFormatVersionMax = 1u << 20;  // a larger number in a file or a message is corruption
 
