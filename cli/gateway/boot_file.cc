@@ -105,8 +105,9 @@ Status take_boot_file(const std::string& path, const std::string& name) {
     TRY(text, password_in(text, name));
   } else if (name == "certificate.pem" && !text.empty()) {
     TRY_STATUS(check_own_certificate(text));
-  } else if (!text.empty() && !read_certificate(text)) {
-    return fail(Errc::invalid, "the file contains no PEM certificate");
+  } else if (const auto read = read_certificate(text); !text.empty() && !read) {
+    return fail(Errc::invalid,
+                text.contains("BEGIN CERTIFICATE") ? read.error().detail : "the file contains no PEM certificate");
   }
   if (name != "admin-password.txt" && name != kHubOrderFile) return store_setting(name, text);
   TRY_STATUS(replace_file("/data/" + name, text));

@@ -126,8 +126,10 @@ Status read_invitation(const Request& request, const Node& node, const Certifica
   TRY(const std::string ca, string_of(json, "ca"));
   invitation.hours = hours.value_or(kInvitationHours);
   invitation.replaces = replaces.value_or(false);
-  if (!ca.empty() && (!read_certificate(ca) || ca.contains("PRIVATE KEY")))
+  if (ca.contains("PRIVATE KEY"))
     return fail(Errc::invalid, "the CA must be a certificate in PEM, without a private key");
+  if (const auto read = read_certificate(ca); !ca.empty() && !read)
+    return fail(Errc::invalid, "the CA is not usable: " + read.error().detail);
   if (!ca.empty()) token.authorities = {ca};
   token.follows_ca = ca.empty() && !certificate.brought;
   TRY(token.hosts, hosts_in(json, node, token.follows_ca ? &certificate : nullptr));

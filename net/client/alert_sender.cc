@@ -74,8 +74,8 @@ Status prepare_destination(alerts::Destination& destination) {
   destination.url = parsed.url.shown() + (parsed.url.query.empty() ? "" : "?") + parsed.url.query;
   if (destination.ca_pem.empty()) return {};
   if (!parsed.url.tls) return fail(Errc::config, "a CA needs a URL that begins with https://");
-  if (!TlsContext::make(TlsContext::Client{destination.ca_pem, {}}))
-    return fail(Errc::config, "the CA must be a certificate in PEM format");
+  if (const auto context = TlsContext::make(TlsContext::Client{destination.ca_pem, {}}); !context)
+    return fail(context.error());
   return {};
 }
 

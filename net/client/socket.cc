@@ -169,7 +169,8 @@ Status ClientSocket::secure(const std::string& host, const std::shared_ptr<const
   TRY(auto channel, TlsChannel::make(context, host));
   const auto no_tls = [&](const Error& why) {
     const std::string text = "TLS handshake failed with " + peer_ + ": " + why.detail;
-    return fail(Errc::io, why.payload.get<Advice>() != nullptr ? text : text + " (" + advice + ")");
+    const bool lacks_trust = why.code == Errc::unauthorized && why.payload.get<Advice>() == nullptr;
+    return fail(Errc::io, lacks_trust ? text + " (" + advice + ")" : text);
   };
   Bytes received;
   while (true) {

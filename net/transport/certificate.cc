@@ -54,7 +54,11 @@ std::unexpected<Error> cannot(const char* what, int error) {
 Status read_into(Certificate& certificate, const std::string& pem) {
   start_tls_library();
   const int error = mbedtls_x509_crt_parse(&certificate, text_of(pem), pem.size() + 1);
-  if (error != 0) return cannot("read the certificate", error < 0 ? error : MBEDTLS_ERR_X509_INVALID_FORMAT);
+  if (error < 0) return cannot("read the certificate", error);
+  if (error > 0)  // the number of certificates that were skipped
+    return fail(Errc::config,
+                "cannot read one of the certificates: it is corrupt, or has a key type or critical extension that "
+                "Ringlet does not support, such as Ed25519 or name constraints");
   return {};
 }
 

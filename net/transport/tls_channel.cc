@@ -1,14 +1,9 @@
-// The TLS library, fed from memory. It allocates two buffers of 17 KB for each connection and keeps them; here a connection has them
-// only while it uses them, which the library's structure allows to whoever knows its pointers (of the one version that is checked below).
-#define MBEDTLS_ALLOW_PRIVATE_ACCESS
+// The TLS library, fed from memory.
 #include "net/transport/tls_channel.h"
 
-#include <malloc.h>
 #include <mbedtls/ssl.h>
-#include <mbedtls/version.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -18,51 +13,10 @@
 #include "core/base/must.h"
 #include "net/transport/tls_library.h"
 
-// The library's own: after TLS 1.2 it calls this itself, after TLS 1.3 it keeps the handshake's state as long as the connection.
-extern "C" void mbedtls_ssl_handshake_free(mbedtls_ssl_context* ssl);
-extern "C" void mbedtls_ssl_transform_free(mbedtls_ssl_transform* transform);
-
 namespace ringlet {
 namespace {
 
-static_assert(
-    MBEDTLS_VERSION_NUMBER == 0x03060600,
-    "The lending of TLS buffers uses private fields of mbedTLS 3.6.6. Before you raise this number, compare "
-    "library/ssl_msg.c and library/ssl_tls.c of both versions and check: "
-    "(1) place_input() and place_output() set every pointer into a buffer, as "
-    "mbedtls_ssl_reset_in_out_pointers() does; "
-    "(2) has_nothing_half_read() covers all state that refers to the input buffer; "
-    "(3) between records, only the input's record counter lives in a buffer; "
-    "(4) kBufferBytes is at least MBEDTLS_SSL_IN_BUFFER_LEN and MBEDTLS_SSL_OUT_BUFFER_LEN; "
-    "(5) mbedtls_ssl_free() accepts null buffers, and the two functions declared above keep their signatures. "
-    "Then run the suite `tls channel` under ASan, and tests/compat/tls.");
-#if defined(MBEDTLS_SSL_VARIABLE_BUFFER_LENGTH) || defined(MBEDTLS_PLATFORM_MEMORY)
-#error "The lending of TLS buffers needs buffers of one size that come from malloc()."
-#endif
-constexpr size_t kBufferBytes = MBEDTLS_SSL_IN_CONTENT_LEN + 1024;  // a record, its head and its tail
-constexpr size_t kSparesMax = 8;
-constexpr size_t kCounterBytes = 8,
-                 kHeadBytes = 5;  // a buffer: how many records there were, a record's head, its content
-
-void place_input(mbedtls_ssl_context& ssl, unsigned char* buffer) {
-  ssl.in_buf = ssl.in_ctr = buffer;
-  ssl.in_hdr = buffer + kCounterBytes;
-  ssl.in_len = ssl.in_cid = ssl.in_hdr + 3;
-  ssl.in_iv = ssl.in_msg = ssl.in_hdr + kHeadBytes;
-}
-
-void place_output(mbedtls_ssl_context& ssl, unsigned char* buffer, size_t message_at) {
-  ssl.out_buf = ssl.out_ctr = buffer;
-  ssl.out_hdr = buffer + kCounterBytes;
-  ssl.out_len = ssl.out_cid = ssl.out_hdr + 3;
-  ssl.out_iv = ssl.out_hdr + kHeadBytes;
-  ssl.out_msg = buffer + message_at;
-}
-
-bool has_nothing_half_read(const mbedtls_ssl_context& ssl) {
-  return ssl.in_offt == nullptr && ssl.in_left == 0 && ssl.keep_current_message == 0 &&
-         ssl.badmac_seen_or_in_hsfraglen == 0 && (ssl.in_hslen == 0 || ssl.in_hslen >= ssl.in_msglen);
-}
+constexpr size_t kHeadBytes = 5;  // of a record
 
 std::string distrust_words(uint32_t flags) {
   if (flags == 0) return {};
@@ -88,6 +42,9 @@ std::string alert_words(int alert) {
       return "the peer supports neither TLS 1.2 nor 1.3";
     case MBEDTLS_SSL_ALERT_MSG_CERT_REQUIRED:
       return "the peer requires a client certificate";
+    case MBEDTLS_SSL_ALERT_MSG_HANDSHAKE_FAILURE:
+      return "the peer found no cipher, curve or key type in common, or requires a client certificate (TLS alert 40). "
+             "Ringlet supports RSA and ECDSA keys, but not Ed25519 or Ed448";
     default:
       return "the peer closed the connection with TLS alert " + std::to_string(alert);
   }
@@ -111,35 +68,13 @@ int open_alert(BytesView records) {
 
 }  // namespace
 
-TlsBuffers::~TlsBuffers() {
-  for (unsigned char* buffer : spare_) std::free(buffer);
-}
-
-unsigned char* TlsBuffers::take() {
-  if (spare_.empty()) {
-    auto* buffer = static_cast<unsigned char*>(std::malloc(kBufferBytes));
-    MUST(buffer != nullptr);
-    return buffer;
-  }
-  unsigned char* buffer = spare_.back();
-  spare_.pop_back();
-  return buffer;
-}
-
-void TlsBuffers::give(unsigned char* buffer) {
-  if (spare_.size() < kSparesMax)
-    spare_.push_back(buffer);
-  else
-    std::free(buffer);
-}
-
 TlsChannel::TlsChannel(std::shared_ptr<const TlsContext> context)
     : context_(std::move(context)), ssl_(std::make_unique<mbedtls_ssl_context>()) {
   mbedtls_ssl_init(ssl_.get());
 }
 
 TlsChannel::~TlsChannel() {
-  give_buffers();
+  loan_.end(*ssl_);
   mbedtls_ssl_free(ssl_.get());
 }
 
@@ -169,7 +104,9 @@ int TlsChannel::send(void* self, const unsigned char* in, size_t bytes) {
 }
 
 std::unexpected<Error> TlsChannel::broken(int error) {
-  if (error == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return fail(alert_error(ssl_->in_msg[1]));
+  if (error == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) {
+    if (const std::optional<int> alert = received_alert(*ssl_)) return fail(alert_error(*alert));
+  }
   if (error != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return fail(Errc::io, tls_words(error));
   const uint32_t flags = mbedtls_ssl_get_verify_result(ssl_.get());
   const std::string problem = "the peer's certificate was rejected: " + distrust_words(flags);
@@ -190,51 +127,45 @@ Result<bool> TlsChannel::shake_hands(BytesView& in, Bytes& reply) {
   reply_ = &reply;
   const int error = mbedtls_ssl_handshake(ssl_.get());
   if (error == MBEDTLS_ERR_SSL_WANT_READ) return false;
-  if (error == MBEDTLS_ERR_SSL_INVALID_MAC) {
+  if (error == MBEDTLS_ERR_SSL_INVALID_MAC || error == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) {
     if (const int alert = open_alert(all); alert != 0) return fail(alert_error(alert));
   }
   if (error != 0) return broken(error);
   learn_facts();
-  if (ssl_->handshake != nullptr) {
-    mbedtls_ssl_handshake_free(ssl_.get());
-    std::free(std::exchange(ssl_->handshake, nullptr));
-    // Made for TLS 1.2 before the version was known; the library looks after it only as long as there is a handshake.
-    mbedtls_ssl_transform_free(ssl_->transform_negotiate);
-    std::free(std::exchange(ssl_->transform_negotiate, nullptr));
-  }
+  free_handshake(*ssl_);
   return true;
 }
 
 Result<std::optional<size_t>> TlsChannel::read(BytesView& in, std::span<char> out, Bytes& reply) {
   in_ = &in;
   reply_ = &reply;
-  take_buffers();
+  loan_.borrow(*ssl_);
   int got = 0;
   do {
     got = mbedtls_ssl_read(ssl_.get(), reinterpret_cast<unsigned char*>(out.data()), out.size());
   } while (got == MBEDTLS_ERR_SSL_WANT_READ && !in.empty());  // a record that said nothing to us
   if (got == MBEDTLS_ERR_SSL_PEER_CLOSE_NOTIFY) return size_t{0};
   if (got < 0 && got != MBEDTLS_ERR_SSL_WANT_READ) return broken(got);
-  if (has_nothing_half_read(*ssl_)) give_buffers();
+  loan_.return_if_idle(*ssl_);
   if (got <= 0) return std::nullopt;
   return static_cast<size_t>(got);
 }
 
 Status TlsChannel::write(BytesView bytes, Bytes& reply) {
   reply_ = &reply;
-  take_buffers();
+  loan_.borrow(*ssl_);
   while (!bytes.empty()) {
     const int taken = mbedtls_ssl_write(ssl_.get(), reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
     if (taken < 0) return broken(taken);
     bytes.remove_prefix(static_cast<size_t>(taken));
   }
-  if (has_nothing_half_read(*ssl_)) give_buffers();
+  loan_.return_if_idle(*ssl_);
   return {};
 }
 
 void TlsChannel::close(Bytes& reply) {
   reply_ = &reply;
-  take_buffers();
+  loan_.borrow(*ssl_);
   (void)mbedtls_ssl_close_notify(ssl_.get());
 }
 
@@ -243,7 +174,6 @@ bool TlsChannel::holds_bytes() const { return mbedtls_ssl_check_pending(ssl_.get
 void TlsChannel::learn_facts() {
   facts_.version = mbedtls_ssl_get_version(ssl_.get());
   facts_.cipher = mbedtls_ssl_get_ciphersuite(ssl_.get());
-  output_message_at_ = static_cast<size_t>(ssl_->out_msg - ssl_->out_buf);
   const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(ssl_.get());
   if (peer == nullptr) return;
   facts_.distrust = distrust_words(mbedtls_ssl_get_verify_result(ssl_.get()));
@@ -254,29 +184,6 @@ void TlsChannel::learn_facts() {
   if (facts_.distrust.empty()) facts_.identity = known->identity;
 }
 
-// --- buffers -------------------------------------------------------------------------------------------------------
-
-void TlsChannel::lend(TlsBuffers* buffers) {
-  MUST(buffers_ == nullptr && malloc_usable_size(ssl_->in_buf) <= kBufferBytes &&
-       malloc_usable_size(ssl_->out_buf) <= kBufferBytes);
-  buffers_ = buffers;
-  if (has_nothing_half_read(*ssl_)) give_buffers();
-}
-
-void TlsChannel::take_buffers() {
-  if (ssl_->in_buf != nullptr) return;
-  unsigned char* input = buffers_->take();
-  std::memcpy(input, records_read_.data(), kCounterBytes);
-  place_input(*ssl_, input);
-  place_output(*ssl_, buffers_->take(), output_message_at_);
-}
-
-void TlsChannel::give_buffers() {
-  if (buffers_ == nullptr || ssl_->in_buf == nullptr) return;
-  std::memcpy(records_read_.data(), ssl_->in_ctr, kCounterBytes);
-  buffers_->give(std::exchange(ssl_->in_buf, nullptr));
-  buffers_->give(std::exchange(ssl_->out_buf, nullptr));
-  ssl_->in_ctr = records_read_.data();
-}
+void TlsChannel::lend(TlsBuffers* buffers) { loan_.begin(*ssl_, *buffers); }
 
 }  // namespace ringlet

@@ -5,37 +5,22 @@
 //   - shake_hands() until it is true; only then read(), write() and close()
 //   - every call may leave bytes in `reply` that have to be sent, also one that fails: the peer learns why from them
 //   - after an error only its end is left
-//   - between calls a connection that has nothing half read holds no buffers: they go back to the TlsBuffers that it was given
+//   - between calls a connection that has nothing half read holds no buffers: they go back to the TlsBuffers that it was given,
+//     unless the library is of an unverified version (tls_internals.h)
 // May move between threads from call to call; its TlsBuffers belong to the thread that reads and writes.
 #pragma once
 
-#include <array>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
-#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "net/transport/tls_context.h"
-
-struct mbedtls_ssl_context;  // the TLS library's
+#include "net/transport/tls_internals.h"
 
 namespace ringlet {
-
-// Record buffers that no connection uses at the moment.
-class TlsBuffers {
- public:
-  TlsBuffers() = default;
-  ~TlsBuffers();
-  TlsBuffers(const TlsBuffers&) = delete;
-  unsigned char* take();
-  void give(unsigned char* buffer);
-
- private:
-  std::vector<unsigned char*> spare_;
-};
 
 // What a session, a log and system_views want to know of a connection.
 struct TlsFacts {
@@ -69,16 +54,12 @@ class TlsChannel {
   static int send(void* self, const unsigned char* in, size_t bytes);
   std::unexpected<Error> broken(int error);
   void learn_facts();
-  void take_buffers();
-  void give_buffers();
 
   std::shared_ptr<const TlsContext> context_;
   std::unique_ptr<mbedtls_ssl_context> ssl_;
   TlsFacts facts_;
-  TlsBuffers* buffers_ = nullptr;
-  std::array<unsigned char, 8> records_read_{};  // while there is no buffer to count them in
-  size_t output_message_at_ = 0;                 // of a record, in its buffer
-  BytesView* in_ = nullptr;                      // of the call under way
+  BufferLoan loan_;
+  BytesView* in_ = nullptr;  // of the call under way
   Bytes* reply_ = nullptr;
 };
 

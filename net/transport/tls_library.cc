@@ -3,6 +3,7 @@
 
 #include <mbedtls/asn1.h>
 #include <mbedtls/error.h>
+#include <mbedtls/oid.h>
 #include <mbedtls/pem.h>
 #include <mbedtls/pk.h>
 #include <mbedtls/ssl.h>
@@ -39,6 +40,14 @@ std::string tls_words(int error) {
       return "a TLS record failed its integrity check";
     case MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE:
       return "the peer sent no client certificate, but one is required";
+    case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
+      return "the peer closed the connection with a TLS alert; its log has the reason";
+    case MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG:
+      return "a certificate has a critical extension that Ringlet does not support, such as name constraints: use a CA "
+             "without it";
+    case MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND:
+    case MBEDTLS_ERR_PK_UNKNOWN_PK_ALG:
+      return "a key or signature is of a type that Ringlet does not support, such as Ed25519: use RSA or ECDSA";
     case MBEDTLS_ERR_SSL_CONN_EOF:
       return "the peer closed the connection";
     case MBEDTLS_ERR_SSL_ALLOC_FAILED:

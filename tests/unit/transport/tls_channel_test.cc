@@ -87,12 +87,12 @@ TEST_SUITE("tls channel") {
     Bytes start = pair.to_server.substr(0, 10);
     CHECK_EQ(read_all(*pair.server, start, 100), "");
     REQUIRE(pair.server->write("meanwhile", pair.to_client).has_value());
-    CHECK(scribble_on_spares(buffers) != lent);
+    CHECK_EQ(scribble_on_spares(buffers) != lent, is_tls_library_verified());
 
     BytesView rest = BytesView(pair.to_server).substr(10);
     std::string first(2, '\0');
     REQUIRE(pair.server->read(rest, first, pair.to_client).has_value());
-    CHECK(scribble_on_spares(buffers) != lent);
+    CHECK_EQ(scribble_on_spares(buffers) != lent, is_tls_library_verified());
     CHECK_EQ(first + read_all(*pair.server, start, 100), "SELECT");
     CHECK(scribble_on_spares(buffers) == lent);
     CHECK_EQ(read_all(*pair.client, pair.to_client, 100), "meanwhile");
