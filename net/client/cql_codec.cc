@@ -2,12 +2,13 @@
 // too much gives nothing from then on, so it is enough to look once, at the end.
 #include "net/client/cql_codec.h"
 
+#include <lz4hc.h>
+
 #include <algorithm>
 
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
 #include "core/data/custom_type.h"
-#include "net/client/dense_lz4.h"
 #include "net/cql/compression.h"
 #include "net/cql/protocol.h"
 
@@ -336,11 +337,19 @@ void append_call(int16_t stream, uint8_t kind, BytesView payload, Bytes& out) {
   });
 }
 
+// A batch of readings repeats many short sequences, for which LZ4's fast encoder needs a third more bytes than its thorough one. Larger
+// requests get the fast one, so that they do not stall their thread.
 void compress_request(Bytes& out, size_t begin) {
+  constexpr size_t kThoroughBytesMax = 64u << 10, kLengthBytes = sizeof(uint32_t);
   Bytes scratch;
-  if (const BytesView body = BytesView(out).substr(begin + kCqlHeaderBytes); body.size() <= kDenseLz4BytesMax) {
-    ByteWriter(scratch).big(static_cast<uint32_t>(body.size()));
-    append_dense_lz4(body, scratch);
+  if (const BytesView body = BytesView(out).substr(begin + kCqlHeaderBytes); body.size() <= kThoroughBytesMax) {
+    const auto plain_bytes = static_cast<int>(body.size());
+    scratch.resize(kLengthBytes + body.size());
+    store_big(scratch.data(), static_cast<uint32_t>(plain_bytes));
+    const int packed_bytes =
+        LZ4_compress_HC(body.data(), scratch.data() + kLengthBytes, plain_bytes, plain_bytes, LZ4HC_CLEVEL_DEFAULT);
+    if (packed_bytes <= 0) return;
+    scratch.resize(kLengthBytes + static_cast<size_t>(packed_bytes));
     if (scratch.size() >= body.size()) return;
     out.replace(begin + kCqlHeaderBytes, body.size(), scratch);
   } else if (!wire::compress_body(out, begin + kCqlHeaderBytes, scratch)) {

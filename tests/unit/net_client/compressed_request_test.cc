@@ -1,6 +1,4 @@
-// The library's decoder is the oracle.
-#include "net/client/dense_lz4.h"
-
+// The requests that an uplink compresses. The server's decoder is the oracle.
 #include <doctest/doctest.h>
 
 #include <random>
@@ -11,14 +9,20 @@
 namespace ringlet::client {
 namespace {
 
-TEST_CASE("the LZ4 library decodes what the dense encoder writes") {
+TEST_CASE("a compressed request has the same body, and is never larger") {
   std::mt19937 random(1);
-  for (size_t round = 1; round < 600; ++round)
+  for (const size_t bytes : {0, 1, 12, 13, 20, 100, 599, 65'535, 65'536, 200'000})
     for (const unsigned letters : {1, 3, 256}) {
-      Bytes plain(round == 599 ? kDenseLz4BytesMax : round, '\0'), packed, unpacked;
-      for (char& byte : plain) byte = static_cast<char>(random() % letters);
-      append_dense_lz4(plain, packed);
-      REQUIRE((wire::decompress_block(packed, plain.size(), unpacked) && unpacked == plain));
+      Bytes payload(bytes, '\0'), plain, body;
+      for (char& byte : payload) byte = static_cast<char>(random() % letters);
+      append_call(0, 1, payload, plain);
+      Bytes packed = plain;
+      compress_request(packed, 0);
+      if (letters == 1 && bytes >= 100) CHECK_LT(packed.size(), plain.size() / 2);
+      if (packed == plain) continue;
+      CHECK_LT(packed.size(), plain.size());
+      REQUIRE(wire::decompress_body(BytesView(packed).substr(kCqlHeaderBytes), plain.size(), body));
+      CHECK(body == plain.substr(kCqlHeaderBytes));
     }
 }
 
