@@ -4,7 +4,7 @@
 # Sources are found by folder: a new file needs no line here. A folder without sources is an interface library, so that
 # links can be written before the code is. The compiler and the sysroot come from the preset (CMakePresets.json).
 cmake_minimum_required(VERSION 3.25)
-project(ringlet VERSION 0.3.0 LANGUAGES CXX)
+project(ringlet VERSION 0.4.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/toolchains/cmake)
 include(flags)
@@ -13,7 +13,6 @@ include(thirdparty)
 include(precompile)
 include(planted)
 include(version)
-include(size)
 include(cases)
 include(web)
 include(tzdata)
@@ -75,7 +74,7 @@ target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_cr
                                                     LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
 ringlet_folder(net/peer LINKS core/peer net/transport)
 ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client LINKS core/os core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::mbedtls)
+ringlet_folder(net/client LINKS core/os core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::mbedtls thirdparty::lz4)
 ringlet_folder(net/http LINKS net/transport thirdparty::llhttp)
 ringlet_folder(net/mqtt LINKS core/features/ingest net/transport)
 ringlet_folder(net/admin LINKS core/features net/client net/http)
@@ -96,7 +95,11 @@ ringlet_executable(ringlet SOURCES cli/*.cc WITHOUT ${cli_parts} LINKS ringlet_c
 ringlet_version(ringlet)
 target_link_options(ringlet PRIVATE LINKER:--print-archive-stats=$<TARGET_FILE:ringlet>.archives)  # for toolchains/sbom.sh
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
-  target_link_options(ringlet PRIVATE LINKER:--no-eh-frame-hdr,--wrap=__cxa_throw LINKER:-T,${CMAKE_SOURCE_DIR}/toolchains/cmake/no_unwinding.ld)
+  # The names go into a file of their own, for toolchains/symbolize.sh.
+  add_custom_command(TARGET ringlet POST_BUILD BYPRODUCTS ringlet.symbols
+                     COMMAND llvm-objcopy-19 --only-keep-debug ringlet ringlet.symbols COMMAND llvm-strip-19 --strip-all-gnu ringlet)
+  # The command line and the admin API are built for size, and everything else for speed.
+  set_property(TARGET ringlet ringlet_cli_parts ringlet_net_admin APPEND PROPERTY COMPILE_OPTIONS -Os)
 endif()
 
 # --- tests --------------------------------------------------------------------------------------------------------
@@ -129,7 +132,6 @@ ringlet_planted_tests(LINKS core/node net/cql tests/sim ringlet_cli_parts)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
 ringlet_libraries_first(unit_tests sim_tests)
-ringlet_plain_cases(unit_tests sim_tests)
 ringlet_cases_at(-O0 unit_tests cql_tests)
 ringlet_cases_at(-Oz sim_tests portable_tests)  # these run for longer: many seeds, or an emulator
 ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/features/lake core/formats/cassandra net/cql net/admin net/mqtt net/peer
@@ -141,5 +143,10 @@ target_link_libraries(csv_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(line_protocol_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(text_file_fuzz PRIVATE ringlet_cli_parts)
 ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)
+
+enable_testing()
+ringlet_ctest(unit)
+ringlet_ctest(cql)
+ringlet_ctest(sim --few-seeds)
 
 ringlet_unity()

@@ -3,10 +3,12 @@
 #include <cstdio>
 
 #include "cli/command.h"
+#include "cli/serve/self_restart.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/version.h"
 #include "cli/words/nearest.h"
 #include "core/base/error_payload.h"
+#include "core/os/crash_report.h"
 
 namespace ringlet::cli {
 namespace {
@@ -100,4 +102,8 @@ int no_such_command(const CommandLine& line, const std::string& name) {
 
 }  // namespace ringlet::cli
 
-int main(int argc, char** argv) { return ringlet::cli::run({argv + 1, argv + argc}); }
+int main(int argc, char** argv) {
+  const ringlet::SignalStack signal_stack;
+  ringlet::report_crashes(ringlet::cli::running_program());
+  return ringlet::cli::run({argv + 1, argv + argc});
+}

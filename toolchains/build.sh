@@ -12,7 +12,6 @@ shift
 
 groups=(build)
 case $preset in asan | tsan | fuzz) groups+=(sanitizers) ;; esac
-[ "$preset" = debug ] || groups+=(unity)
 "$root/toolchains/install.sh" "${groups[@]}"
 
 cd "$root"
@@ -22,8 +21,9 @@ flock 8 # two builds in one folder would corrupt it
 log=build/configure-$preset.log
 # Ninja runs CMake again when a source file or a CMake file changes. It does not watch the presets and the sysroot.
 stamp=build/$preset/configured
-inputs() { cat CMakePresets.json toolchains/sysroot.{sh,lock} toolchains/packages/sysroot.txt | sha256sum && pwd -P && cat "build/sysroot/$arch/.stamp"; }
-case $preset in aarch64) arch=arm64 ;; armhf*) arch=armhf ;; *) arch=amd64 ;; esac
+arch=$(arch_of "$preset")
+toolchains/sysroot.sh "$arch"
+inputs() { sha256sum CMakePresets.json && pwd -P && cat "build/sysroot/$arch/.stamp"; }
 if [ ! -f "$stamp" ] || [ "$(inputs 2>&1)" != "$(cat "$stamp")" ]; then
   cmake --preset "$preset" >"$log" 2>&1 || { tail -30 "$log" >&2; die "cmake --preset $preset failed: $root/$log"; }
   inputs >"$stamp"

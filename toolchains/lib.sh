@@ -1,6 +1,18 @@
 # Sourced by the scripts of toolchains/ and tests/: where things are, and the few words they share.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+[[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin:/sbin # an ordinary user's lacks depmod, mkfs and others
+
+# arch_of PRESET and preset_of ARCH. A preset that names no architecture builds for the host's.
+arch_of() { case $1 in aarch64) say arm64 ;; amd64 | armhf) say "$1" ;; *) dpkg --print-architecture ;; esac }
+preset_of() {
+  case $1 in
+    "$(arch_of release)") say release ;;
+    arm64) say aarch64 ;;
+    amd64 | armhf) say "$1" ;;
+    *) die "unknown architecture '$1': use amd64, arm64 or armhf" ;;
+  esac
+}
 
 # ca_bundle ARCH: prints Mozilla's root certificates from that architecture's sysroot as one PEM file, for images that have no system.
 ca_bundle() { ca_bundle_in "$root/build/sysroot/$1"; }

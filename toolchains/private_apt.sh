@@ -1,25 +1,34 @@
 # Sourced by sysroot.sh: an apt of our own for another architecture, which touches nothing of the host's.
 #
-# The mirror is the one that the host's own apt uses for Debian; it is asked for, never written down here.
+# The mirror is RINGLET_DEBIAN_MIRROR, or the one that the host's apt uses for Debian, or debootstrap's default. None is named here.
 
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
-# debian_mirror [LABEL]
-debian_mirror() {
+# host_mirror LABEL
+host_mirror() {
   apt-get indextargets --format '$(LABEL) $(COMPONENT) $(REPO_URI)' 'Created-By: Packages' |
-    awk -v label="${1:-Debian}" '$1 == label && $2 == "main" && !seen {print $3; seen = 1}'
+    awk -v label="$1" '$1 == label && $2 == "main" && !seen {print $3; seen = 1}'
+}
+
+debian_mirror() {
+  local mirror=${RINGLET_DEBIAN_MIRROR:-$(host_mirror Debian)}
+  if [ -z "$mirror" ]; then # apt has no lists yet, or this is not Debian
+    install_packages debootstrap >&2
+    mirror=$(host_mirror Debian)
+  fi
+  [ -n "$mirror" ] || mirror=$(sed -n 's/^DEF_MIRROR="\(.*\)"$/\1/p' "$(command -v debootstrap)")
+  [ -n "$mirror" ] || die "neither apt nor debootstrap names a Debian mirror: set RINGLET_DEBIAN_MIRROR to the URL of one"
+  say "$mirror"
 }
 
 # private_apt_setup ARCH[-PURPOSE] "SUITE [COMPONENT]"...: configuration and package lists under build/apt/ARCH[-PURPOSE].
 private_apt_setup() {
   local name=$1 arch=${1%%-*} home=$root/build/apt/$1 mirror security suite
   shift
-  mirror=$(debian_mirror)
-  if [ -z "$mirror" ]; then as_root apt-get update -qq && mirror=$(debian_mirror); fi
-  [ -n "$mirror" ] || die "sysroot: the host's apt names no Debian mirror (apt-get indextargets)"
+  mirror=$(debian_mirror) || exit
   mkdir -p "$home"/{lists/partial,cache/archives/partial,etc/none}
   : >"$home/status"
-  security=$(debian_mirror Debian-Security)
+  security=${RINGLET_DEBIAN_SECURITY_MIRROR:-$(host_mirror Debian-Security)}
   for suite in "$@"; do
     case $suite in
       *-security*) say "deb [signed-by=$keyring] ${security:-${mirror%/}-security} $suite main" ;;
@@ -39,7 +48,8 @@ Dir::Etc::sourceparts "$home/etc/none";
 Dir::Etc::preferences "$home/etc/none/-";
 Dir::Etc::preferencesparts "$home/etc/none";
 CONF
-  private_apt "$name" update -qq || die "sysroot: apt-get update for $arch failed"
+  private_apt "$name" update -qq --error-on=any ||
+    die "cannot read the package lists of $* from $mirror: check the network, or set RINGLET_DEBIAN_MIRROR"
 }
 
 private_apt() {

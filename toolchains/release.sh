@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # release.sh [ARCH...]: builds what people install, for amd64, arm64 and armhf (or some of them), into build/dist.
 #
-# For each: a tarball, a Debian package and a container image. Beside them SHA256SUMS and its signature, made with the private key
+# For each: a tarball, a Debian package, a container image and a symbol file. Beside them SHA256SUMS and its signature, made with the private key
 # (PEM, P-256) that RINGLET_SIGNING_KEY names, or with one of this checkout. The same binaries make the same files, whenever they are packed;
 # only signatures differ.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
+source "$root/toolchains/mbedtls.sh"
 cd "$root"
 
 [ $# -gt 0 ] || set -- amd64 arm64 armhf
@@ -16,12 +17,8 @@ export LC_ALL=C.UTF-8 TZ=UTC
 umask 022
 dist=build/dist
 
-preset_of() {
-  case $1 in amd64) say release ;; arm64) say aarch64 ;; armhf) say armhf ;; *) die "unknown architecture '$1': use amd64, arm64 or armhf" ;; esac
-}
-
 # What this host can run says the man page and the rest: the words are the same in every build.
-words() { "build/$(preset_of "$(dpkg --print-architecture)")/ringlet" "$@"; }
+words() { build/release/ringlet "$@"; }
 
 # The licences of everything that ends up in the binary, with the text that Debian's package has of it.
 third_party_licenses() {
@@ -54,6 +51,7 @@ pack() {
     gzip -9n >"$dist/$name.tar.gz"
   toolchains/release/deb.sh "$dist/$name" "$1" "$version" "$dist/ringlet_${version}_$1.deb"
   python3 toolchains/release/oci_image.py "$dist/$name/ringlet" <(ca_bundle "$1") "$1" "$version" "$SOURCE_DATE_EPOCH" "$dist/$name.oci.tar"
+  cp "build/$(preset_of "$1")/ringlet.symbols" "$dist/$name.symbols"
   rm -r "${dist:?}/$name"
 }
 
@@ -65,10 +63,14 @@ sign() {
 }
 
 for arch in "$@"; do preset_of "$arch" >/dev/null; done
-toolchains/install.sh release
+toolchains/install.sh build release
+for arch in "$@"; do
+  toolchains/sysroot.sh "$arch"
+  has_current_mbedtls "build/sysroot/$arch" || die "no release was made: it needs mbedTLS $mbedtls_oldest or a later 3.6"
+done
 rm -rf "$dist"
 mkdir -p "$dist"
-toolchains/build.sh "$(preset_of "$(dpkg --print-architecture)")" ringlet
+toolchains/build.sh release ringlet
 for arch in "$@"; do
   toolchains/build.sh "$(preset_of "$arch")" ringlet
   lay_out "$arch"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh: sets up, builds build/release/ringlet, starts a node (or finds it running) and says how to connect.
-# run.sh build [PRESET]: sets up and builds build/PRESET/ringlet only, and lists what is in it in ringlet.cdx.json; presets: release (default), debug, asan, tsan, fuzz, aarch64, armhf.
+# run.sh build [PRESET]: sets up and builds build/PRESET/ringlet only, and lists what is in it in ringlet.cdx.json; presets: release (default), debug, asan, tsan, fuzz, amd64, aarch64, armhf.
 # The node's data is in build/node; RINGLET_PORT and RINGLET_HTTP_PORT choose other ports than 9042 and 8080.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"

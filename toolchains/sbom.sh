@@ -8,7 +8,7 @@ source "$(dirname "$0")/lib.sh"
 
 preset=${1:?usage: sbom.sh PRESET}
 out=$root/build/$preset
-case $preset in aarch64) arch=arm64 ;; armhf*) arch=armhf ;; *) arch=amd64 ;; esac
+arch=$(arch_of "$preset")
 
 sha256_of() { sha256sum "$1" | cut -d' ' -f1; }
 generated() { sed -n "s/^#define $1 \"\(.*\)\"/\1/p" "$out/generated/version_generated.h"; }

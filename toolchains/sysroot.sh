@@ -9,6 +9,7 @@
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 source "$root/toolchains/private_apt.sh"
+source "$root/toolchains/mbedtls.sh"
 
 list=$root/toolchains/packages/sysroot.txt
 lock=$root/toolchains/sysroot.lock
@@ -35,19 +36,26 @@ compare_with_lock() {
   while read -r package file sha256 _; do
     known=$(awk -v a="$arch" -v f="$file" '$1 == a && $3 == f {print $4}' "$lock")
     if [ -z "$known" ]; then
-      say "sysroot: not in toolchains/sysroot.lock, taken from the mirror: $file" >&2
+      say "sysroot: the mirror has another version than toolchains/sysroot.lock; using $file" >&2
     elif [ "$known" != "$sha256" ]; then
       die "sysroot: refused $file: its SHA-256 is not the one in toolchains/sysroot.lock"
     fi
   done
 }
 
+# Prints "package file sha256 suite" of the mirror's current files.
+resolve() {
+  local suite
+  (private_apt_setup "$1" $(suites) "$mbedtls_suite") >&2 || private_apt_setup "$1" $(suites) >&2
+  suite=$(private_apt_cache "$1" madison libmbedtls-dev | suite_of_newest_mbedtls)
+  private_apt_resolve "$1" $(wanted | sed "s|^libmbedtls-dev/.*|libmbedtls-dev/$suite|")
+}
+
 # Prints "package file sha256 suite" of the files to unpack, all of them in the cache afterwards.
 fetch() {
   local arch=$1 resolved
   if cache_holds "$arch"; then locked "$arch"; return; fi
-  private_apt_setup "$arch" $(suites) >&2
-  resolved=$(private_apt_resolve "$arch" $(wanted)) || exit
+  resolved=$(resolve "$arch") || exit
   compare_with_lock "$arch" <<<"$resolved"
   private_apt_download "$arch" "$debs" <<<"$resolved" >&2
   printf '%s\n' "$resolved"
@@ -75,7 +83,7 @@ make_sysroot() {
   mkdir -p "$debs" "$root/build/sysroot"
   exec 9>"$debs/.lock"
   flock 9                                  # another checkout may be filling the same cache
-  stamp=$(cat "$list" "$lock" "$0" | sha256sum | cut -d' ' -f1)
+  stamp=$(cat "$list" "$lock" "$0" "$root/toolchains/mbedtls.sh" | sha256sum | cut -d' ' -f1)
   [ "$(cat "$target/.stamp" 2>/dev/null)" != "$stamp" ] || return 0
   say "making build/sysroot/$arch"
   rm -rf "$target.new"
@@ -90,6 +98,7 @@ make_sysroot() {
   # Packages keep their own dates, by which an existing build would count as newer than an updated library.
   find "$target.new/usr/include" "$target.new/usr/lib" -type f -exec touch {} +
   printf '%s\n' "$files" >"$target.new/.packages"  # for sbom.sh
+  mbedtls_links "$target.new" || compile_mbedtls "$target.new" "$arch"
   printf '%s\n' "$stamp" >"$target.new/.stamp"
   rm -rf "$target"
   mv "$target.new" "$target"
@@ -100,8 +109,7 @@ write_lock() {
   {
     say "# Written by toolchains/sysroot.sh --lock: arch, package, file, SHA-256, suite."
     for arch in amd64 arm64 armhf; do
-      private_apt_setup "$arch" $(suites) >&2
-      private_apt_resolve "$arch" $(wanted) | sed "s/^/$arch /"
+      resolve "$arch" | sed "s/^/$arch /"
     done
   } >"$lock.new"
   mv "$lock.new" "$lock"
@@ -109,6 +117,9 @@ write_lock() {
 
 case ${1:-} in
   --lock) write_lock ;;
-  amd64 | arm64 | armhf) make_sysroot "$1" ;;
+  amd64 | arm64 | armhf)
+    make_sysroot "$1"
+    warn_of_old_mbedtls "$root/build/sysroot/$1"
+    ;;
   *) die "usage: sysroot.sh amd64|arm64|armhf|--lock" ;;
 esac

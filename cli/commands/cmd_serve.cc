@@ -25,6 +25,7 @@
 #include "core/catalog/data_format.h"
 #include "core/legacy/migration_mark.h"
 #include "core/membership/missed_node.h"
+#include "core/os/crash_report.h"
 #include "core/os/os_host_probe.h"
 #include "core/os/run_and_wait.h"
 #include "net/admin/gateway_slots.h"
@@ -201,6 +202,7 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   const auto mended = look_at_data_directory(config.data, config.must_exist);
   if (!mended) return fail_to_serve(mended.error(), log.format);
   if (const Status ready = check_before_new(config); !ready) return fail_to_serve(ready.error(), log.format);
+  store_crashes_in(crash_file_in(config.data));
   auto machine = Machine::open(config.data, shard_count(config), log);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);

@@ -43,7 +43,7 @@ Result<std::string> look_at_others(const std::string& path) {
   while (const dirent* entry = directory != nullptr ? readdir(directory) : nullptr) {
     const std::string_view name = entry->d_name;
     if (name == "." || name == ".." || name == "lost+found" || name == "LOCK" || name == "firmware" ||
-        name == "FORMAT" || name == "hub.txt")
+        name == "FORMAT" || name == "hub.txt" || name == "crash-report")
       continue;
     if (++others <= 3) names += (names.empty() ? "" : ", ") + std::string(name);
   }

@@ -17,4 +17,6 @@ bool holds_node(const std::string& path);  // or what is left of one
 // What was mended, for the log; "": nothing. The directory itself may still be missing: then it is to be made.
 Result<std::string> look_at_data_directory(const std::string& path, bool must_exist);
 
+inline std::string crash_file_in(const std::string& path) { return path + "/crash-report"; }
+
 }  // namespace ringlet::cli

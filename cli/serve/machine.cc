@@ -2,6 +2,7 @@
 #include "cli/serve/machine.h"
 
 #include "core/legacy/legacy_view.h"
+#include "core/os/crash_report.h"
 #include "core/os/io_ring.h"
 #include "core/os/resolver.h"
 
@@ -9,6 +10,7 @@ namespace ringlet::cli {
 namespace {
 
 void run_loop(LoopExecutor& loop, OsDisk& disk) {
+  const SignalStack signal_stack;
   const std::unique_ptr<IoRing> ring =
       disk.open_ring();  // null where the kernel has none: the disk's threads serve then
   if (ring) {

@@ -3,7 +3,7 @@
 
 #include "cli/gateway/hub_order.h"
 #include "cli/gateway/time_client.h"
-#include "cli/serve/code_pages.h"
+#include "cli/serve/data_directory.h"
 #include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
@@ -17,6 +17,7 @@
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/drain.h"
+#include "core/os/crash_report.h"
 #include "net/admin/relay_message.h"
 #include "net/client/alert_sender.h"
 #include "net/client/whole_file.h"
@@ -62,13 +63,15 @@ Task<Status> Server::start(NodeOptions options) {
   machine_.env().clock.vouch(config_.clock_trusted);
   CO_TRY(node_, co_await start_node(machine_.env(), std::move(options)));
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
-  const Status started = co_await start_services();
+  const std::string crash = stored_crash(crash_file_in(config_.data));
+  if (!crash.empty()) machine_.env().log.error("node", "the previous run crashed: " + crash);
+  const Status started = co_await start_services(crash);
+  if (started) clear_stored_crash(crash_file_in(config_.data));
   if (!started) (void)co_await stop();
-  map_only_used_code();  // most of the code that has run so far does not run again
   co_return started;
 }
 
-Task<Status> Server::start_services() {
+Task<Status> Server::start_services(const std::string& crash) {
   NodeServices& services = node_->services();
   services.add_steps({.stop = [this] { return machine_.peers().stop(); }});
   node_->invitations().keep_time_while(has_time_of_peer);
@@ -91,6 +94,7 @@ Task<Status> Server::start_services() {
                         .transfers = &machine_.transfers(),
                         .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
                         .update_key = update_key});
+  node_->service<HealthMonitor>().note_crash(crash);
   if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};

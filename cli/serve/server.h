@@ -29,7 +29,7 @@ class Server {
   const HttpListeners& http() const { return *http_; }
 
  private:
-  Task<Status> start_services();
+  Task<Status> start_services(const std::string& crash);
   Task<Status> start_certificates();
   Status bind_ports();
   Task<void> let_others_join();

@@ -5,6 +5,7 @@
 namespace ringlet {
 
 [[noreturn]] void must_failed(const char* condition, const char* file, int line);
+const char* failed_assertion();  // of this thread, as "FILE:LINE: CONDITION", or empty; safe in a signal handler
 
 }  // namespace ringlet
 

@@ -13,8 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/concatenation.h"
-
 namespace ringlet {
 
 // For the program; Error::detail is for people. Where a client sees the error, net/cql maps the code to the protocol's.

@@ -50,8 +50,9 @@ Status copy_file(Disk& disk, const std::string& from_path, const std::string& to
 
 // Everything except what a start recreates and what does not belong to the node.
 bool belongs_to_copy(std::string_view path) {
-  const std::string_view skipped[] = {kNewFile,    kCopyPrefix,       "LOCK",    "reserve",    "system.log",
-                                      "firmware/", "update.download", "hub.txt", "lost+found/"};
+  const std::string_view skipped[] = {kNewFile,     kCopyPrefix,    "LOCK",      "reserve",
+                                      "system.log", "crash-report", "firmware/", "update.download",
+                                      "hub.txt",    "lost+found/"};
   return std::ranges::none_of(skipped, [path](std::string_view prefix) { return path.starts_with(prefix); });
 }
 

@@ -30,7 +30,7 @@ size_t count_followers(const Keyspace& keyspace) {
       std::ranges::count_if(keyspace.tables, [](const auto& one) { return follows_keyspace(*one.second); }));
 }
 
-[[gnu::cold]] std::shared_ptr<Table> with_keyspace_limits(const Table& table, const KeyspaceOptions& keyspace) {
+std::shared_ptr<Table> with_keyspace_limits(const Table& table, const KeyspaceOptions& keyspace) {
   const RetentionLimits now = retention_limits(table.options);
   const bool has_them = now.max_bytes == keyspace.max_bytes && now.max_age_seconds == keyspace.max_age_seconds;
   if (has_them || !follows_keyspace(table)) return nullptr;

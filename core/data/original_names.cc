@@ -19,7 +19,7 @@ void names_record_fields(Fields& f, NamesRecord& record) {
 
 }  // namespace
 
-[[gnu::cold]] OriginalNames original_names(const Table& table) {
+OriginalNames original_names(const Table& table) {
   const auto found = table.options.extensions.find(kOriginalNamesExtension);
   if (found == table.options.extensions.end()) return {};
   auto record = decode_record<NamesRecord>(found->second, names_record_fields, "original names");
@@ -29,14 +29,14 @@ void names_record_fields(Fields& f, NamesRecord& record) {
   return std::move(record->names);
 }
 
-[[gnu::cold]] std::string original_name(const Keyspace& keyspace) {
+std::string original_name(const Keyspace& keyspace) {
   if (!keyspace.options.database.empty()) return keyspace.options.database;
   for (const auto& entry : keyspace.tables)
     if (OriginalNames names = original_names(*entry.second); !names.database.empty()) return std::move(names.database);
   return {};
 }
 
-[[gnu::cold]] TableRef with_original_names(const Table& table, const OriginalNames& names) {
+TableRef with_original_names(const Table& table, const OriginalNames& names) {
   OriginalNames known = original_names(table);
   const bool learns_database = known.database.empty() && !names.database.empty();
   const bool learns_measurement = known.measurement.empty() && !names.measurement.empty();
@@ -49,7 +49,7 @@ void names_record_fields(Fields& f, NamesRecord& record) {
   return named;
 }
 
-[[gnu::cold]] std::string original_name_hint(const Schema& schema, std::string_view keyspace, std::string_view table) {
+std::string original_name_hint(const Schema& schema, std::string_view keyspace, std::string_view table) {
   if (keyspace.empty()) return {};
   KeyspaceRef meant = schema.keyspace(keyspace);
   for (const auto& entry : schema.keyspaces)

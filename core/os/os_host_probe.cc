@@ -186,7 +186,10 @@ std::optional<FlashCard> OsHostProbe::flash_card_now() {
 }
 
 std::optional<uint64_t> OsHostProbe::process_rss_bytes_now() {
-  return parse_kilobytes(read_file("/proc/self/status"), "VmRSS:");
+  constexpr uint64_t kCodeBytesMax = 12u << 20;  // most of the fixed share in core/node/memory_plan.cc
+  const std::string status = read_file("/proc/self/status");
+  const auto resident = parse_kilobytes(status, "VmRSS:"), code = parse_kilobytes(status, "RssFile:");
+  return resident && code > kCodeBytesMax ? *resident - (*code - kCodeBytesMax) : resident;
 }
 
 HostReading OsHostProbe::read_now() {
@@ -197,7 +200,7 @@ HostReading OsHostProbe::read_now() {
   const std::string memory = read_file("/proc/meminfo");
   reading.memory_total_bytes = parse_kilobytes(memory, "MemTotal:");
   reading.memory_available_bytes = parse_kilobytes(memory, "MemAvailable:");
-  reading.process_rss_bytes = process_rss_bytes_now();
+  reading.process_rss_bytes = parse_kilobytes(read_file("/proc/self/status"), "VmRSS:");
   reading.process_cpu_seconds = process_cpu_seconds();
   reading.process_files = names_in("/proc/self/fd").size() - 1;  // without the one that this takes
   if (rlimit limit{}; getrlimit(RLIMIT_NOFILE, &limit) == 0) reading.process_files_max = limit.rlim_cur;

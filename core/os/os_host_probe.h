@@ -8,6 +8,8 @@ namespace ringlet {
 class OsHostProbe final : public HostProbe {
  public:
   HostReading read_now() override;
+  // Health compares this with --memory, so it leaves out the code beyond its share of that budget. Linux maps unused code while it has
+  // memory to spare, and drops it when it has not.
   std::optional<uint64_t> process_rss_bytes_now() override;
   std::string host_name() override;
   std::optional<FlashCard> flash_card_now() override;

@@ -10,6 +10,7 @@
 #include <chrono>
 
 #include "core/base/must.h"
+#include "core/os/crash_report.h"
 
 namespace ringlet {
 namespace {
@@ -75,6 +76,7 @@ void WorkerExecutor::stop() {
 void WorkerExecutor::run() {
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
   become(priority_);
+  const SignalStack signal_stack;
   const Running running(this);
   while (true) {
     take_ready();

@@ -20,8 +20,7 @@ Status check_retention(const CatalogCommand& command, FormatVersion format) {
   return {};
 }
 
-[[gnu::cold]] void keep_retention_choice(CatalogCommand& command, const Schema& schema, bool names_retention,
-                                         FormatVersion format) {
+void keep_retention_choice(CatalogCommand& command, const Schema& schema, bool names_retention, FormatVersion format) {
   auto* const put = command.changes.empty() ? nullptr : std::get_if<PutTable>(&command.changes.front());
   if (put == nullptr || may_have_horizon(put->table->options) || format < kKeyspaceOptionsFormat) return;
   const TableRef before = schema.table(put->table->keyspace, put->table->name);

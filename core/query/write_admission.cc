@@ -48,7 +48,7 @@ Status WriteAdmission::check_permission(const Author& author, const Table& table
 }
 
 // Retention removes the oldest timestamps first, so rows from the future would outlast those of other sites.
-[[gnu::cold]] Status WriteAdmission::check_site(const Author& author, const Write& write) const {
+Status WriteAdmission::check_site(const Author& author, const Write& write) const {
   constexpr int64_t kAheadMicrosMax = kSiteAheadSecondsMax * 1'000'000;
   const SiteLogin& login = *author.who.site;
   const Schema& schema = *shard_.schema;  // the author's may be from before a revocation

@@ -1,6 +1,6 @@
 # Sourced by build.sh for x86-64 machines, whose UEFI firmware runs image/uefi_loader.c.
 # shellcheck disable=SC2034,SC2154  # build.sh shares its variables
-arch=amd64 preset=release emulator=qemu-x86_64-static
+arch=amd64 preset=$(preset_of amd64) emulator=qemu-x86_64-static
 cipher_modules="aesni_intel chacha_x86_64 nhpoly1305_sse2"
 packages+=(gnu-efi)
 

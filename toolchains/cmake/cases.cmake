@@ -1,4 +1,4 @@
-# How test cases are compiled and linked. The product and the tests' helpers always keep their preset's optimisation and sanitizers.
+# How test cases are compiled, linked and run. The product and the tests' helpers keep their preset's optimisation, and a sanitizer instruments everything.
 
 # ringlet_cases_at(level executable...): their *_test.cc files, which are much code that runs once, get that level. -O0 compiles in a third
 # of the time of -O2, and -Oz in half. The product and the tests' helpers keep their level. The helpers are linked first because the linker
@@ -17,8 +17,8 @@ function(ringlet_cases_at level)
   endforeach()
 endfunction()
 
-# ringlet_libraries_first(executable...): the libraries' copy of an inline function wins over that of a test case, which is neither
-# optimised nor instrumented. Lower layers come first.
+# ringlet_libraries_first(executable...): the libraries' copy of an inline function wins over that of a test case, which is not
+# optimised. Lower layers come first.
 function(ringlet_libraries_first)
   get_directory_property(targets BUILDSYSTEM_TARGETS)
   foreach(library IN LISTS targets)
@@ -34,23 +34,10 @@ function(ringlet_libraries_first)
   endforeach()
 endfunction()
 
-# ringlet_plain_cases(executable...): under the address sanitizer their *_test.cc files get the flags of the release build, so the compiler
-# cache already has them. The cases of the folders whose code is mostly in headers stay instrumented. Call it before ringlet_cases_at().
-function(ringlet_plain_cases)
-  set(flags)
-  if(RINGLET_SANITIZE MATCHES address)
-    set_target_properties(${ARGN} ringlet_headers_tests ringlet_headers_sim PROPERTIES RINGLET_PLAIN ON)
-    string(JOIN "$<SEMICOLON>" flags ${RINGLET_SANITIZER_FLAGS} -fsanitize-address-outline-instrumentation)
-  elseif(RINGLET_SANITIZE OR NOT RINGLET_ARCH STREQUAL "amd64")
-    return()
-  endif()
-  foreach(target IN LISTS ARGN)
-    get_target_property(sources ${target} SOURCES)
-    foreach(source IN LISTS sources)
-      # In the release build the option is empty, but it groups the files into the same units.
-      if(NOT source MATCHES "(_test|doctest_main)\\.cc$" OR source MATCHES "/tests/unit/(base|env|os|loop|data)/")
-        set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,${target}>:${flags}>")
-      endif()
-    endforeach()
-  endforeach()
+# ringlet_ctest(name [option...]): ctest builds NAME_tests, and runs it with these options of tests/spread.py.
+function(ringlet_ctest name)
+  add_test(NAME build-${name} COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target ${name}_tests)
+  add_test(NAME ${name} COMMAND ${CMAKE_SOURCE_DIR}/tests/spread.py ${ARGN} $<TARGET_FILE:${name}_tests> WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(build-${name} PROPERTIES FIXTURES_SETUP ${name} RUN_SERIAL ON)
+  set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED ${name} RUN_SERIAL ON)
 endfunction()

@@ -14,13 +14,10 @@ function(ringlet_targets_of out)
 endfunction()
 
 # No exception crosses a function of the product: what a library throws into one ends the process either way, and without the
-# paths for it, and the tables to find them, the binary is a fifth smaller.
+# paths for it the binary is smaller.
 function(ringlet_without_exceptions target)
   ringlet_precompiled(${target} base)
   target_compile_options(${target} PRIVATE -fno-exceptions)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
-    target_compile_options(${target} PRIVATE -fno-asynchronous-unwind-tables -fno-unwind-tables)
-  endif()
 endfunction()
 
 # ringlet_folder(core/x [EXCLUDE suffix] [WITHOUT subfolder...] [LINKS folder-or-target...]): a subfolder is a regular expression.

@@ -4,7 +4,7 @@
 # In a library's unit (unity.cmake), the other files would call or inline the copy without the mistake. So these files share units only
 # with each other, and only the native presets without a sanitizer pay for that and have planted_tests.
 function(ringlet_planted_tests)
-  if(RINGLET_SANITIZE OR NOT RINGLET_ARCH STREQUAL "amd64")
+  if(RINGLET_SANITIZE OR NOT RINGLET_NATIVE)
     return()
   endif()
   cmake_parse_arguments(ARG "" "" "LINKS" ${ARGN})

@@ -1,12 +1,9 @@
 # Precompiled headers: three fifths of a file's compile time were spent on reading the same headers again.
 #
 # A set holds the standard headers and those of ours that several units of its users include. A change of one of them compiles all of
-# those users. The preset `debug` has no sets, so it reports a missing include.
+# those users. Without units, as in the preset `debug`, a set holds only the libraries' headers, so an edit compiles only what it affects.
 set(RINGLET_STANDARD_HEADERS algorithm array atomic bit charconv chrono cmath coroutine cstdint cstdio cstring deque expected functional list map
                              memory optional ranges set span string string_view unordered_map utility variant vector)
-if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT RINGLET_SANITIZE)
-  set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
-endif()
 # Without the header's own name, an absolute path, the compiler cache knows an object again in any checkout. Without validation, files that are
 # built for size share a set with those built for speed; ninja sees to it that no set is stale.
 set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -fno-validate-pch -Xclang -include-pch -Xclang <PCH_FILE>)
@@ -17,6 +14,9 @@ function(ringlet_header_set name)
   cmake_parse_arguments(ARG "EXCEPTIONS" "" "HEADERS;FOR" ${ARGN})
   set(target ringlet_headers_${name})
   set(headers ${RINGLET_STANDARD_HEADERS} core/base/bytes.h core/base/must.h core/base/result.h ${ARG_HEADERS})
+  if(NOT RINGLET_UNITY)
+    list(FILTER headers EXCLUDE REGEX "^(cli|core|net|tests|toolchains)/")
+  endif()
   list(TRANSFORM headers REPLACE "(.+)" "<\\1>")
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/empty.cc)
   target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR})

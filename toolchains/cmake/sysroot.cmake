@@ -1,8 +1,12 @@
-# The toolchain file of every preset: Clang 19 against the private sysroot of RINGLET_ARCH (amd64, arm64, armhf).
+# The toolchain file of every preset: Clang 19 against the private sysroot of RINGLET_ARCH (host, amd64, arm64, armhf).
 #
 # The sysroot is made here when it is missing or out of date, so that `cmake --preset X` works in a fresh checkout.
 list(APPEND CMAKE_TRY_COMPILE_PLATFORM_VARIABLES RINGLET_ARCH)
 
+if(RINGLET_ARCH STREQUAL "host")
+  execute_process(COMMAND dpkg --print-architecture OUTPUT_VARIABLE RINGLET_ARCH OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  set(RINGLET_NATIVE ON)
+endif()
 if(RINGLET_ARCH STREQUAL "amd64")
   set(CMAKE_SYSTEM_PROCESSOR x86_64)
   set(RINGLET_TARGET x86_64-linux-gnu)

@@ -167,6 +167,13 @@ Found partition_damaged(Facts facts) {
       "Compare the tables with another copy, and replace the memory card. This finding clears after a week.");
 }
 
+Found crashed(Facts facts) {
+  if (facts.crash.empty()) return {};
+  return finding(HealthLevel::warn, "The node crashed before this start.", "Its report is: " + facts.crash + ".",
+                 "Send the report and the output of `ringlet log` to the maintainers. This finding clears after a "
+                 "week, or at the next restart.");
+}
+
 Found scrub_losses(Facts facts) {
   if (facts.scrub_losses.empty()) return {};
   std::string tables, losses;
@@ -556,6 +563,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},
      {"memory_near_cap", memory_near_cap, true},
+     {"crashed", crashed},
      {"partition_damaged", partition_damaged, true},
      {"quarantined_files", quarantined_files},
      {"rebuilt", rebuilt},

@@ -13,7 +13,7 @@ struct FindingKind {
   bool to_log = false;                                       // nobody else tells the node's log of it
   const char* over = nullptr;                                // what the log says at its end; null: nothing
 };
-inline constexpr size_t kFindingKinds = 62;
+inline constexpr size_t kFindingKinds = 63;
 extern const std::array<FindingKind, kFindingKinds> kFindings;
 
 }  // namespace ringlet

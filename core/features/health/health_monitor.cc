@@ -343,6 +343,11 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
 }
 
 // Flash that failed once is watched for a week.
+void HealthMonitor::note_crash(std::string report) {
+  crash_ = std::move(report);
+  crash_noted_at_ = node_.env().clock.now();
+}
+
 uint64_t HealthMonitor::failed_syncs() {
   const Instant now = node_.env().clock.now();
   const uint64_t count = node_.env().disk.failed_syncs();
@@ -379,6 +384,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   if (const auto pace = history_.disk_bytes_per_second(); pace && facts.disk)
     facts.disk_seconds_left = static_cast<double>(facts.disk->free_bytes) / *pace;
   facts.failed_syncs = failed_syncs();
+  if (node_.env().clock.now() - crash_noted_at_ < seconds(kCrashShownDays * 86400)) facts.crash = crash_;
   ask_losses(facts);
   if (stopped_rollouts_) facts.stopped_rollouts = stopped_rollouts_();
   if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();

@@ -47,6 +47,8 @@ class HealthMonitor final : public PeriodicService {
   void watch_secrets(std::function<std::vector<std::string>()> stored) { stored_secrets_ = std::move(stored); }
   std::vector<std::string> exposed_secrets() const;  // empty unless a node was removed since the CA was last changed
 
+  void note_crash(std::string report);  // of the previous run; call it before start()
+
   Task<Status> join() override;  // stores the history
 
   Task<Result<Verdict>> look();                      // as of now
@@ -91,6 +93,8 @@ class HealthMonitor final : public PeriodicService {
   uint64_t written_before_ = 0, written_ = 0;  // to flash: by earlier runs; in all, as of the last look
   uint64_t failed_syncs_ = 0;
   Instant sync_failed_at_{};
+  std::string crash_;
+  Instant crash_noted_at_{};
   Instant counted_at_{}, looked_at_{}, stored_at_{};
   bool has_loaded_history_ = false;
 };

@@ -117,10 +117,12 @@ struct HealthFacts {
   uint64_t timeouts = 0, refusals = 0;
   std::string late_nodes;  // for whose answers requests that timed out have waited; empty: for none
 
+  std::string crash;  // the report of the previous run, for kCrashShownDays of this one
+
   uint64_t memory_limit = 0;
   std::optional<uint64_t> memory_resident;
 };
-inline constexpr int64_t kRefusalSeconds = 300, kFailedSyncToldDays = 7;
+inline constexpr int64_t kRefusalSeconds = 300, kFailedSyncToldDays = 7, kCrashShownDays = 7;
 
 enum class HealthLevel : uint8_t { note, warn, bad };
 const char* name_of(HealthLevel level);

@@ -31,8 +31,8 @@ Window millisecond_of(Time time) {
 
 class TableSource final : public Source {
  public:
-  [[gnu::cold]] TableSource(Execution& execution, const Plan& plan, const Measurement& measurement,
-                            std::span<const std::string> tags, bool needs_rows)
+  TableSource(Execution& execution, const Plan& plan, const Measurement& measurement, std::span<const std::string> tags,
+              bool needs_rows)
       : execution_(execution),
         plan_(plan),
         measurement_(measurement),
@@ -54,7 +54,7 @@ class TableSource final : public Source {
     }
   }
 
-  [[gnu::cold]] Task<Status> open(Window times, ListPart& part) override {
+  Task<Status> open(Window times, ListPart& part) override {
     const GroupKey name(&measurement_.name, 1);
     if (part.precedes(name, part.after) || part.precedes(part.last, name)) co_return Status{};
     listed_times_ = times;
@@ -84,7 +84,7 @@ class TableSource final : public Source {
     return read.is_merged && read.end - read.begin > 1 ? read_merged(consumer) : read_each(consumer);
   }
 
-  [[gnu::cold]] Task<void> close() override {
+  Task<void> close() override {
     co_await table_.close();
     table_.scan.ranges = std::vector<ReadRange>();
     piece_ = nullptr;
@@ -111,7 +111,7 @@ class TableSource final : public Source {
 
   // --- planning ---
 
-  [[gnu::cold]] void bind(size_t slot) {
+  void bind(size_t slot) {
     const Input& input = plan_.inputs[slot - 1];
     const Key& key = *list_.key_for(input.name, input.is_tag);
     if (!input.is_tag && key.type != input.type && std::max(key.type, input.type) > ValueType::integer) return;
@@ -125,7 +125,7 @@ class TableSource final : public Source {
     if (key.fallback != nullptr && !scan_falls_back) bindings_.back().fallback_field = table_.add_field(*key.fallback);
   }
 
-  [[gnu::cold]] bool shows_field(const Expr& expr) const {
+  bool shows_field(const Expr& expr) const {
     if (expr.op == Op::column) return expr.slot < plan_.input_width() && list_.is_known[expr.slot] == 0;
     return std::ranges::any_of(expr.args, [this](const Expr& argument) { return shows_field(argument); });
   }
@@ -139,7 +139,7 @@ class TableSource final : public Source {
   // --- the scan ---
 
   // Goes to the beginning of a series. A new scan reaches up to `end`, or further while the series are read in their order.
-  [[gnu::cold]] Task<void> seek(size_t index, size_t end, Window times, uint64_t rows_hint) {
+  Task<void> seek(size_t index, size_t end, Window times, uint64_t rows_hint) {
     series::Scan& scan = table_.scan;
     const bool is_in_order = scan.ranges.empty() || (scan.times == times && index > current_);
     current_ = index;
@@ -180,7 +180,7 @@ class TableSource final : public Source {
     return stored.type == binding.type ? stored : cast(stored, binding.type);
   }
 
-  [[gnu::cold]] Task<Status> read_folded(RowConsumer& consumer) {
+  Task<Status> read_folded(RowConsumer& consumer) {
     co_await close();
     ListPart part{.cut = ListPart::Cut::by_token,
                   .only = GroupKey(series[read_.begin].key).first(plan_.tags.size() + 1)};

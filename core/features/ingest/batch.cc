@@ -40,21 +40,20 @@ bool is_hidden_by_topic(const Destination& to, std::string_view name, std::strin
 }
 
 // A rule that rejects unknown members rejects their whole message.
-[[gnu::cold]] bool may_skip(const Layout& layout, const Destination& to, const Field& field) {
+bool may_skip(const Layout& layout, const Destination& to, const Field& field) {
   if (field.value.kind != Value::Kind::json) return false;
   const Column* const column = layout.table->find(layout.column_name(field.name, false));
   if (column == nullptr) return to.unknown != UnknownNames::reject;
   return column->kind == ColumnKind::regular || column->kind == ColumnKind::static_;
 }
 
-[[gnu::cold]] std::unexpected<Error> missing_key(const Table& table, const Column& column) {
+std::unexpected<Error> missing_key(const Table& table, const Column& column) {
   return fail(Errc::invalid,
               "the point has no value for the key column " + excerpt(column.name) + " of " + full_name(table));
 }
 
 // `is_missing`: the table is only planned.
-[[gnu::cold]] Status check_usable(const Schema& schema, const Identity& who, const Table& table, bool is_missing,
-                                  bool may_create) {
+Status check_usable(const Schema& schema, const Identity& who, const Table& table, bool is_missing, bool may_create) {
   if (is_system_keyspace(table.keyspace))
     return fail(Errc::invalid, table.keyspace + " is a system keyspace, which takes no writes");
   if (is_missing && !may_create)
@@ -227,7 +226,7 @@ Status Batch::take_fields(TableUse& use, const Destination& to, const Point& poi
 }
 
 // A label that no column stores still tells series apart.
-[[gnu::cold]] void Batch::note_unstored(const Field& field) {
+void Batch::note_unstored(const Field& field) {
   const Column unstored{.name = std::string(field.name), .type = native_type(natural_type(field.value))};
   if (field.value.kind == Value::Kind::json && is_label(unstored)) unstored_ += hash_of(field.name, field.value.text);
 }
@@ -329,7 +328,7 @@ Batch::TableUse& Batch::table_of(const Destination& to, std::string_view measure
   return *(last_table_ = &open_table(to.keyspace, name, is_measured));
 }
 
-[[gnu::cold]] Batch::TableUse& Batch::open_table(std::string_view keyspace, std::string_view name, bool is_measured) {
+Batch::TableUse& Batch::open_table(std::string_view keyspace, std::string_view name, bool is_measured) {
   const std::string in_cql = is_measured ? table_name(name) : std::string(name);
   const TableRef existing = schema().table(keyspace, in_cql);
   TableUse& use = tables_.emplace_back(existing ? existing : standard_table(std::string(keyspace), in_cql));
@@ -409,7 +408,7 @@ Status Batch::take_with_sibling(const Value& value, const Column& column, const 
 }
 
 // Without the permission to add it, the error remains a type conflict. Telegraf would repeat its batch for ever after a 403.
-[[gnu::cold]] Status Batch::need_sibling(const Layout& layout, const Column& column, Error conflict) {
+Status Batch::need_sibling(const Layout& layout, const Column& column, Error conflict) {
   const std::string name = sibling_name(column);
   if (!layout.may_have_sibling(column) || layout.table->find(name) != nullptr) return fail(std::move(conflict));
   if (const auto refused = context_.refusals->find(full_name(*layout.table)); refused != context_.refusals->end()) {
@@ -421,7 +420,7 @@ Status Batch::take_with_sibling(const Value& value, const Column& column, const 
   return {};
 }
 
-[[gnu::cold]] Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag) {
+Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag) {
   if (to.unknown == UnknownNames::ignore) {
     note_unstored(field);
     return {};
@@ -441,7 +440,7 @@ Status Batch::take_with_sibling(const Value& value, const Column& column, const 
 
 // Checks a value against a column that does not exist yet, so that a point which will be rejected adds none. An earlier request for the
 // column decides its type.
-[[gnu::cold]] Status Batch::check_planned(const TableUse& use, const NeededColumn& needed, const Value& value) const {
+Status Batch::check_planned(const TableUse& use, const NeededColumn& needed, const Value& value) const {
   TypeKind type = needed.type;
   for (const std::vector<NeededColumn>* earlier : {&missing_, &use.needs.columns}) {
     const auto found = std::ranges::find(*earlier, needed.name, &NeededColumn::name);
@@ -460,7 +459,7 @@ Status Batch::check_value_size(const Column& column, size_t bytes) const {
 }
 
 // The checks of add_row(), for a point that first needs columns.
-[[gnu::cold]] Status Batch::check_key(const Layout& layout) {
+Status Batch::check_key(const Layout& layout) {
   const RowTime time(0, layout);
   const size_t partition_columns = layout.table->partition_key.size();
   TRY_STATUS(gather_key(layout, partition_columns, layout.keys.size(), time));
@@ -469,7 +468,7 @@ Status Batch::check_value_size(const Column& column, size_t bytes) const {
   return append_partition_key(*layout.table, components_, scratch_);
 }
 
-[[gnu::cold]] Status Batch::record_needs(TableUse& use) {
+Status Batch::record_needs(TableUse& use) {
   const std::string name = full_name(*use.layout.table);
   if (const auto refused = context_.refusals->find(name); refused != context_.refusals->end()) {
     const std::string what = use.needs.is_missing ? "cannot create the table "
@@ -484,7 +483,7 @@ Status Batch::check_value_size(const Column& column, size_t bytes) const {
   return {};
 }
 
-[[gnu::cold]] std::vector<TableNeeds> Batch::needs() const {
+std::vector<TableNeeds> Batch::needs() const {
   std::vector<TableNeeds> all;
   for (const TableUse& use : tables_)
     if (!use.needs.columns.empty()) all.push_back(use.needs);

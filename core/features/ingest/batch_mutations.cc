@@ -155,7 +155,7 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation, const std::optio
   return true;
 }
 
-[[gnu::cold]] void Batch::reject_last_mutation(const Error& error) {
+void Batch::reject_last_mutation(const Error& error) {
   for (size_t i = last_first_row_; i < next_row_; ++i) {
     reject(rows_[order_[i]].source, error, &table_of_last_mutation());
     --points_;

@@ -23,16 +23,16 @@ void skip_blanks(std::string_view& text) {
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
 }
 
-[[gnu::cold]] std::unexpected<Error> invalid(const char* before, std::string_view text, const char* after) {
+std::unexpected<Error> invalid(const char* before, std::string_view text, const char* after) {
   return fail(Errc::invalid, before + excerpt(text) + after);
 }
 
-[[gnu::cold]] std::unexpected<Error> bad_value(std::string_view value, std::string_view field) {
+std::unexpected<Error> bad_value(std::string_view value, std::string_view field) {
   return fail(Errc::invalid, "the value " + excerpt(value) + " of the field " + excerpt(field) +
                                  " is not a finite 64-bit number, a boolean or a quoted string");
 }
 
-[[gnu::cold]] std::unexpected<Error> over_limit(const char* what, size_t limit, const char* unit) {
+std::unexpected<Error> over_limit(const char* what, size_t limit, const char* unit) {
   return fail(Errc::invalid, std::string(what) + " more than " + std::to_string(limit) + unit);
 }
 

@@ -60,8 +60,7 @@ Timestamp newest_deletion_for(BytesView written, BytesView stored) {
 
 }  // namespace
 
-[[gnu::cold]] void delete_replaced(Mutation& mutation, std::span<const ReplacedCell> cells, const FragmentPage& stored,
-                                   Seconds now) {
+void delete_replaced(Mutation& mutation, std::span<const ReplacedCell> cells, const FragmentPage& stored, Seconds now) {
   visit_stored_rows(mutation, stored, [&](size_t index, BytesView old, Timestamp) {
     Bytes& row = mutation.rows[index].row;
     for (; !cells.empty() && cells.front().row == index; cells = cells.subspan(1))
@@ -69,7 +68,7 @@ Timestamp newest_deletion_for(BytesView written, BytesView stored) {
   });
 }
 
-[[gnu::cold]] uint32_t count_deleted_rows(const Mutation& mutation, const FragmentPage& stored) {
+uint32_t count_deleted_rows(const Mutation& mutation, const FragmentPage& stored) {
   uint32_t count = 0;
   visit_stored_rows(mutation, stored, [&](size_t index, BytesView old, Timestamp deleted_at) {
     const BytesView row = mutation.rows[index].row;

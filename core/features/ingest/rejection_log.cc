@@ -24,7 +24,7 @@ void shorten(std::string& text, size_t bytes_max) {
 
 }  // namespace
 
-[[gnu::cold]] void RejectionLog::add(RejectedInput input) {
+void RejectionLog::add(RejectedInput input) {
   for (std::string* text : {&input.table, &input.client_id, &input.role, &input.address, &input.topic, &input.payload})
     shorten(*text, kRejectedTextBytesKept);
   shorten(input.reason, kRejectionReasonBytesKept);
@@ -35,13 +35,13 @@ void shorten(std::string& text, size_t bytes_max) {
   entries_.push_back(std::move(input));
 }
 
-[[gnu::cold]] void RejectionLog::add_all(const RejectionLog& newer) {
+void RejectionLog::add_all(const RejectionLog& newer) {
   for (const RejectedInput& input : newer.entries_) add(input);
 }
 
-[[gnu::cold]] Bytes RejectionLog::encode() const { return encode_record(entries_, rejection_fields); }
+Bytes RejectionLog::encode() const { return encode_record(entries_, rejection_fields); }
 
-[[gnu::cold]] Result<RejectionLog> RejectionLog::decode(BytesView bytes) {
+Result<RejectionLog> RejectionLog::decode(BytesView bytes) {
   RejectionLog stored, bounded;
   TRY(stored.entries_,
       decode_record<std::list<RejectedInput>>(bytes, rejection_fields, "metadata.db: the list of rejected points"));

@@ -14,6 +14,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import blocks_test  # noqa: E402, F401  their tests run with these
+import crash_test  # noqa: E402, F401
 import create_test  # noqa: E402, F401
 import defaults_test  # noqa: E402, F401
 import files_test  # noqa: E402, F401

@@ -11,7 +11,7 @@ import zoneinfo
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from files_test import CQL, exported, fresh_keyspace  # noqa: E402
-from suite import ROOT, done, ringlet, test  # noqa: E402
+from suite import done, host_sysroot, ringlet, test  # noqa: E402
 
 EPOCH = datetime.datetime(1970, 1, 1)
 SECOND = datetime.timedelta(seconds=1)
@@ -37,7 +37,7 @@ def times_around_changes(content, zone):
 @test
 def zones_agree_with_python():
     """Every name of the time zone database gives the offset that zoneinfo gives, around every change and in the far future."""
-    folder = ROOT / "build/sysroot/amd64/usr/share/zoneinfo"  # another architecture's sysroot may have another version
+    folder = host_sysroot() / "usr/share/zoneinfo"  # another architecture's sysroot may have another version
     source = (folder / "tzdata.zi").read_text()
     zones, links = re.findall(r"^Z (\S+)", source, re.MULTILINE), re.findall(r"^L \S+ (\S+)", source, re.MULTILINE)
     assert len(zones) + len(links) > 590

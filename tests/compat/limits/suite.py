@@ -463,13 +463,13 @@ def idle_node(directory, rng):
         while " is ready: " not in node.last_words():  # the port opens before the start ends
             assert time.monotonic() < deadline, node.last_words()
             time.sleep(0.05)
-        resident = node.memory_kib("VmRSS")
-        assert resident < 12 << 10, f"{resident} KiB are resident"
+        anonymous = node.memory_kib("RssAnon")
+        assert anonymous < 4 << 10, f"{anonymous} KiB are anonymous"
     finally:
         node.kill()
 
 
-ON_OWN_NODES = (("an idle node with default settings has less than 12 MiB resident", idle_node),
+ON_OWN_NODES = (("an idle node with default settings has less than 4 MiB of anonymous memory", idle_node),
                 ("a commit log damaged by hand is reported, and shows nothing that was not written", faults.damaged_log),
                 ("at the limit of file sizes writes are refused, reads go on, and service resumes", faults.file_size_limit),
                 ("on a full disk writes are refused, reads go on, and service resumes", faults.full_tmpfs),

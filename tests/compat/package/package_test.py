@@ -205,6 +205,16 @@ def image_is_used():
 
 
 @test
+def symbols_are_released():
+    """The symbol file belongs to the tarball's program."""
+    with Folder() as folder, tarfile.open(only("*.tar.gz")) as tar:
+        tar.extractall(folder)
+        notes = subprocess.check_output(["llvm-readelf-19", "--notes", *folder.glob("*/ringlet"), only("*.symbols")], text=True)
+    of_program, of_symbols = re.findall(r"Build ID: (\w+)", notes)
+    assert of_program == of_symbols
+
+
+@test
 def files_are_signed():
     """Hashes of all files stand in one list, whose signature holds."""
     subprocess.run(["sha256sum", "--quiet", "-c", "SHA256SUMS"], cwd=DIST, check=True)
@@ -218,7 +228,8 @@ def files_are_signed():
 def made_twice_alike():
     """Packing again makes the same bytes."""
     before = (DIST / "SHA256SUMS").read_text()
-    subprocess.run([ROOT / "toolchains/release.sh", subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()], check=True,
+    as_owner = [] if DIST.owner() == "root" else ["runuser", "-u", DIST.owner(), "--"]
+    subprocess.run([*as_owner, ROOT / "toolchains/release.sh", subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()], check=True,
                    stdout=subprocess.DEVNULL)
     assert (DIST / "SHA256SUMS").read_text() == before
 

@@ -22,7 +22,7 @@ from safety_test import cql, findings
 from suite import Skip, done, refused, ringlet, test
 from truth_test import SECONDS, SEED
 
-WITNESS_KIB_MAX = 10 * 1024
+WITNESS_KIB_MAX = 4 * 1024
 
 
 def error_of(session, statement):
@@ -101,9 +101,9 @@ def witness():
                 break
             done(cql(one, f"DROP KEYSPACE {histories.KEYSPACE}"))
 
-        resident = int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{third.process.pid}/status").read_text())[1])
-        print(f"  the witness has {resident} KiB resident", flush=True)
-        assert resident < WITNESS_KIB_MAX
+        anonymous = int(re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{third.process.pid}/status").read_text())[1])
+        print(f"  the witness has {anonymous} KiB of anonymous memory", flush=True)
+        assert anonymous < WITNESS_KIB_MAX
         assert not list(third.data.glob("sstables/*/*"))
         secret = (one.data / "certs/ca.key").read_text().split("PRIVATE KEY-----")[1].split()[0].encode()
         assert not [path for path in third.data.rglob("*") if path.is_file() and secret in path.read_bytes()]

@@ -11,6 +11,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
+import client_test  # noqa: E402, F401  its tests run with these
 from cassandra.auth import PlainTextAuthProvider  # noqa: E402
 from cassandra.cluster import Cluster, NoHostAvailable  # noqa: E402
 from suite import Folder, Node, done, refused, ringlet, run_all, test  # noqa: E402

@@ -61,7 +61,7 @@ Status TableNeeds::add(const std::vector<NeededColumn>& more) {
   return fits;
 }
 
-[[gnu::cold]] std::string InfluxOptions::property() const {
+std::string InfluxOptions::property() const {
   std::string entries;
   const auto add = [&entries](const char* key, const std::string& value) {
     entries.append(entries.empty() ? "'" : ", '").append(key).append("': '");

@@ -222,7 +222,7 @@ void Ingest::count(const Batch& batch, Protocol protocol) {
                             node_.env().clock.now());
 }
 
-[[gnu::cold]] void Ingest::keep_rejected_lines(const Batch& batch, LinePosition lines, const Writer& writer) {
+void Ingest::keep_rejected_lines(const Batch& batch, LinePosition lines, const Writer& writer) {
   std::map<uint32_t, const Rejection*> last;
   for (const Rejection& rejection : batch.rejections()) {
     last.emplace(rejection.source, &rejection);
@@ -389,8 +389,8 @@ Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& cont
   co_return fits;
 }
 
-[[gnu::cold]] Task<Status> Ingest::meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
-                                                    const RequestContext& context) {
+Task<Status> Ingest::meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
+                                      const RequestContext& context) {
   const ReadCommand around = rows_around(mutation.table, mutation.token, mutation.partition_key,
                                          mutation.rows.front().position, mutation.rows.back().position);
   Result<FragmentPage> stored = co_await read(around, writer.level, context);
@@ -403,8 +403,8 @@ Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& cont
 }
 
 // Only a series that meets stored data as new as one of its rows is compared row by row.
-[[gnu::cold]] Task<Status> Ingest::count_deleted(Batch& batch, const ReadingBlock& block, const Writer& writer,
-                                                 const RequestContext& context) {
+Task<Status> Ingest::count_deleted(Batch& batch, const ReadingBlock& block, const Writer& writer,
+                                   const RequestContext& context) {
   for (uint32_t index = 0; index < block.series.size(); ++index) {
     const ReadingBlock::Series& series = block.series[index];
     Bytes first, last;
@@ -540,7 +540,7 @@ SchemaPlanner Ingest::planner(const Writer& writer) const {
           settings_.tables_max};
 }
 
-[[gnu::cold]] Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer, InfluxOptions options) {
+Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer, InfluxOptions options) {
   const SchemaRef& schema = node_.shards()[kHome].schema;
   if (!schema->keyspace(name)) {
     if (writer.database != name && node_.catalog().format() >= kKeyspaceOptionsFormat)
@@ -559,7 +559,7 @@ SchemaPlanner Ingest::planner(const Writer& writer) const {
   co_return co_await run_statement("ALTER KEYSPACE " + quote_if_needed(name) + " WITH " + property, writer);
 }
 
-[[gnu::cold]] Task<Status> Ingest::create_or_alter(const TableNeeds& needs, const Writer& writer) {
+Task<Status> Ingest::create_or_alter(const TableNeeds& needs, const Writer& writer) {
   if (const std::string& keyspace = needs.table->keyspace; !node_.shards()[kHome].schema->keyspace(keyspace)) {
     CO_TRY_STATUS(planner(writer).create_keyspace(keyspace));
     CO_TRY_STATUS(planner(writer).create_or_alter(needs));  // a table that is refused gets no keyspace

@@ -29,7 +29,7 @@ void KeptRejections::add(RejectedInput input) {
   task().run_by(now + pause_);
 }
 
-[[gnu::cold]] Task<void> KeptRejections::load() {
+Task<void> KeptRejections::load() {
   if (is_loaded_) co_return;
   const auto stored = co_await node_.local().setting(kRejectionsSetting);
   if (!stored || std::exchange(is_loaded_, true) || !*stored) co_return;
@@ -42,7 +42,7 @@ void KeptRejections::add(RejectedInput input) {
   log_ = *std::move(earlier);
 }
 
-[[gnu::cold]] Task<void> KeptRejections::run() {
+Task<void> KeptRejections::run() {
   if (!has_unstored_ || node_.catalog().format() < kRejectionsFormat) co_return;
   pause_ = std::min(Duration{4 * pause_.nanos}, kLongestStorePause);
   co_await load();
@@ -51,7 +51,7 @@ void KeptRejections::add(RejectedInput input) {
   if (!co_await node_.local().set_setting(kRejectionsSetting, log_.encode())) has_unstored_ = true;
 }
 
-[[gnu::cold]] Task<Status> KeptRejections::join() {
+Task<Status> KeptRejections::join() {
   co_await task().join();
   co_await run();
   co_return Status{};

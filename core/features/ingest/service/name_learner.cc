@@ -30,7 +30,7 @@ void NameLearner::note(const Table& table, std::string_view database, std::strin
   task().wake();
 }
 
-[[gnu::cold]] Task<void> NameLearner::run() {
+Task<void> NameLearner::run() {
   std::map<TableId, OriginalNames> taken;
   for (size_t columns = 0; columns < kNamedColumnsGoal && !waiting_.empty();) {
     if (const TableRef table = node_.catalog().schema()->table(waiting_.begin()->first))

@@ -92,6 +92,7 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.lost_files = 1; }), "lost_files");
     CHECK_EQ(codes_with([](Facts& f) { f.flash_budget = 5, f.flash_last_day = 6; }), "flash_over_budget");
     CHECK_EQ(codes_with([](Facts& f) { f.card_seconds_left = 100 * 86400; }), "card_worn");
+    CHECK_EQ(codes_with([](Facts& f) { f.crash = "ringlet 1 received SIGBUS"; }), "crashed");
     CHECK_EQ(codes_with([](Facts& f) { f.partition_was_damaged = true; }), "partition_damaged");
     CHECK_EQ(codes_with([](Facts& f) { f.card_used_percent = 90; }), "card_worn");
     CHECK_EQ(codes_with([](Facts& f) { f.card_seconds_left = 900 * 86400, f.card_used_percent = 80; }), "");

@@ -1,0 +1,112 @@
+"""Ringlet as a client of TLS servers that use OpenSSL, through Python's ssl module."""
+
+import contextlib
+import http.server
+import re
+import ssl
+import subprocess
+import threading
+
+from suite import Folder, Node, Skip, done, host_sysroot, refused, ringlet, test
+
+RSA, ED25519 = ["rsa:2048"], ["ed25519"]
+P256, P384 = (["ec", "-pkeyopt", f"ec_paramgen_curve:{curve}"] for curve in ("P-256", "P-384"))
+TLS12, TLS13 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
+SERVER = ["subjectAltName=IP:127.0.0.1", "basicConstraints=critical,CA:FALSE"]
+
+
+def issue(path, key, issuer=None, extensions=()):
+    signer = ["-CA", issuer, "-CAkey", f"{issuer}.key"] if issuer else []
+    subprocess.run(["openssl", "req", "-x509", "-newkey", *key, "-nodes", "-subj", f"/CN={path.name}", "-keyout", f"{path}.key", "-out", path,
+                    *signer, *(word for each in extensions for word in ("-addext", each))], capture_output=True, check=True)
+    return path
+
+
+class Receiver(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.versions.append(self.connection.version())
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def receiver(certificate, version):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.minimum_version = context.maximum_version = version
+    context.load_cert_chain(certificate, f"{certificate}.key")
+    with http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
+        server.socket, server.versions = context.wrap_socket(server.socket, server_side=True), []
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
+
+
+def send_alert(ca, certificate, version):
+    """Returns the outcome of the last command that ran, and the TLS versions of the requests that arrived."""
+    with Folder() as folder, Node(folder / "data") as node, receiver(certificate, version) as server:
+        admin = ["--http-port", node.http_port]
+        added = ringlet("alert", "destination", "add", "ops", "--url", f"https://127.0.0.1:{server.server_port}/", "--ca", ca, *admin)
+        return added if added.code else ringlet("alert", "test", "ops", *admin), server.versions
+
+
+def check_delivery(key, version):
+    with Folder() as folder:
+        ca = issue(folder / "ca", key)
+        outcome, versions = send_alert(ca, issue(folder / "server", key, ca, SERVER), version)
+        done(outcome)
+        assert versions == [version.name.replace("_", ".")], versions
+
+
+@test
+def client_keys_and_versions():
+    """an alert reaches servers with ECDSA keys over both versions, and with an RSA key over TLS 1.3"""
+    for key, version in ((P256, TLS12), (P256, TLS13), (P384, TLS12), (P384, TLS13), (RSA, TLS13)):
+        check_delivery(key, version)
+
+
+@test
+def client_rsa_over_tls12():
+    """an alert reaches a server that has an RSA key and only TLS 1.2"""
+    if re.search(r'VERSION_STRING +"3\.6\.6"', (host_sysroot() / "usr/include/mbedtls/build_info.h").read_text()):
+        raise Skip("the mirror has no current mbedTLS")
+    check_delivery(RSA, TLS12)
+
+
+@test
+def client_names_constraints():
+    """a CA with critical name constraints is named as the cause, in a server's chain and as --ca"""
+    with Folder() as folder:
+        root = issue(folder / "root", P256)
+        plant = issue(folder / "plant", P256, root, ["nameConstraints=critical,permitted;DNS:plant.test"])
+        server = issue(folder / "server", P256, plant, SERVER)
+        server.write_text(server.read_text() + plant.read_text())
+        for ca, version in ((root, TLS12), (root, TLS13), (plant, TLS13)):
+            outcome, versions = send_alert(ca, server, version)
+            assert outcome.code != 0 and "name constraints" in outcome.err and not versions, outcome
+
+
+@test
+def client_names_ed25519():
+    """an Ed25519 key of a server or of its CA is named as the cause"""
+    with Folder() as folder:
+        for of_ca, of_server, version in ((P256, ED25519, TLS12), (P256, ED25519, TLS13), (ED25519, P256, TLS13)):
+            ca = issue(folder / "ca", of_ca)
+            outcome, _ = send_alert(ca, issue(folder / "server", of_server, ca, SERVER), version)
+            assert outcome.code != 0 and "Ed25519" in outcome.err and "CA to trust" not in outcome.err, outcome
+
+
+@test
+def client_rejects_other_ca():
+    """a server of another CA receives nothing"""
+    with Folder() as folder:
+        server = issue(folder / "server", P256, issue(folder / "ca", P256), SERVER)
+        for version in (TLS12, TLS13):
+            outcome, versions = send_alert(issue(folder / "other", P256), server, version)
+            refused(outcome, "untrusted CA", "CA to trust")
+            assert not versions
