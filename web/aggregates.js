@@ -18,9 +18,19 @@ import { quoted } from "./words.js";
  */
 
 /** @type {Map<string, string>} the labels of CQL's aggregates */
-export const aggregates = new Map(Object.entries({
-  avg: "Mean", min: "Minimum", max: "Maximum", sum: "Sum", count: "Count", last: "Last value", median: "Median", percentile: "95th percentile", increase: "Increase",
-}));
+export const aggregates = new Map(
+  Object.entries({
+    avg: "Mean",
+    min: "Minimum",
+    max: "Maximum",
+    sum: "Sum",
+    count: "Count",
+    last: "Last value",
+    median: "Median",
+    percentile: "95th percentile",
+    increase: "Increase",
+  }),
+);
 const groupsMost = 1000;
 const windowsMost = 1500,
   windowsUsual = 120; // eight lines then fit one page, and each page reads the whole range
@@ -28,19 +38,29 @@ const windowsMost = 1500,
 /** The columns to group by: a hub's `site`, static columns, or other text if there are none, and then the key. @param {Layout} layout */
 export function tagsOf({ table, names }) {
   const statics = table.columns.filter((column) => column.kind === "static" && isPlain(column));
-  const tags = statics.length > 0 ? statics : table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type));
+  const tags =
+    statics.length > 0
+      ? statics
+      : table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type));
   return names.toSpliced(names[0]?.name === "site" ? 1 : 0, 0, ...tags);
 }
 
 /** @type {(range: Range, wanted: number, pace: number) => number} the wanted length unless that makes too many windows; 0 is automatic */
 export const windowFor = ({ from, to }, wanted, pace) =>
-  wanted > 0 ? Math.max(wanted, intervalFor(to - from, windowsMost)) : Math.max(intervalFor(to - from, windowsUsual), intervalFor(Math.min(pace, to - from), 1));
+  wanted > 0
+    ? Math.max(wanted, intervalFor(to - from, windowsMost))
+    : Math.max(intervalFor(to - from, windowsUsual), intervalFor(Math.min(pace, to - from), 1));
 
 /** @type {(layout: Layout, series: Series, range: Range) => Filter[]} */
 export function filtersOf(layout, series, range) {
   /** @type {Filter[]} */
   const filters = layout.names.map((column, i) => [column, [series.key[i]]]);
-  return layout.day ? [...filters, [layout.day, slicesOf(layout, series, range).slices.map((slice) => String(slice[series.key.length]))]] : filters;
+  return layout.day
+    ? [
+        ...filters,
+        [layout.day, slicesOf(layout, series, range).slices.map((slice) => String(slice[series.key.length]))],
+      ]
+    : filters;
 }
 
 /** CQL's `first` and `last` follow the clustering order. Returns the names for the oldest and the newest row. @param {Layout} layout */
@@ -55,17 +75,39 @@ const innerNames = ({ names }, tag) => names.filter((column) => column.kind === 
  * @param {(value: string, type: string) => string} bind returns what stands for a value
  * @param {boolean} withCounts the chart's own form, in which the number of its readings follows each aggregate
  */
-export function aggregateStatement(layout, { tag, filters, fields, aggregate, interval, range, zone }, bind = literal, withCounts = false) {
+export function aggregateStatement(
+  layout,
+  { tag, filters, fields, aggregate, interval, range, zone },
+  bind = literal,
+  withCounts = false,
+) {
   const time = quoted(layout.time.name),
-    length = interval % day === 0 ? `${interval / day}d` : interval % hour === 0 ? `${interval / hour}h` : `${interval}ms`;
-  const groups = [...(tag ? [quoted(tag.name)] : []), `floor(${time}, ${length}${interval >= hour ? `, ${literal(zone)}` : ""})`].join(", ");
+    length =
+      interval % day === 0 ? `${interval / day}d` : interval % hour === 0 ? `${interval / hour}h` : `${interval}ms`;
+  const groups = [
+    ...(tag ? [quoted(tag.name)] : []),
+    `floor(${time}, ${length}${interval >= hour ? `, ${literal(zone)}` : ""})`,
+  ].join(", ");
   const columns = fields.flatMap(columnsOf),
-    figures = columns.map((column) => callOf(aggregate === "last" ? endsOf(layout)[1] : aggregate, column, !withCounts) + (withCounts ? `, count(${quoted(column.name)})` : ""));
-  const conditions = filters.map(([{ name, type }, values]) => `${quoted(name)} IN (${values.map((value) => bind(value, type)).join(", ")})`);
-  const [from, to] = timeBounds(range, layout.time.type).map((at) => (layout.time.type === "timeuuid" ? `minTimeuuid((timestamp) ${at})` : at));
+    figures = columns.map(
+      (column) =>
+        callOf(aggregate === "last" ? endsOf(layout)[1] : aggregate, column, !withCounts) +
+        (withCounts ? `, count(${quoted(column.name)})` : ""),
+    );
+  const conditions = filters.map(
+    ([{ name, type }, values]) => `${quoted(name)} IN (${values.map((value) => bind(value, type)).join(", ")})`,
+  );
+  const [from, to] = timeBounds(range, layout.time.type).map((at) =>
+    layout.time.type === "timeuuid" ? `minTimeuuid((timestamp) ${at})` : at,
+  );
   const where = [...conditions, `${time} >= ${from} AND ${time} < ${to}`].join(" AND "),
     having = columns.length === 1 && !withCounts ? ` HAVING count(${quoted(columns[0].name)}) > 0` : "";
-  const inner = aggregate === "last" ? innerNames(layout, tag).map(({ name }) => `, ${quoted(name)}`).join("") : "";
+  const inner =
+    aggregate === "last"
+      ? innerNames(layout, tag)
+          .map(({ name }) => `, ${quoted(name)}`)
+          .join("")
+      : "";
   return `SELECT ${groups}, ${figures.join(", ")} FROM ${tableOf(layout)}\nWHERE ${where}\nGROUP BY ${groups}${inner}${having}${inner && ` ORDER BY max(${time}) DESC`} ALLOW FILTERING;`;
 }
 
@@ -74,9 +116,13 @@ export function pointsOfWindows(rows, fields) {
   const columns = fields.flatMap(columnsOf);
   return fields.map((field) => {
     const places = columnsOf(field).map((column) => 1 + 2 * columns.indexOf(column));
-    const pointsIn = (/** @type {string[]} */ row) => places.flatMap((i) => (Number(row[i + 1]) > 0 ? pointOf(row[0], row[i]) : []));
+    const pointsIn = (/** @type {string[]} */ row) =>
+      places.flatMap((i) => (Number(row[i + 1]) > 0 ? pointOf(row[0], row[i]) : []));
     // Of several values for one window, the first counts.
-    return rows.flatMap(pointsIn).sort((a, b) => a.at - b.at).filter(({ at }, i, all) => at !== all[i - 1]?.at);
+    return rows
+      .flatMap(pointsIn)
+      .sort((a, b) => a.at - b.at)
+      .filter(({ at }, i, all) => at !== all[i - 1]?.at);
   });
 }
 
@@ -93,10 +139,14 @@ export async function loadWindows(layout, question, wanted, shown) {
   const text = aggregateStatement(layout, question, (value) => (values.push(value), "?"), true),
     most = 100 * windowsMost,
     rows = await rowsOf(text, values, most);
-  if (rows.length >= most) throw new Error("The chart has too many windows. Choose a longer window or a shorter range.");
+  if (rows.length >= most)
+    throw new Error("The chart has too many windows. Choose a longer window or a shorter range.");
   return wanted.map((value) => {
     const all = pointsOfWindows(tag ? rows.filter((row) => row[0] === value).map((row) => row.slice(1)) : rows, fields);
-    return { interval, points: all.map((points) => points.filter(({ at }) => at + interval > shown.from && at <= shown.to)) };
+    return {
+      interval,
+      points: all.map((points) => points.filter(({ at }) => at + interval > shown.from && at <= shown.to)),
+    };
   });
 }
 
@@ -109,19 +159,43 @@ export async function listGroups(layout, tag) {
     isUuid = time.type === "timeuuid",
     end = Date.now() + day;
   const ends = innerNames(layout, tag).length > 0 ? ["min", "max"] : endsOf(layout),
-    times = ends.map((which) => `${which}(${quoted(time.name)})`).map((call) => (isUuid ? `toTimestamp(${call})` : call));
-  const selected = [...times, ...[...names, ...(layout.day ? [layout.day] : [])].map(({ name }) => `${endsOf(layout)[1]}(${quoted(name)})`), ...(tag ? [quoted(tag.name)] : [])];
+    times = ends
+      .map((which) => `${which}(${quoted(time.name)})`)
+      .map((call) => (isUuid ? `toTimestamp(${call})` : call));
+  const selected = [
+    ...times,
+    ...[...names, ...(layout.day ? [layout.day] : [])].map(({ name }) => `${endsOf(layout)[1]}(${quoted(name)})`),
+    ...(tag ? [quoted(tag.name)] : []),
+  ];
   const where = `${quoted(time.name)} < ${isUuid ? `minTimeuuid(${end})` : end}${tag ? ` GROUP BY ${quoted(tag.name)}` : ""}`;
-  const rows = await rowsOf(`SELECT ${selected.join(", ")} FROM ${tableOf(layout)} WHERE ${where} HAVING ${times[0]} IS NOT NULL LIMIT ${groupsMost + 1} ALLOW FILTERING`, [], groupsMost + 1);
-  if (rows.length > groupsMost) throw new Error(`\`${tag?.name}\` has more than ${groupsMost.toLocaleString("en")} values. Group by another column, or use the Query view.`);
+  const rows = await rowsOf(
+    `SELECT ${selected.join(", ")} FROM ${tableOf(layout)} WHERE ${where} HAVING ${times[0]} IS NOT NULL LIMIT ${groupsMost + 1} ALLOW FILTERING`,
+    [],
+    groupsMost + 1,
+  );
+  if (rows.length > groupsMost)
+    throw new Error(
+      `\`${tag?.name}\` has more than ${groupsMost.toLocaleString("en")} values. Group by another column, or use the Query view.`,
+    );
   const groups = rows.map(([first, last, ...key]) => {
     const value = tag ? (key.pop() ?? null) : null;
     const latest = { key: key.slice(0, names.length), days: key.slice(names.length) };
-    return { value, name: tag ? value || `(${value === null ? "no" : "empty"} ${tag.name})` : "all series", first: Date.parse(first), last: Date.parse(last), latest };
+    return {
+      value,
+      name: tag ? value || `(${value === null ? "no" : "empty"} ${tag.name})` : "all series",
+      first: Date.parse(first),
+      last: Date.parse(last),
+      latest,
+    };
   });
   const { compare } = new Intl.Collator("en", { numeric: true });
   return groups.sort((a, b) => Number(a.value === null) - Number(b.value === null) || compare(a.name, b.name));
 }
 
 /** A group has the pace of the series that reported last. @type {(layout: Layout, group: Group, known?: Extent) => Promise<Extent>} */
-export const extentOfGroup = async (layout, { first, last, latest }, known) => ({ ...(known?.pace ? known : await extentOf(layout, latest)), first, last, newest: last });
+export const extentOfGroup = async (layout, { first, last, latest }, known) => ({
+  ...(known?.pace ? known : await extentOf(layout, latest)),
+  first,
+  last,
+  newest: last,
+});

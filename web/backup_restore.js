@@ -16,17 +16,31 @@ import { bytes, many } from "./words.js";
 const path = "/api/v1/remote-backups";
 const ways = {
   merge: ["Merge into the current tables", "Newer writes and deletes take precedence. Dropped tables are recreated."],
-  replace: ["Replace the current data", "The tables return to their state in the backup, and lose what was written since."],
-  aside: ["Restore as a new table", "Creates the table with _restored after its name. The current table is not changed."],
+  replace: [
+    "Replace the current data",
+    "The tables return to their state in the backup, and lose what was written since.",
+  ],
+  aside: [
+    "Restore as a new table",
+    "Creates the table with _restored after its name. The current table is not changed.",
+  ],
 };
 
 /** The outcome of a restore, of a snapshot or a backup. @param {Restored} last */
 export function restoredText(last) {
   const size = last.restored.reduce((sum, t) => sum + t.bytes, 0);
   const hidden = last.restored.reduce((sum, t) => sum + t.hidden_rows, 0);
-  const told = [`Restored ${last.name}: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`, ...(last.missing || []), ...(last.notes || []).map((note) => `Note: ${note}.`)];
-  if (hidden > 0) told.push(`Newer deletes hide ${many(hidden, "restored row")}. To recover them, restore again and choose "Replace the current data".`);
-  if (last.waits_for) told.push(`${last.waits_for.join(", ")} did not respond. That part of the restore will resume automatically.`);
+  const told = [
+    `Restored ${last.name}: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`,
+    ...(last.missing || []),
+    ...(last.notes || []).map((note) => `Note: ${note}.`),
+  ];
+  if (hidden > 0)
+    told.push(
+      `Newer deletes hide ${many(hidden, "restored row")}. To recover them, restore again and choose "Replace the current data".`,
+    );
+  if (last.waits_for)
+    told.push(`${last.waits_for.join(", ")} did not respond. That part of the restore will resume automatically.`);
   if (last.kept) told.push(`The previous data is kept for ${many(last.kept.hours, "hour")}, as ${last.kept.snapshot}.`);
   return told.join(" ");
 }
@@ -43,27 +57,52 @@ export async function restoreFrom(source) {
   const { backups } = await ask(`${path}/list`, source);
   const readable = backups.filter(({ problem }) => !problem).sort((a, b) => b.taken_ms - a.taken_ms);
   if (readable.length === 0) throw new Error(backups[0]?.problem ?? `There is no backup at ${source.destination}.`);
-  const backup = selectField("Backup", readable.map((one) => [one.name, labelOf(one)])),
+  const backup = selectField(
+      "Backup",
+      readable.map((one) => [one.name, labelOf(one)]),
+    ),
     keyspace = textField("Keyspace", { placeholder: "All" }),
     table = textField("Table", { placeholder: "All" }),
-    way = selectField("How", Object.entries(ways).map(([value, [text]]) => [value, text])),
+    way = selectField(
+      "How",
+      Object.entries(ways).map(([value, [text]]) => [value, text]),
+    ),
     meaning = h("p", { class: "quiet" }, ways.merge[1]),
     roles = checkField("Also restore roles and their passwords", true),
     uplinks = checkField("Also restore uplinks", true),
     incomplete = checkField("Allow an incomplete restore, if files are corrupt or missing or retention removes rows"),
     running = h("p", { role: "status" }),
-    unreadable = backups.filter(({ problem }) => problem).map(({ name, problem }) => h("p", { class: "warned" }, say(`${name} cannot be read: ${problem}`)));
+    unreadable = backups
+      .filter(({ problem }) => problem)
+      .map(({ name, problem }) => h("p", { class: "warned" }, say(`${name} cannot be read: ${problem}`)));
 
   async function restore() {
-    const scope = keyspace.value() ? { keyspace: keyspace.value(), table: table.value() } : { roles: roles.control.checked, uplinks: uplinks.control.checked },
-      as = way.value() === "aside" ? { keyspace: keyspace.value(), table: `${table.value()}_restored`.slice(-48) } : undefined;
+    const scope = keyspace.value()
+        ? { keyspace: keyspace.value(), table: table.value() }
+        : { roles: roles.control.checked, uplinks: uplinks.control.checked },
+      as =
+        way.value() === "aside"
+          ? { keyspace: keyspace.value(), table: `${table.value()}_restored`.slice(-48) }
+          : undefined;
     running.textContent = "Restoring. This goes on if you close the page.";
-    const request = { ...source, ...scope, as, name: backup.value(), replace: way.value() === "replace", incomplete: incomplete.control.checked };
+    const request = {
+      ...source,
+      ...scope,
+      as,
+      name: backup.value(),
+      replace: way.value() === "replace",
+      incomplete: incomplete.control.checked,
+    };
     const done = await ask(`${path}/restore`, request).finally(() => (running.textContent = ""));
     forgetSchema();
     dialog("Backup restored", h("p", {}, say(restoredText(done))), [["Done", () => {}, "main"]]);
   }
-  const made = form(["Restore from ", say(source.destination)], [backup, unreadable, sideBySide(keyspace, table), way, meaning, roles, uplinks, incomplete, running], "Restore", restore);
+  const made = form(
+    ["Restore from ", say(source.destination)],
+    [backup, unreadable, sideBySide(keyspace, table), way, meaning, roles, uplinks, incomplete, running],
+    "Restore",
+    restore,
+  );
   made.addEventListener("input", () => {
     [, meaning.textContent] = Object.values(ways)[way.control.selectedIndex];
     table.control.required = way.value() === "aside";

@@ -33,7 +33,11 @@ async function hashOf(file) {
 }
 
 function storeFields() {
-  const destination = textField("Destination", { required: true, placeholder: "/mnt/usb/backups" }, "A directory on the node, or s3://BUCKET/PREFIX."),
+  const destination = textField(
+      "Destination",
+      { required: true, placeholder: "/mnt/usb/backups" },
+      "A directory on the node, or s3://BUCKET/PREFIX.",
+    ),
     endpoint = textField("S3 endpoint", { placeholder: "Amazon S3" }),
     region = textField("Region"),
     user = textField("Access key"),
@@ -41,35 +45,67 @@ function storeFields() {
   const s3 = h("div", { class: "fields", hidden: true }, sideBySide(endpoint, region), sideBySide(user, password));
   destination.control.addEventListener("input", () => (s3.hidden = !destination.value().startsWith("s3://")));
   /** @returns {Record<string, string>} */
-  const account = () => (s3.hidden ? {} : { endpoint: endpoint.value(), region: region.value(), user: user.value(), password: password.value() });
+  const account = () =>
+    s3.hidden
+      ? {}
+      : { endpoint: endpoint.value(), region: region.value(), user: user.value(), password: password.value() };
   return { destination, s3, account };
 }
 
 // For a node that has no schedule for the destination, such as one that replaces a lost node.
 function findBackups() {
   const { destination, s3, account } = storeFields(),
-    key = textField("Key file", { type: "file", disabled: !crypto.subtle }, crypto.subtle ? "Only for encrypted backups." : "An encrypted backup needs this page under https.");
+    key = textField(
+      "Key file",
+      { type: "file", disabled: !crypto.subtle },
+      crypto.subtle ? "Only for encrypted backups." : "An encrypted backup needs this page under https.",
+    );
   form("Restore a backup", [destination, s3, key], "List backups", async () => {
     const [file] = key.control.files ?? [];
-    await restoreFrom({ destination: destination.value(), store: { ...account(), key: file ? await hashOf(file) : "" } });
+    await restoreFrom({
+      destination: destination.value(),
+      store: { ...account(), key: file ? await hashOf(file) : "" },
+    });
   });
 }
 
 function addTarget() {
   const { destination, s3, account } = storeFields(),
-    every = selectField("Back up every", [[3600, "hour"], [21600, "6 hours"], [86400, "day"], [604800, "week"]], 86400),
+    every = selectField(
+      "Back up every",
+      [
+        [3600, "hour"],
+        [21600, "6 hours"],
+        [86400, "day"],
+        [604800, "week"],
+      ],
+      86400,
+    ),
     keep = textField("Backups to keep", { type: "number", min: 1, value: 7, required: true }),
     encrypt = checkField("Encrypt with a new key, and save it as ringlet-backup.key"),
-    warning = h("p", { class: "warned", hidden: true }, "Keep the key file away from this node. Without it, nothing can be restored.");
+    warning = h(
+      "p",
+      { class: "warned", hidden: true },
+      "Keep the key file away from this node. Without it, nothing can be restored.",
+    );
   const key = hex(crypto.getRandomValues(new Uint8Array(32)));
   encrypt.element.hidden = !crypto.subtle; // browsers offer it only under TLS and on loopback
-  const made = form("Add a backup target", [destination, s3, sideBySide(every, keep), encrypt, warning], "Add target", async () => {
-    const hash = encrypt.control.checked ? await hashOf(new Blob([key])) : "";
-    const schedule = { destination: destination.value(), every_seconds: Number(every.value()), keep: Number(keep.value()) };
-    const { notes } = await ask(`${path}/schedule`, { ...schedule, store: { ...account(), key: hash } });
-    if (hash) download("ringlet-backup.key", key + "\n");
-    notice(["Target added. The first backup starts now.", ...notes].join(" "));
-  });
+  const made = form(
+    "Add a backup target",
+    [destination, s3, sideBySide(every, keep), encrypt, warning],
+    "Add target",
+    async () => {
+      const hash = encrypt.control.checked ? await hashOf(new Blob([key])) : "";
+      const schedule = {
+        destination: destination.value(),
+        every_seconds: Number(every.value()),
+        keep: Number(keep.value()),
+      };
+      const { notes } = await ask(`${path}/schedule`, { ...schedule, store: { ...account(), key: hash } });
+      if (hash) download("ringlet-backup.key", key + "\n");
+      notice(["Target added. The first backup starts now.", ...notes].join(" "));
+    },
+  );
   made.addEventListener("input", () => (warning.hidden = !encrypt.control.checked));
 }
 
@@ -77,10 +113,16 @@ function addTarget() {
  * @param {Schedule} schedule
  * @param {Job | null} running
  */
-function targetRow({ destination, every_seconds, keep, encrypted, last_backup, seconds_since_success, problem }, running) {
+function targetRow(
+  { destination, every_seconds, keep, encrypted, last_backup, seconds_since_success, problem },
+  running,
+) {
   const last = last_backup ? `The last backup is ${span(seconds_since_success * 1000)} old.` : "No backup yet.";
   const state = running?.destination === destination ? `Running: ${Math.floor(running.percent)} %.` : last;
-  const remove = () => confirmRemoval(destination, "No further backups are made there. The existing ones stay.", () => ask(`${path}/schedule`, { destination }, "DELETE"));
+  const remove = () =>
+    confirmRemoval(destination, "No further backups are made there. The existing ones stay.", () =>
+      ask(`${path}/schedule`, { destination }, "DELETE"),
+    );
   return h(
     "li",
     {},
@@ -88,10 +130,21 @@ function targetRow({ destination, every_seconds, keep, encrypted, last_backup, s
       "div",
       {},
       h("h3", {}, say(destination)),
-      h("p", { class: "quiet" }, `Every ${span(every_seconds * 1000).replace(/^1 /, "")}, keeping ${many(keep, "backup")}${encrypted ? ", encrypted" : ""}. ${state}`),
+      h(
+        "p",
+        { class: "quiet" },
+        `Every ${span(every_seconds * 1000).replace(/^1 /, "")}, keeping ${many(keep, "backup")}${encrypted ? ", encrypted" : ""}. ${state}`,
+      ),
       problem !== "" && h("p", { class: "failed" }, prose(problem)),
     ),
-    h("div", { class: "actions" }, mayManage() && [button("Restore…", () => restoreFrom({ destination, scheduled: true })), button("Remove…", remove, "plain")]),
+    h(
+      "div",
+      { class: "actions" },
+      mayManage() && [
+        button("Restore…", () => restoreFrom({ destination, scheduled: true })),
+        button("Remove…", remove, "plain"),
+      ],
+    ),
   );
 }
 
@@ -108,7 +161,9 @@ function restoreLine({ name, destination, percent, problem }, isRunning) {
 export async function latestBackup() {
   /** @type {{ schedules: Schedule[] }} */
   const { schedules } = await ask(path).catch(() => ({ schedules: [] }));
-  const ages = schedules.filter(({ last_backup, problem }) => last_backup && !problem).map((schedule) => schedule.seconds_since_success);
+  const ages = schedules
+    .filter(({ last_backup, problem }) => last_backup && !problem)
+    .map((schedule) => schedule.seconds_since_success);
   return ages.length > 0 ? span(Math.min(...ages) * 1000) : null;
 }
 
@@ -116,15 +171,29 @@ export async function targetsPart() {
   const list = h("ul", { class: "rows" }),
     restoring = h("div", { role: "status" });
   const about = "Scheduled backups to another disk or an S3 bucket survive the loss of a node.";
-  const element = section("Backup targets", about, mayManage() && h("div", { class: "actions" }, button("Restore a backup…", findBackups), button("Add a target…", addTarget)), restoring, list);
+  const element = section(
+    "Backup targets",
+    about,
+    mayManage() &&
+      h("div", { class: "actions" }, button("Restore a backup…", findBackups), button("Add a target…", addTarget)),
+    restoring,
+    list,
+  );
   let ticks = 0;
   async function show() {
     /** @type {{ schedules: Schedule[], running: Job | null, last: Job | null }} */
     const { schedules, running, last } = await ask(path);
     const job = running ?? last;
-    restoring.replaceChildren(...(job?.kind === "restore" && job.destination ? [restoreLine(job, job === running)] : []));
+    restoring.replaceChildren(
+      ...(job?.kind === "restore" && job.destination ? [restoreLine(job, job === running)] : []),
+    );
     list.replaceChildren(...schedules.map((schedule) => targetRow(schedule, running)));
   }
   await show().catch(() => (element.hidden = true)); // the route is not served to every client
-  return { element, show, tick: () => !element.hidden && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}) };
+  return {
+    element,
+    show,
+    tick: () =>
+      !element.hidden && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}),
+  };
 }

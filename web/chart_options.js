@@ -7,7 +7,13 @@ import { day, hour, minute } from "./scales.js";
 /** @typedef {{ by: string | null, aggregate: string, window: number, page: number }} Options `by` is a tag, "" for one line, or null for the chosen series */
 
 /** @type {[number, string][]} */
-const windows = [[0, "Automatic"], [minute, "1 minute"], [15 * minute, "15 minutes"], [hour, "1 hour"], [day, "1 day"]];
+const windows = [
+  [0, "Automatic"],
+  [minute, "1 minute"],
+  [15 * minute, "15 minutes"],
+  [hour, "1 hour"],
+  [day, "1 day"],
+];
 
 /**
  * @param {import("./readings.js").Layout} layout
@@ -18,12 +24,17 @@ const windows = [[0, "Automatic"], [minute, "1 minute"], [15 * minute, "15 minut
 export function chartOptions(layout, hasChosen, wanted, changed) {
   /** @type {Options} */
   const options = { by: null, aggregate: "avg", window: 0, page: Math.max(0, Math.floor(Number(wanted.page)) || 0) };
-  const labelled = (/** @type {string} */ label, /** @type {HTMLElement} */ input) => h("div", { class: "field" }, h("label", { for: input.id }, label), input);
+  const labelled = (/** @type {string} */ label, /** @type {HTMLElement} */ input) =>
+    h("div", { class: "field" }, h("label", { for: input.id }, label), input);
 
   /** @type {<Name extends keyof Options>(name: Name, label: string, choices: [Options[Name], string][]) => HTMLElement} */
   const select = (name, label, choices) => {
     [options[name]] = choices.find(([value]) => value === wanted[name]) ?? choices[0];
-    const input = h("select", { id: `chart-${name}` }, choices.map(([value, text]) => h("option", { selected: value === options[name] }, say(text).textContent)));
+    const input = h(
+      "select",
+      { id: `chart-${name}` },
+      choices.map(([value, text]) => h("option", { selected: value === options[name] }, say(text).textContent)),
+    );
     input.addEventListener("change", () => {
       [options[name]] = choices[input.selectedIndex];
       if (name === "by") options.page = 0;
@@ -45,11 +56,22 @@ export function chartOptions(layout, hasChosen, wanted, changed) {
   });
   return {
     options,
-    element: h("div", { class: "tools chart-options" }, select("by", "Group by", groupings), select("aggregate", "Aggregate", [...aggregates]), select("window", "Window", windows), paging),
+    element: h(
+      "div",
+      { class: "tools chart-options" },
+      select("by", "Group by", groupings),
+      select("aggregate", "Aggregate", [...aggregates]),
+      select("window", "Window", windows),
+      paging,
+    ),
     /** Offers these groups, as many at a time as a chart has colours, and returns the chosen ones. @type {<Group>(groups: Group[]) => Group[]} */
     pageOf(groups) {
-      const labels = Array.from({ length: Math.ceil(groups.length / linesMost) }, (_, i) => `${i * linesMost + 1} to ${Math.min((i + 1) * linesMost, groups.length)} of ${groups.length}`);
-      if (pages.textContent !== labels.join("")) pages.replaceChildren(...labels.map((label) => h("option", {}, label)));
+      const labels = Array.from(
+        { length: Math.ceil(groups.length / linesMost) },
+        (_, i) => `${i * linesMost + 1} to ${Math.min((i + 1) * linesMost, groups.length)} of ${groups.length}`,
+      );
+      if (pages.textContent !== labels.join(""))
+        pages.replaceChildren(...labels.map((label) => h("option", {}, label)));
       pages.selectedIndex = options.page = options.page < labels.length ? options.page : 0;
       paging.hidden = labels.length < 2;
       return groups.slice(options.page * linesMost, (options.page + 1) * linesMost);

@@ -11,9 +11,13 @@ import { schema } from "./schema.js";
 
 /** @returns {Promise<Table[]>} the node's own come last */
 export async function userTables() {
-  const isChangeLog = (/** @type {Table} */ { table, columns }) => table.endsWith("_cdc_log") && columns.some(({ name }) => name.startsWith("cdc$"));
-  const all = [...(await schema()).values()].filter((table) => !table.keyspace.startsWith("system") && !isChangeLog(table));
-  const rank = (/** @type {Table} */ { keyspace }) => (keyspace.startsWith("ringlet_") ? 2 : Number(keyspace === "telemetry"));
+  const isChangeLog = (/** @type {Table} */ { table, columns }) =>
+    table.endsWith("_cdc_log") && columns.some(({ name }) => name.startsWith("cdc$"));
+  const all = [...(await schema()).values()].filter(
+    (table) => !table.keyspace.startsWith("system") && !isChangeLog(table),
+  );
+  const rank = (/** @type {Table} */ { keyspace }) =>
+    keyspace.startsWith("ringlet_") ? 2 : Number(keyspace === "telemetry");
   return all.sort((a, b) => rank(a) - rank(b));
 }
 
@@ -21,12 +25,39 @@ export async function userTables() {
 export const nameOf = ({ keyspace, table }) => `${keyspace}.${table}`;
 
 export async function addRollup() {
-  const tables = (await userTables()).filter(({ columns }) => columns.some(({ kind, type }) => kind === "clustering" && /^(timestamp|timeuuid|bigint)$/.test(type)));
-  const source = selectField("Table", tables.map((table, i) => [i, nameOf(table)])),
-    window = selectField("One row per", [[10, "10 seconds"], [60, "minute"], [300, "5 minutes"], [900, "15 minutes"], [3600, "hour"], [86400, "day"]], 3600);
-  const figures = Object.entries({ avg: "Mean", min: "Minimum", max: "Maximum", sum: "Sum", last: "Last value" }).map(([id, label], i) => ({ id, ...checkField(label, i < 3) }));
-  const kept = h("fieldset", { class: "columns" }, h("legend", {}, "Figures for each column"), figures.map((figure) => figure.element));
-  const about = h("p", {}, "The roll-up is a new table. It is filled from the existing rows and then kept up to date. With mean, minimum and maximum, it also speeds up charts of long ranges.");
+  const tables = (await userTables()).filter(({ columns }) =>
+    columns.some(({ kind, type }) => kind === "clustering" && /^(timestamp|timeuuid|bigint)$/.test(type)),
+  );
+  const source = selectField(
+      "Table",
+      tables.map((table, i) => [i, nameOf(table)]),
+    ),
+    window = selectField(
+      "One row per",
+      [
+        [10, "10 seconds"],
+        [60, "minute"],
+        [300, "5 minutes"],
+        [900, "15 minutes"],
+        [3600, "hour"],
+        [86400, "day"],
+      ],
+      3600,
+    );
+  const figures = Object.entries({ avg: "Mean", min: "Minimum", max: "Maximum", sum: "Sum", last: "Last value" }).map(
+    ([id, label], i) => ({ id, ...checkField(label, i < 3) }),
+  );
+  const kept = h(
+    "fieldset",
+    { class: "columns" },
+    h("legend", {}, "Figures for each column"),
+    figures.map((figure) => figure.element),
+  );
+  const about = h(
+    "p",
+    {},
+    "The roll-up is a new table. It is filled from the existing rows and then kept up to date. With mean, minimum and maximum, it also speeds up charts of long ranges.",
+  );
   form("Add a roll-up", [about, sideBySide(source, window), kept], "Add roll-up", async () => {
     const { keyspace, table } = tables[Number(source.value())],
       keep = figures.filter(({ control }) => control.checked).map(({ id }) => id);
@@ -37,17 +68,29 @@ export async function addRollup() {
 }
 
 /** The node's advice names a flag of the command line. @param {string} trouble */
-export const uplinkAdvice = (trouble) => trouble.replace(/( \([^()]*--to-ca[^()]*\)|; or name the target's CA with --to-ca)/g, " (press Edit, and choose the target's CA certificate)");
+export const uplinkAdvice = (trouble) =>
+  trouble.replace(
+    /( \([^()]*--to-ca[^()]*\)|; or name the target's CA with --to-ca)/g,
+    " (press Edit, and choose the target's CA certificate)",
+  );
 
 /** @param {Uplink} [uplink] */
 function connectionFields(uplink) {
   const placeholder = uplink && "Unchanged";
-  const host = textField("Host of the target", { required: true, placeholder: "db.example.com", value: uplink?.to[0].host }),
+  const host = textField("Host of the target", {
+      required: true,
+      placeholder: "db.example.com",
+      value: uplink?.to[0].host,
+    }),
     port = textField("Port", { type: "number", min: 1, max: 65535, value: uplink?.to[0].port ?? 9042, required: true }),
     user = textField("Role at the target", { placeholder }),
     password = textField("Password", { type: "password", autocomplete: "new-password", placeholder }),
     tls = checkField("Use TLS", uplink?.tls ?? true),
-    authority = textField("CA certificate", { type: "file" }, `The target's ca.pem. ${uplink ? "Without a file it stays unchanged." : "Not needed if a public CA signed its certificate."}`);
+    authority = textField(
+      "CA certificate",
+      { type: "file" },
+      `The target's ca.pem. ${uplink ? "Without a file it stays unchanged." : "Not needed if a public CA signed its certificate."}`,
+    );
   const showAuthority = () => (authority.element.hidden = !tls.control.checked);
   tls.control.addEventListener("change", showAuthority);
   showAuthority();
@@ -58,7 +101,9 @@ function connectionFields(uplink) {
       user: user.value() || undefined,
       password: password.value() || undefined,
       tls: tls.control.checked,
-      ...(tls.control.checked ? { authority: await authority.control.files?.[0]?.text() } : { authority: "", certificate: "", key: "" }),
+      ...(tls.control.checked
+        ? { authority: await authority.control.files?.[0]?.text() }
+        : { authority: "", certificate: "", key: "" }),
     }),
   };
 }
@@ -68,20 +113,66 @@ export async function uplinkForm(uplink) {
   const sent = uplink?.tables ?? [],
     all = await userTables(),
     wildcards = [...new Set(all.map(({ keyspace }) => keyspace))].map((keyspace) => ({ keyspace, table: "*" })),
-    others = wildcards.flatMap((whole) => [whole, ...all.filter(({ keyspace }) => keyspace === whole.keyspace)]).filter((table) => !sent.some((one) => nameOf(one) === nameOf(table))).map(({ keyspace, table }) => ({ keyspace, table })),
-    tables = [...sent, ...others].map((table) => ({ table, ...checkField(say(nameOf(table) + (table.table === "*" ? " (all tables, also future ones)" : "")), sent.includes(table)) }));
+    others = wildcards
+      .flatMap((whole) => [whole, ...all.filter(({ keyspace }) => keyspace === whole.keyspace)])
+      .filter((table) => !sent.some((one) => nameOf(one) === nameOf(table)))
+      .map(({ keyspace, table }) => ({ keyspace, table })),
+    tables = [...sent, ...others].map((table) => ({
+      table,
+      ...checkField(
+        say(nameOf(table) + (table.table === "*" ? " (all tables, also future ones)" : "")),
+        sent.includes(table),
+      ),
+    }));
   const name = textField("Name", { required: true, value: uplink?.name ?? "central" }),
     connection = connectionFields(uplink),
-    every = durationField("Send every", uplink?.every_seconds ?? 0, "Rows that are sent together need fewer bytes. 0 sends at once."),
-    budget = textField("MiB per month", { type: "number", min: 0, step: "any", value: (uplink?.bytes_per_month ?? 0) / 2 ** 20 || "", placeholder: "No limit" }, "Beyond it, rows wait."),
-    site = textField("Site", { value: uplink?.site, placeholder: "None" }, "It leads the key at the target, so that several sites can share a table."),
+    every = durationField(
+      "Send every",
+      uplink?.every_seconds ?? 0,
+      "Rows that are sent together need fewer bytes. 0 sends at once.",
+    ),
+    budget = textField(
+      "MiB per month",
+      {
+        type: "number",
+        min: 0,
+        step: "any",
+        value: (uplink?.bytes_per_month ?? 0) / 2 ** 20 || "",
+        placeholder: "No limit",
+      },
+      "Beyond it, rows wait.",
+    ),
+    site = textField(
+      "Site",
+      { value: uplink?.site, placeholder: "None" },
+      "It leads the key at the target, so that several sites can share a table.",
+    ),
     create = checkField("Create missing tables and columns at the target", uplink?.adds_columns ?? true),
     appendOnly = checkField("Nobody deletes these rows, so let them wait for longer than 10 days", uplink?.append_only),
     copy = checkField("Also send the rows that are already stored", !uplink),
-    loss = h("p", { class: "warned", role: "status", hidden: true }, "The waiting rows of a table that you remove are never sent.");
+    loss = h(
+      "p",
+      { class: "warned", role: "status", hidden: true },
+      "The waiting rows of a table that you remove are never sent.",
+    );
   const onchange = () => (loss.hidden = tables.slice(0, sent.length).every(({ control }) => control.checked));
-  const list = h("fieldset", { class: "marks tables", onchange }, h("legend", {}, "Tables"), tables.map((one) => one.element));
-  const parts = [!uplink && name, ...connection.parts, list, loss, sideBySide(every, budget), site, create, copy, appendOnly];
+  const list = h(
+    "fieldset",
+    { class: "marks tables", onchange },
+    h("legend", {}, "Tables"),
+    tables.map((one) => one.element),
+  );
+  const parts = [
+    !uplink && name,
+    ...connection.parts,
+    list,
+    loss,
+    sideBySide(every, budget),
+    site,
+    create,
+    copy,
+    appendOnly,
+  ];
   form(uplink ? ["Edit ", say(uplink.name)] : "Add an uplink", parts, uplink ? "Save" : "Add uplink", async () => {
     const chosen = tables.filter(({ control }) => control.checked).map(({ table }) => table);
     if (chosen.length === 0) throw new Error("Choose at least one table.");
@@ -97,10 +188,17 @@ export async function uplinkForm(uplink) {
       create_tables: create.control.checked,
       append_only: appendOnly.control.checked,
     });
-    if (settings_differ) throw new Error(`An uplink named ${name.value()} exists with other settings. Choose another name, or edit that uplink.`);
+    if (settings_differ)
+      throw new Error(
+        `An uplink named ${name.value()} exists with other settings. Choose another name, or edit that uplink.`,
+      );
     if (copy.control.checked) await ask("/api/v1/uplinks", { name: name.value(), copy: true });
     const failed = checks.find(({ result }) => result !== "ok" && result !== "created"),
       done = uplink ? "Uplink saved" : "Uplink added";
-    notice(failed ? `${done}, but ${failed.table} cannot be sent yet: ${uplinkAdvice(failed.detail || failed.result)}` : `${done}. The target has all its tables.`);
+    notice(
+      failed
+        ? `${done}, but ${failed.table} cannot be sent yet: ${uplinkAdvice(failed.detail || failed.result)}`
+        : `${done}. The target has all its tables.`,
+    );
   });
 }

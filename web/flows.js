@@ -13,14 +13,28 @@ export async function flowsView(path) {
   if (path === "rejected") return rejectionsView();
   forgetSchema(); // the forms offer tables that writers may have created since
   const only = path === "mqtt" ? mqttPart : path === "line" ? lineProtocolPart : null;
-  const parts = await Promise.all((only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart, alertRulesPart]).map((make) => make()));
+  const parts = await Promise.all(
+    (only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart, alertRulesPart]).map((make) => make()),
+  );
   const steps = path === "mqtt" ? "Turn the listener on, add a rule, and publish." : "Send a point to this node.";
   const toRejected = mayManage() && link("flows/rejected", { class: "button" }, "Rejected points");
   const top = only
-    ? [link("flows", { class: "crumb" }, icon("back"), "Flows"), heading("Connect a device", [steps, " Its readings then appear under ", link("tables", {}, "Tables"), "."], toRejected)]
+    ? [
+        link("flows", { class: "crumb" }, icon("back"), "Flows"),
+        heading(
+          "Connect a device",
+          [steps, " Its readings then appear under ", link("tables", {}, "Tables"), "."],
+          toRejected,
+        ),
+      ]
     : heading("Flows", "Where rows come from, and where they go.", toRejected);
   return {
-    element: h("div", {}, top, parts.map((part) => part.element)),
+    element: h(
+      "div",
+      {},
+      top,
+      parts.map((part) => part.element),
+    ),
     tick: () => parts.forEach((part) => part.tick()),
     refresh: true,
   };

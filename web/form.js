@@ -19,7 +19,13 @@ let fieldsMade = 0;
 function labelled(label, control, hint) {
   const id = (control.id = `field-${++fieldsMade}`);
   if (hint) control.setAttribute("aria-describedby", `${id}-hint`);
-  const element = h("div", { class: "field" }, h("label", { for: id }, label), control, hint !== "" && h("small", { id: `${id}-hint` }, hint));
+  const element = h(
+    "div",
+    { class: "field" },
+    h("label", { for: id }, label),
+    control,
+    hint !== "" && h("small", { id: `${id}-hint` }, hint),
+  );
   return { element, control, value: () => (control.type === "password" ? control.value : control.value.trim()) };
 }
 
@@ -34,7 +40,8 @@ export const textField = (label, attributes = {}, hint = "") =>
  * @param {string} label
  * @param {Attributes} attributes
  */
-export const areaField = (label, attributes) => labelled(label, h("textarea", { rows: 3, autocapitalize: "off", spellcheck: "false", ...attributes }), "");
+export const areaField = (label, attributes) =>
+  labelled(label, h("textarea", { rows: 3, autocapitalize: "off", spellcheck: "false", ...attributes }), "");
 
 /**
  * @param {string} label
@@ -42,23 +49,48 @@ export const areaField = (label, attributes) => labelled(label, h("textarea", { 
  * @param {string | number} [chosen]
  */
 export const selectField = (label, options, chosen, hint = "") =>
-  labelled(label, h("select", { required: options.length === 0 }, options.map(([value, text]) => h("option", { value, selected: value === chosen }, text))), hint);
+  labelled(
+    label,
+    h(
+      "select",
+      { required: options.length === 0 },
+      options.map(([value, text]) => h("option", { value, selected: value === chosen }, text)),
+    ),
+    hint,
+  );
 
 /**
  * @param {string} label
  * @param {number} seconds
  */
 export function durationField(label, seconds, hint = "") {
-  const field = textField(label, { required: true, value: duration(seconds), pattern: "0|\\d{1,9} ?[smhd]", title: "For example 30s, 5m, 2h or 7d" }, hint);
+  const field = textField(
+    label,
+    { required: true, value: duration(seconds), pattern: "0|\\d{1,9} ?[smhd]", title: "For example 30s, 5m, 2h or 7d" },
+    hint,
+  );
   return { ...field, seconds: () => secondsOf(field.value()) };
 }
 
 /** @param {{ value: () => string }} field with a list, separated by commas or spaces */
-export const wordsOf = (field) => field.value().split(/[\s,]+/).filter(Boolean);
+export const wordsOf = (field) =>
+  field
+    .value()
+    .split(/[\s,]+/)
+    .filter(Boolean);
 
 /** Fields that few people need. They open if one is invalid. @type {(summary: string, ...fields: { element: HTMLElement }[]) => HTMLElement} */
 export function folded(summary, ...fields) {
-  const element = h("details", { class: "folded" }, h("summary", {}, summary), h("div", { class: "fields below" }, fields.map((field) => field.element)));
+  const element = h(
+    "details",
+    { class: "folded" },
+    h("summary", {}, summary),
+    h(
+      "div",
+      { class: "fields below" },
+      fields.map((field) => field.element),
+    ),
+  );
   element.addEventListener("invalid", () => (element.open = true), true);
   return element;
 }
@@ -70,7 +102,12 @@ export function checkField(label, checked = false) {
 }
 
 /** @param {{ element: HTMLElement }[]} fields */
-export const sideBySide = (...fields) => h("div", { class: "side-by-side" }, fields.map((field) => field.element));
+export const sideBySide = (...fields) =>
+  h(
+    "div",
+    { class: "side-by-side" },
+    fields.map((field) => field.element),
+  );
 
 export const refresh = () => document.dispatchEvent(new Event("refresh"));
 
@@ -91,7 +128,13 @@ export function form(title, parts, label, action, kind = "main") {
  * @param {string} text
  * @param {string} label of the button
  */
-export const copyable = (text, label) => h("div", { class: "copyable" }, h("pre", { class: "whole" }, text), button(label, () => copy(text)));
+export const copyable = (text, label) =>
+  h(
+    "div",
+    { class: "copyable" },
+    h("pre", { class: "whole" }, text),
+    button(label, () => copy(text)),
+  );
 
 /**
  * A part of a view with a list.
@@ -101,11 +144,27 @@ export const copyable = (text, label) => h("div", { class: "copyable" }, h("pre"
  * @param {Child[]} content
  */
 export const section = (title, about, action, ...content) =>
-  h("section", { class: "part", "aria-label": title }, h("header", {}, h("div", {}, h("h2", {}, title), h("p", { class: "quiet" }, about)), action), content);
+  h(
+    "section",
+    { class: "part", "aria-label": title },
+    h("header", {}, h("div", {}, h("h2", {}, title), h("p", { class: "quiet" }, about)), action),
+    content,
+  );
 
 /** An item of such a list. @type {(key: string, title: string, about: string, trouble: string | undefined, actions: Child) => HTMLElement} */
 export const row = (key, title, about, trouble, actions) =>
-  h("li", { "data-key": key }, h("div", {}, h("h3", {}, say(title)), h("p", { class: "quiet" }, say(about)), trouble && h("p", { class: "failed" }, prose(trouble))), h("div", { class: "actions" }, actions));
+  h(
+    "li",
+    { "data-key": key },
+    h(
+      "div",
+      {},
+      h("h3", {}, say(title)),
+      h("p", { class: "quiet" }, say(about)),
+      trouble && h("p", { class: "failed" }, prose(trouble)),
+    ),
+    h("div", { class: "actions" }, actions),
+  );
 
 /**
  * @param {string} name
@@ -113,7 +172,8 @@ export const row = (key, title, about, trouble, actions) =>
  * @param {string} verb
  * @param {() => Promise<unknown>} action
  */
-export const confirmRemoval = (name, consequence, action, verb = "Remove") => form([`${verb} `, say(name), "?"], [h("p", {}, consequence)], verb, action, "danger");
+export const confirmRemoval = (name, consequence, action, verb = "Remove") =>
+  form([`${verb} `, say(name), "?"], [h("p", {}, consequence)], verb, action, "danger");
 
 /**
  * Keeps a section current. An older response never replaces a newer one.
@@ -129,7 +189,10 @@ export function watch(read, draw, seconds = 3) {
     const mine = ++turn,
       started = performance.now();
     due = Infinity;
-    const error = await read().then((status) => void (mine === turn && draw(status)), (/** @type {Error} */ thrown) => thrown.message);
+    const error = await read().then(
+      (status) => void (mine === turn && draw(status)),
+      (/** @type {Error} */ thrown) => thrown.message,
+    );
     if (mine !== turn) return;
     failure.hidden = !error;
     update(failure, h("span", {}, error && prose(`Not up to date: ${error}`)));
@@ -145,10 +208,13 @@ export function watch(read, draw, seconds = 3) {
  */
 export function update(parent, ...content) {
   const fresh = [...h("div", {}, content).childNodes],
-    idOf = (/** @type {Element} */ control) => `${control.closest("[data-key]")?.getAttribute("data-key")} ${control.textContent}`,
+    idOf = (/** @type {Element} */ control) =>
+      `${control.closest("[data-key]")?.getAttribute("data-key")} ${control.textContent}`,
     focused = parent.querySelector(":focus"),
     id = focused && idOf(focused);
-  if (fresh.length === parent.childNodes.length && fresh.every((node, i) => node.isEqualNode(parent.childNodes[i]))) return;
+  if (fresh.length === parent.childNodes.length && fresh.every((node, i) => node.isEqualNode(parent.childNodes[i])))
+    return;
   parent.replaceChildren(...fresh);
-  for (const control of parent.querySelectorAll("a, button")) if (control instanceof HTMLElement && idOf(control) === id) control.focus({ preventScroll: true });
+  for (const control of parent.querySelectorAll("a, button"))
+    if (control instanceof HTMLElement && idOf(control) === id) control.focus({ preventScroll: true });
 }

@@ -21,7 +21,7 @@ export async function readResult(response, most) {
     characters = 0,
     count = 0;
   const isCut = () => count > most || characters > charactersMost;
-  for (let isDone = false; !isDone && !isCut(); ) {
+  for (let isDone = false; !isDone && !isCut();) {
     const { value = "\n", done } = await reader.read().catch(() => Promise.reject(broken)),
       lines = value.split("\n");
     lines[0] = rest + lines[0];
@@ -40,12 +40,22 @@ export async function readResult(response, most) {
   const table = tableOfSeries(results.flatMap((result) => result.series ?? [])),
     rows = table.rows.slice(0, most),
     warnings = [...new Set(results.flatMap(({ messages = [] }) => messages.map(({ text }) => text)))];
-  if (isCut()) warnings.push(`The result was cut after ${many(rows.length, "row")}, also in the chart and in saved files. Ask for a shorter range, or use \`GROUP BY time()\`.`);
+  if (isCut())
+    warnings.push(
+      `The result was cut after ${many(rows.length, "row")}, also in the chart and in saved files. Ask for a shorter range, or use \`GROUP BY time()\`.`,
+    );
   return { ...table, rows, warnings, isCut: isCut() };
 }
 
 /** @type {(q: string, db: string, most: number) => ReturnType<typeof readResult>} */
-const query = async (q, db, most) => readResult(await send(`/query?${new URLSearchParams({ db, chunked: "true", chunk_size: "1000" })}`, new URLSearchParams({ q })), most);
+const query = async (q, db, most) =>
+  readResult(
+    await send(
+      `/query?${new URLSearchParams({ db, chunked: "true", chunk_size: "1000" })}`,
+      new URLSearchParams({ q }),
+    ),
+    most,
+  );
 
 /**
  * The first page of one statement's result, shaped like a page of CQL. Its `page` returns the others from memory.
@@ -60,10 +70,17 @@ export async function runInfluxql(text, database, pageSize) {
     const end = Number(state) + size;
     return { rows: result.rows.slice(Number(state), end), page_state: end < result.rows.length ? String(end) : null };
   };
-  return { ...result, ...(await page("0", pageSize)), page, all: result.rows, micros: (performance.now() - started) * 1000 };
+  return {
+    ...result,
+    ...(await page("0", pageSize)),
+    page,
+    all: result.rows,
+    micros: (performance.now() - started) * 1000,
+  };
 }
 
-export const listDatabases = async () => (await query("SHOW DATABASES", "", rowsMost)).rows.map(([name]) => String(name));
+export const listDatabases = async () =>
+  (await query("SHOW DATABASES", "", rowsMost)).rows.map(([name]) => String(name));
 
 /**
  * Completion for a database: measurements after FROM, and elsewhere the tags and fields of those that the text names.
@@ -72,6 +89,11 @@ export const listDatabases = async () => (await query("SHOW DATABASES", "", rows
  */
 export async function completionFor(database) {
   const show = async (/** @type {string} */ what) => (await query(`SHOW ${what} KEYS`, database, namesMost)).rows;
-  const keys = [...(await show("FIELD")), ...(await show("TAG"))].map((row) => row.map((name) => identifier(String(name))));
-  return (whole, before) => (/\bfrom\s+$/i.test(before) ? keys.map(([measurement]) => measurement) : keys.filter(([measurement]) => whole.includes(measurement)).map(([, key]) => key));
+  const keys = [...(await show("FIELD")), ...(await show("TAG"))].map((row) =>
+    row.map((name) => identifier(String(name))),
+  );
+  return (whole, before) =>
+    /\bfrom\s+$/i.test(before)
+      ? keys.map(([measurement]) => measurement)
+      : keys.filter(([measurement]) => whole.includes(measurement)).map(([, key]) => key);
 }

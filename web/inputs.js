@@ -12,7 +12,10 @@ import { many, number } from "./words.js";
 const path = "/api/v1/mqtt";
 
 export function lineProtocolPart() {
-  const flags = (location.protocol === "https:" ? " --cacert ca.pem" : "") + (/** @type {{ state?: string }} */ (live.me).state === "open" ? "" : " -H 'Authorization: Token TOKEN'");
+  const me = /** @type {{ state?: string }} */ (live.me);
+  const flags =
+    (location.protocol === "https:" ? " --cacert ca.pem" : "") +
+    (me.state === "open" ? "" : " -H 'Authorization: Token TOKEN'");
   const about = "Telegraf and InfluxDB clients write to this address. Each measurement becomes a table.";
   const command = `curl${flags} '${location.origin}/write?db=plant' --data-binary 'boiler,site=a temp=71.5'`;
   const actions = [deviceTokenButton(), link("manual/line-protocol", { class: "button" }, "Read more")];
@@ -23,14 +26,34 @@ export function lineProtocolPart() {
 /** @param {Rule} rule */
 function ruleRow(rule) {
   const { filter, keyspace, table, stored, rejected, stores_objects_as_text } = rule;
-  const about = "This rule stores nested objects as text. From now on, each value in them gets its own column, which can be charted.";
-  const flatten = () => form(["Flatten ", say(filter), "?"], [h("p", {}, about)], "Flatten", () => ask(`${path}/change`, { filter, flatten: true }));
-  const remove = () => confirmRemoval(filter, "Messages to these topics are no longer stored. The table stays.", () => ask(path, { filter }, "DELETE"));
-  const target = table ? link("tables/" + encodeURIComponent(JSON.stringify([keyspace, table])), {}, say(`${keyspace}.${table}`)) : say(`the tables of ${keyspace}`);
+  const about =
+    "This rule stores nested objects as text. From now on, each value in them gets its own column, which can be charted.";
+  const flatten = () =>
+    form(["Flatten ", say(filter), "?"], [h("p", {}, about)], "Flatten", () =>
+      ask(`${path}/change`, { filter, flatten: true }),
+    );
+  const remove = () =>
+    confirmRemoval(filter, "Messages to these topics are no longer stored. The table stays.", () =>
+      ask(path, { filter }, "DELETE"),
+    );
+  const target = table
+    ? link("tables/" + encodeURIComponent(JSON.stringify([keyspace, table])), {}, say(`${keyspace}.${table}`))
+    : say(`the tables of ${keyspace}`);
   return h(
     "li",
     { "data-key": filter },
-    h("div", {}, h("h3", {}, say(filter)), h("p", { class: "quiet" }, "Into ", target, `. ${number(stored)} stored and ${number(rejected)} rejected since this node started.`)),
+    h(
+      "div",
+      {},
+      h("h3", {}, say(filter)),
+      h(
+        "p",
+        { class: "quiet" },
+        "Into ",
+        target,
+        `. ${number(stored)} stored and ${number(rejected)} rejected since this node started.`,
+      ),
+    ),
     mayManage() &&
       h(
         "div",
@@ -48,13 +71,20 @@ export async function mqttPart() {
     about = h("span", {}),
     list = h("ul", { class: "rows" }),
     inspect = link("flows/rejected", {});
-  const actions = [listenerSwitch(listener), mayManage() && button("Add a rule…", () => ruleForm()), link("manual/devices", { class: "button" }, "Recipes")];
+  const actions = [
+    listenerSwitch(listener),
+    mayManage() && button("Add a rule…", () => ruleForm()),
+    link("manual/devices", { class: "button" }, "Recipes"),
+  ];
   const watcher = watch(() => ask(path), show);
   const element = section("MQTT", about, actions, watcher.failure, list, inspect);
   /** @param {{ port: number | null, connections: number, rejected: number, skipped_members: number, rules: Rule[] }} status */
   function show({ port, connections, rejected, skipped_members, rules }) {
     const why = listener.trouble || listener.fixed;
-    const state = port === null ? `The listener is off${why && `: ${why}`}.` : `Port ${port} has ${many(connections, "connection")}. ${reachOf(listener)}`;
+    const state =
+      port === null
+        ? `The listener is off${why && `: ${why}`}.`
+        : `Port ${port} has ${many(connections, "connection")}. ${reachOf(listener)}`;
     about.replaceChildren(...prose(`A rule stores the messages of some topics in a table. ${state}`));
     update(list, rules.map(ruleRow));
     inspect.hidden = rejected + skipped_members === 0 || !mayManage();

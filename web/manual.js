@@ -33,23 +33,47 @@ function load(name) {
 const tableOfContents = (groups, current) =>
   groups.map(({ title, entries }) => [
     h("p", {}, title),
-    h("ul", {}, entries.map(({ name, title: label }) => h("li", {}, h("a", { href: addressOf(name), "aria-current": name === current && "page" }, label)))),
+    h(
+      "ul",
+      {},
+      entries.map(({ name, title: label }) =>
+        h("li", {}, h("a", { href: addressOf(name), "aria-current": name === current && "page" }, label)),
+      ),
+    ),
   ]);
 
 /** @param {string} name @param {Entry[]} entries */
 async function pageOf(name, entries) {
   const at = entries.findIndex((entry) => entry.name === name);
   if (at < 0 && name !== contentsPage)
-    return [h("h1", {}, "Page not found."), h("p", {}, "The manual has no page ", say(name), ". Search for it, or open the ", h("a", { href: "#/manual" }, "contents"), ".")];
+    return [
+      h("h1", {}, "Page not found."),
+      h(
+        "p",
+        {},
+        "The manual has no page ",
+        say(name),
+        ". Search for it, or open the ",
+        h("a", { href: "#/manual" }, "contents"),
+        ".",
+      ),
+    ];
   const blocks = await load(name),
     headings = at < 0 ? [] : blocks.filter((block) => block.tag === "h2");
   const [title, ...body] = blocks.map((block) => render(block, name));
-  const outline = h("ul", {}, headings.map((heading) => h("li", {}, h("a", { href: addressOf(name, heading.id) }, textOf(heading)))));
+  const outline = h(
+    "ul",
+    {},
+    headings.map((heading) => h("li", {}, h("a", { href: addressOf(name, heading.id) }, textOf(heading)))),
+  );
   /** @param {Entry | undefined} entry @param {string} label */
-  const neighbour = (entry, label) => (entry ? h("a", { href: addressOf(entry.name) }, h("small", {}, label), entry.title) : h("span", {}));
+  const neighbour = (entry, label) =>
+    entry ? h("a", { href: addressOf(entry.name) }, h("small", {}, label), entry.title) : h("span", {});
   return [
     title,
-    ...(headings.length >= outlineMin ? [h("details", { class: "outline" }, h("summary", {}, "On this page"), outline)] : []),
+    ...(headings.length >= outlineMin
+      ? [h("details", { class: "outline" }, h("summary", {}, "On this page"), outline)]
+      : []),
     ...body,
     h("footer", {}, neighbour(entries[at - 1], "Previous"), neighbour(entries[at + 1], "Next")),
   ];
@@ -67,15 +91,27 @@ async function resultsOf(query, entries) {
   const results = search(sections.flat(), query),
     words = wordsOf(query);
   const items = results.map(({ page, pageTitle, anchor, title, excerpt }) =>
-    h("li", {}, h("a", { href: addressOf(page, anchor) }, anchor ? `${pageTitle}: ` : "", marked(title, words)), h("p", {}, marked(excerpt, words))),
+    h(
+      "li",
+      {},
+      h("a", { href: addressOf(page, anchor) }, anchor ? `${pageTitle}: ` : "", marked(title, words)),
+      h("p", {}, marked(excerpt, words)),
+    ),
   );
   const summary = results.length > 0 ? "Sections that contain " : "No section contains ";
-  return [h("h1", {}, "Search results"), h("p", { role: "status", class: "quiet" }, summary, say(`"${query.trim()}"`), "."), h("ol", { class: "results" }, items)];
+  return [
+    h("h1", {}, "Search results"),
+    h("p", { role: "status", class: "quiet" }, summary, say(`"${query.trim()}"`), "."),
+    h("ol", { class: "results" }, items),
+  ];
 }
 
 /** Returns to where the user was after Back, or else to the anchor once the pictures above it have their size. @param {HTMLElement} article @param {string} anchor */
 async function scrollInto(article, anchor) {
-  await Promise.allSettled([document.fonts.ready, ...[...article.querySelectorAll("img")].map((image) => image.decode())]);
+  await Promise.allSettled([
+    document.fonts.ready,
+    ...[...article.querySelectorAll("img")].map((image) => image.decode()),
+  ]);
   if (!article.isConnected) return;
   if (typeof history.state?.scrolled === "number") return scrollTo(0, history.state.scrolled);
   const heading = document.getElementById(idOf(anchor));
@@ -93,7 +129,14 @@ export async function manualView(path) {
     entries = groups.flatMap((group) => group.entries),
     content = await pageOf(name, entries);
   const article = h("article", {}, query.trim() ? await resultsOf(query, entries) : content);
-  const field = h("input", { type: "search", id: "search", value: query, placeholder: "Search the manual", "aria-label": "Search the manual", autocomplete: "off" });
+  const field = h("input", {
+    type: "search",
+    id: "search",
+    value: query,
+    placeholder: "Search the manual",
+    "aria-label": "Search the manual",
+    autocomplete: "off",
+  });
 
   // Searching adds one entry to the browser's history, so that Back leads from a result to the list, and from there to the page.
   field.addEventListener("input", async () => {
@@ -115,7 +158,11 @@ export async function manualView(path) {
     history.replaceState(staysHere ? null : { scrolled: scrollY }, "");
     if (staysHere) void scrollInto(article, anchor);
   }
-  const contents = h("div", { class: "contents", role: "navigation", "aria-label": "Manual pages" }, tableOfContents(groups, name));
+  const contents = h(
+    "div",
+    { class: "contents", role: "navigation", "aria-label": "Manual pages" },
+    tableOfContents(groups, name),
+  );
   const side = h("div", { class: "side" }, h("a", { class: "button", href: "#/manual" }, "Contents"), field, contents);
   return {
     element: h("div", { class: "manual", onclick: beforeLeaving }, side, article),

@@ -13,7 +13,8 @@ const resultsMax = 30,
   excerptLength = 220;
 
 /** @param {string} page @param {string} [anchor] */
-export const addressOf = (page, anchor) => (anchor ? `#/manual/${page}/${anchor}` : page === contentsPage ? "#/manual" : `#/manual/${page}`);
+export const addressOf = (page, anchor) =>
+  anchor ? `#/manual/${page}/${anchor}` : page === contentsPage ? "#/manual" : `#/manual/${page}`;
 
 /**
  * Where a link on `page` leads in the console; null for a file of the source tree, which the binary does not have.
@@ -49,16 +50,26 @@ export function sectionsOf({ name: page, title: pageTitle }, blocks) {
   const sections = [{ page, pageTitle, anchor: "", title: pageTitle, text: "" }];
   for (const block of blocks) {
     if (!isHeading(block)) sections[sections.length - 1].text += textOf(block).replace(/\s+/g, " ");
-    else if (block.tag !== "h1") sections.push({ page, pageTitle, anchor: block.id ?? "", title: textOf(block), text: "" });
+    else if (block.tag !== "h1")
+      sections.push({ page, pageTitle, anchor: block.id ?? "", title: textOf(block), text: "" });
   }
   return sections;
 }
 
 /** The query's words in lower case. A plural matches its singular. @param {string} query */
-export const wordsOf = (query) => query.toLowerCase().split(/\s+/).filter(Boolean).map((word) => word.replace(/(?<=[a-z]{2}[a-rt-z])s$/, ""));
+export const wordsOf = (query) =>
+  query
+    .toLowerCase()
+    .split(/\s+/)
+    .filter(Boolean)
+    .map((word) => word.replace(/(?<=[a-z]{2}[a-rt-z])s$/, ""));
 
 /** How many words of `text` start with `word`. @param {string} text @param {string} word */
-const starts = (text, word) => text.split(word).slice(0, -1).filter((before) => !/[a-z]/.test(before.slice(-1))).length;
+const starts = (text, word) =>
+  text
+    .split(word)
+    .slice(0, -1)
+    .filter((before) => !/[a-z]/.test(before.slice(-1))).length;
 
 /** 0 unless the section or its page title has every word. Headings and the phrase count most. @param {Section} section @param {string[]} words */
 function score(section, words) {
@@ -66,7 +77,11 @@ function score(section, words) {
   let sum = words.length > 1 && `${title} ${text}`.includes(words.join(" ")) ? 6 * words.length : 0;
   for (const word of words) {
     if (![title, pageTitle, text].some((part) => part.includes(word))) return 0;
-    sum += 0.1 + (starts(title, word) > 0 ? 10 : 0) + (starts(pageTitle, word) > 0 ? 8 : 0) + Math.min(4, starts(text, word));
+    sum +=
+      0.1 +
+      (starts(title, word) > 0 ? 10 : 0) +
+      (starts(pageTitle, word) > 0 ? 8 : 0) +
+      Math.min(4, starts(text, word));
   }
   return referencePages.includes(section.page) ? sum / 2 : sum;
 }

@@ -19,7 +19,9 @@ function transcript(text) {
   /** @param {string} command */
   const isOpen = (command) => {
     const marker = /<<-?\s*['"]?(\w+)/.exec(command)?.[1];
-    return marker ? !command.endsWith(`\n${marker}`) : /['"]|[\\|]$/.test(command.replace(/\\.|'[^']*'|"(?:\\[^]|[^"\\])*"|\s#.*/g, ""));
+    return marker
+      ? !command.endsWith(`\n${marker}`)
+      : /['"]|[\\|]$/.test(command.replace(/\\.|'[^']*'|"(?:\\[^]|[^"\\])*"|\s#.*/g, ""));
   };
   /** @type {{ command: string, output: string }[]} */
   const steps = [];
@@ -37,8 +39,14 @@ function transcript(text) {
 function codeBlock(block) {
   const text = String(block.children[0]),
     steps = block.language === "console" ? transcript(text) : [];
-  const shown = steps.map(({ command, output }) => [command && [h("span", { class: "prompt" }, "$ "), `${command}\n`], output && h("samp", {}, output)]);
-  const commands = steps.map(({ command }) => command).filter(Boolean).join("\n");
+  const shown = steps.map(({ command, output }) => [
+    command && [h("span", { class: "prompt" }, "$ "), `${command}\n`],
+    output && h("samp", {}, output),
+  ]);
+  const commands = steps
+    .map(({ command }) => command)
+    .filter(Boolean)
+    .join("\n");
   const button = h("button", { type: "button", class: "plain", onclick: () => copy(commands || text) }, "Copy");
   return h("div", { class: "listing" }, h("pre", { tabindex: 0 }, steps.length > 0 ? shown : text), button);
 }
@@ -50,7 +58,8 @@ function codeBlock(block) {
 function table(parts) {
   const element = h("table", {}, parts),
     headings = [...element.querySelectorAll("thead tr > *")].map((cell) => cell.textContent ?? "");
-  for (const row of element.querySelectorAll("tbody tr")) [...row.children].forEach((cell, i) => headings[i] && cell.setAttribute("data-label", headings[i]));
+  for (const row of element.querySelectorAll("tbody tr"))
+    [...row.children].forEach((cell, i) => headings[i] && cell.setAttribute("data-label", headings[i]));
   return h("div", { class: headings.length > 2 ? "table stacks" : "table", tabindex: 0 }, element);
 }
 
@@ -64,8 +73,16 @@ export function render(tree, page) {
     if (!address?.startsWith("/docs/")) return textOf(tree);
     return h("a", { href: address, target: "_blank" }, h("img", { src: address, alt: textOf(tree) }));
   }
-  if (tree.tag === "a") return address ? h("a", { href: address, rel: "noreferrer" }, children) : h("span", { title: `In the source tree: ${tree.href}` }, children);
+  if (tree.tag === "a")
+    return address
+      ? h("a", { href: address, rel: "noreferrer" }, children)
+      : h("span", { title: `In the source tree: ${tree.href}` }, children);
   if (tree.tag === "table") return table(children);
-  if (isHeading(tree) && tree.id) return h(tree.tag, { id: idOf(tree.id), tabindex: -1 }, h("a", { href: addressOf(page, tree.id) }, children));
-  return h(tree.tag === "th" && children.length === 0 ? "td" : tree.tag, { start: tree.start, class: tree.align }, children);
+  if (isHeading(tree) && tree.id)
+    return h(tree.tag, { id: idOf(tree.id), tabindex: -1 }, h("a", { href: addressOf(page, tree.id) }, children));
+  return h(
+    tree.tag === "th" && children.length === 0 ? "td" : tree.tag,
+    { start: tree.start, class: tree.align },
+    children,
+  );
 }

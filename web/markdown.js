@@ -61,7 +61,8 @@ const indentOf = (line) => line.length - line.trimStart().length;
 /** @param {string[]} lines @param {number} at */
 const startsTable = (lines, at) => lines[at].includes("|") && tableRule.test(lines[at + 1] ?? "");
 /** @param {string} line */
-const endsText = (line) => !line.trim() || [fence, heading, rule, interruptingItem, quote, comment].some((start) => start.test(line));
+const endsText = (line) =>
+  !line.trim() || [fence, heading, rule, interruptingItem, quote, comment].some((start) => start.test(line));
 
 /**
  * The index of the first line at or after `from` that passes the test; the number of lines if none does.
@@ -84,10 +85,20 @@ function codeBlock(lines, at) {
 /** @param {string[]} lines @param {number} at @returns {Parsed} */
 function table(lines, at) {
   /** @param {string} line */
-  const cells = (line) => line.trim().replace(/^\||(?<!\\)\|$/g, "").split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll("\\|", "|"));
-  const aligns = cells(lines[at + 1]).map((marks) => (!marks.endsWith(":") ? undefined : marks.startsWith(":") ? "center" : "right"));
+  const cells = (line) =>
+    line
+      .trim()
+      .replace(/^\||(?<!\\)\|$/g, "")
+      .split(/(?<!\\)\|/)
+      .map((cell) => cell.trim().replaceAll("\\|", "|"));
+  const aligns = cells(lines[at + 1]).map((marks) =>
+    !marks.endsWith(":") ? undefined : marks.startsWith(":") ? "center" : "right",
+  );
   /** @param {string} tag @param {string} line @returns {Branch} */
-  const row = (tag, line) => ({ tag: "tr", children: aligns.map((align, i) => ({ tag, align, children: inlines(cells(line)[i] ?? "") })) });
+  const row = (tag, line) => ({
+    tag: "tr",
+    children: aligns.map((align, i) => ({ tag, align, children: inlines(cells(line)[i] ?? "") })),
+  });
   const end = seek(lines, at + 2, endsText);
   const head = { tag: "thead", children: [row("th", lines[at])] },
     body = { tag: "tbody", children: lines.slice(at + 2, end).map((line) => row("td", line)) };
@@ -100,10 +111,11 @@ function list(lines, from) {
   /** @type {Branch[]} */
   const items = [];
   let at = from;
-  for (let marker; (marker = item.exec(lines[at] ?? "")) && !marker[1] === !number; ) {
+  for (let marker; (marker = item.exec(lines[at] ?? "")) && !marker[1] === !number;) {
     const width = marker[0].length;
     /** @param {string} line @param {number} i An unindented line continues the item only as more of its paragraph. */
-    const endsItem = (line, i) => line.trim() !== "" && indentOf(line) < width && (!lines[i - 1].trim() || item.test(line) || endsText(line));
+    const endsItem = (line, i) =>
+      line.trim() !== "" && indentOf(line) < width && (!lines[i - 1].trim() || item.test(line) || endsText(line));
     const end = seek(lines, at + 1, endsItem);
     const rest = lines.slice(at + 1, end).map((line) => line.slice(Math.min(width, indentOf(line))));
     items.push({ tag: "li", children: blocks([lines[at].slice(width), ...rest]) });
@@ -124,16 +136,30 @@ function block(lines, at) {
   if (startsTable(lines, at)) return table(lines, at);
   if (quote.test(line)) {
     const end = seek(lines, at, (later) => !quote.test(later));
-    return [{ tag: "blockquote", children: blocks(lines.slice(at, end).map((quoted) => quoted.replace(quote, ""))) }, end];
+    return [
+      { tag: "blockquote", children: blocks(lines.slice(at, end).map((quoted) => quoted.replace(quote, ""))) },
+      end,
+    ];
   }
   const end = seek(lines, at + 1, (later, i) => endsText(later) || startsTable(lines, i));
-  return [{ tag: "p", children: inlines(lines.slice(at, end).map((part) => part.trim()).join(" ")) }, end];
+  return [
+    {
+      tag: "p",
+      children: inlines(
+        lines
+          .slice(at, end)
+          .map((part) => part.trim())
+          .join(" "),
+      ),
+    },
+    end,
+  ];
 }
 
 /** @param {string[]} lines @returns {Branch[]} */
 function blocks(lines) {
   const found = [];
-  for (let at = 0; (at = seek(lines, at, (line) => line.trim() !== "")) < lines.length; ) {
+  for (let at = 0; (at = seek(lines, at, (line) => line.trim() !== "")) < lines.length;) {
     const [parsed, next] = block(lines, at);
     if (parsed) found.push(parsed);
     at = next;
@@ -142,7 +168,10 @@ function blocks(lines) {
 }
 
 /** The text of a tree, with a space after each cell, item and paragraph. @param {Tree} tree @returns {string} */
-export const textOf = (tree) => (typeof tree === "string" ? tree : tree.children.map(textOf).join("") + (/^(t[dh]|li|p|pre|br)$/.test(tree.tag) ? " " : ""));
+export const textOf = (tree) =>
+  typeof tree === "string"
+    ? tree
+    : tree.children.map(textOf).join("") + (/^(t[dh]|li|p|pre|br)$/.test(tree.tag) ? " " : "");
 
 /** @param {Branch} branch */
 export const isHeading = (branch) => /^h\d$/.test(branch.tag);
@@ -153,7 +182,10 @@ export function parse(markdown) {
   /** @type {Map<string, number>} */
   const uses = new Map();
   for (const title of page.filter(isHeading)) {
-    const anchor = textOf(title).toLowerCase().replace(/[^\p{L}\p{N}_ -]/gu, "").replaceAll(" ", "-"),
+    const anchor = textOf(title)
+        .toLowerCase()
+        .replace(/[^\p{L}\p{N}_ -]/gu, "")
+        .replaceAll(" ", "-"),
       earlier = uses.get(anchor) ?? 0;
     uses.set(anchor, earlier + 1);
     title.id = earlier > 0 ? `${anchor}-${earlier}` : anchor;

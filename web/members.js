@@ -15,10 +15,21 @@ import { quoted } from "./words.js";
 function showInvitation({ address }, { token, port }) {
   const join = `${address.includes(":") ? `[${address}]` : address}:${port}`;
   dialog("Start the new node", [
-    /^(127\.|::1$)/.test(address) && h("p", { class: "warned" }, prose("This node listens on loopback, so only nodes on the same machine can join. For other machines, start it with `--listen ADDRESS`.")),
+    /^(127\.|::1$)/.test(address) &&
+      h(
+        "p",
+        { class: "warned" },
+        prose(
+          "This node listens on loopback, so only nodes on the same machine can join. For other machines, start it with `--listen ADDRESS`.",
+        ),
+      ),
     h("p", {}, "The token is shown only once. Start the new node with an empty data directory and its own address:"),
     copyable(`ringlet serve --data DIR --listen ADDRESS --join ${join} --token ${token}`, "Copy the command"),
-    h("p", {}, prose("For a gateway, put these lines into `ringlet.toml` on its boot partition before its first boot:")),
+    h(
+      "p",
+      {},
+      prose("For a gateway, put these lines into `ringlet.toml` on its boot partition before its first boot:"),
+    ),
     copyable(`join = "${join}"\ntoken = "${token}"`, "Copy the settings"),
   ]);
 }
@@ -26,9 +37,18 @@ function showInvitation({ address }, { token, port }) {
 /** @returns {Promise<{ name: string, replication: Record<string, string> }[]>} */
 async function keyspacesWithOneReplica() {
   /** @type {{ rows: [string, Record<string, string>][] }} */
-  const { rows } = await ask("/api/v1/query", { text: "SELECT keyspace_name, replication FROM system_schema.keyspaces", format: "typed" });
-  const factors = (/** @type {Record<string, string>} */ replication) => Object.entries(replication).flatMap(([key, value]) => (key === "class" ? [] : [value]));
-  return rows.filter(([name, replication]) => !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name) && String(factors(replication)) === "1").map(([name, replication]) => ({ name, replication }));
+  const { rows } = await ask("/api/v1/query", {
+    text: "SELECT keyspace_name, replication FROM system_schema.keyspaces",
+    format: "typed",
+  });
+  const factors = (/** @type {Record<string, string>} */ replication) =>
+    Object.entries(replication).flatMap(([key, value]) => (key === "class" ? [] : [value]));
+  return rows
+    .filter(
+      ([name, replication]) =>
+        !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name) && String(factors(replication)) === "1",
+    )
+    .map(([name, replication]) => ({ name, replication }));
 }
 
 /**
@@ -40,18 +60,44 @@ export async function invite(own, members) {
   const single = await keyspacesWithOneReplica(),
     names = single.map(({ name }) => name).join(", ");
   const uses = textField("Number of new nodes", { type: "number", min: 1, max: 256, value: 1, required: true }),
-    hours = selectField("Valid for", [[1, "1 hour"], [24, "1 day"], [168, "7 days"]], 24),
-    raise = checkField(say(`Keep up to 3 replicas of each row of ${names}. This applies at once: requests at QUORUM fail until a second node has joined.`));
+    hours = selectField(
+      "Valid for",
+      [
+        [1, "1 hour"],
+        [24, "1 day"],
+        [168, "7 days"],
+      ],
+      24,
+    ),
+    raise = checkField(
+      say(
+        `Keep up to 3 replicas of each row of ${names}. This applies at once: requests at QUORUM fail until a second node has joined.`,
+      ),
+    );
   const advice = members > 1 && link("manual/cluster", {}, "The manual explains how to add replicas.");
-  const risk = h("p", { class: "warned" }, say(`Each row of ${names} has one replica, and is lost with the node that stores it. `), advice);
-  form("Invite a node", [sideBySide(uses, hours), single.length > 0 && risk, single.length > 0 && members === 1 && raise], "Create invitation", async () => {
-    const invitation = await ask("/api/v1/invitations", { uses: Number(uses.value()), hours: Number(hours.value()) });
-    for (const { name, replication } of raise.control.checked ? single : []) {
-      const entries = Object.entries(replication).map(([key, value]) => `'${key.replaceAll("'", "''")}': '${key === "class" ? value : 3}'`);
-      await ask("/api/v1/query", { text: `ALTER KEYSPACE ${quoted(name)} WITH replication = {${entries.join(", ")}}` });
-    }
-    showInvitation(own, invitation);
-  });
+  const risk = h(
+    "p",
+    { class: "warned" },
+    say(`Each row of ${names} has one replica, and is lost with the node that stores it. `),
+    advice,
+  );
+  form(
+    "Invite a node",
+    [sideBySide(uses, hours), single.length > 0 && risk, single.length > 0 && members === 1 && raise],
+    "Create invitation",
+    async () => {
+      const invitation = await ask("/api/v1/invitations", { uses: Number(uses.value()), hours: Number(hours.value()) });
+      for (const { name, replication } of raise.control.checked ? single : []) {
+        const entries = Object.entries(replication).map(
+          ([key, value]) => `'${key.replaceAll("'", "''")}': '${key === "class" ? value : 3}'`,
+        );
+        await ask("/api/v1/query", {
+          text: `ALTER KEYSPACE ${quoted(name)} WITH replication = {${entries.join(", ")}}`,
+        });
+      }
+      showInvitation(own, invitation);
+    },
+  );
 }
 
 /**
@@ -88,6 +134,10 @@ export function removeMember(member) {
  * @param {Member} own
  */
 export const replaceMember = (member, own) =>
-  changeMember("Replace", member, "This creates an invitation for an empty node, which takes this node's place and receives its rows from the other replicas.", async (accept_data_loss) =>
-    showInvitation(own, await ask("/api/v1/invitations", { replaces: member.address, accept_data_loss })),
+  changeMember(
+    "Replace",
+    member,
+    "This creates an invitation for an empty node, which takes this node's place and receives its rows from the other replicas.",
+    async (accept_data_loss) =>
+      showInvitation(own, await ask("/api/v1/invitations", { replaces: member.address, accept_data_loss })),
   );

@@ -23,7 +23,8 @@ const margin = { top: 10, right: 8, bottom: 26 },
  * @param {Point[]} points
  * @param {number} at
  */
-const nearest = (points, at) => points.reduce((best, point) => (Math.abs(point.at - at) < Math.abs(best.at - at) ? point : best), points[0]);
+const nearest = (points, at) =>
+  points.reduce((best, point) => (Math.abs(point.at - at) < Math.abs(best.at - at) ? point : best), points[0]);
 
 /**
  * @param {Point[]} points
@@ -42,11 +43,15 @@ function shapesOf(points, x, y, line) {
   const path = (run, which) => run.map((point) => `${x(point.at).toFixed(1)} ${y(point[which]).toFixed(1)}`).join("L");
   // A state lasts until the next reading, however late that comes.
   const isState = points[0]?.isState,
-    trace = (/** @type {Point[]} */ run) => (isState ? path(run, "value").replace(/L(\S+)/g, "H$1L$1") : path(run, "value"));
+    trace = (/** @type {Point[]} */ run) =>
+      isState ? path(run, "value").replace(/L(\S+)/g, "H$1L$1") : path(run, "value");
   const runs = isState ? [points] : runsOf(points, line),
     bands = runs.filter((run) => run.some((point) => point.low < point.high));
   return [
-    s("path", { class: "band", d: bands.map((run) => `M${path(run, "high")}L${path(run.toReversed(), "low")}Z`).join("") }),
+    s("path", {
+      class: "band",
+      d: bands.map((run) => `M${path(run, "high")}L${path(run.toReversed(), "low")}Z`).join(""),
+    }),
     s("path", { class: "trace", d: runs.map((run) => `M${trace(run)}`).join("") }),
     s("path", { class: "lone", d: runs.map((run) => (run.length === 1 ? `M${path(run, "value")}h0` : "")).join("") }),
   ];
@@ -64,11 +69,17 @@ export function sparkline(points, now) {
     last = points[points.length - 1],
     length = last?.at - points[0]?.at || 1;
   /** @param {number} at */
-  const x = (at) => 3 + (1 - (last.at - at) / length) * 154 * Math.max(0.5, length / (length + Math.max(0, now - last.at)));
+  const x = (at) =>
+    3 + (1 - (last.at - at) / length) * 154 * Math.max(0.5, length / (length + Math.max(0, now - last.at)));
   /** @param {number} value */
   const y = (value) => (height > 0 ? 27 - ((value - low) / height) * 24 : 15);
   const end = last && s("path", { class: "lone", d: `M${x(last.at)} ${y(last.value)}h0` });
-  return s("svg", { class: "spark", viewBox: "0 0 160 30", preserveAspectRatio: "none", "aria-hidden": "true" }, shapesOf(points, x, y), end);
+  return s(
+    "svg",
+    { class: "spark", viewBox: "0 0 160 30", preserveAspectRatio: "none", "aria-hidden": "true" },
+    shapesOf(points, x, y),
+    end,
+  );
 }
 
 /**
@@ -78,7 +89,11 @@ export function sparkline(points, now) {
 export function plot(label, move) {
   const picture = s("svg", { "aria-hidden": "true" }),
     overlay = s("g", {}),
-    area = h("div", { class: "canvas", tabindex: 0, role: "group", "aria-label": `${label}. The arrow keys move the cursor.` }, picture),
+    area = h(
+      "div",
+      { class: "canvas", tabindex: 0, role: "group", "aria-label": `${label}. The arrow keys move the cursor.` },
+      picture,
+    ),
     time = h("p", { class: "moment" }),
     legend = h("ul", { class: "line-keys" });
   /** @type {Line[]} */
@@ -119,14 +134,42 @@ export function plot(label, move) {
       high = all.reduce((most, point) => Math.max(most, point.high), Math.max(...levels));
     const values = all.length > 0 ? valueTicks(low, high, height / 56) : [];
     const left = 10 + characterWidth * Math.max(2, ...values.map((tick) => tick.label.length));
-    box = { left, right: width - margin.right, bottom: height - margin.bottom, low: values[0]?.at ?? 0, high: values.at(-1)?.at ?? 1 };
+    box = {
+      left,
+      right: width - margin.right,
+      bottom: height - margin.bottom,
+      low: values[0]?.at ?? 0,
+      high: values.at(-1)?.at ?? 1,
+    };
     const times = timeTicks(range.from, range.to, (width - left) / 76);
     picture.setAttribute("viewBox", `0 0 ${width} ${height}`);
     picture.replaceChildren(
-      s("path", { class: "grid", d: values.map((tick) => `M${left} ${Math.round(y(tick.at)) + 0.5}H${box.right}`).join("") }),
-      s("path", { class: "axis", d: `M${left} ${box.bottom + 0.5}H${box.right}` + times.map((tick) => `M${Math.round(x(tick.at)) + 0.5} ${box.bottom}v5`).join("") }),
-      s("g", { class: "values" }, values.map((tick) => s("text", { x: left - 8, y: y(tick.at) + 4 }, tick.label))),
-      s("g", { class: "times" }, times.map((tick) => s("text", { x: Math.min(x(tick.at), width - (tick.label.length * characterWidth) / 2), y: height - 6 }, tick.label))),
+      s("path", {
+        class: "grid",
+        d: values.map((tick) => `M${left} ${Math.round(y(tick.at)) + 0.5}H${box.right}`).join(""),
+      }),
+      s("path", {
+        class: "axis",
+        d:
+          `M${left} ${box.bottom + 0.5}H${box.right}` +
+          times.map((tick) => `M${Math.round(x(tick.at)) + 0.5} ${box.bottom}v5`).join(""),
+      }),
+      s(
+        "g",
+        { class: "values" },
+        values.map((tick) => s("text", { x: left - 8, y: y(tick.at) + 4 }, tick.label)),
+      ),
+      s(
+        "g",
+        { class: "times" },
+        times.map((tick) =>
+          s(
+            "text",
+            { x: Math.min(x(tick.at), width - (tick.label.length * characterWidth) / 2), y: height - 6 },
+            tick.label,
+          ),
+        ),
+      ),
       ...levels.map((level) => s("path", { class: "limit", d: `M${left} ${y(level)}H${box.right}` })),
       ...shown.map((points, i) => s("g", { class: `colour-${i}` }, shapesOf(points, x, y, lines[i]))),
       s("text", { class: "empty", x: width / 2, y: height / 2 }, all.length === 0 && emptyText),
@@ -143,25 +186,52 @@ export function plot(label, move) {
     const closest = at === null ? undefined : nearest(shown.flat(), at);
     const points = shown.map((all, i) => {
       const point = closest ? nearest(all, closest.at) : all.at(-1);
-      return closest && point && Math.abs(point.at - closest.at) > Math.min(span / 20, Math.max((lines[i].interval ?? 0) / 2, lines[i].pace || Infinity)) ? undefined : point;
+      return closest &&
+        point &&
+        Math.abs(point.at - closest.at) >
+          Math.min(span / 20, Math.max((lines[i].interval ?? 0) / 2, lines[i].pace || Infinity))
+        ? undefined
+        : point;
     });
     overlay.replaceChildren(
-      ...(at !== null && dragFrom !== null ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })] : []),
+      ...(at !== null && dragFrom !== null
+        ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })]
+        : []),
       ...(closest ? [s("path", { class: "axis", d: `M${x(closest.at)} ${margin.top}V${box.bottom}` })] : []),
-      ...points.flatMap((point, i) => (point ? [s("circle", { class: `mark colour-${i}`, cx: x(point.at), cy: y(point.value), r: 4 })] : [])),
+      ...points.flatMap((point, i) =>
+        point ? [s("circle", { class: `mark colour-${i}`, cx: x(point.at), cy: y(point.value), r: 4 })] : [],
+      ),
     );
-    time.textContent = closest ? timeText(closest.at, 1) : `${timeText(range.from, span / 10)} to ${timeText(range.to, span / 10)}`;
+    time.textContent = closest
+      ? timeText(closest.at, 1)
+      : `${timeText(range.from, span / 10)} to ${timeText(range.to, span / 10)}`;
     points.forEach((point, i) => {
-      const spread = closest && point && point.low < point.high ? `${valueText(point.low)} to ${valueText(point.high)}` : "";
-      const remark = lines[i].silence || (shown[i].length === 0 && !hidden.has(lines[i].name) && !isLoading ? "no data" : "");
-      figures[i].replaceChildren(h("b", {}, point ? valueText(point.value, point.count > 1 ? 4 : 6) : ""), h("small", {}, spread), h("small", { class: "silence" }, remark));
+      const spread =
+        closest && point && point.low < point.high ? `${valueText(point.low)} to ${valueText(point.high)}` : "";
+      const remark =
+        lines[i].silence || (shown[i].length === 0 && !hidden.has(lines[i].name) && !isLoading ? "no data" : "");
+      figures[i].replaceChildren(
+        h("b", {}, point ? valueText(point.value, point.count > 1 ? 4 : 6) : ""),
+        h("small", {}, spread),
+        h("small", { class: "silence" }, remark),
+      );
     });
   }
 
   function drawLegend() {
     figures = lines.map(() => h("span", { class: "at-cursor" }));
     const entry = (/** @type {Line | Limit} */ { name }, /** @type {number} */ i) => {
-      const toggle = h("button", { type: "button", class: i < lines.length ? `colour-${i}` : "limit", "aria-pressed": String(!hidden.has(name)) }, h("i", {}), say(name), figures[i]);
+      const toggle = h(
+        "button",
+        {
+          type: "button",
+          class: i < lines.length ? `colour-${i}` : "limit",
+          "aria-pressed": String(!hidden.has(name)),
+        },
+        h("i", {}),
+        say(name),
+        figures[i],
+      );
       toggle.addEventListener("click", () => {
         if (!hidden.delete(name)) hidden.add(name);
         toggle.setAttribute("aria-pressed", String(!hidden.has(name)));
@@ -174,10 +244,12 @@ export function plot(label, move) {
 
   /** @param {number} from @param {number} to */
   function moveTo(from, to) {
-    if (to - from >= spanLeast && from > -timeMost && to < timeMost) move({ from: Math.floor(from), to: Math.ceil(to) });
+    if (to - from >= spanLeast && from > -timeMost && to < timeMost)
+      move({ from: Math.floor(from), to: Math.ceil(to) });
   }
   /** @param {number} before @param {number} after how far each end moves, in widths of the chart */
-  const shift = (before, after) => moveTo(range.from + (range.to - range.from) * before, range.to + (range.to - range.from) * after);
+  const shift = (before, after) =>
+    moveTo(range.from + (range.to - range.from) * before, range.to + (range.to - range.from) * after);
   /** @type {[string, string, () => void][]} */
   const controls = [
     ["Earlier", "back", () => shift(-0.5, -0.5)],
@@ -219,15 +291,26 @@ export function plot(label, move) {
     const times = [...new Set(visible().flatMap((points) => points.map((point) => point.at)))].sort((a, b) => a - b);
     if (!direction || times.length === 0) return;
     const at = cursor ?? Infinity;
-    cursor = direction < 0 ? (times.findLast((other) => other < at) ?? times[0]) : (times.find((other) => other > at) ?? times[times.length - 1]);
+    cursor =
+      direction < 0
+        ? (times.findLast((other) => other < at) ?? times[0])
+        : (times.find((other) => other > at) ?? times[times.length - 1]);
     event.preventDefault();
     drawCursor();
   });
   new ResizeObserver(() => area.isConnected && draw()).observe(area);
 
-  const buttons = controls.map(([name, symbol, run]) => h("button", { type: "button", class: "plain", "aria-label": name, title: name, onclick: run }, icon(symbol)));
+  const buttons = controls.map(([name, symbol, run]) =>
+    h("button", { type: "button", class: "plain", "aria-label": name, title: name, onclick: run }, icon(symbol)),
+  );
   return {
-    element: h("figure", { class: "time-chart" }, h("figcaption", {}, time, h("div", { class: "zoom" }, buttons)), area, legend),
+    element: h(
+      "figure",
+      { class: "time-chart" },
+      h("figcaption", {}, time, h("div", { class: "zoom" }, buttons)),
+      area,
+      legend,
+    ),
     /**
      * @param {Line[]} newLines
      * @param {Range} newRange

@@ -40,8 +40,12 @@ export const isPlain = (/** @type {Column} */ column) =>
 function fieldsOf(table) {
   const rank = (/** @type {Column} */ { name, type }) => (type === "boolean" ? 2 : /^value$|_avg$/.test(name) ? 0 : 1);
   const all = table.columns.filter(({ kind, type }) => kind === "regular" && (isNumber(type) || type === "boolean"));
-  const siblings = all.map(({ name, type }) => all.find((other) => /^(big|var)int$/.test(type) && other.type === "double" && other.name === `${name}::float`));
-  return all.flatMap((column, i) => (siblings.includes(column) ? [] : [{ ...column, fractions: siblings[i] }])).sort((a, b) => rank(a) - rank(b));
+  const siblings = all.map(({ name, type }) =>
+    all.find((other) => /^(big|var)int$/.test(type) && other.type === "double" && other.name === `${name}::float`),
+  );
+  return all
+    .flatMap((column, i) => (siblings.includes(column) ? [] : [{ ...column, fractions: siblings[i] }]))
+    .sort((a, b) => rank(a) - rank(b));
 }
 
 /** The columns that hold a field; the first with a value counts. @param {Column} field */
@@ -58,14 +62,17 @@ export function layoutOf(table, fieldsLeast = 1) {
   if (!time || fields.length < fieldsLeast) return null;
   const before = key.slice(0, key.indexOf(time)),
     dayColumn = before.find((column) => column.kind === "partition_key" && column.type === "date");
-  return before.every(isPlain) ? { table, names: before.filter((column) => column !== dayColumn), day: dayColumn, time, fields } : null;
+  return before.every(isPlain)
+    ? { table, names: before.filter((column) => column !== dayColumn), day: dayColumn, time, fields }
+    : null;
 }
 
 /** @param {Series} series */
 export const nameOf = (series) => series.key.join(" / ") || "all rows";
 
 /** A time UUID holds the years 1582 to 5236. @type {(range: Range, timeType: string) => number[]} */
-export const timeBounds = ({ from, to }, timeType) => (timeType === "timeuuid" ? [Math.max(from, -12e12), Math.min(to, 100e12)] : [from, to]);
+export const timeBounds = ({ from, to }, timeType) =>
+  timeType === "timeuuid" ? [Math.max(from, -12e12), Math.min(to, 100e12)] : [from, to];
 
 /** @param {Column[]} columns */
 const list = (columns) => columns.map((column) => quoted(column.name)).join(", ");
@@ -107,7 +114,11 @@ async function* keysWithin(layout, known, values, probes) {
   let last = [];
   while (probes.left-- > 0) {
     const after = last.length > 0 ? ` AND ${quoted(next.name)} ${next.order === "desc" ? "<" : ">"} ?` : "";
-    [last] = await rowsOf(`SELECT ${list([next])} FROM ${tableOf(layout)} WHERE ${equalities(known)}${after} LIMIT 1`, [...values, ...last], 1);
+    [last] = await rowsOf(
+      `SELECT ${list([next])} FROM ${tableOf(layout)} WHERE ${equalities(known)}${after} LIMIT 1`,
+      [...values, ...last],
+      1,
+    );
     if (!last || last[0] === null) return;
     yield* keysWithin(layout, [...known, next], [...values, ...last], probes);
   }
@@ -133,7 +144,10 @@ export async function listSeries(layout, most = partitionsMost, left = probesMos
     }
   const { compare } = new Intl.Collator("en", { numeric: true });
   for (const series of found.values()) series.days.sort().reverse();
-  return { all: [...found.values()].sort((a, b) => compare(nameOf(a), nameOf(b))), isComplete: partitions.length < most && probes.left >= 0 };
+  return {
+    all: [...found.values()].sort((a, b) => compare(nameOf(a), nameOf(b))),
+    isComplete: partitions.length < most && probes.left >= 0,
+  };
 }
 
 /**
@@ -149,10 +163,15 @@ export function slicesOf(layout, series, { from, to }, timeType = layout.time.ty
   const where = `${equalities([...layout.names, ...(layout.day ? [layout.day] : [])])} AND ${time} >= ${bound} AND ${time} < ${bound}`;
   const times = timeBounds({ from, to }, timeType);
   if (!layout.day) return { where, slices: [[...series.key, ...times]] };
-  const today = [Date.now(), Date.now() - new Date().getTimezoneOffset() * 60000].map((at) => new Date(at).toISOString().slice(0, 10));
+  const today = [Date.now(), Date.now() - new Date().getTimezoneOffset() * 60000].map((at) =>
+    new Date(at).toISOString().slice(0, 10),
+  );
   series.days = [...new Set([...series.days, ...today])].sort().reverse();
   const overlaps = (/** @type {string} */ date, /** @type {number} */ i) =>
-    Date.parse(date) - day < to && (i === 0 || Math.min(Date.parse(series.days[i - 1]), Date.parse(date) + 31 * day) + day > from || today.includes(series.days[i - 1]));
+    Date.parse(date) - day < to &&
+    (i === 0 ||
+      Math.min(Date.parse(series.days[i - 1]), Date.parse(date) + 31 * day) + day > from ||
+      today.includes(series.days[i - 1]));
   return { where, slices: series.days.filter(overlaps).map((date) => [...series.key, date, ...times]) };
 }
 
@@ -163,7 +182,8 @@ export function slicesOf(layout, series, { from, to }, timeType = layout.time.ty
  */
 export function pointOf(time, ...figures) {
   const state = ["false", "true"].indexOf(String(figures[0]).toLowerCase());
-  const [value, low = value, high = value, count = 1] = state >= 0 ? [state] : figures.map((text) => (text ? Number(text) : NaN)),
+  const [value, low = value, high = value, count = 1] =
+      state >= 0 ? [state] : figures.map((text) => (text ? Number(text) : NaN)),
     at = Date.parse(time);
   return [at, value, low, high].every(Number.isFinite) ? [{ at, value, low, high, count, isState: state >= 0 }] : [];
 }
@@ -179,7 +199,11 @@ function pointsOfRow([time, ...figures], fields, width) {
   return fields.map((field) => {
     const [first, second] = columnsOf(field).flatMap(() => pointOf(time, ...figures.splice(0, width)));
     if (!first) return [];
-    return [second && width > 1 ? { ...first, low: Math.min(first.low, second.low), high: Math.max(first.high, second.high) } : first];
+    return [
+      second && width > 1
+        ? { ...first, low: Math.min(first.low, second.low), high: Math.max(first.high, second.high) }
+        : first,
+    ];
   });
 }
 
@@ -195,14 +219,20 @@ function pointsOfRow([time, ...figures], fields, width) {
 export async function readingsOf(layout, series, fields, range, most, order = "DESC") {
   const { where, slices } = slicesOf(layout, series, range),
     time = quoted(layout.time.name);
-  const selected = [layout.time.type === "timeuuid" ? `toTimestamp(${time})` : time, ...fields.flatMap(columnsOf).map(({ name }) => quoted(name))];
+  const selected = [
+    layout.time.type === "timeuuid" ? `toTimestamp(${time})` : time,
+    ...fields.flatMap(columnsOf).map(({ name }) => quoted(name)),
+  ];
   const text = `SELECT ${selected.join(", ")} FROM ${tableOf(layout)} WHERE ${where} ORDER BY ${time} ${order} LIMIT ?`;
   /** @type {string[][]} */
   const rows = [];
   for (const values of order === "DESC" ? slices : slices.toReversed())
     if (rows.length < most) rows.push(...(await rowsOf(text, [...values, most - rows.length], most - rows.length)));
   if (order === "DESC") rows.reverse();
-  return { times: rows.map((row) => Date.parse(row[0])).filter(Number.isFinite), points: fields.map((_, i) => rows.flatMap((row) => pointsOfRow(row, fields, 1)[i])) };
+  return {
+    times: rows.map((row) => Date.parse(row[0])).filter(Number.isFinite),
+    points: fields.map((_, i) => rows.flatMap((row) => pointsOfRow(row, fields, 1)[i])),
+  };
 }
 
 /**
@@ -211,10 +241,17 @@ export async function readingsOf(layout, series, fields, range, most, order = "D
  * @type {(layout: Layout, series: Series) => Promise<Extent>}
  */
 export async function extentOf(layout, series) {
-  const timesOf = async (/** @type {Range} */ range, most = 1, order = "DESC") => (await readingsOf(layout, series, [], range, most, order)).times;
+  const timesOf = async (/** @type {Range} */ range, most = 1, order = "DESC") =>
+    (await readingsOf(layout, series, [], range, most, order)).times;
   const times = await timesOf({ ...always, to: Date.now() + day }, readingsMost),
     newest = Math.max(...times);
-  return { first: Math.min(...(await timesOf(always, 1, "ASC"))), last: Math.max(...(await timesOf(always))), newest, recent: newest - times[0] || 0, pace: paceOf(times) };
+  return {
+    first: Math.min(...(await timesOf(always, 1, "ASC"))),
+    last: Math.max(...(await timesOf(always))),
+    newest,
+    recent: newest - times[0] || 0,
+    pace: paceOf(times),
+  };
 }
 
 /**
@@ -228,7 +265,13 @@ function joined(points) {
     const other = buckets.get(point.at) ?? { ...point, count: 0 },
       count = other.count + point.count;
     const value = other.value + (point.value - other.value) * (point.count / count);
-    buckets.set(point.at, { at: point.at, value, low: Math.min(other.low, point.low), high: Math.max(other.high, point.high), count });
+    buckets.set(point.at, {
+      at: point.at,
+      value,
+      low: Math.min(other.low, point.low),
+      high: Math.max(other.high, point.high),
+      count,
+    });
   }
   return [...buckets.values()].sort((a, b) => a.at - b.at);
 }
@@ -240,7 +283,8 @@ function joined(points) {
  */
 export function callOf(aggregate, { name, type }, isForReading = false) {
   const value = type === "boolean" ? `blob_as_tinyint(boolean_as_blob(${quoted(name)}))` : quoted(name);
-  if (!/^(avg|sum)$/.test(aggregate) || /^(float|double)$/.test(type)) return `${aggregate}(${value}${aggregate === "percentile" ? ", 95" : ""})`;
+  if (!/^(avg|sum)$/.test(aggregate) || /^(float|double)$/.test(type))
+    return `${aggregate}(${value}${aggregate === "percentile" ? ", 95" : ""})`;
   if (isForReading || !/^(big)?int$/.test(type)) return `${aggregate}(cast(${value} AS double))`;
   const count = `cast(count(${value}) AS double)`,
     remainder = `(sum(${value}) - avg(${value}) * cast(count(${value}) AS ${type}))`;
@@ -260,7 +304,9 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
   const { where, slices } = slicesOf(layout, series, range, rollup && "timestamp"),
     bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`;
   const figures = fields.flatMap(columnsOf).map(({ name, type }) => {
-    const calls = ["avg", "min", "max"].map((aggregate) => callOf(aggregate, rollup ? { name: `${name}_${aggregate}`, type: "double" } : { name, type }));
+    const calls = ["avg", "min", "max"].map((aggregate) =>
+      callOf(aggregate, rollup ? { name: `${name}_${aggregate}`, type: "double" } : { name, type }),
+    );
     return `${calls.join(", ")}, count(${quoted(rollup ? `${name}_avg` : name)})`;
   });
   const key = layout.table.columns.slice(0, layout.table.columns.indexOf(layout.time));
@@ -269,7 +315,12 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
     let page_state = null;
     do {
       /** @type {{ rows: string[][], page_state: string | null, micros: number }} */
-      const page = await ask("/api/v1/query", { text, values, page_state, page_size: Math.max(1, Math.min(1000, Math.round(pageSize))) });
+      const page = await ask("/api/v1/query", {
+        text,
+        values,
+        page_state,
+        page_size: Math.max(1, Math.min(1000, Math.round(pageSize))),
+      });
       page_state = page.page_state;
       if (page_state) pageSize = Math.max(1, page.rows.length) * Math.min(4, requestMicros / page.micros);
       yield page.rows;
@@ -286,12 +337,26 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
 export async function rollupsOf(layout, fields) {
   /** @type {{ rollups: { keyspace: string, table: string, into: string, every_seconds: number, state: string }[] }} */
   const { rollups } = await ask("/api/v1/rollups").catch(() => ({ rollups: [] }));
-  const needed = [layout.time.name, ...fields.flatMap(columnsOf).flatMap(({ name }) => [`${name}_avg`, `${name}_min`, `${name}_max`])];
-  const own = rollups.filter(({ keyspace, table, state }) => keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date");
+  const needed = [
+    layout.time.name,
+    ...fields.flatMap(columnsOf).flatMap(({ name }) => [`${name}_avg`, `${name}_min`, `${name}_max`]),
+  ];
+  const own = rollups.filter(
+    ({ keyspace, table, state }) =>
+      keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date",
+  );
   /** @type {Map<string, Table>} */
-  const tables = own.length > 0 ? await tablesNamed(layout.table.keyspace, own.map(({ into }) => into)) : new Map();
+  const tables =
+    own.length > 0
+      ? await tablesNamed(
+          layout.table.keyspace,
+          own.map(({ into }) => into),
+        )
+      : new Map();
   return own
-    .filter(({ into }) => needed.every((name) => tables.get(tableOf(layout, into))?.columns.some((column) => column.name === name)))
+    .filter(({ into }) =>
+      needed.every((name) => tables.get(tableOf(layout, into))?.columns.some((column) => column.name === name)),
+    )
     .map(({ into, every_seconds }) => ({ table: into, window: every_seconds * 1000 }))
     .sort((a, b) => b.window - a.window);
 }
@@ -320,8 +385,24 @@ export async function* load(layout, series, fields, range, { rollups = [], inter
   const from = floor(range.from),
     border = rollup ? Math.max(from, floor(Math.min(range.to, Date.now() - rollup.window - rollupLag))) : from;
   const parts = [
-    ...(rollup ? [bucketPages(layout, series, fields, { from, to: border }, { interval, rollup, pageSize: (rowsPerRequest * rollup.window) / interval })] : []),
-    bucketPages(layout, series, fields, { from: border, to: range.to }, { interval, pageSize: rowsPerRequest / rowsPerBucket }),
+    ...(rollup
+      ? [
+          bucketPages(
+            layout,
+            series,
+            fields,
+            { from, to: border },
+            { interval, rollup, pageSize: (rowsPerRequest * rollup.window) / interval },
+          ),
+        ]
+      : []),
+    bucketPages(
+      layout,
+      series,
+      fields,
+      { from: border, to: range.to },
+      { interval, pageSize: rowsPerRequest / rowsPerBucket },
+    ),
   ];
   /** @type {Point[][]} */
   let points = fields.map(() => []);

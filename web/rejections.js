@@ -9,14 +9,34 @@ import { when } from "./words.js";
  */
 
 /** @param {Rejection} rejection */
-function rejectionRow({ time, protocol, table, client, topic, role, address, payload, payload_bytes, line, reason, skipped_members }) {
+function rejectionRow({
+  time,
+  protocol,
+  table,
+  client,
+  topic,
+  role,
+  address,
+  payload,
+  payload_bytes,
+  line,
+  reason,
+  skipped_members,
+}) {
   const title = (protocol === "mqtt" ? `MQTT ${topic}` : `Line ${line} of a request`) + (table && ` to ${table}`),
     sender = `${when(time, true)} from ${client ? `${client} at ${address}` : address}${role && `, as ${role}`}`,
     isCut = payload_bytes > new TextEncoder().encode(payload).length;
   return h(
     "li",
     {},
-    h("div", {}, h("h2", {}, say(title)), h("p", {}, prose(reason)), h("p", {}, h("code", { class: "inline" }, say(payload)), isCut && " …"), h("small", {}, say(sender))),
+    h(
+      "div",
+      {},
+      h("h2", {}, say(title)),
+      h("p", {}, prose(reason)),
+      h("p", {}, h("code", { class: "inline" }, say(payload)), isCut && " …"),
+      h("small", {}, say(sender)),
+    ),
     skipped_members > 0 && h("em", { class: "flag" }, "partly stored"),
   );
 }
@@ -36,8 +56,22 @@ export async function rejectionsView() {
     "div",
     {},
     link("flows", { class: "crumb" }, icon("back"), "Flows"),
-    heading("Rejected points", "The last 100 of each protocol on this node, newest first.", button("Refresh", () => show())),
-    choice("protocol", "Protocol", [["", "Both"], ["mqtt", "MQTT"], ["line", "Line protocol"]], wanted, show),
+    heading(
+      "Rejected points",
+      "The last 100 of each protocol on this node, newest first.",
+      button("Refresh", () => show()),
+    ),
+    choice(
+      "protocol",
+      "Protocol",
+      [
+        ["", "Both"],
+        ["mqtt", "MQTT"],
+        ["line", "Line protocol"],
+      ],
+      wanted,
+      show,
+    ),
     h("div", { class: "part" }, list),
   );
   return { element, title: "Rejected points" };

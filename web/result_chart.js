@@ -30,32 +30,52 @@ function timeOfUuid(uuid) {
  */
 export function linesOf(columns, rows, known = {}) {
   const indexes = columns.map((_, i) => i),
-    time = ["timestamp", "timeuuid", "date"].map((type) => columns.findIndex((column) => column.type === type)).find((i) => i >= 0);
+    time = ["timestamp", "timeuuid", "date"]
+      .map((type) => columns.findIndex((column) => column.type === type))
+      .find((i) => i >= 0);
   if (time === undefined) return [];
-  const timeOf = (/** @type {string[]} */ row) => (columns[time].type === "timeuuid" && row[time] ? timeOfUuid(row[time]) : row[time]);
+  const timeOf = (/** @type {string[]} */ row) =>
+    columns[time].type === "timeuuid" && row[time] ? timeOfUuid(row[time]) : row[time];
   const nameOf = (/** @type {string[]} */ row, /** @type {number[]} */ some) => some.map((i) => row[i]).join(" / ");
   const distinct = (/** @type {number[]} */ some) => new Set(rows.map((row) => nameOf(row, some))).size;
   // A column names a series only if it tells rows of the same time apart, or repeats like a name and precedes the time.
   const labels = indexes.slice(0, known.labels ?? 0);
   for (const i of indexes.slice(labels.length)) {
-    const isKey = i < time && (!isNumber(columns[i].type) || /int$/.test(columns[i].type)) && distinct([i]) * 2 <= rows.length;
-    const canName = /^(ascii|text|uuid|inet|boolean)$/.test(columns[i].type) || (isKey && i === 0 && columns.filter(({ type }) => isNumber(type)).length > 1);
-    if (canName && ((isKey && distinct([...labels, i]) > distinct(labels)) || (isKey && labels.length === 0) || distinct([time, ...labels, i]) > distinct([time, ...labels]))) labels.push(i);
+    const isKey =
+      i < time && (!isNumber(columns[i].type) || /int$/.test(columns[i].type)) && distinct([i]) * 2 <= rows.length;
+    const canName =
+      /^(ascii|text|uuid|inet|boolean)$/.test(columns[i].type) ||
+      (isKey && i === 0 && columns.filter(({ type }) => isNumber(type)).length > 1);
+    if (
+      canName &&
+      ((isKey && distinct([...labels, i]) > distinct(labels)) ||
+        (isKey && labels.length === 0) ||
+        distinct([time, ...labels, i]) > distinct([time, ...labels]))
+    )
+      labels.push(i);
   }
   // `nanos` is the rest of the time in tables of the line protocol.
-  const numbers = indexes.filter((i) => isNumber(columns[i].type) && !labels.includes(i) && !(columns[i].name === "nanos" && i === time + 1));
-  if (numbers.length === 0) numbers.push(...indexes.filter((i) => columns[i].type === "boolean" && !labels.includes(i)));
+  const numbers = indexes.filter(
+    (i) => isNumber(columns[i].type) && !labels.includes(i) && !(columns[i].name === "nanos" && i === time + 1),
+  );
+  if (numbers.length === 0)
+    numbers.push(...indexes.filter((i) => columns[i].type === "boolean" && !labels.includes(i)));
   /** @type {Map<string, Line>} */
   const lines = new Map();
   for (const row of rows)
     for (const i of numbers) {
-      const name = [nameOf(row, labels), numbers.length > 1 ? columns[i].name : ""].filter(Boolean).join(": ") || columns[i].name;
-      const gap = known.hasWindows && row[i] === null ? pointOf(timeOf(row), "0").map((point) => ({ ...point, count: 0 })) : [];
-      for (const point of [...gap, ...pointOf(timeOf(row), row[i])]) (lines.get(name) ?? lines.set(name, { name, points: [] }).get(name))?.points.push(point);
+      const name =
+        [nameOf(row, labels), numbers.length > 1 ? columns[i].name : ""].filter(Boolean).join(": ") || columns[i].name;
+      const gap =
+        known.hasWindows && row[i] === null ? pointOf(timeOf(row), "0").map((point) => ({ ...point, count: 0 })) : [];
+      for (const point of [...gap, ...pointOf(timeOf(row), row[i])])
+        (lines.get(name) ?? lines.set(name, { name, points: [] }).get(name))?.points.push(point);
     }
   return [...lines.values()].map(({ name, points }) => {
     points.sort((a, b) => a.at - b.at);
-    const filled = points.flatMap((point, i) => (point.count === 0 ? [] : [{ ...point, followsGap: points[i - 1]?.count === 0 }]));
+    const filled = points.flatMap((point, i) =>
+      point.count === 0 ? [] : [{ ...point, followsGap: points[i - 1]?.count === 0 }],
+    );
     return { name, points: filled, from: points[0].at, to: points[points.length - 1].at };
   });
 }
@@ -79,10 +99,18 @@ export function resultChart(result, request) {
   /** @param {import("./plot.js").Range | null} zoom */
   function show(zoom) {
     const shown = lines.slice(0, linesMost);
-    chart.show(shown, zoom ?? { from: Math.min(...shown.map(({ from }) => from)), to: Math.max(...shown.map(({ to }) => to)) });
-    const omitted = lines.length > linesMost ? ` Of their ${lines.length} lines, the first ${linesMost} are shown.` : "";
+    chart.show(
+      shown,
+      zoom ?? { from: Math.min(...shown.map(({ from }) => from)), to: Math.max(...shown.map(({ to }) => to)) },
+    );
+    const omitted =
+      lines.length > linesMost ? ` Of their ${lines.length} lines, the first ${linesMost} are shown.` : "";
     const advice = state ? " For a long range, select averages with `GROUP BY` and `floor`." : "";
-    note.replaceChildren(...prose(`The chart has ${state || result.isCut ? "the first" : "all"} ${many(rows.length, "row")}.${omitted}${advice}`));
+    note.replaceChildren(
+      ...prose(
+        `The chart has ${state || result.isCut ? "the first" : "all"} ${many(rows.length, "row")}.${omitted}${advice}`,
+      ),
+    );
     more.hidden = !state || rows.length >= rowsMost;
   }
 
@@ -92,7 +120,12 @@ export function resultChart(result, request) {
     try {
       while (state && rows.length < wanted) {
         /** @type {Result} */
-        const page = await ask("/api/v1/query", { ...request, page_state: state, page_size: Math.min(1000, wanted - rows.length), trace: false });
+        const page = await ask("/api/v1/query", {
+          ...request,
+          page_state: state,
+          page_size: Math.min(1000, wanted - rows.length),
+          trace: false,
+        });
         rows.push(...page.rows);
         state = page.page_state;
       }

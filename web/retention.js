@@ -7,9 +7,18 @@ import { quoted } from "./words.js";
 /** @typedef {[number, string, string][]} Units size, suffix in CQL, name; the largest first */
 
 /** @type {Units} */
-const ageUnits = [[86400, "d", "days"], [3600, "h", "hours"], [60, "m", "minutes"], [1, "s", "seconds"]];
+const ageUnits = [
+  [86400, "d", "days"],
+  [3600, "h", "hours"],
+  [60, "m", "minutes"],
+  [1, "s", "seconds"],
+];
 /** @type {Units} */
-const sizeUnits = [[2 ** 30, "G", "GiB"], [2 ** 20, "M", "MiB"], [2 ** 10, "K", "KiB"]];
+const sizeUnits = [
+  [2 ** 30, "G", "GiB"],
+  [2 ** 20, "M", "MiB"],
+  [2 ** 10, "K", "KiB"],
+];
 
 /**
  * @param {string} label
@@ -18,8 +27,18 @@ const sizeUnits = [[2 ** 30, "G", "GiB"], [2 ** 20, "M", "MiB"], [2 ** 10, "K", 
  */
 function limitField(label, units, current) {
   const [size] = units.find(([unit]) => current % unit === 0) ?? units[units.length - 1];
-  const amount = textField(label, { type: "number", min: 1, step: 1, placeholder: "no limit", value: current > 0 && Math.ceil(current / size) }),
-    unit = selectField("Unit", units.map(([value, , name]) => [value, name]), size);
+  const amount = textField(label, {
+      type: "number",
+      min: 1,
+      step: 1,
+      placeholder: "no limit",
+      value: current > 0 && Math.ceil(current / size),
+    }),
+    unit = selectField(
+      "Unit",
+      units.map(([value, , name]) => [value, name]),
+      size,
+    );
   return {
     element: sideBySide(amount, unit),
     value: () => Number(amount.value()) * Number(unit.value()),
@@ -31,14 +50,34 @@ function limitField(label, units, current) {
 export function setRetention(table) {
   const age = limitField("Maximum age", ageUnits, table.retention?.max_age_seconds ?? 0),
     size = limitField("Maximum size on each node", sizeUnits, table.retention?.max_bytes ?? 0),
-    warning = h("p", { class: "warned", role: "status", hidden: true }, "The table already exceeds this limit. Saving deletes its oldest rows, and that cannot be undone.");
-  const about = h("p", {}, "The oldest rows are removed first. A row's age counts from when it was written, not from its time column.",
-    table.retention?.shared ? " This table shares its keyspace's limits, which ALTER KEYSPACE changes. Saving gives it limits of its own instead." : "");
-  const made = form(["Retention of ", say(`${table.keyspace}.${table.table}`)], [about, age, size, warning], "Save", async () => {
-    const limits = [age.value() > 0 && `'max_age': '${age.text()}'`, size.value() > 0 && `'max_bytes': '${size.text()}'`].filter(Boolean);
-    await ask("/api/v1/query", { text: `ALTER TABLE ${quoted(table.keyspace)}.${quoted(table.table)} WITH retention = {${limits.join(", ")}}` });
-    notice(limits.length > 0 ? "Retention saved." : "The table now keeps all rows.");
-  });
+    warning = h(
+      "p",
+      { class: "warned", role: "status", hidden: true },
+      "The table already exceeds this limit. Saving deletes its oldest rows, and that cannot be undone.",
+    );
+  const about = h(
+    "p",
+    {},
+    "The oldest rows are removed first. A row's age counts from when it was written, not from its time column.",
+    table.retention?.shared
+      ? " This table shares its keyspace's limits, which ALTER KEYSPACE changes. Saving gives it limits of its own instead."
+      : "",
+  );
+  const made = form(
+    ["Retention of ", say(`${table.keyspace}.${table.table}`)],
+    [about, age, size, warning],
+    "Save",
+    async () => {
+      const limits = [
+        age.value() > 0 && `'max_age': '${age.text()}'`,
+        size.value() > 0 && `'max_bytes': '${size.text()}'`,
+      ].filter(Boolean);
+      await ask("/api/v1/query", {
+        text: `ALTER TABLE ${quoted(table.keyspace)}.${quoted(table.table)} WITH retention = {${limits.join(", ")}}`,
+      });
+      notice(limits.length > 0 ? "Retention saved." : "The table now keeps all rows.");
+    },
+  );
   made.addEventListener("input", () => {
     const isTooOld = age.value() > 0 && (table.oldest_write_ms ?? Infinity) < Date.now() - age.value() * 1000;
     warning.hidden = !isTooOld && !(size.value() > 0 && table.sstable_bytes > size.value());

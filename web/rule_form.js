@@ -11,7 +11,15 @@ import { many } from "./words.js";
 
 const path = "/api/v1/mqtt";
 /** @type {Settings} */
-const defaults = { filter: "", keyspace: "plant", table: "readings", flatten: true, time_member: "time", time_zone: "UTC", unknown_members: "" };
+const defaults = {
+  filter: "",
+  keyspace: "plant",
+  table: "readings",
+  flatten: true,
+  time_member: "time",
+  time_zone: "UTC",
+  unknown_members: "",
+};
 
 /** A topic that the filter matches. @param {string} filter */
 const topicFor = (filter) => filter.replace(/[{}]/g, "").replace(/[+#]/g, "any");
@@ -19,7 +27,12 @@ const topicFor = (filter) => filter.replace(/[{}]/g, "").replace(/[+#]/g, "any")
 /** @param {Row} row */
 function rowTable({ table, columns }) {
   const lines = columns.map((column) =>
-    h("tr", {}, h("th", { scope: "row" }, say(column.name), " ", h("small", {}, say(column.type), column.new && ", new")), h("td", {}, h("code", {}, say(column.value)))),
+    h(
+      "tr",
+      {},
+      h("th", { scope: "row" }, say(column.name), " ", h("small", {}, say(column.type), column.new && ", new")),
+      h("td", {}, h("code", {}, say(column.value))),
+    ),
   );
   return h("table", { class: "list sample" }, h("caption", {}, say(`A row of ${table}`)), h("tbody", {}, lines));
 }
@@ -29,7 +42,8 @@ function outcomeOf({ points, rows, rejection, skipped }) {
   return h(
     "div",
     { class: "fields" },
-    rejection !== "" && h("p", { class: "failed" }, prose(`${points > 0 ? "Partly rejected" : "Rejected"}: ${rejection}`)),
+    rejection !== "" &&
+      h("p", { class: "failed" }, prose(`${points > 0 ? "Partly rejected" : "Rejected"}: ${rejection}`)),
     skipped.map((reason) => h("p", { class: "warned" }, prose(`Skipped: ${reason}`))),
     points > 1 && h("p", {}, `The message has ${many(points, "point")}.`),
     rows.map(rowTable),
@@ -50,46 +64,114 @@ function samplePart(request) {
     const mine = ++turn,
       rule = request();
     const sample = { topic: topic.value() || topicFor(rule.filter), payload: payload.control.value };
-    const shown = await ask(`${path}/preview`, { ...rule, ...sample }).then(outcomeOf, (/** @type {Error} */ error) => h("p", { class: "failed" }, prose(error.message)));
+    const shown = await ask(`${path}/preview`, { ...rule, ...sample }).then(outcomeOf, (/** @type {Error} */ error) =>
+      h("p", { class: "failed" }, prose(error.message)),
+    );
     if (mine !== turn) return;
     outcome.replaceChildren(shown);
     shown.scrollIntoView({ block: "nearest" });
   }
-  return { element: h("div", { class: "fields trial" }, sideBySide(payload, topic), h("div", {}, button("Preview", preview)), outcome), clear };
+  return {
+    element: h(
+      "div",
+      { class: "fields trial" },
+      sideBySide(payload, topic),
+      h("div", {}, button("Preview", preview)),
+      outcome,
+    ),
+    clear,
+  };
 }
 
 /** @param {Settings} [rule] the one to edit */
 export function ruleForm(rule) {
   const before = rule ?? defaults;
   /** @type {[string, string][]} */
-  const policies = [["add", "Add a column"], ["ignore", "Ignore the member"], ["reject", "Reject the message"]];
-  const filter = textField("Topic filter", { required: true, value: before.filter, placeholder: "plant/{site}/{sensor}" }, "A level in braces becomes a key column. + and # match without one."),
-    payload = selectField("Payload", [["auto", "A number or a JSON object"], ["line", "Line protocol, with a table for each measurement"]], before.table ? "auto" : "line"),
-    keyspace = textField("Keyspace", { required: true, value: before.keyspace }, "A missing keyspace or table is created."),
+  const policies = [
+    ["add", "Add a column"],
+    ["ignore", "Ignore the member"],
+    ["reject", "Reject the message"],
+  ];
+  const filter = textField(
+      "Topic filter",
+      { required: true, value: before.filter, placeholder: "plant/{site}/{sensor}" },
+      "A level in braces becomes a key column. + and # match without one.",
+    ),
+    payload = selectField(
+      "Payload",
+      [
+        ["auto", "A number or a JSON object"],
+        ["line", "Line protocol, with a table for each measurement"],
+      ],
+      before.table ? "auto" : "line",
+    ),
+    keyspace = textField(
+      "Keyspace",
+      { required: true, value: before.keyspace },
+      "A missing keyspace or table is created.",
+    ),
     table = textField("Table", { required: true, value: before.table }),
     flatten = checkField("Give each value in nested JSON its own column", before.flatten),
-    member = textField("JSON member with the time", { required: true, value: before.time_member }, "Without it, the time of arrival is stored."),
-    zone = textField("Time zone", { required: true, value: before.time_zone, list: "zones" }, "Of times that name none."),
-    unknown = selectField("When a member has no column", rule ? policies : [["", "Automatic"], ...policies], before.unknown_members),
-    zones = h("datalist", { id: "zones" }, ["UTC", ...Intl.supportedValuesOf("timeZone")].map((value) => h("option", { value })));
-  const enable = () => [table, flatten, member, zone, unknown].forEach(({ control }) => (control.disabled = payload.value() === "line"));
+    member = textField(
+      "JSON member with the time",
+      { required: true, value: before.time_member },
+      "Without it, the time of arrival is stored.",
+    ),
+    zone = textField(
+      "Time zone",
+      { required: true, value: before.time_zone, list: "zones" },
+      "Of times that name none.",
+    ),
+    unknown = selectField(
+      "When a member has no column",
+      rule ? policies : [["", "Automatic"], ...policies],
+      before.unknown_members,
+    ),
+    zones = h(
+      "datalist",
+      { id: "zones" },
+      ["UTC", ...Intl.supportedValuesOf("timeZone")].map((value) => h("option", { value })),
+    );
+  const enable = () =>
+    [table, flatten, member, zone, unknown].forEach(({ control }) => (control.disabled = payload.value() === "line"));
   payload.control.addEventListener("change", enable);
   enable();
 
   // An edit sends only what it changes, so that it undoes nobody else's change.
   function request() {
     const target = { keyspace: keyspace.value(), table: table.control.disabled ? "" : table.value() };
-    const settings = { flatten: flatten.control.checked, time_member: member.value(), time_zone: zone.value(), unknown_members: unknown.value() };
-    const changed = Object.entries(target.table ? settings : {}).filter(([name, value]) => value !== rule?.[/** @type {keyof Settings} */ (name)]);
+    const settings = {
+      flatten: flatten.control.checked,
+      time_member: member.value(),
+      time_zone: zone.value(),
+      unknown_members: unknown.value(),
+    };
+    const changed = Object.entries(target.table ? settings : {}).filter(
+      ([name, value]) => value !== rule?.[/** @type {keyof Settings} */ (name)],
+    );
     const isMoved = target.keyspace !== rule?.keyspace || target.table !== (rule.table ?? "");
     return { filter: rule?.filter ?? filter.value(), ...(isMoved && target), ...Object.fromEntries(changed) };
   }
   const sample = samplePart(request);
-  const parts = [!rule && filter, !rule && payload, sideBySide(keyspace, table), flatten, sideBySide(member, zone), zones, unknown, sample];
-  const made = form(rule ? ["Edit ", say(rule.filter)] : "Add an MQTT rule", parts, rule ? "Save" : "Add rule", async () => {
-    const { created } = await ask(rule ? `${path}/change` : path, request());
-    notice(`Rule ${rule ? "saved" : "added"}${created ? `, and ${keyspace.value()}.${table.value()} created` : ""}.`);
-  });
+  const parts = [
+    !rule && filter,
+    !rule && payload,
+    sideBySide(keyspace, table),
+    flatten,
+    sideBySide(member, zone),
+    zones,
+    unknown,
+    sample,
+  ];
+  const made = form(
+    rule ? ["Edit ", say(rule.filter)] : "Add an MQTT rule",
+    parts,
+    rule ? "Save" : "Add rule",
+    async () => {
+      const { created } = await ask(rule ? `${path}/change` : path, request());
+      notice(`Rule ${rule ? "saved" : "added"}${created ? `, and ${keyspace.value()}.${table.value()} created` : ""}.`);
+    },
+  );
   made.classList.add("broad", "rule");
   made.addEventListener("input", sample.clear);
 }

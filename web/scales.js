@@ -22,7 +22,8 @@ const intervals = [
  * @param {number} span
  * @param {number} count
  */
-export const intervalFor = (span, count) => intervals.find((interval) => span / interval <= count) ?? Math.ceil(span / count / (12 * month)) * 12 * month;
+export const intervalFor = (span, count) =>
+  intervals.find((interval) => span / interval <= count) ?? Math.ceil(span / count / (12 * month)) * 12 * month;
 
 /** @typedef {{ at: number, label: string }} Tick */
 
@@ -57,7 +58,8 @@ export function timeTicks(from, to, count) {
  */
 function tickLabel(time, interval) {
   const at = time.getTime();
-  if (interval >= month) return time.getMonth() === 0 ? String(time.getFullYear()) : time.toLocaleDateString("en-GB", { month: "short" });
+  if (interval >= month)
+    return time.getMonth() === 0 ? String(time.getFullYear()) : time.toLocaleDateString("en-GB", { month: "short" });
   if (interval < second) return clock(at, true).slice(3) + milliseconds(time);
   if (interval >= day || clock(at, true) === "00:00:00") return date(at);
   return clock(at, interval < minute);
@@ -91,7 +93,10 @@ export function valueTicks(low, high, count) {
   const step = power * ([1, 2, 5].find((n) => n * power >= rough) ?? 10);
   const first = Math.floor((low - margin) / step),
     last = Math.max(Math.ceil((high + margin) / step), first + 1);
-  return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step).map((at) => ({ at, label: valueText(at, 14, size >= 1e6) }));
+  return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step).map((at) => ({
+    at,
+    label: valueText(at, 14, size >= 1e6),
+  }));
 }
 
 /**

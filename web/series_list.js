@@ -27,7 +27,10 @@ export const breakable = (name) => name.split(/(?<=,)/).map((tag, i) => [i > 0 &
  * @param {Partial<import("./chart_options.js").Options>} options
  */
 export const chartPath = ({ table }, chosen, fields, options = {}) =>
-  "chart/" + encodeURIComponent(JSON.stringify([table.keyspace, table.table, chosen.map((series) => series.key), fields, options]));
+  "chart/" +
+  encodeURIComponent(
+    JSON.stringify([table.keyspace, table.table, chosen.map((series) => series.key), fields, options]),
+  );
 
 /** @param {Layout} layout */
 export async function seriesList(layout) {
@@ -43,10 +46,23 @@ export async function seriesList(layout) {
   const body = h("tbody", {}),
     count = h("p", { class: "quiet", role: "status" }),
     failure = h("p", { class: "failed", role: "alert", hidden: true }),
-    search = h("input", { type: "search", id: "search", placeholder: "Find a series", "aria-label": "Find a series", oninput: () => show(0) }),
-    fields = h("select", { "aria-label": "Column", hidden: layout.fields.length === 1 }, layout.fields.map(({ name }) => h("option", {}, name))),
+    search = h("input", {
+      type: "search",
+      id: "search",
+      placeholder: "Find a series",
+      "aria-label": "Find a series",
+      oninput: () => show(0),
+    }),
+    fields = h(
+      "select",
+      { "aria-label": "Column", hidden: layout.fields.length === 1 },
+      layout.fields.map(({ name }) => h("option", {}, name)),
+    ),
     compare = button("", () => (location.hash = "#/" + chartPath(layout, [...chosen.values()], [field.name])), "main"),
-    grouped = button(layout.names[0]?.name === "site" ? "Chart by site" : "Chart by tag", () => (location.hash = "#/" + chartPath(layout, [], [field.name]))),
+    grouped = button(
+      layout.names[0]?.name === "site" ? "Chart by site" : "Chart by tag",
+      () => (location.hash = "#/" + chartPath(layout, [], [field.name])),
+    ),
     previous = button("Previous", () => show(first - pageSize)),
     next = button("Next", () => show(first + pageSize));
   fields.addEventListener("change", () => {
@@ -59,7 +75,9 @@ export async function seriesList(layout) {
   function showChosen() {
     compare.hidden = chosen.size === 0;
     compare.disabled = chosen.size > linesMost;
-    compare.textContent = compare.disabled ? `Choose at most ${linesMost}` : `Chart ${many(chosen.size, "series", "series")}`;
+    compare.textContent = compare.disabled
+      ? `Choose at most ${linesMost}`
+      : `Chart ${many(chosen.size, "series", "series")}`;
   }
 
   /** @param {Series} series */
@@ -74,7 +92,10 @@ export async function seriesList(layout) {
       showChosen();
     });
     async function fill() {
-      const { times: all, points: [points] } = await readingsOf(layout, series, [field], always, sparkReadings);
+      const {
+        times: all,
+        points: [points],
+      } = await readingsOf(layout, series, [field], always, sparkReadings);
       const times = points.length > 1 ? points.map(({ at }) => at) : all,
         silence = silenceOf({ newest: Math.max(...times), pace: paceOf(times) }, Date.now()),
         last = points.at(-1),
@@ -88,7 +109,10 @@ export async function seriesList(layout) {
       );
     }
     const name = h("th", { scope: "row" }, link(path, {}, breakable(nameOf(series))));
-    return { element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest), fill };
+    return {
+      element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest),
+      fill,
+    };
   }
 
   /** @param {typeof rows} some */
@@ -106,14 +130,22 @@ export async function seriesList(layout) {
     const wanted = search.value.trim(),
       found = known.all.filter((series) => nameOf(series).toLowerCase().includes(wanted.toLowerCase()));
     // A series beyond the listed ones is found by its full name.
-    if (!known.isComplete && found.length === 0 && wanted.split(" / ").length === layout.names.length) found.push({ key: wanted.split(" / "), days: [] });
+    if (!known.isComplete && found.length === 0 && wanted.split(" / ").length === layout.names.length)
+      found.push({ key: wanted.split(" / "), days: [] });
     const made = found.slice(from, from + pageSize).map(rowOf);
     first = from;
     rows = made;
     const nothing = wanted ? `No series contains "${wanted}".` : "No readings yet. Series appear here as they arrive.";
-    body.replaceChildren(...(made.length > 0 ? made.map((row) => row.element) : [h("tr", {}, h("td", { colspan: 4, class: "nothing" }, say(nothing)))]));
+    body.replaceChildren(
+      ...(made.length > 0
+        ? made.map((row) => row.element)
+        : [h("tr", {}, h("td", { colspan: 4, class: "nothing" }, say(nothing)))]),
+    );
     const page = found.length > pageSize ? `${number(from + 1)} to ${number(from + made.length)} of ` : "";
-    count.textContent = page + many(found.length, "series", "series") + (known.isComplete ? "" : ". The table has more: type a full name to find one.");
+    count.textContent =
+      page +
+      many(found.length, "series", "series") +
+      (known.isComplete ? "" : ". The table has more: type a full name to find one.");
     grouped.hidden = known.all.length < 2;
     previous.hidden = from === 0;
     next.hidden = from + pageSize >= found.length;
@@ -122,7 +154,13 @@ export async function seriesList(layout) {
 
   async function refresh() {
     ticks++;
-    if (known.all.length === 0 || (ticks % listEvery === 0 && known.isComplete && known.all.length < listShort && !layout.names.some(({ kind }) => kind === "clustering"))) {
+    if (
+      known.all.length === 0 ||
+      (ticks % listEvery === 0 &&
+        known.isComplete &&
+        known.all.length < listShort &&
+        !layout.names.some(({ kind }) => kind === "clustering"))
+    ) {
       const before = known.all.length;
       known = await listSeries(layout);
       if (known.all.length !== before) return show(first < known.all.length ? first : 0);

@@ -1,7 +1,16 @@
 // The live chart of some series of a table, or of its groups. Its address names the table, the series, the columns and the options.
 //
 // A preset range ends at the present, so that silence shows, and follows new readings. Zooming stops that.
-import { aggregates, aggregateStatement, extentOfGroup, filtersOf, listGroups, loadWindows, tagsOf, windowFor } from "./aggregates.js";
+import {
+  aggregates,
+  aggregateStatement,
+  extentOfGroup,
+  filtersOf,
+  listGroups,
+  loadWindows,
+  tagsOf,
+  windowFor,
+} from "./aggregates.js";
 import { alertForm, readLimits } from "./alerts.js";
 import { chartOptions } from "./chart_options.js";
 import { literal } from "./cql.js";
@@ -10,7 +19,18 @@ import { watch } from "./form.js";
 import { ask, mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
-import { always, columnsOf, extentOf, layoutOf, listSeries, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
+import {
+  always,
+  columnsOf,
+  extentOf,
+  layoutOf,
+  listSeries,
+  load,
+  nameOf,
+  readingsMost,
+  readingsOf,
+  rollupsOf,
+} from "./readings.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
 import { tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
@@ -39,8 +59,15 @@ const archiveAge = 30 * day; // readings that stopped longer ago open at their e
 
 /** @type {(extents: Extent[]) => Extent} */
 function unionOf(extents) {
-  const most = (/** @type {keyof Extent} */ name, least = -Infinity) => Math.max(least, ...extents.map((extent) => extent[name]));
-  return { first: Math.min(...extents.map(({ first }) => first)), last: most("last"), newest: most("newest"), recent: most("recent", 0), pace: most("pace", 0) };
+  const most = (/** @type {keyof Extent} */ name, least = -Infinity) =>
+    Math.max(least, ...extents.map((extent) => extent[name]));
+  return {
+    first: Math.min(...extents.map(({ first }) => first)),
+    last: most("last"),
+    newest: most("newest"),
+    recent: most("recent", 0),
+    pace: most("pace", 0),
+  };
 }
 
 /**
@@ -60,7 +87,8 @@ function firstSpan({ first, last, newest, recent }, end) {
  * @param {Range} range
  */
 function statementFor({ table, names, day: dayColumn, time }, series, fields, { from, to }) {
-  const bound = (/** @type {number} */ at) => (time.type === "timeuuid" ? "minTimeuuid(%)" : "%").replace("%", literal(new Date(at).toISOString()));
+  const bound = (/** @type {number} */ at) =>
+    (time.type === "timeuuid" ? "minTimeuuid(%)" : "%").replace("%", literal(new Date(at).toISOString()));
   const conditions = [
     ...names.map(({ name, type }, i) => `${quoted(name)} = ${literal(series.key[i], type)}`),
     ...(dayColumn ? [`${quoted(dayColumn.name)} = ${literal(new Date(to).toISOString().slice(0, 10))}`] : []),
@@ -88,12 +116,22 @@ export async function seriesView(path) {
   const tables = await tablesNamed(keyspace, [name]),
     table = tables.get(`${quoted(keyspace)}.${quoted(name)}`),
     found = table && layoutOf(table);
-  if (!found) return { element: h("div", {}, heading("Table not found.", say(`${keyspace}.${name}`)), link("tables", { class: "button" }, "All tables")) };
+  if (!found)
+    return {
+      element: h(
+        "div",
+        {},
+        heading("Table not found.", say(`${keyspace}.${name}`)),
+        link("tables", { class: "button" }, "All tables"),
+      ),
+    };
   /** @type {Layout} */
   const layout = found;
   const original = await originalNames(keyspace, name);
   const listed = layout.day && keys.length > 0 ? (await listSeries(layout)).all : [];
-  const chosen = keys.slice(0, linesMost).map((key) => listed.find((series) => JSON.stringify(series.key) === JSON.stringify(key)) ?? { key, days: [] });
+  const chosen = keys
+    .slice(0, linesMost)
+    .map((key) => listed.find((series) => JSON.stringify(series.key) === JSON.stringify(key)) ?? { key, days: [] });
   const controls = chartOptions(layout, chosen.length > 0, wanted ?? {}, restart),
     { options } = controls,
     zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -118,10 +156,14 @@ export async function seriesView(path) {
   let loaded = [];
   /** @type {Awaited<ReturnType<typeof readLimits>>} */
   let rules = [];
-  const alerts = watch(() => readLimits(layout, chosen), (fresh) => {
-    rules = fresh;
-    if (!isBusy && failure.hidden && checkedAt > 0) draw();
-  }, 30);
+  const alerts = watch(
+    () => readLimits(layout, chosen),
+    (fresh) => {
+      rules = fresh;
+      if (!isBusy && failure.hidden && checkedAt > 0) draw();
+    },
+    30,
+  );
 
   const chart = plot(`Chart of ${keyspace}.${name}`, (range) => show(span, range)),
     state = h("p", { class: "chart-state", role: "status" }),
@@ -143,7 +185,9 @@ export async function seriesView(path) {
   function range() {
     const { first, last } = extent(),
       to = end();
-    return zoomed ?? (span === Infinity ? { from: Math.min(first, to), to: Math.max(last, to) } : { from: to - span, to });
+    return (
+      zoomed ?? (span === Infinity ? { from: Math.min(first, to), to: Math.max(last, to) } : { from: to - span, to })
+    );
   }
 
   function title() {
@@ -156,7 +200,8 @@ export async function seriesView(path) {
     const { interval, rollup } = loaded.find((one) => one?.interval > 0) ?? { interval: 0 };
     const each = `the ${aggregates.get(options.aggregate)?.toLowerCase()} of ${interval < second ? `${interval} ms` : spanText(interval)}`;
     const sentences = [
-      loaded.length > 0 && `Each point is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
+      loaded.length > 0 &&
+        `Each point is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
       options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
       isGrouped() && `A line covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
       options.aggregate === "increase" && "A drop counts as a reset to zero.",
@@ -169,16 +214,27 @@ export async function seriesView(path) {
 
   // A limit applies to single readings, so it says nothing about a sum, a count or an increase.
   function limits() {
-    const inGroup = (/** @type {string | undefined} */ tag) => tag === undefined || subjects.some(({ value }) => value === tag);
+    const inGroup = (/** @type {string | undefined} */ tag) =>
+      tag === undefined || subjects.some(({ value }) => value === tag);
     return (/^(sum|count|increase)$/.test(options.aggregate) ? [] : rules)
-      .filter(({ column, tags, applies }) => fields.some((field) => field.name === column) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies))
+      .filter(
+        ({ column, tags, applies }) =>
+          fields.some((field) => field.name === column) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
+      )
       .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: rule.limit }));
   }
 
   // The rule starts with the parts of the key that all lines share, except time buckets, which would end it.
   function addAlert() {
-    const isBucket = (/** @type {Layout["time"]} */ column) => column.type === "timestamp" || /^(date|day|hour|month|week|year|(.*_)?bucket)$/.test(column.name);
-    const shared = isGrouped() ? [] : layout.names.flatMap((column, i) => (!isBucket(column) && chosen.every(({ key }) => key[i] === chosen[0].key[i]) ? [[column.name, chosen[0].key[i]]] : []));
+    const isBucket = (/** @type {Layout["time"]} */ column) =>
+      column.type === "timestamp" || /^(date|day|hour|month|week|year|(.*_)?bucket)$/.test(column.name);
+    const shared = isGrouped()
+      ? []
+      : layout.names.flatMap((column, i) =>
+          !isBucket(column) && chosen.every(({ key }) => key[i] === chosen[0].key[i])
+            ? [[column.name, chosen[0].key[i]]]
+            : [],
+        );
     return alertForm({ keyspace, table: name, column: fields[0].name, tags: Object.fromEntries(shared) });
   }
 
@@ -190,13 +246,24 @@ export async function seriesView(path) {
     const silences = subjects.map((subject) => (failure.hidden ? silenceOf(subject.extent, checkedAt) : "")),
       silent = silences.filter(Boolean).length;
     const lines = subjects.flatMap((subject, i) =>
-      fields.map((field, k) => ({ name: nameFor(subject.name, field.name), points: loaded[i]?.points[k] ?? [], silence: silences[i], pace: subject.extent.pace, interval: loaded[i]?.interval })),
+      fields.map((field, k) => ({
+        name: nameFor(subject.name, field.name),
+        points: loaded[i]?.points[k] ?? [],
+        silence: silences[i],
+        pace: subject.extent.pace,
+        interval: loaded[i]?.interval,
+      })),
     );
     const { from, to } = range(),
       { newest } = extent();
     const starts = isAggregated() && !activity ? lines.map(({ points }) => points[0]?.at ?? from) : []; // the first window begins before the range
     chart.show(lines, { from: Math.min(from, ...starts), to }, activity, limits());
-    const health = silent === subjects.length ? `Last reading ${timeText(newest, day)}` : silent > 0 ? `Live, ${silent} silent` : "Live";
+    const health =
+      silent === subjects.length
+        ? `Last reading ${timeText(newest, day)}`
+        : silent > 0
+          ? `Live, ${silent} silent`
+          : "Live";
     const text = activity ?? (zoomed ? "Zoomed" : Number.isFinite(newest) ? health : "No current readings");
     if (state.textContent !== text) state.textContent = text;
     state.classList.toggle("is-live", text.startsWith("Live"));
@@ -212,7 +279,10 @@ export async function seriesView(path) {
     const mine = ++turn,
       started = Date.now();
     isBusy = true;
-    const error = await work(() => mine === turn && element.isConnected).then(() => "", (/** @type {Error} */ thrown) => thrown.message);
+    const error = await work(() => mine === turn && element.isConnected).then(
+      () => "",
+      (/** @type {Error} */ thrown) => thrown.message,
+    );
     if (mine !== turn) return;
     isBusy = false;
     updatedAt = Date.now();
@@ -232,11 +302,18 @@ export async function seriesView(path) {
       fresh = [];
     if (!isWanted()) return;
     for (const group of controls.pageOf(groups))
-      fresh.push({ ...group, extent: await extentOfGroup(layout, group, subjects.find(({ value }) => value === group.value)?.extent) });
+      fresh.push({
+        ...group,
+        extent: await extentOfGroup(layout, group, subjects.find(({ value }) => value === group.value)?.extent),
+      });
     for (const [i, series] of isGrouped() ? [] : chosen.entries()) {
       const known = subjects[i]?.extent ?? (await extentOf(layout, series)),
         { times } = await readingsOf(layout, series, [], { ...always, to: now + day }, paceReadings);
-      fresh.push({ name: nameOf(series), value: null, extent: { ...known, first: Math.min(known.first, ...times), newest: Math.max(...times), pace: paceOf(times) } });
+      fresh.push({
+        name: nameOf(series),
+        value: null,
+        extent: { ...known, first: Math.min(known.first, ...times), newest: Math.max(...times), pace: paceOf(times) },
+      });
     }
     if (!isWanted()) return;
     if (fresh.some(({ value }, i) => value !== subjects[i]?.value)) loaded = [];
@@ -258,10 +335,22 @@ export async function seriesView(path) {
       { pace } = extent(),
       interval = windowFor({ from, to }, options.window, pace),
       tag = tagOf();
-    const common = { fields, aggregate: options.aggregate, interval, zone, range: { from: from - 2 * interval - Math.min(3 * pace, to - from), to: to + 2 * interval } };
+    const common = {
+      fields,
+      aggregate: options.aggregate,
+      interval,
+      zone,
+      range: { from: from - 2 * interval - Math.min(3 * pace, to - from), to: to + 2 * interval },
+    };
     if (!isGrouped()) return chosen.map((series) => ({ ...common, filters: filtersOf(layout, series, common.range) }));
     const values = subjects.flatMap(({ value }) => value ?? []); // no condition selects a missing tag
-    return [{ ...common, tag, filters: tag && groupCount > linesMost && values.length === subjects.length ? [[tag, values]] : [] }];
+    return [
+      {
+        ...common,
+        tag,
+        filters: tag && groupCount > linesMost && values.length === subjects.length ? [[tag, values]] : [],
+      },
+    ];
   }
 
   /** @param {() => boolean} isWanted */
@@ -269,7 +358,8 @@ export async function seriesView(path) {
     const shown = range(),
       values = isGrouped() ? subjects.map(({ value }) => value) : [null],
       fresh = [];
-    for (const question of questions()) if (isWanted()) fresh.push(...(await loadWindows(layout, question, values, shown)));
+    for (const question of questions())
+      if (isWanted()) fresh.push(...(await loadWindows(layout, question, values, shown)));
     if (isWanted()) loaded = fresh;
   }
 
@@ -300,14 +390,26 @@ export async function seriesView(path) {
         { from } = range(),
         since = Math.max(from, ...known.points.map((points) => points.at(-1)?.at ?? from));
       let news = known;
-      for await (news of load(layout, series, fields, { from: since, to: Math.max(since, subjects[i].extent.newest) + 1 }, { interval: known.interval })) if (!isWanted()) return;
-      if (news.interval !== known.interval || known.points.some((points) => points.length > 2 * readingsMost)) return loadAll(isWanted);
+      for await (news of load(
+        layout,
+        series,
+        fields,
+        { from: since, to: Math.max(since, subjects[i].extent.newest) + 1 },
+        { interval: known.interval },
+      ))
+        if (!isWanted()) return;
+      if (news.interval !== known.interval || known.points.some((points) => points.length > 2 * readingsMost))
+        return loadAll(isWanted);
       if (news === known) continue;
-      known.points = known.points.map((points, k) => [...points.filter(({ at }) => at >= from && at < (news.points[k][0]?.at ?? Infinity)), ...news.points[k]]);
+      known.points = known.points.map((points, k) => [
+        ...points.filter(({ at }) => at >= from && at < (news.points[k][0]?.at ?? Infinity)),
+        ...news.points[k],
+      ]);
     }
   }
 
-  const markRange = () => ranges.querySelectorAll("input").forEach((input, i) => (input.checked = !zoomed && presets[i][0] === span));
+  const markRange = () =>
+    ranges.querySelectorAll("input").forEach((input, i) => (input.checked = !zoomed && presets[i][0] === span));
 
   /**
    * @param {number} length
@@ -340,7 +442,17 @@ export async function seriesView(path) {
     subjects = [];
     loaded = [];
     markFields();
-    history.replaceState(null, "", "#/" + chartPath(layout, chosen, fields.map((field) => field.name), options));
+    history.replaceState(
+      null,
+      "",
+      "#/" +
+        chartPath(
+          layout,
+          chosen,
+          fields.map((field) => field.name),
+          options,
+        ),
+    );
     show(span, zoomed);
   }
   markFields();
@@ -349,15 +461,36 @@ export async function seriesView(path) {
     const names = fields.flatMap(columnsOf).map((column) => column.name),
       { from, to } = range();
     const start = Math.min(from, ...loaded.flatMap(({ points }) => points.map((line) => line[0]?.at ?? from)));
-    const aggregated = () => questions().map((question) => aggregateStatement(layout, { ...question, range: { from: start, to: to + 1 } }));
-    openQuery((isAggregated() ? aggregated() : chosen.map((series) => statementFor(layout, series, names, { from, to }))).join("\n"));
+    const aggregated = () =>
+      questions().map((question) => aggregateStatement(layout, { ...question, range: { from: start, to: to + 1 } }));
+    openQuery(
+      (isAggregated() ? aggregated() : chosen.map((series) => statementFor(layout, series, names, { from, to }))).join(
+        "\n",
+      ),
+    );
   }
-  const columns = h("fieldset", { class: "columns" }, h("legend", { class: "hidden" }, "Columns"), layout.fields.map((field, i) => h("label", {}, marks[i], say(field.name))));
+  const columns = h(
+    "fieldset",
+    { class: "columns" },
+    h("legend", { class: "hidden" }, "Columns"),
+    layout.fields.map((field, i) => h("label", {}, marks[i], say(field.name))),
+  );
   const element = h(
     "div",
     {},
-    link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(original.join("."))),
-    h("header", { class: "chart-heading" }, headline, state, h("div", { class: "actions" }, mayManage() && button("Add an alert…", addAlert), button("Query", toQuery))),
+    link(
+      "tables/" + encodeURIComponent(JSON.stringify([keyspace, name])),
+      { class: "crumb" },
+      icon("back"),
+      say(original.join(".")),
+    ),
+    h(
+      "header",
+      { class: "chart-heading" },
+      headline,
+      state,
+      h("div", { class: "actions" }, mayManage() && button("Add an alert…", addAlert), button("Query", toQuery)),
+    ),
     h("div", { class: "tools" }, ranges, ending),
     failure,
     chart.element,
@@ -373,7 +506,10 @@ export async function seriesView(path) {
     tick() {
       alerts.tick();
       // Aggregates are read whole each time, so they rest in proportion to their cost.
-      const pause = Math.max(Math.min(minute, Math.max(second, ...loaded.map(({ interval }) => interval / 20))), isAggregated() ? 10 * took : 0);
+      const pause = Math.max(
+        Math.min(minute, Math.max(second, ...loaded.map(({ interval }) => interval / 20))),
+        isAggregated() ? 10 * took : 0,
+      );
       if (isBusy || zoomed || Date.now() - updatedAt < pause * (failure.hidden ? 1 : 5)) return;
       run(failure.hidden && !isAggregated() && loaded.length === chosen.length ? loadNews : loadAll);
     },

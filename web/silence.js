@@ -8,7 +8,10 @@ const missedMost = 3;
 
 /** @type {(times: number[], share: number) => number} the distance that this share of neighbouring times does not exceed */
 function usualDistance(times, share) {
-  const distances = times.slice(1).map((at, i) => at - times[i]).filter((distance) => distance > 0);
+  const distances = times
+    .slice(1)
+    .map((at, i) => at - times[i])
+    .filter((distance) => distance > 0);
   return distances.sort((a, b) => a - b)[Math.floor((distances.length - 1) * share)] ?? 0;
 }
 
@@ -23,7 +26,14 @@ export const paceOf = (times) => usualDistance(times.slice(-paceReadings), 0.95)
 export function silenceOf({ newest, pace }, now) {
   const quiet = now - newest;
   if (!Number.isFinite(quiet) || quiet <= Math.max(missedMost * pace, 5 * minute)) return "";
-  const [unit, name] = quiet >= 730 * day ? [365 * day, "y"] : quiet >= 2 * day ? [day, "d"] : quiet >= 2 * hour ? [hour, "h"] : [minute, "min"];
+  const [unit, name] =
+    quiet >= 730 * day
+      ? [365 * day, "y"]
+      : quiet >= 2 * day
+        ? [day, "d"]
+        : quiet >= 2 * hour
+          ? [hour, "h"]
+          : [minute, "min"];
   return `silent for ${Math.floor(quiet / unit)} ${name}`;
 }
 
@@ -33,10 +43,23 @@ export function silenceOf({ newest, pace }, now) {
  * @param {{ pace?: number, interval?: number }} known the series' pace, and the time that one point covers
  */
 export function runsOf(points, { pace = 0, interval = 0 } = {}) {
-  const usual = pace > 0 && points.length < 5 ? 0 : usualDistance(points.map(({ at }) => at), 0.75);
-  const limit = interval > 0 ? Math.max(interval + missedMost * pace, 1.5 * Math.max(interval, usual)) : (missedMost + 0.5) * Math.max(pace, usual);
+  const usual =
+    pace > 0 && points.length < 5
+      ? 0
+      : usualDistance(
+          points.map(({ at }) => at),
+          0.75,
+        );
+  const limit =
+    interval > 0
+      ? Math.max(interval + missedMost * pace, 1.5 * Math.max(interval, usual))
+      : (missedMost + 0.5) * Math.max(pace, usual);
   /** @type {Point[][]} */
   const runs = [];
-  points.forEach((point, i) => (i === 0 || point.followsGap || point.at - points[i - 1].at > limit ? runs.push([point]) : runs[runs.length - 1].push(point)));
+  points.forEach((point, i) =>
+    i === 0 || point.followsGap || point.at - points[i - 1].at > limit
+      ? runs.push([point])
+      : runs[runs.length - 1].push(point),
+  );
   return runs;
 }

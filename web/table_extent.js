@@ -66,7 +66,10 @@ export function extents(inSight, learned) {
     for (let wanted = missing(); wanted.length > 0; wanted = missing()) {
       const [{ keyspace }] = wanted,
         batch = wanted.filter((listed) => listed.keyspace === keyspace);
-      const tables = await tablesNamed(keyspace, batch.map(({ table }) => table)).catch(() => new Map());
+      const tables = await tablesNamed(
+        keyspace,
+        batch.map(({ table }) => table),
+      ).catch(() => new Map());
       for (const listed of batch) {
         if (!missing().includes(listed)) continue;
         const table = tables.get(`${quoted(keyspace)}.${quoted(listed.table)}`);

@@ -32,7 +32,8 @@ export function upgradePart(format) {
     notice("The upgrade is finalized.");
   }
   function confirm() {
-    const warning = "After this, no node can go back to the previous release, and gateways disable their previous firmware slot.";
+    const warning =
+      "After this, no node can go back to the previous release, and gateways disable their previous firmware slot.";
     dialog(`Finalize format version ${format.target}?`, h("p", {}, warning), [["Finalize", finalize, "main"]]);
   }
   show(format);

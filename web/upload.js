@@ -24,7 +24,11 @@ const path = "/api/v1/upload",
 const nameField = { required: true, pattern: "\\w{1,48}", title: "Up to 48 letters, digits and underscores" };
 const notations = ["date-format", "decimal-comma", "thousands", "encoding"];
 
-const sentence = (/** @type {string} */ text) => text.replace(/^the file: /, "").replace(/^[a-z]+\b/, (word) => word[0].toUpperCase() + word.slice(1)).replace(/\.?$/, ".");
+const sentence = (/** @type {string} */ text) =>
+  text
+    .replace(/^the file: /, "")
+    .replace(/^[a-z]+\b/, (word) => word[0].toUpperCase() + word.slice(1))
+    .replace(/\.?$/, ".");
 const discard = (/** @type {string} */ id) => ask(`${path}?id=${id}`, undefined, "DELETE").catch(() => {}); // the node also does so by itself
 const notesOf = (/** @type {Run} */ run) => run.messages.filter((text) => !text.startsWith("CREATE "));
 
@@ -37,7 +41,8 @@ const notesOf = (/** @type {Run} */ run) => run.messages.filter((text) => !text.
 async function follow(run, goesOn) {
   const { id } = run;
   for (let pause = 60; goesOn(run); pause = Math.min(1000, pause * 1.3)) {
-    if (run?.id !== id) throw new Error("The node no longer has this file, so its import may be incomplete. Choose the file again.");
+    if (run?.id !== id)
+      throw new Error("The node no longer has this file, so its import may be incomplete. Choose the file again.");
     if (run.state !== "running") return run;
     await new Promise((go) => setTimeout(go, pause));
     run = await ask(path);
@@ -52,10 +57,23 @@ function report(run) {
     "div",
     { class: "upload-facts" },
     run.state === "done" && h("p", { class: "done" }, say(sentence(run.result))),
-    notesOf(run).map((text) => h("p", { class: text.startsWith("database ") ? "quiet" : "warned" }, prose(sentence(text)))),
+    notesOf(run).map((text) =>
+      h("p", { class: text.startsWith("database ") ? "quiet" : "warned" }, prose(sentence(text))),
+    ),
     whole !== "" && [
-      h("pre", { class: "whole", tabindex: 0 }, whole.trimEnd().split("\n").filter((line) => !line.startsWith("# CONTEXT-")).slice(0, 10).map((line) => [say(line.trimEnd().slice(0, 200)), "\n"])),
-      button(run.has_more_rejected ? "Save the first rejected lines" : "Save the rejected lines", () => download("rejected.txt", whole)),
+      h(
+        "pre",
+        { class: "whole", tabindex: 0 },
+        whole
+          .trimEnd()
+          .split("\n")
+          .filter((line) => !line.startsWith("# CONTEXT-"))
+          .slice(0, 10)
+          .map((line) => [say(line.trimEnd().slice(0, 200)), "\n"]),
+      ),
+      button(run.has_more_rejected ? "Save the first rejected lines" : "Save the rejected lines", () =>
+        download("rejected.txt", whole),
+      ),
     ],
   );
 }
@@ -74,7 +92,15 @@ async function watch(started) {
     await ask(`${path}?id=${started.id}`, undefined, "DELETE");
     notice("The import was stopped. The rows that it has stored remain.");
   }
-  const made = dialog(title, [line, bar, h("p", { class: "quiet" }, `The import goes on if you close this page. Press "${title}" to see it again.`)], [["Stop", stop]]);
+  const made = dialog(
+    title,
+    [
+      line,
+      bar,
+      h("p", { class: "quiet" }, `The import goes on if you close this page. Press "${title}" to see it again.`),
+    ],
+    [["Stop", stop]],
+  );
   return follow(started, (run) => {
     if (run?.progress) [line.textContent, bar.value] = [`Importing: ${run.progress}`, parseInt(run.progress)];
     return made.open && !isStopped;
@@ -86,12 +112,21 @@ async function conclude(run) {
   await discard(run.id);
   forgetSchema();
   if (run.state === "done" && notesOf(run).length === 0 && !run.rejected) notice(sentence(run.result));
-  else dialog(title, [run.error !== "" && h("p", { class: "failed", role: "alert" }, prose(sentence(run.error))), report(run)], [["Done", () => {}, "main"]]);
+  else
+    dialog(
+      title,
+      [run.error !== "" && h("p", { class: "failed", role: "alert" }, prose(sentence(run.error))), report(run)],
+      [["Done", () => {}, "main"]],
+    );
 }
 
 /** @param {string} ownKeyspace */
 function chooseFile(ownKeyspace) {
-  const file = textField("File", { type: "file", required: true }, "CSV, line protocol or an export of InfluxDB, also gzipped. Times without a zone are UTC."),
+  const file = textField(
+      "File",
+      { type: "file", required: true },
+      "CSV, line protocol or an export of InfluxDB, also gzipped. Times without a zone are UTC.",
+    ),
     keyspace = textField("Keyspace", { ...nameField, value: ownKeyspace }),
     table = textField("Table", nameField),
     options = uploadOptions(replan),
@@ -99,9 +134,28 @@ function chooseFile(ownKeyspace) {
     statement = h("pre", { class: "whole" }),
     state = h("p", { class: "quiet", role: "status" }),
     facts = h("div", { class: "upload-facts", role: "status" });
-  const head = h("thead", {}, h("tr", {}, ["Column", "Type", "Use"].map((text) => h("th", { scope: "col" }, text)))),
-    proposal = h("div", { class: "fields" }, h("table", { class: "list" }, head, rows), h("details", {}, h("summary", {}, "Statement"), statement)),
-    details = h("fieldset", { class: "upload-details", hidden: true }, sideBySide(keyspace, table), proposal, options.element);
+  const head = h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        ["Column", "Type", "Use"].map((text) => h("th", { scope: "col" }, text)),
+      ),
+    ),
+    proposal = h(
+      "div",
+      { class: "fields" },
+      h("table", { class: "list" }, head, rows),
+      h("details", {}, h("summary", {}, "Statement"), statement),
+    ),
+    details = h(
+      "fieldset",
+      { class: "upload-details", hidden: true },
+      sideBySide(keyspace, table),
+      proposal,
+      options.element,
+    );
   /** @type {Plan | null} */
   let plan = null;
   let id = "",
@@ -113,16 +167,31 @@ function chooseFile(ownKeyspace) {
 
   /** @type {(dry_run: boolean) => Promise<Run>} */
   const start = (dry_run) =>
-    ask(`${path}/import?id=${id}`, { into: hasPoints ? keyspace.value() : `${keyspace.value()}.${table.value()}`, flags: ["--restart", ...options.flags()], dry_run });
+    ask(`${path}/import?id=${id}`, {
+      into: hasPoints ? keyspace.value() : `${keyspace.value()}.${table.value()}`,
+      flags: ["--restart", ...options.flags()],
+      dry_run,
+    });
 
   /** A message of the node, with a button for each flag that it suggests. @type {(text: string, kind: string) => HTMLElement} */
   const message = (text, kind) => {
     /** @type {(label: string, advice: Advice) => HTMLElement} */
     const offer = (label, advice) => button(say(label), () => (options.apply(advice), replan()));
     const offers = adviceIn(text).map((advice) => offer(`Use --${advice.flag} ${advice.value}`, advice));
-    if (text.includes("--max-errors N")) offers.push(offer(`Tolerate ${many(toleratedLines, "rejected line")}`, { flag: "max-errors", value: String(toleratedLines) }));
+    if (text.includes("--max-errors N"))
+      offers.push(
+        offer(`Tolerate ${many(toleratedLines, "rejected line")}`, {
+          flag: "max-errors",
+          value: String(toleratedLines),
+        }),
+      );
     if (offers.length === 0 && kind === "failed" && text.includes(" --")) options.element.open = true;
-    return h("div", { class: "fields" }, h("p", { class: kind }, prose(sentence(text))), offers.length > 0 && h("div", { class: "actions" }, offers));
+    return h(
+      "div",
+      { class: "fields" },
+      h("p", { class: kind }, prose(sentence(text))),
+      offers.length > 0 && h("div", { class: "actions" }, offers),
+    );
   };
 
   /** What the file certainly needs: a name for its only series, or the only notation that fits. @type {(run: Run) => Advice[]} */
@@ -142,7 +211,9 @@ function chooseFile(ownKeyspace) {
     options.showFor(found.format);
     const flags = options.flags().join(" "),
       focused = document.activeElement?.getAttribute("aria-label");
-    state.replaceChildren(say(`Read as ${found.format}${flags && ` with ${flags}`}${found.rows ? `: ${many(found.rows, "row")}` : ""}.`));
+    state.replaceChildren(
+      say(`Read as ${found.format}${flags && ` with ${flags}`}${found.rows ? `: ${many(found.rows, "row")}` : ""}.`),
+    );
     facts.replaceChildren(...found.notes.map((text) => message(text, hasPoints ? "quiet" : "warned")));
     proposal.hidden = !found.statement;
     statement.replaceChildren(say(found.statement ?? ""));
@@ -194,7 +265,10 @@ function chooseFile(ownKeyspace) {
       [plan, state.textContent] = [null, ""];
       facts.replaceChildren(message(error.message, "failed"));
     };
-    work = work.then(() => (isWanted() ? step(isWanted) : undefined)).catch(fail).finally(() => state.classList.remove("busy"));
+    work = work
+      .then(() => (isWanted() ? step(isWanted) : undefined))
+      .catch(fail)
+      .finally(() => state.classList.remove("busy"));
   }
   function replan() {
     schedule(examine);
@@ -216,7 +290,8 @@ function chooseFile(ownKeyspace) {
     }
     made.close();
     if (!run) return;
-    const place = "#/tables" + (hasPoints ? "" : "/" + encodeURIComponent(JSON.stringify([keyspace.value(), table.value()])));
+    const place =
+      "#/tables" + (hasPoints ? "" : "/" + encodeURIComponent(JSON.stringify([keyspace.value(), table.value()])));
     if (location.hash === place) refresh();
     else location.hash = place;
     await conclude(run);
@@ -234,8 +309,17 @@ function chooseFile(ownKeyspace) {
 
 export async function upload() {
   /** @type {[Run | null, { rows: string[][] }]} */
-  const [earlier, { rows }] = await Promise.all([ask(path), ask("/api/v1/query", { text: "SELECT keyspace_name FROM system_schema.keyspaces" })]);
-  if (!earlier || earlier.dry_run || earlier.state === "receiving") return chooseFile(rows.flat().sort().find((name) => !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name)) ?? "data");
+  const [earlier, { rows }] = await Promise.all([
+    ask(path),
+    ask("/api/v1/query", { text: "SELECT keyspace_name FROM system_schema.keyspaces" }),
+  ]);
+  if (!earlier || earlier.dry_run || earlier.state === "receiving")
+    return chooseFile(
+      rows
+        .flat()
+        .sort()
+        .find((name) => !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name)) ?? "data",
+    );
   const run = await watch(earlier);
   if (run) await conclude(run).then(refresh);
 }

@@ -33,10 +33,20 @@ const textFlags = {
   key: "Primary key",
   set: "Constant, as COLUMN=VALUE",
 };
-const switchFlags = { "decimal-comma": "Numbers have a decimal comma", "skip-header": "Replace the header by those names" };
+const switchFlags = {
+  "decimal-comma": "Numbers have a decimal comma",
+  "skip-header": "Replace the header by those names",
+};
 const anyFormat = ["max-errors", "skip-lines", "encoding"],
   onlyLines = ["precision", "default-policy"];
-const types = { text: "text", double: "number", bigint: "whole number", timestamp: "time", boolean: "true or false", uuid: "UUID" },
+const types = {
+    text: "text",
+    double: "number",
+    bigint: "whole number",
+    timestamp: "time",
+    boolean: "true or false",
+    uuid: "UUID",
+  },
   uses = { series: "Key: series", time: "Key: time or order", value: "Value", skip: "Skip" };
 
 /**
@@ -45,19 +55,37 @@ const types = { text: "text", double: "number", bigint: "whole number", timestam
  * @returns {Advice[]}
  */
 export function adviceIn(message) {
-  const pattern = /(?:add|or|try|as) --(?:decimal-comma|(date-format|thousands|null|encoding|precision|delimiter|skip-lines) (?:'([^']+)'|"(')"|(%[%\w]+|\d+|windows-1252|[num]?s\b)))/g;
-  return [...message.matchAll(pattern)].map(([, flag = "decimal-comma", ...values]) => ({ flag, value: values.find(Boolean) ?? "" }));
+  const pattern =
+    /(?:add|or|try|as) --(?:decimal-comma|(date-format|thousands|null|encoding|precision|delimiter|skip-lines) (?:'([^']+)'|"(')"|(%[%\w]+|\d+|windows-1252|[num]?s\b)))/g;
+  return [...message.matchAll(pattern)].map(([, flag = "decimal-comma", ...values]) => ({
+    flag,
+    value: values.find(Boolean) ?? "",
+  }));
 }
 
 /** @param {() => void} changed */
 export function uploadOptions(changed) {
-  const texts = Object.fromEntries(Object.entries(textFlags).map(([flag, label]) => [flag, textField(label, {}, `--${flag}`)])),
-    switches = Object.fromEntries(Object.entries(switchFlags).map(([flag, label]) => [flag, checkField(`${label} (--${flag})`)])),
+  const texts = Object.fromEntries(
+      Object.entries(textFlags).map(([flag, label]) => [flag, textField(label, {}, `--${flag}`)]),
+    ),
+    switches = Object.fromEntries(
+      Object.entries(switchFlags).map(([flag, label]) => [flag, checkField(`${label} (--${flag})`)]),
+    ),
     all = Object.entries({ ...texts, ...switches });
   /** @type {Map<string, string>} */
   const chosenTypes = new Map();
-  const element = h("details", { class: "upload-options", onchange: changed }, h("summary", {}, "Options"), sideBySide(...all.map(([, field]) => field)));
-  const listed = (/** @type {string} */ flag) => texts[flag].value().split(",").map((word) => word.trim()).filter(Boolean);
+  const element = h(
+    "details",
+    { class: "upload-options", onchange: changed },
+    h("summary", {}, "Options"),
+    sideBySide(...all.map(([, field]) => field)),
+  );
+  const listed = (/** @type {string} */ flag) =>
+    texts[flag]
+      .value()
+      .split(",")
+      .map((word) => word.trim())
+      .filter(Boolean);
 
   /** @param {Advice} advice */
   function apply({ flag, value }) {
@@ -66,16 +94,29 @@ export function uploadOptions(changed) {
   }
 
   function flags() {
-    const valuesOf = (/** @type {string} */ flag) => (flag === "null" ? listed(flag) : [texts[flag].control.value].filter(Boolean));
+    const valuesOf = (/** @type {string} */ flag) =>
+      flag === "null" ? listed(flag) : [texts[flag].control.value].filter(Boolean);
     return [
-      ...all.flatMap(([flag, field]) => (field.element.hidden ? [] : texts[flag] ? valuesOf(flag).map((value) => `--${flag}=${value}`) : field.control.checked ? [`--${flag}`] : [])),
-      ...[...chosenTypes].filter(([name]) => !listed("skip-columns").includes(name)).map(([name, type]) => `--type=${name}=${type}`),
+      ...all.flatMap(([flag, field]) =>
+        field.element.hidden
+          ? []
+          : texts[flag]
+            ? valuesOf(flag).map((value) => `--${flag}=${value}`)
+            : field.control.checked
+              ? [`--${flag}`]
+              : [],
+      ),
+      ...[...chosenTypes]
+        .filter(([name]) => !listed("skip-columns").includes(name))
+        .map(([name, type]) => `--type=${name}=${type}`),
     ];
   }
 
   /** Hides the fields that do not apply. @param {string} format empty if it is not known */
   function showFor(format) {
-    for (const [flag, field] of all) field.element.hidden = format !== "" && !anyFormat.includes(flag) && onlyLines.includes(flag) !== (format === "line protocol");
+    for (const [flag, field] of all)
+      field.element.hidden =
+        format !== "" && !anyFormat.includes(flag) && onlyLines.includes(flag) !== (format === "line protocol");
   }
 
   function reset() {
@@ -88,7 +129,13 @@ export function uploadOptions(changed) {
   function columnRows({ format, columns = [], partition_key = [], clustering = [] }) {
     const skipped = listed("skip-columns"),
       constant = texts.set.value().split("=")[0];
-    const useOf = new Map([...partition_key.map((name) => [name, "series"]), ...clustering.map((name) => [name, "time"]), ...skipped.map((name) => [name, "skip"])].map(([name, use]) => [name, use]));
+    const useOf = new Map(
+      [
+        ...partition_key.map((name) => [name, "series"]),
+        ...clustering.map((name) => [name, "time"]),
+        ...skipped.map((name) => [name, "skip"]),
+      ].map(([name, use]) => [name, use]),
+    );
     const named = (/** @type {string} */ use) => [...useOf.keys()].filter((name) => useOf.get(name) === use);
     /** @type {(name: string, use: string) => void} */
     const setUse = (name, use) => {
@@ -100,7 +147,11 @@ export function uploadOptions(changed) {
     };
     /** @type {(label: string, options: Record<string, string>, chosen: string, choose: (value: string) => unknown) => HTMLElement} */
     const select = (label, options, chosen, choose) => {
-      const control = h("select", { "aria-label": label }, Object.entries(options).map(([value, text]) => h("option", { value, selected: value === chosen }, text)));
+      const control = h(
+        "select",
+        { "aria-label": label },
+        Object.entries(options).map(([value, text]) => h("option", { value, selected: value === chosen }, text)),
+      );
       control.addEventListener("change", () => {
         choose(control.value);
         changed();
@@ -112,8 +163,18 @@ export function uploadOptions(changed) {
         "tr",
         {},
         h("th", { scope: "row" }, say(name), h("small", {}, say(example))),
-        h("td", {}, format === "CSV" && type in types && name !== constant ? select(`Type of ${name}`, types, type, (value) => chosenTypes.set(name, value)) : type),
-        h("td", {}, select(`Use of ${name}`, uses, useOf.get(name) ?? "value", (use) => setUse(name, use))),
+        h(
+          "td",
+          {},
+          format === "CSV" && type in types && name !== constant
+            ? select(`Type of ${name}`, types, type, (value) => chosenTypes.set(name, value))
+            : type,
+        ),
+        h(
+          "td",
+          {},
+          select(`Use of ${name}`, uses, useOf.get(name) ?? "value", (use) => setUse(name, use)),
+        ),
       ),
     );
   }
