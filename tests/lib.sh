@@ -18,10 +18,20 @@ export ASAN_OPTIONS="external_symbolizer_path=$symbolizer:handle_sigill=1" UBSAN
 # keep_freed_memory: for the simulator, which otherwise spends up to a third of its time on getting the same pages from the kernel again.
 keep_freed_memory() { export GLIBC_TUNABLES=glibc.malloc.trim_threshold=268435456:glibc.malloc.mmap_threshold=33554432:glibc.malloc.tcache_count=2000:glibc.malloc.hugetlb=1; }
 
+# The suites of the group `driver`, which need only Python. The group `compat` has the others.
+main_suites=(releases kill9 ring_of_three python)
+
 passed=0
 failed=0
 
 count() { passed=$((passed + $1)); failed=$((failed + $2)); }
+
+# check SENTENCE COMMAND...: one test.
+check() {
+  local sentence=$1
+  shift
+  if "$@"; then count 1 0; else say "FAILED: $sentence"; count 0 1; fi
+}
 
 report() {
   say "$passed passed, $failed failed"

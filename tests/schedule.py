@@ -3,12 +3,12 @@
 Three lanes run side by side, each doing one thing at a time in the order of the table:
 
   builds       what the groups need                      low priority
-  foreground   `ci` groups, whose tests use real time    normal priority
-  background   `idle` groups, whose tests do not         idle priority
+  foreground   `timed` groups, which use real time       normal priority
+  background   `idle` groups, which do not               idle priority
 
 Each priority gets about a tenth of the processor beside the next higher one, and all that it leaves. So a foreground group has nearly
 its own timing, and builds seldom alternate with background groups on a core, which costs a fifth more time in cache misses.
-`long` groups run last, one at a time, with nothing beside them. The name `release` stands for the long groups
+The groups of the lane `alone` run last, one at a time. The name of a level stands for its groups, and `release` for the long groups
 with the lanes and settings of tests/release.txt, which has a second foreground lane, `devices`.
 """
 
@@ -29,14 +29,17 @@ LOGS = Path("build/tests")
 AUTOGROUP = Path("/proc/self/autogroup")
 GRACE_SECONDS = 20  # between SIGTERM and SIGKILL
 REPORT_EVERY_SECONDS = 60
-FOREGROUND = {"ci", "devices"}
+FOREGROUND = {"timed", "devices"}
+LEVELS = ("main", "ci", "deep", "release")
+RESUMING = ("deep", "release")
 NORMAL, LOW, IDLE = 0, 10, 19  # nice values
 
 
 @dataclass
 class Group:
     name: str
-    when: str  # ci, devices, idle or long
+    level: str  # main, ci, deep or long
+    lane: str  # timed, devices, idle or alone
     minutes: float
     needs: list[str]  # each PRESET:TARGET,...
     unbuilt: list[str]
@@ -57,9 +60,9 @@ def read_groups() -> dict[str, Group]:
     groups = {}
     for line in Path("tests/groups.txt").read_text().splitlines():
         if line and not line.startswith("#"):
-            name, when, minutes, column = line.split()[:4]
+            name, level, lane, minutes, column = line.split()[:5]
             needs = [] if column == "-" else column.split("+")
-            groups[name] = Group(name, when, float(minutes), needs, list(needs))
+            groups[name] = Group(name, level, lane, float(minutes), needs, list(needs))
     return groups
 
 
@@ -115,7 +118,7 @@ class Schedule:
 
     def __init__(self, groups: list[Group], began: float, record: Callable[[str, Outcome], None] | None) -> None:
         self.groups, self.waiting, self.began, self.record = groups, list(groups), began, record
-        self.jobs: dict[str, Job] = {}  # by lane: "build", or the `when` of a group
+        self.jobs: dict[str, Job] = {}  # by lane: "build", or that of a group
         self.built: set[str] = set()
         self.broken: dict[str, str] = {}  # a need that did not build, and the group whose log says why
         self.printed_bytes = {group.name: 0 for group in groups}
@@ -130,7 +133,7 @@ class Schedule:
         sys.stdout.buffer.flush()
 
     def start_jobs(self) -> None:
-        has_foreground = len(self.groups) > 1 and any(group.when in FOREGROUND for group in self.groups)
+        has_foreground = len(self.groups) > 1 and any(group.lane in FOREGROUND for group in self.groups)
         for group in list(self.waiting):
             group.unbuilt = [need for need in group.unbuilt if need not in self.built]
             if broken := [need for need in group.unbuilt if need in self.broken]:
@@ -142,11 +145,11 @@ class Schedule:
                 words = group.unbuilt[0].replace(":", ",").split(",")
                 nice = LOW if has_foreground and self.built else NORMAL  # every lane waits for the first build
                 self.jobs["build"] = Job(group, ["toolchains/build.sh", *words], nice)
-            elif not group.unbuilt and group.when not in self.jobs:
+            elif not group.unbuilt and group.lane not in self.jobs:
                 self.waiting.remove(group)
                 self.say(f"running {group.name}")
-                nice = IDLE if has_foreground and group.when == "idle" else NORMAL
-                self.jobs[group.when] = Job(group, [f"tests/groups/{group.name}.sh"], nice, " ".join(group.needs))
+                nice = IDLE if has_foreground and group.lane == "idle" else NORMAL
+                self.jobs[group.lane] = Job(group, [f"tests/groups/{group.name}.sh"], nice, " ".join(group.needs))
 
     def finish(self, group: Group, succeeded: bool) -> None:
         group.outcome = outcome_of(group.log.read_text(errors="replace"), succeeded)
@@ -228,38 +231,41 @@ def summarize(groups: list[Group], began: float) -> Outcome:
     return total
 
 
-def release_groups(table: dict[str, Group], passes: Passes) -> list[Group]:
-    """The short forms. A group that has passed on these sources has its outcome already."""
+def groups_of(level: str, table: dict[str, Group]) -> list[Group]:
+    if level != "release":
+        return [group for group in table.values() if group.level == level]
     plan = read_plan()
-    if differing := plan.keys() ^ {group.name for group in table.values() if group.when == "long"}:
+    if differing := plan.keys() ^ {group.name for group in groups_of("long", table)}:
         sys.exit(f"{PLAN} must list exactly the long groups of tests/groups.txt. Add or remove: {' '.join(sorted(differing))}")
-    if passes.outcomes:
-        print("--- resuming; these groups have passed on the same sources:", *passes.outcomes, flush=True)
-    return [replace(table[name], when=form.when, settings=form.settings, outcome=passes.outcomes.get(name)) for name, form in plan.items()]
+    return [replace(table[name], lane=form.lane, settings=form.settings) for name, form in plan.items()]
 
 
 def main(names: list[str]) -> int:
     table, record = read_groups(), None
-    if names == ["release"]:
-        passes = Passes()
-        groups, record = release_groups(table, passes), passes.add
+    if len(names) == 1 and names[0] in LEVELS:
+        groups = groups_of(names[0], table)
     elif unknown := [name for name in names if name not in table]:
-        print(f"usage: tests/run.sh [GROUP...] or tests/run.sh release\nThere is no group {unknown[0]}. The groups are:\n")
+        print(f"usage: tests/run.sh [{'|'.join(LEVELS)}] or tests/run.sh GROUP...\nThere is no group {unknown[0]}. The groups are:\n")
         print(Path("tests/groups.txt").read_text(), end="")
         return 2
     else:
-        groups = [group for group in table.values() if group.name in names or (not names and group.when != "long")]
+        groups = [group for group in table.values() if group.name in names]
+    if names[0] in RESUMING:
+        passes = Passes(LOGS / f"{names[0]}.json")
+        groups, record = [replace(group, outcome=passes.outcomes.get(group.name)) for group in groups], passes.add
+        if passes.outcomes:
+            print("--- resuming; these groups have passed on the same sources:", *passes.outcomes, flush=True)
     to_run = [group for group in groups if not group.outcome]
     LOGS.mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     began = time.monotonic()
     with contextlib.suppress(KeyboardInterrupt):
-        Schedule([group for group in to_run if group.when != "long"], began, record).run()
+        Schedule([group for group in to_run if group.lane != "alone"], began, record).run()
         for group in to_run:
-            if group.when == "long":
+            if group.lane == "alone":
                 Schedule([group], began, record).run()
     return 1 if summarize(groups, began).failed else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main(sys.argv[1:] or ["main"]))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""spread.py BINARY [FILTER...]: the test cases of a doctest binary on all cores, a range of them at a time.
+"""spread.py [--few-seeds] BINARY [FILTER...]: the test cases of a doctest binary on all cores, a range of them at a time.
 
 Prints what a range with failures printed, the slowest cases, and last "N passed, N failed". A range whose process ends early
 (a crash, a sanitizer's finding) is run again case by case, so that every other test counts. With RINGLET_FIGURES=FILE the sums of
@@ -7,6 +7,7 @@ what the tests have tried are held to that table (tests/sim/figures.txt), as one
 With RINGLET_EVERY=N only every Nth case runs, and the figures are not checked. Which cases those are changes with each commit.
 The address sanitizer records only two frames of each allocation, which saves a fifth of its time. A case that it stopped runs again with
 whole stacks; for those of a leak, run the binary directly.
+With --few-seeds a simulation tries every eleventh seed and every fifth power cut, unless the environment sets these strides.
 With RINGLET_SINGLY=1 each range is one case, so that long cases that are neighbours do not wait for the same core.
 With RINGLET_HANG_SECONDS=N a range that takes longer is stopped and fails, and doctest names the case that was running.
 """
@@ -114,6 +115,10 @@ def reach_table(figures, path):
 
 def main():
     command = sys.argv[1:]
+    if command[0] == "--few-seeds":
+        del command[0]
+        os.environ.setdefault("RINGLET_SEED_STRIDE", "11")
+        os.environ.setdefault("RINGLET_CUT_STRIDE", "5")
     counted = subprocess.run([*command, "--count"], capture_output=True, text=True, check=True).stdout
     count = int(re.search(r"filters: (\d+)", counted).group(1))
     cases, totals, began = Cases(count), Totals(), time.monotonic()

@@ -15,7 +15,7 @@ export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 [ "${1:-}" != first_try ] || PYTHONPATH=$root/tests/compat exec "$python" -B -W ignore "$here/first_try.py" "${@:2}"
 [ "${1:-}" != series_cost ] || exec "$python" -B -W ignore "$here/series_cost.py" "${@:2}"
 [ "${1:-}" != idle_traffic ] || { need ss iproute2 && exec "$python" -B -W ignore "$here/idle_traffic.py"; }
-need go golang-go ca-certificates
+need_go
 [[ " $* " == *" --without-etcd "* || " $* " == *" --together "* ]] || need etcd etcd-server
 export RINGLET_DRIVER=$RINGLET_CACHE/driver
 (cd "$here/driver" && go build -o "$RINGLET_DRIVER" .)

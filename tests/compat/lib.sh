@@ -19,6 +19,53 @@ need() {
   command -v "$command" >/dev/null || install_packages "$@"
 }
 
+# has_version OLDEST COMMAND...: whether the command exists and prints at least that version.
+has_version() { dpkg --compare-versions "$("${@:2}" 2>&1 | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p)" ge "$1" && command -v "$2" >/dev/null; }
+
+# need_version OLDEST "COMMAND ARGUMENT..." PACKAGE...: installs Debian's packages if the command is missing or older, and prefers them.
+need_version() {
+  has_version "$1" $2 && return
+  install_packages "${@:3}"
+  has_version "$1" $2 || PATH=/usr/bin:$PATH
+  has_version "$1" $2 || die "these tests need ${2%% *} $1 or later, which this system does not package: install it"
+}
+
+# private_tool NAME FILL: puts NAME/bin of the user's cache on the PATH. The first time, the function FILL fills that folder.
+private_tool() {
+  mkdir -p "$user_cache"
+  (
+    flock 7
+    [ -e "$user_cache/$1/complete" ] || { rm -rf "${user_cache:?}/$1" && "$2" "$user_cache/$1" && touch "$user_cache/$1/complete"; }
+  ) 7>"$user_cache/$1.lock" || die "cannot install $1: install it yourself, and put it on the PATH"
+  PATH=$user_cache/$1/bin:$PATH
+}
+
+# Debian 12 has Node.js 18.
+need_node() {
+  need npm nodejs npm
+  has_version 20 node --version || private_tool node-20 fetch_node
+}
+fetch_node() {
+  if command -v micromamba >/dev/null; then
+    micromamba create -y -q -p "$1" --override-channels -c conda-forge nodejs=20 >/dev/null
+  else
+    npm install --global --prefix "$1" --no-audit --no-fund --loglevel=error "node-linux-$(node -p process.arch)@20.19.5"
+  fi
+}
+
+need_go() { need_version 1.19 "go version" golang-go ca-certificates; }
+# Debian 13's backport runs on any Linux.
+need_recent_go() { has_version 1.25 go version || private_tool go-1.26 fetch_go; }
+fetch_go() (
+  source "$root/toolchains/private_apt.sh"
+  apt=$(arch_of release)-go
+  mkdir "$1" && cd "$1" && private_apt_setup "$apt" trixie-backports && private_apt "$apt" download -qq golang-1.26-{go,src} || exit
+  for package in *.deb; do dpkg -x "$package" . && rm "$package" || exit; done
+  ln -s usr/lib/go-1.26/bin bin
+)
+
+need_java() { need_version 17 "javac --version" default-jdk-headless; }
+
 # unpack PACKAGE PATH: one program of a Debian package, into the current folder. Installing the package would start a server.
 unpack() {
   local program
@@ -74,7 +121,7 @@ maven() { MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -q -B -Dmaven
 java_with() {
   local pom=$1 folder=$RINGLET_CACHE/$2
   shift 2
-  need javac default-jdk-headless
+  need_java
   mkdir -p "$folder"
   if stale "$folder/installed" "$pom"; then
     need mvn maven

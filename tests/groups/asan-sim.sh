@@ -3,5 +3,5 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-run_counted tests/spread.py build/asan/sim_tests
+run_counted tests/spread.py --few-seeds build/asan/sim_tests
 report

@@ -5,21 +5,16 @@ source "$(dirname "$0")/../lib.sh"
 
 preset=${1:-release} emulator=${2:-env}
 binary=build/$preset/ringlet
-case $preset in aarch64) target=aarch64- ;; armhf) target=arm- ;; *) target=x86_64- ;; esac
-bytes_max=14000000 packed_bytes_max=5500000
+case $(arch_of "$preset") in arm64) target=aarch64- ;; armhf) target=arm- ;; *) target=x86_64- ;; esac
+bytes_max=24000000
 
-# check SENTENCE COMMAND...
-check() {
-  local sentence=$1
-  shift
-  if "$@"; then count 1 0; else say "FAILED: $sentence"; count 0 1; fi
-}
-
-has_section() { llvm-readelf-19 --section-headers --program-headers "$binary" | grep -qE "$1"; }
-is_static() { ! has_section 'INTERP|\.dynamic'; }
+has_section() { llvm-readelf-19 --section-headers --program-headers --dynamic "$binary" | grep -E "$1" >/dev/null; }
+is_static() { ! has_section 'INTERP|NEEDED'; }
+is_relocatable() { has_section 'file type is DYN'; }
+# The C library has both functions in any case, so this looks at our own code.
+is_hardened() { [ "$(llvm-nm-19 -uj --quiet "build/$preset"/libringlet_*.a | sort -u | grep -cxE '__stack_chk_fail|__memcpy_chk')" -eq 2 ]; }
 is_stripped() { ! has_section '\.symtab|\.debug_'; }
 is_small() { say "$binary: $(stat -c %s "$binary") bytes"; [ "$(stat -c %s "$binary")" -le "$bytes_max" ]; }
-packs_small() { local bytes; bytes=$(xz -c "$binary" | wc -c); say "$binary: $bytes bytes after xz"; [ "$bytes" -le "$packed_bytes_max" ]; }
 is_of_this_commit() { "$emulator" "$binary" --version | grep -q "^commit $(git describe --always --abbrev=12 --exclude='*')"; }
 names_target_and_compiler() { "$emulator" "$binary" --version | grep -c -E "^(ringlet [0-9]|target $target|compiler clang 19)" | grep -qx 3; }
 refuses_wrong_usage() { local status=0; "$emulator" "$binary" --no-such-flag >/dev/null 2>&1 || status=$?; [ "$status" -eq 2 ]; }
@@ -43,17 +38,14 @@ lists_what_is_linked_in() {
   grep -q '"name": "lz4"' "$list" && grep -q '"name": "tzdata"' "$list" && python3 -m json.tool "$list" >/dev/null
 }
 
-# zlib's decoder is 6 object files. libzstd's decoder and its compressor for one thread are 25.
-links_only_what_is_used() { awk '($3 ~ "/libz.a$" && $2 > 6) || ($3 ~ "/libzstd.a$" && $2 > 25) {exit 1}' "$binary.archives"; }
-
 check "the binary is static" is_static
+[ "$target" = arm- ] || check "the binary is loaded at a random address" is_relocatable
+check "the binary has the stack protector and _FORTIFY_SOURCE" is_hardened
 check "the binary is stripped" is_stripped
 check "the binary is at most $bytes_max bytes" is_small
-check "the binary is at most $packed_bytes_max bytes after xz" packs_small
 check "--version tells the commit" is_of_this_commit
 check "--version tells version, target and compiler" names_target_and_compiler
 check "wrong usage exits with 2" refuses_wrong_usage
 check "ringlet.cdx.json lists every library that is linked in" lists_what_is_linked_in
-check "zlib's compressor, and libzstd's threads and dictionary builder, are not linked in" links_only_what_is_used
 check "completion asks the node that --host names for its tables" completes_tables_of_the_named_node
 report

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# compat.sh [CLIENT...]: tests/compat/CLIENT/run.sh for each client, or for these, against a fresh node of the release build.
+# compat.sh [CLIENT...]: tests/compat/CLIENT/run.sh for these clients, or for all outside the main level, against a fresh node of the release build.
 #
 # A suite finds the node at RINGLET_HOST, RINGLET_PORT and RINGLET_HTTP_PORT, restarts it with `bash -c "$RINGLET_RESTART"`,
 # trusts RINGLET_CA where it speaks TLS, keeps its downloads in RINGLET_CACHE, and ends with "N passed, N failed".
@@ -9,7 +9,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 at_a_time=2
-slowest=(ring console releases ingest rust package limits cli rolling manual java) # they start first, so that no long suite ends the group alone
+slowest=(ring console releases_extended ingest rust package limits cli rolling manual java) # they start first, so that no long suite ends the group alone
 logs=$root/build/tests/compat
 mkdir -p "$logs"
 
@@ -45,7 +45,8 @@ run_beside_others() {
 }
 
 if [ $# -eq 0 ]; then
-  mapfile -t suites < <({ printf '%s\n' "${slowest[@]}"; files 'tests/compat/*/run.sh' | cut -d/ -f3; } | awk '!seen[$0]++')
+  mapfile -t suites < <({ printf '%s\n' "${slowest[@]}"; files 'tests/compat/*/run.sh' | cut -d/ -f3; } | awk '!seen[$0]++' |
+    grep -vxF "${main_suites[@]/#/-e}")
   set -- "${suites[@]}"
 fi
 if [ $# -eq 1 ]; then

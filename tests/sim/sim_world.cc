@@ -91,24 +91,15 @@ size_t seed_factor() {
   return given != nullptr ? std::max<size_t>(1, std::stoull(given)) : 10;
 }
 
-// The address sanitizer multiplies a test's time, and what it looks for shows under most seeds. It gets every eleventh seed and
-// every fifth power cut of a sweep, or every third seed and every cut with RINGLET_SIM_THOROUGH=1. The release build runs all of them.
-#if __has_feature(address_sanitizer)
-constexpr bool kSanitized = true;
-#else
-constexpr bool kSanitized = false;
-#endif
-
-static bool is_thorough() { return std::getenv("RINGLET_SIM_THOROUGH") != nullptr; }
-
-uint64_t cut_stride() { return kSanitized && !is_thorough() ? 5 : 1; }
-
-uint64_t seed_stride() {
-  if (!kSanitized) return 1;
-  return is_thorough() ? 3 : 11;
+static uint64_t stride_from(const char* variable) {
+  const char* given = std::getenv(variable);
+  return given != nullptr ? std::max<uint64_t>(1, std::stoull(given)) : 1;
 }
 
-bool every_seed() { return !kSanitized && std::getenv("RINGLET_SIM_SEEDS") == nullptr; }
+uint64_t cut_stride() { return stride_from("RINGLET_CUT_STRIDE"); }
+uint64_t seed_stride() { return stride_from("RINGLET_SEED_STRIDE"); }
+
+bool every_seed() { return seed_stride() == 1 && cut_stride() == 1 && std::getenv("RINGLET_SIM_SEEDS") == nullptr; }
 
 std::vector<uint64_t> seeds(size_t n, size_t fresh) {
   if (const char* given = std::getenv("RINGLET_SIM_SEEDS")) return numbers_in(given);

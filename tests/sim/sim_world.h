@@ -65,9 +65,9 @@ inline uint64_t run_sim(uint64_t seed, const Scenario& scenario) { return run_si
 // RINGLET_LONG=1: a run of an hour instead of minutes.
 bool long_run();
 size_t seed_factor();  // 1, or in a long run RINGLET_SIM_FACTOR (10)
-bool every_seed();     // none is left out, by RINGLET_SIM_SEEDS or a sanitizer: sums over all of them can be checked
+bool every_seed();     // none is left out, by RINGLET_SIM_SEEDS or a stride: sums over all of them can be checked
 
-// The steps between the seeds and between the power cuts that a test tries: 1, or more under the address sanitizer.
+// The steps between the seeds and between the power cuts that a test tries: 1, or RINGLET_SEED_STRIDE and RINGLET_CUT_STRIDE.
 uint64_t seed_stride();
 uint64_t cut_stride();
 

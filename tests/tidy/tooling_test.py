@@ -8,7 +8,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / folder) for folder in ("tests/compat", "tests/tidy/lint", "toolchains/unity")]
-from exempt import exempt_files  # noqa: E402
+from exempt import listed_paths  # noqa: E402
 from suite import Folder, run_all, test  # noqa: E402
 from units import Sources  # noqa: E402
 
@@ -23,12 +23,13 @@ def write(folder, files):
 
 
 def make_repository(folder, groups, build="true"):
-    """A repository with these groups, each {"name when minutes needs": script}."""
+    """A repository with these groups, each {"name level lane minutes needs": script}."""
     scripts = {f"tests/groups/{line.split()[0]}.sh": script for line, script in groups.items()}
     write(folder, {name: f"#!/bin/bash\n{script}\n" for name, script in {**scripts, "toolchains/build.sh": build}.items()})
     write(folder, {"tests/groups.txt": "\n".join(groups), "tests/skips.txt": "# a comment\n\nno such device\noutside CI: no mounts\n"})
     for name in ("schedule.py", "outcome.py", "release.py"):
         shutil.copy(ROOT / "tests" / name, folder / "tests")
+    shutil.copy(ROOT / "toolchains/files.sh", folder / "toolchains")
 
 
 def run_schedule(folder, *names, ci=""):
@@ -47,9 +48,9 @@ def scheduled(groups, build="true", ci=""):
 def release_resumes():
     """a release check runs the long groups with their settings, repeats only what has not passed, and starts over after an edit"""
     with Folder() as folder:
-        make_repository(folder, {"a long 1 -": f"echo a $SIZE >>build/ran; {PASSES}", "quick ci 1 -": "exit 1",
-                                 "b long 1 -": f"echo b >>build/ran; {PASSES}; [ -e build/repaired ]"})
-        write(folder, {"tests/release.txt": "a ci SIZE='very small'\nb long\n", ".gitignore": "build\n"})
+        make_repository(folder, {"a long alone 1 -": f"echo a $SIZE >>build/ran; {PASSES}", "quick main timed 1 -": "exit 1",
+                                 "b long alone 1 -": f"echo b >>build/ran; {PASSES}; [ -e build/repaired ]"})
+        write(folder, {"tests/release.txt": "a timed SIZE='very small'\nb alone\n", ".gitignore": "build\n"})
         subprocess.run(["git", "init", "--quiet"], cwd=folder, check=True)
         assert run_schedule(folder, "release")[:2] == (1, "4 passed, 1 failed, 0 skipped")
         write(folder, {"build/repaired": ""})
@@ -57,18 +58,29 @@ def release_resumes():
         assert (folder / "build/ran").read_text() == "a very small\nb\nb\n"
         write(folder, {"source.cc": "", "build/ran": ""})
         assert run_schedule(folder, "release")[0] == 0 and (folder / "build/ran").read_text() == "a very small\nb\n"
-        write(folder, {"tests/release.txt": "a ci\n"})
+        write(folder, {"tests/release.txt": "a timed\n"})
         code, last, _ = run_schedule(folder, "release")
         assert code == 1 and last.endswith("Add or remove: b"), last
+
+
+@test
+def levels():
+    """each level runs only its own groups, and of them only the deep one resumes, also without a git repository"""
+    with Folder() as folder:
+        make_repository(folder, {f"{name} {level} timed 1 -": f"echo {name} >>build/ran; {PASSES}; [ {name} != d ]"
+                                 for name, level in zip("abcde", ("main", "ci", "deep", "deep", "long"), strict=True)})
+        write(folder, {".gitignore": "build\n"})
+        codes = [run_schedule(folder, *level)[0] for level in 2 * ([], ["ci"], ["deep"])]
+        assert codes == [0, 0, 1, 0, 0, 1] and (folder / "build/ran").read_text().split() == list("abcdabd"), codes
 
 
 @test
 def release_overlaps():
     """a release check runs the groups of devices beside the others"""
     with Folder() as folder:
-        make_repository(folder, {f"{own} long 1 -": f"touch build/{own}; until [ -e build/{other} ]; do sleep 0.1; done; {PASSES}"
+        make_repository(folder, {f"{own} long alone 1 -": f"touch build/{own}; until [ -e build/{other} ]; do sleep 0.1; done; {PASSES}"
                                  for own, other in ("ab", "ba")})
-        write(folder, {"tests/release.txt": "a devices\nb ci\n", ".gitignore": "build\n"})
+        write(folder, {"tests/release.txt": "a devices\nb timed\n", ".gitignore": "build\n"})
         subprocess.run(["git", "init", "--quiet"], cwd=folder, check=True)
         assert run_schedule(folder, "release")[:2] == (0, "4 passed, 0 failed, 0 skipped")
 
@@ -93,16 +105,16 @@ def share_of_cases():
 @test
 def skips():
     """a listed skip is counted and printed, and any other fails the run"""
-    code, last, out = scheduled({"a ci 1 -": f"echo SKIPPED: x: no such device; {PASSES}"})
+    code, last, out = scheduled({"a main timed 1 -": f"echo SKIPPED: x: no such device; {PASSES}"})
     assert (code, last) == (0, "2 passed, 0 failed, 1 skipped") and "--- skipped\na: x: no such device" in out, out
-    code, last, out = scheduled({"a ci 1 -": f"echo SKIPPED: x: the server does not trace; {PASSES}"})
+    code, last, out = scheduled({"a main timed 1 -": f"echo SKIPPED: x: the server does not trace; {PASSES}"})
     assert (code, last) == (1, "2 passed, 1 failed, 1 skipped"), out
 
 
 @test
 def skips_in_ci():
     """a skip for lack of a mount passes on a developer's machine and fails in CI"""
-    groups = {"a ci 1 -": f"echo SKIPPED: x: no mounts; echo SKIPPED: y: no such device; {PASSES}"}
+    groups = {"a main timed 1 -": f"echo SKIPPED: x: no mounts; echo SKIPPED: y: no such device; {PASSES}"}
     assert scheduled(groups)[:2] == (0, "2 passed, 0 failed, 2 skipped")
     assert scheduled(groups, ci="true")[:2] == (1, "2 passed, 1 failed, 2 skipped")
 
@@ -123,8 +135,8 @@ def caller_environment():
 @test
 def failures():
     """a group fails if it runs no test, exits with an error or exceeds its limit, and the end of the run names it"""
-    code, last, out = scheduled({"empty ci 1 -": "echo 0 passed, 0 failed", "crashes idle 1 -": f"{PASSES}; exit 1",
-                                 "hangs ci 0.002 -": "sleep 600", "good ci 1 -": PASSES, "manual long 1 -": "exit 1"})
+    code, last, out = scheduled({"empty main timed 1 -": "echo 0 passed, 0 failed", "crashes main idle 1 -": f"{PASSES}; exit 1",
+                                 "hangs main timed 0.002 -": "sleep 600", "good main timed 1 -": PASSES, "manual long alone 1 -": "exit 1"})
     assert (code, last) == (1, "4 passed, 3 failed, 0 skipped") and "failed groups: empty crashes hangs\n" in out, out
 
 
@@ -162,7 +174,7 @@ def empty_suite():
 @test
 def broken_build():
     """a failed build fails the groups that need it and shows the compiler's error, and the other groups run"""
-    groups = {"a ci 1 p:x+bad:y": PASSES, "b idle 1 bad:y": PASSES, "c ci 1 p:x": PASSES}
+    groups = {"a main timed 1 p:x+bad:y": PASSES, "b main idle 1 bad:y": PASSES, "c main timed 1 p:x": PASSES}
     code, last, out = scheduled(groups, build='[ "$1" != bad ] || { echo "y.cc:1: error: wrong"; exit 1; }')
     assert (code, last) == (1, "2 passed, 2 failed, 0 skipped") and "error: wrong" in out.partition("what failed in a")[2], out
 
@@ -171,7 +183,7 @@ def broken_build():
 def overlap():
     """a build and a background group run beside a foreground group, at a low and the lowest priority"""
     waits = f"until [ -s built ] && [ -s ran ]; do sleep 0.05; done; echo nice $(nice) $(cat built ran); {PASSES}"
-    groups = {"front ci 1 first:x": waits, "back idle 1 second:y": f"nice >ran; {PASSES}"}
+    groups = {"front main timed 1 first:x": waits, "back main idle 1 second:y": f"nice >ran; {PASSES}"}
     code, _, out = scheduled(groups, build='[ "$1" = first ] || nice >built')
     assert code == 0 and f"nice {os.nice(0)} {min(19, os.nice(0) + 10)} 19" in out, out
 
@@ -253,10 +265,8 @@ def units_with_an_overload_that_matters():
 
 @test
 def exemptions():
-    """an old file stays exempt from the linters when it moves, and a new file of the same name is not exempt"""
-    listing = "# comment\ncore/a/ kept.cc moved.cc old.cc\nrenamed core/a/old.cc core/a/renamed.cc\n"
-    old = {"core/a/kept.cc", "core/a/deep/moved.cc", "core/a/renamed.cc"}
-    assert exempt_files(listing, old | {"core/b/kept.cc", "cli/moved.cc", "core/a/new.cc"}) == old
+    """only listed paths are exempt from the linters, whatever a file's name is"""
+    assert listed_paths("# comment\ncore/a/ one.cc two.cc\ncli/ one.h\n") == {"core/a/one.cc", "core/a/two.cc", "cli/one.h"}
 
 
 run_all()

@@ -3,7 +3,7 @@
 set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../../compat/lib.sh"
-need go golang-go
+need_go
 
 xts() { openssl speed -mr -bytes 512 -evp aes-256-xts 2>/dev/null | awk -F: -v name="$1" '$1 == "+F" {printf "%s: %.0f MB/s\n", name, $4 / 1e6}'; }
 xts "AES-256-XTS"

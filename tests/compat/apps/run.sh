@@ -8,7 +8,7 @@ quick="celery thingsboard cassio"
 long="zipkin kairosdb janusgraph reaper jaeger"
 
 java_archive() {  # FILE GROUP:ARTIFACT:VERSION[:jar:CLASSIFIER]: one archive that holds all that it needs
-  need java default-jre-headless
+  need_java
   if [ -f "$1" ] && [ "$(cat "$1.version" 2>/dev/null)" = "$2" ]; then return; fi
   need mvn maven
   rm -rf archive
@@ -25,9 +25,9 @@ get_kairosdb() { java_with "$here/kairosdb/pom.xml" kairosdb; }
 get_janusgraph() { java_with "$here/janusgraph/pom.xml" janusgraph "$here/janusgraph/Graph.java"; }
 get_reaper() { java_with "$here/reaper/pom.xml" reaper "$here/reaper/Migrate.java"; }
 
-# Jaeger's suite is compiled with the storage that it tests: a thousand packages, the first time, and Go 1.22 or newer (Debian 13 has it).
+# Jaeger's suite is compiled with the storage that it tests: a thousand packages, the first time.
 get_jaeger() {
-  need go golang-go ca-certificates
+  need_recent_go
   mkdir -p jaeger
   ! stale jaeger/compiled "$here"/jaeger/* || (
     cp "$here"/jaeger/* jaeger

@@ -20,7 +20,7 @@ from cassandra.concurrent import execute_concurrent_with_args  # noqa: E402
 from suite import BINARY, ROOT, Folder, done, free_port, ringlet, run_all, test  # noqa: E402
 
 COMMANDS = {"amd64": [BINARY], "arm64": ["qemu-aarch64", "-cpu", "cortex-a53", ROOT / "build/aarch64/ringlet"],
-            "armhf": ["qemu-arm", "-cpu", "cortex-a7", ROOT / "build" / os.environ.get("RINGLET_ARMHF", "armhf") / "ringlet"]}
+            "armhf": ["qemu-arm", "-cpu", "cortex-a7", ROOT / "build/armhf/ringlet"]}
 KEYSPACE = "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
 ROWS, VALUE_BYTES, DAY_S = 3000, 4000, 86400  # more than a memtable takes
 
@@ -78,14 +78,44 @@ def works_and_travels(architecture, *others):
 
 @test
 def arm64():
-    """On 64-bit ARM a driver's writes outlive kill -9, and the other architectures read the directory"""
-    works_and_travels("arm64", "armhf", "amd64")
+    """On 64-bit ARM a driver's writes outlive kill -9, and amd64 reads the directory"""
+    works_and_travels("arm64", "amd64")
+
+
+@test
+def arm64_to_armhf():
+    """32-bit ARM reads a directory of 64-bit ARM"""
+    works_and_travels("arm64", "armhf")
 
 
 @test
 def armhf():
     """On 32-bit ARM a driver's writes outlive kill -9, and the other architectures read the directory"""
     works_and_travels("armhf", "arm64", "amd64")
+
+
+def names_its_crash(architecture):
+    with Folder() as data:
+        command = [*COMMANDS[architecture], "serve", "--data", data, "--cql-port", free_port(), "--http-port", free_port()]
+        with subprocess.Popen(["prlimit", "--core=0", *map(str, command)], stderr=subprocess.PIPE, text=True) as process:
+            assert any(" is ready: " in line for line in process.stderr)
+            process.send_signal(signal.SIGABRT)
+            process.communicate(timeout=60)
+        names = subprocess.check_output([ROOT / "toolchains/symbolize.sh", f"{COMMANDS[architecture][-1]}.symbols"],
+                                        input=(data / "crash-report").read_text(), text=True)
+        assert "ringlet::" in names, names
+
+
+@test
+def arm64_crash():
+    """On 64-bit ARM a crash report names Ringlet's functions"""
+    names_its_crash("arm64")
+
+
+@test
+def armhf_crash():
+    """On 32-bit ARM a crash report names Ringlet's functions"""
+    names_its_crash("armhf")
 
 
 def outlives(end_s):

@@ -3,7 +3,7 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-need npm nodejs npm
+need_node
 need chromium-headless-shell chromium-headless-shell
 if stale installed "$here/package-lock.json"; then
   cp "$here/package.json" "$here/package-lock.json" .

@@ -3,7 +3,7 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-need go golang-go ca-certificates
+need_go
 mkdir -p source
 cp "$here"/*.go "$here"/go.mod "$here"/go.sum source
 (cd source && go build -p 2 -o ../suite .)

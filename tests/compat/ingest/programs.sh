@@ -9,7 +9,7 @@ need_mosquitto() {
 need_telegraf() {
   local sources
   [ ! -x telegraf ] || return 0
-  go version 2>/dev/null | grep -qE 'go1\.(2[5-9]|[3-9][0-9])' || die "building Telegraf needs Go 1.25 or later, which Debian 12 lacks: install it"
+  need_recent_go
   say "building Telegraf"
   sources=$(go mod download -json github.com/influxdata/telegraf@v1.37.2 | python3 -c 'import json, sys; print(json.load(sys.stdin)["Dir"])')
   (cd "$sources" && go build -o "$RINGLET_CACHE/telegraf" -tags "custom,$1" ./cmd/telegraf)

@@ -22,7 +22,7 @@ chosen=$*
 runs() { [[ -z $chosen || $chosen =~ $1 ]]; }
 
 if runs '_js|node_red'; then
-  need npm nodejs npm
+  need_node
   if stale npm-installed "$here/package-lock.json"; then
     cp "$here/package.json" "$here/package-lock.json" .
     npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
@@ -37,7 +37,7 @@ if runs influx_python; then
   export INFLUXDB1_PYTHON=$root/build/cache/influxdb1/venv/bin/python
 fi
 if runs move_from_influxdb && [ ! -x influx_inspect ]; then
-  need go golang-go ca-certificates
+  need_go
   say "building influx_inspect"
   GOBIN=$PWD go install github.com/influxdata/influxdb/cmd/influx_inspect@v1.8.10
 fi

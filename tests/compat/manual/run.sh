@@ -7,8 +7,8 @@ source "$(dirname "$0")/../lib.sh"
 need ip iproute2
 need curl curl
 need jq jq
-need go golang-go ca-certificates
-need npm nodejs npm
+need_go
+need_node
 
 # The connection examples get the drivers that the other suites pin. The folder `drivers` holds what a reader's project would.
 python_with "$here/../python/requirements.txt" python

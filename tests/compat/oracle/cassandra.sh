@@ -8,7 +8,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 fetch() {
-  need java default-jre-headless
+  need_java
   stale installed "$here/pom.xml" || return 0
   need mvn maven
   rm -rf lib

@@ -5,7 +5,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 python_with "$here/../python/requirements.txt" python
-need go golang-go ca-certificates
+need_go
 need ip iproute2
 need iptables iptables
 need mkfs.ext4 e2fsprogs

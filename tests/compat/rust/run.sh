@@ -4,17 +4,14 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-if ! command -v cargo >/dev/null; then
-  need cargo-web cargo-web rustc-web gcc libc6-dev ca-certificates
-  export CARGO=cargo-web RUSTC=rustc-web
-fi
-cargo=${CARGO:-cargo}
+need_version 1.88 "cargo --version" cargo-web rustc-web gcc libc6-dev ca-certificates
+
 mkdir -p source
 if stale locked "$here/versions.lock" "$here/Cargo.toml"; then
   mkdir -p probe/src
   printf '[package]\nname = "probe"\nversion = "1.0.0"\n[dependencies]\nfutures-core = "0.3"\n' >probe/Cargo.toml
   touch probe/src/lib.rs
-  (cd probe && "$cargo" generate-lockfile --quiet)
+  (cd probe && cargo generate-lockfile --quiet)
   registry=$(sed -n 's/^source = //p' probe/Cargo.lock | head -1)
   cp "$here/Cargo.toml" source
   sed "s|^source = .*|source = $registry|" "$here/versions.lock" >source/Cargo.lock
@@ -22,5 +19,5 @@ if stale locked "$here/versions.lock" "$here/Cargo.toml"; then
 fi
 cp "$here/suite.rs" source
 export CARGO_TARGET_DIR=$user_cache/cargo
-(cd source && "$cargo" build --locked --quiet && cp "$CARGO_TARGET_DIR/debug/suite" ..)
+(cd source && cargo build --locked --quiet && cp "$CARGO_TARGET_DIR/debug/suite" ..)
 exec ./suite

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from clang_tidy import clang_tidy
-from exempt import exempt_files
+from exempt import listed_paths
 
 TOOLS = Path(os.environ["RINGLET_CACHE"])
 SHELL_SCRIPT = re.compile(rb"#!.*\b(ba|a|da)?sh\b")
@@ -45,6 +45,10 @@ def eslint(paths: list[str]) -> bool:
     return run(TOOLS / "node_modules/.bin/eslint", "--max-warnings=0", "--config", TOOLS / "eslint.config.mjs", *paths)
 
 
+def prettier(paths: list[str], action: str = "--check") -> bool:
+    return run(TOOLS / "node_modules/.bin/prettier", "--log-level=warn", "--config=tests/tidy/lint/prettier.json", action, *paths)
+
+
 def tsc(paths: list[str]) -> bool:
     """tsc also reports the exempt modules that these files import; those findings are dropped."""
     options = "--allowJs --checkJs --noEmit --strict --skipLibCheck --target es2023 --module esnext --moduleResolution bundler"
@@ -71,6 +75,7 @@ CHECKS = [
     (mypy, "python", False),
     (shellcheck, "shell", True),
     (eslint, "javascript", True),
+    (prettier, "javascript", False),
     (tsc, "javascript", False),
     (clang_tidy, "c++", True),
 ]
@@ -80,7 +85,11 @@ def main() -> int:
     sys.stdout.reconfigure(line_buffering=True)
     listed = subprocess.run(["toolchains/files.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
     present = {path for path in listed if Path(path).is_file()}
-    exempt = exempt_files(Path("tests/tidy/lint/exempt.txt").read_text(), present)
+    exempt = listed_paths(Path("tests/tidy/lint/exempt.txt").read_text())
+    if gone := sorted(exempt - present):
+        sys.exit(f"FAILED: tests/tidy/lint/exempt.txt lists files that do not exist. Move or delete their entries: {' '.join(gone)}")
+    if sys.argv[1:] == ["--format"]:
+        return 0 if prettier([path for path in present - exempt if language_of(path) == "javascript" and path.startswith("web/")], "--write") else 1
     chosen = sorted(({os.path.relpath(path) for path in sys.argv[1:]} or present) - exempt)
     passed = failed = 0
     for check, language, with_tests in CHECKS:

@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
 # lint.sh [FILE...]: installs the linters, then checks these files, or every file that is not exempt (exempt.txt).
+# lint.sh --format: formats the console's modules that are not exempt.
 set -euo pipefail
 lint=$(cd "$(dirname "$0")" && pwd)
 files=()
-for file in "$@"; do files+=("$(realpath -e "$file")"); done
+for file in "$@"; do
+  if [ "$file" = --format ]; then files+=("$file"); else files+=("$(realpath -e "$file")"); fi
+done
 unset RINGLET_CACHE
 # shellcheck source=tests/compat/lib.sh
 source "$lint/../../compat/lib.sh"
 
 "$root/toolchains/install.sh" lint
 python_with "$lint/requirements.txt"
-need npm nodejs npm
+need_node
 (
   flock 9
   if stale npm-installed "$lint/package-lock.json"; then

@@ -6,8 +6,8 @@ import zlib
 from rules.layers import folder_table
 from tree import Rule
 
-TOP = {".ci", ".clang-format", ".gitignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "README.md", "SECURITY.md",
-       "cli", "core", "firmware", "net", "tests", "toolchains", "web"}
+TOP = {".ci", ".clang-format", ".clangd", ".dockerignore", ".gitignore", "CMakeLists.txt", "CMakePresets.json", "Containerfile",
+       "LICENSE", "README.md", "SECURITY.md", "cli", "core", "firmware", "net", "tests", "toolchains", "web"}
 TESTS = {"bench", "compat", "cql", "crash", "fuzz", "golden", "groups", "raft", "sim", "tidy", "unit"}
 WITHOUT_README = {".ci", "tests/groups"}  # one script; one file for each line of tests/groups.txt
 
@@ -78,7 +78,7 @@ def check_data_format(tree):
     return [f"core/catalog/format_version.cc:1: the versions of stored formats have changed: follow core/FORMATS.md, then note {checksum} here"]
 
 
-GROUP = re.compile(r"[\w-]+ +(ci|idle|long) +\d+ +(-|[\w-]+:[\w,]+(\+[\w-]+:[\w,]+)*) +\S")
+GROUP = re.compile(r"[\w-]+ +(main|ci|deep|long) +(timed|idle|alone) +\d+ +(-|[\w-]+:[\w,]+(\+[\w-]+:[\w,]+)*) +\S")
 
 
 def check_groups(tree):
@@ -87,7 +87,7 @@ def check_groups(tree):
     scripts = {p.split("/")[-1][:-3] for p in tree.paths(".sh", under="tests/groups/")}
     apart = sorted({line.split()[0] for line in lines} ^ scripts)
     return ([f"tests/groups.txt:1: {name} is in the table or in tests/groups/, not in both" for name in apart] +
-            [f"tests/groups.txt:1: not name, when, minutes, what is built, what: {line}" for line in lines if not GROUP.match(line)])
+            [f"tests/groups.txt:1: not name, level, lane, minutes, what is built, what: {line}" for line in lines if not GROUP.match(line)])
 
 
 RULES = [
