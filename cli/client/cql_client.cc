@@ -15,7 +15,8 @@ Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds
   const bool is_http = client.received_.starts_with("HTTP/");
   if (!greeted && (is_http || (greeted.error().code == Errc::io && client.received_.empty())))
     return fail(Errc::io, "the server at " + join_host_port(target.host, target.port) +
-                              " closed the connection; check that this is the CQL port and not the HTTP port");
+                              " closed the connection; check that this is the CQL port and not the HTTP port" +
+                              (target.tls.on() && !is_http ? ", and whether it requires a client certificate" : ""));
   TRY(CqlAnswer answer, std::move(greeted));
   if (std::holds_alternative<CqlAuthenticate>(answer.body)) {
     if (target.user.empty())

@@ -5,6 +5,7 @@
 
 #include "net/transport/certificate_files.h"
 #include "net/transport/own_hosts.h"
+#include "net/transport/tls_library.h"
 
 namespace ringlet {
 namespace {
@@ -83,7 +84,9 @@ Result<CertificateKeeper::Found> CertificateKeeper::find(bool renew) const {
     TRY(found.texts.client_authority, read_small_file(env_.disk, options_.client_authority_file));
   }
   if (found.texts == in_use_) return Found{};
-  TRY(found.state.node, read_certificate(found.texts.own.certificate));
+  const auto own = read_certificate(found.texts.own.certificate);
+  if (!own) return fail(own.error().code, found.state.file + ": " + own.error().detail);
+  found.state.node = *own;
   TlsContext::Server server{found.texts.own, found.texts.client_authority, TlsContext::PeerCertificate::ignored};
   if (!server.peer_authority.empty())
     if (const auto parsed = TlsContext::make(TlsContext::Client{server.peer_authority, {}}); !parsed)
@@ -92,6 +95,9 @@ Result<CertificateKeeper::Found> CertificateKeeper::find(bool renew) const {
   auto context = TlsContext::make(server);
   if (!context) return fail(Errc::config, found.state.file + ": " + context.error().detail);
   found.context = *std::move(context);
+  if (const std::string skipped = skipped_authorities_words(found.context->config()); !skipped.empty())
+    env_.log.warning("tls",
+                     options_.client_authority_file + ": " + skipped + "; their clients cannot log in by certificate");
   return found;
 }
 

@@ -23,7 +23,7 @@ std::string distrust_words(uint32_t flags) {
   if ((flags & MBEDTLS_X509_BADCERT_EXPIRED) != 0) return "it has expired, or this machine's clock is ahead";
   if ((flags & MBEDTLS_X509_BADCERT_FUTURE) != 0) return "it is not valid yet, or this machine's clock is behind";
   if ((flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0) return "it is not valid for this host name or address";
-  if ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0) return "it was signed by an untrusted CA";
+  if ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0) return kUntrustedAuthority;
   return "it is too weak, or not valid for this purpose";
 }
 
@@ -44,7 +44,7 @@ std::string alert_words(int alert) {
       return "the peer requires a client certificate";
     case MBEDTLS_SSL_ALERT_MSG_HANDSHAKE_FAILURE:
       return "the peer found no cipher, curve or key type in common, or requires a client certificate (TLS alert 40). "
-             "Ringlet supports RSA and ECDSA keys, but not Ed25519 or Ed448";
+             "Ringlet supports RSA and ECDSA keys, but not Ed25519, Ed448 or RSA-PSS keys";
     default:
       return "the peer closed the connection with TLS alert " + std::to_string(alert);
   }
@@ -109,7 +109,11 @@ std::unexpected<Error> TlsChannel::broken(int error) {
   }
   if (error != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return fail(Errc::io, tls_words(error));
   const uint32_t flags = mbedtls_ssl_get_verify_result(ssl_.get());
-  const std::string problem = "the peer's certificate was rejected: " + distrust_words(flags);
+  // In TLS 1.2 the library drops a certificate with an unknown signature, and then has nothing to verify.
+  if (flags == UINT32_MAX) return fail(Errc::unauthorized, tls_words(MBEDTLS_ERR_PK_UNKNOWN_PK_ALG));
+  std::string problem = "the peer's certificate was rejected: " + distrust_words(flags);
+  const std::string skipped = skipped_authorities_words(context_->config());
+  if ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0 && !skipped.empty()) problem += "; " + skipped;
   if ((flags & (MBEDTLS_X509_BADCERT_FUTURE | MBEDTLS_X509_BADCERT_EXPIRED)) != MBEDTLS_X509_BADCERT_FUTURE)
     return fail(Errc::unauthorized, problem);
   const std::time_t now = std::time(nullptr);  // the clock that the library reads

@@ -74,6 +74,7 @@ struct TlsContext::Parts {
     const int error = mbedtls_x509_crt_parse(&authority, text_of(pem), pem.size() + 1);
     // A positive result counts the certificates that were skipped; the others of the bundle are loaded.
     TRY_STATUS(library_says(error > 0 ? 0 : error, "cannot read the CA certificate"));
+    mbedtls_ssl_conf_set_user_data_n(&config, static_cast<uintptr_t>(error));
     mbedtls_ssl_conf_ca_chain(&config, &authority, nullptr);
     return {};
   }

@@ -25,6 +25,14 @@ int tls_random(void*, unsigned char* out, size_t bytes) {
   return psa_generate_random(out, bytes) == PSA_SUCCESS ? 0 : MBEDTLS_ERR_ERROR_GENERIC_ERROR;
 }
 
+// TlsContext stores the number as the configuration's user data, whose getter only reads.
+std::string skipped_authorities_words(const mbedtls_ssl_config& config) {
+  const uintptr_t skipped = mbedtls_ssl_conf_get_user_data_n(const_cast<mbedtls_ssl_config*>(&config));
+  if (skipped == 0) return {};
+  return "Ringlet skipped " + std::to_string(skipped) +
+         " of the CA certificates, because it cannot read Ed25519 keys, critical name constraints or corrupt data";
+}
+
 std::string tls_words(int error) {
   switch (error) {
     case MBEDTLS_ERR_SSL_BAD_PROTOCOL_VERSION:
@@ -43,11 +51,15 @@ std::string tls_words(int error) {
     case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
       return "the peer closed the connection with a TLS alert; its log has the reason";
     case MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG:
-      return "a certificate has a critical extension that Ringlet does not support, such as name constraints: use a CA "
-             "without it";
+    case MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE:
+      return "a certificate has a critical extension that Ringlet does not support, such as name constraints or "
+             "policies: use certificates without it";
     case MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND:
     case MBEDTLS_ERR_PK_UNKNOWN_PK_ALG:
-      return "a key or signature is of a type that Ringlet does not support, such as Ed25519: use RSA or ECDSA";
+      return "a certificate or its CA has a key that Ringlet does not support, such as Ed25519 or RSA-PSS: use plain "
+             "RSA or ECDSA";
+    case MBEDTLS_ERR_SSL_BAD_CERTIFICATE:
+      return "the peer's certificate is not valid for this purpose: check its key usage, extended key usage and curve";
     case MBEDTLS_ERR_SSL_CONN_EOF:
       return "the peer closed the connection";
     case MBEDTLS_ERR_SSL_ALLOC_FAILED:

@@ -102,6 +102,30 @@ def client_names_ed25519():
 
 
 @test
+def client_names_other_causes():
+    """a CA that was skipped in a bundle, critical policies, a wrong purpose and an RSA-PSS key are each named"""
+    constraints = ["nameConstraints=critical,permitted;DNS:plant.test"]
+    for ca_key, of_ca, key, of_server, words in ((ED25519, [], P256, [], "Ed25519"), (P256, constraints, P256, [], "skipped 1 of the CA"),
+                                                 (P256, [], P256, ["certificatePolicies=critical,1.2.3.4"], "policies"),
+                                                 (P256, [], P256, ["extendedKeyUsage=clientAuth"], "purpose"), (P256, [], ["rsa-pss"], [], "RSA-PSS")):
+        with Folder() as folder:
+            ca, bundle = issue(folder / "ca", ca_key, None, of_ca), issue(folder / "other", P256)
+            bundle.write_text(bundle.read_text() + ca.read_text())
+            for version in (TLS12, TLS13):
+                refused(send_alert(bundle, issue(folder / "server", key, ca, SERVER + of_server), version)[0], words)
+
+
+@test
+def skipped_client_ca():
+    """a node logs that it has skipped a CA of its clients"""
+    with Folder() as folder:
+        bundle = issue(folder / "good", P256)
+        bundle.write_text(bundle.read_text() + issue(folder / "edwards", ED25519).read_text())
+        with Node(folder / "data", "--tls-client-ca", bundle) as node:
+            assert f"{bundle}: Ringlet skipped 1 of the CA" in done(ringlet("log", "--http-port", node.http_port)).out
+
+
+@test
 def client_rejects_other_ca():
     """a server of another CA receives nothing"""
     with Folder() as folder:
