@@ -148,7 +148,7 @@ Result<MetadataFacts> inspect_metadata(OneFileDisk& disk, const std::string& pat
   if (named(DiskReserve::kFile)) return MetadataFacts{"space kept back for a full disk", {{"file_bytes", size}}, {}};
   if (named("LOCK")) return MetadataFacts{"lock of a data directory", {{"file_bytes", size}}, {}};
   return fail(Errc::invalid, path +
-                                 " is no file of Ringlet's: neither a commit log segment, sstable, metadata.db, "
+                                 " cannot be inspected: it is neither a commit log segment, sstable, metadata.db, "
                                  "schema.log, manifest, hints nor log of backups");
 }
 

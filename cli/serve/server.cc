@@ -1,6 +1,8 @@
 // Shutdown, from first to last: drain and close MQTT and HTTP, the services of core/features, CQL, certificates, the peer port, the node's own parts.
 #include "cli/serve/server.h"
 
+#include <sys/stat.h>
+
 #include "cli/gateway/hub_order.h"
 #include "cli/gateway/time_client.h"
 #include "cli/serve/data_directory.h"
@@ -8,6 +10,7 @@
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
 #include "cli/version.h"
+#include "core/data/time_text.h"
 #include "core/features/features.h"
 #include "core/features/fleet/updates/update_file.h"
 #include "core/features/health/telemetry.h"
@@ -49,6 +52,13 @@ CertificateOptions certificate_options(const ServeConfig& config) {
   return options;
 }
 
+std::string dated_crash(const std::string& path) {
+  std::string report = stored_crash(path);
+  if (struct stat file{}; !report.empty() && stat(path.c_str(), &file) == 0)
+    report += "; at " + timestamp_text(int64_t{file.st_mtime} * 1000);
+  return report;
+}
+
 }  // namespace
 
 Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl process, bool is_migrated)
@@ -63,7 +73,7 @@ Task<Status> Server::start(NodeOptions options) {
   machine_.env().clock.vouch(config_.clock_trusted);
   CO_TRY(node_, co_await start_node(machine_.env(), std::move(options)));
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
-  const std::string crash = stored_crash(crash_file_in(config_.data));
+  const std::string crash = dated_crash(crash_file_in(config_.data));
   if (!crash.empty()) machine_.env().log.error("node", "the previous run crashed: " + crash);
   const Status started = co_await start_services(crash);
   if (started) clear_stored_crash(crash_file_in(config_.data));

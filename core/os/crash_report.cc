@@ -1,4 +1,4 @@
-// The file is written again after each address, because following a corrupt stack can end the process.
+// Following a corrupt stack can fault. The handler then runs a second time, and ends the report with the addresses so far.
 #include "core/os/crash_report.h"
 
 #include <fcntl.h>
@@ -12,6 +12,7 @@
 #include <charconv>
 #include <climits>
 #include <cstring>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/must.h"
@@ -39,11 +40,13 @@ struct CrashContext {
 struct CrashLine {
   ReportBlock text{};
   size_t bytes = 0, frames = 0;
-  int file = -1;
+  int file = -1, signal_number = 0;
 
   void add(std::string_view more) { bytes += more.copy(text.data() + bytes, text.size() - 1 - bytes); }
   void store() const { (void)!pwrite(file, text.data(), text.size(), 0); }
 };
+
+constinit thread_local CrashLine* unfinished_line = nullptr;
 
 std::string build_id_in(BytesView notes) {
   const auto padded = [](size_t bytes) { return (bytes + 3) / 4 * 4; };
@@ -77,7 +80,6 @@ _Unwind_Reason_Code add_address(_Unwind_Context* frame, void* argument) {
   char digits[2 * sizeof address];
   line.add(" 0x");
   line.add({digits, std::to_chars(digits, digits + sizeof digits, address - crash_context.load_address, 16).ptr});
-  line.store();
   return line.frames < kHandlerFrames + kAddressesMax ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
 
@@ -91,14 +93,22 @@ _Unwind_Reason_Code add_address(_Unwind_Context* frame, void* argument) {
   _exit(128 + number);  // the first process of a container survives its own signals
 }
 
+[[noreturn]] void print_and_end(CrashLine& line) {
+  line.add("\n");
+  line.store();
+  (void)!::write(STDERR_FILENO, line.text.data(), line.bytes);
+  end_by_signal(line.signal_number);
+}
+
 void on_fatal_signal(int number) {
+  if (CrashLine* line = std::exchange(unfinished_line, nullptr)) print_and_end(*line);
   if (crash_context.is_reporting.test_and_set()) {  // by another thread
     sleep(kHandlerSecondsMax);
     end_by_signal(number);
   }
   signal(SIGALRM, [](int) { end_by_signal(SIGABRT); });
   alarm(kHandlerSecondsMax);  // the disk or stderr may block
-  CrashLine line{.file = open_crash_file(crash_context.path)};
+  CrashLine line{.file = open_crash_file(crash_context.path), .signal_number = number};
   if (line.file < 0 && errno == EMFILE && ::close(STDIN_FILENO) == 0) line.file = open_crash_file(crash_context.path);
   const char* assertion = failed_assertion();
   const char* const parts[] = {"ringlet ",
@@ -112,10 +122,10 @@ void on_fatal_signal(int number) {
                                "; addresses"};
   for (const char* part : parts) line.add(part);
   line.store();
+  unfinished_line = &line;
   _Unwind_Backtrace(add_address, &line);
-  line.add("\n");
-  (void)!::write(STDERR_FILENO, line.text.data(), line.bytes);
-  end_by_signal(number);
+  unfinished_line = nullptr;
+  print_and_end(line);
 }
 
 }  // namespace
@@ -125,8 +135,7 @@ void report_crashes(std::string_view program) {
   dl_iterate_phdr(learn_executable, nullptr);
   struct sigaction action{};
   action.sa_handler = on_fatal_signal;
-  action.sa_flags = SA_ONSTACK;
-  for (const int number : kFatalSignals) sigaddset(&action.sa_mask, number);
+  action.sa_flags = SA_ONSTACK | SA_NODEFER;
   for (const int number : kFatalSignals) MUST(sigaction(number, &action, nullptr) == 0);
 }
 

@@ -72,6 +72,19 @@ TEST_CASE("a stack overflow stores a report") {
   CHECK(report.contains("; addresses 0x"));
 }
 
+TEST_CASE("a jump to an unmapped address stores a whole line, although the stack cannot be followed") {
+  const CrashScene scene;
+  CHECK_EQ(scene.ending_signal([] {
+    auto* volatile nowhere = reinterpret_cast<void (*)()>(uintptr_t{64});
+    nowhere();
+  }),
+           SIGSEGV);
+  std::ifstream file(scene.path);
+  std::string line;
+  CHECK(std::getline(file, line).good());
+  CHECK(line.contains("received SIGSEGV; build ID "));
+}
+
 TEST_CASE("a missing or corrupt crash file yields no report, or its printable beginning") {
   const CrashScene scene;
   CHECK_EQ(stored_crash(scene.path), "");
