@@ -16,11 +16,11 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/error_payload.h"
 #include "core/os/resolver.h"
 #include "net/client/from_loopback.h"
 #include "net/client/interrupt.h"
 #include "net/client/node_address.h"
-#include "net/transport/tls_library.h"
 
 namespace ringlet::cli {
 namespace {
@@ -169,7 +169,7 @@ Status ClientSocket::secure(const std::string& host, const std::shared_ptr<const
   TRY(auto channel, TlsChannel::make(context, host));
   const auto no_tls = [&](const Error& why) {
     const std::string text = "TLS handshake failed with " + peer_ + ": " + why.detail;
-    const bool lacks_trust = why.detail.contains(kUntrustedAuthority);
+    const bool lacks_trust = why.code == Errc::unauthorized && why.payload.get<Advice>() == nullptr;
     return fail(Errc::io, lacks_trust ? text + " (" + advice + ")" : text);
   };
   Bytes received;

@@ -8,9 +8,6 @@ struct mbedtls_ssl_config;
 
 namespace ringlet {
 
-inline constexpr const char* kUntrustedAuthority =
-    "it was signed by an untrusted CA";  // clients add their flag for a CA
-
 void start_tls_library();  // before anything else of the library; any thread, any number of times
 // The library's generator, seeded by the kernel, as the library's functions want to be given one.
 int tls_random(void* unused, unsigned char* out, size_t bytes);
