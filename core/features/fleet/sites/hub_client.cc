@@ -401,6 +401,8 @@ Task<Status> HubClient::report() {
   const std::vector<std::string> trusted = link_.token.authorities;
   const UplinkSettings settings = *uplink();
   Status done = co_await send_report();
+  // The hub may have closed the idle connection just then, as it does for a revoked site. A new connection gets its real answer.
+  if (!done && done.error().code == Errc::io && reports_.failures == 0) done = co_await send_report();
   bool was_rejected = reports_.is_rejected;
   // A hub that was rebuilt from a backup from before the join has the open invitation again.
   if (is_rejection(done)) was_rejected = (co_await enrol(settings, link_.token.secret)).has_value();
