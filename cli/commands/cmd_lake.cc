@@ -25,13 +25,14 @@ namespace {
 struct LakeWork {
   std::string action, out, table, format = "parquet", codec = "lz4", part = "1/1", memory = "64M", rate = "16M";
   std::vector<std::string> snapshots;
-  bool full = false, json = false;
+  bool full = false, incomplete = false, json = false;
 };
 
 Result<LakeOptions> options_of(const LakeWork& work) {
   LakeOptions options{.json = work.format == "json",
                       .codec = work.codec == "none" ? ParquetCodec::none : ParquetCodec::lz4_raw,
-                      .full = work.full};
+                      .full = work.full,
+                      .incomplete = work.incomplete};
   if (!work.table.empty()) {
     std::tie(options.keyspace, options.table) = split_name(work.table);
     if (options.keyspace.empty() || options.table.empty())
@@ -73,6 +74,7 @@ int run(const LakeWork& work) {
   options->progress = [&progress](const std::string&, const LakeProgress& now) {
     progress.update(now.tasks_done, now.tasks, now.rows);
   };
+  options->warn = [](const std::string& text) { std::fprintf(stderr, "warning: %s\n", printable(text).c_str()); };
   const OsClock clock;
   // Nobody waits for an export: a node's thread that wakes gets the processor at once. The worker inherits the policy.
   const sched_param no_priority{};
@@ -131,6 +133,7 @@ void add_lake(CommandLine& line) {
       ->type_name("I/N");
   command->add_option("--memory", &work->memory, "memory limit")->type_name("SIZE");
   command->add_option("--rate", &work->rate, "limit on the bytes read per second; 0 means no limit")->type_name("SIZE");
+  command->add_flag("--incomplete", work->incomplete, "export although the snapshots of some nodes are missing");
   command->add_flag("--full", work->full, "write every row even if an incremental export is possible");
   command->add_flag("--json", work->json, "print the summary as JSON");
   command->add_examples({{"ringlet lake export mydata/snapshots/monday --out lake", "export every table of a snapshot"},

@@ -7,9 +7,11 @@
 
 #include "cli/client/progress.h"
 #include "core/base/limits.h"
+#include "core/base/utf8.h"
 #include "core/env/read_file.h"
 #include "core/legacy/legacy_view.h"
 #include "core/os/os_disk.h"
+#include "core/snapshot/snapshot_gaps.h"
 #include "core/snapshot/snapshot_manifest.h"
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/stream/merge_stream.h"
@@ -84,6 +86,9 @@ Result<std::vector<ExportedTable>> export_sstables(const SstableExportOptions& o
   migrate::LegacyView snapshot(*folder, migrate::LegacyView::Scope::all_files);
   TRY(const Bytes bytes, read_file_now(snapshot, "manifest", kSnapshotManifestBytesMax));
   TRY(const SnapshotManifest manifest, decode_snapshot(bytes, options.snapshot + "/manifest"));
+  const SnapshotSummary part = summary_of(options.snapshot, manifest);
+  for (const std::string& gap : gaps_of({&part, 1}, {options.keyspace, options.table}).missing)
+    std::fprintf(stderr, "warning: this node's files lack %s: export the other nodes too\n", printable(gap).c_str());
   TRY(const auto out, OsDisk::open(options.out, {.io_threads = 0}));
   Progress progress("export", options.quiet);
   std::vector<ExportedTable> exported;

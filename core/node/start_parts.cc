@@ -9,6 +9,7 @@
 #include "core/node/upkeep/disk_failover.h"
 #include "core/node/upkeep/file_watch.h"
 #include "core/replication/replicas.h"
+#include "core/replication/rules/coverage.h"
 
 namespace ringlet {
 namespace {
@@ -30,6 +31,30 @@ Task<void> clean_up_restored(NodeParts& node, TableId id) {
   if (const auto done = co_await clean_up(parts, table); !done)
     node.env.log.warning("backup", "restored rows of other nodes count toward the max_bytes of " + table->keyspace +
                                        "." + table->name + " until `ringlet cleanup` succeeds: " + done.error().detail);
+}
+
+Replications unrepaired_replications(const NodeParts& node) {
+  const Repairs* const repairs = node.membership->repairs();
+  return repairs == nullptr ? Replications{} : repairs->unrepaired_replications();
+}
+
+// What a read of a whole table may miss at present, by keyspace. On shard 0's executor.
+std::map<std::string, std::string> gaps_of_live_nodes(const NodeParts& node) {
+  std::map<std::string, std::string> gaps;
+  const Replicas* const replicas = node.coordinators.front()->replicas();
+  if (replicas == nullptr) return gaps;
+  std::set<NodeId> live{node.info.host_id};
+  for (const RingNode& other : replicas->ring()->nodes())
+    if (!replicas->health().is_down(other.id)) live.insert(other.id);
+  const Replications unrepaired = unrepaired_replications(node);
+  for (const auto& [name, keyspace] : node.catalog->schema()->keyspaces) {
+    const Coverage coverage = coverage_of(replicas->ring(), {&keyspace->replication, 1}, live);
+    if (!coverage.is_complete()) gaps[name] = coverage.describe(name);
+    if (unrepaired.contains(name))
+      gaps[name] = "rows that have not reached the new replicas of " + name + "; `ringlet repair " + name +
+                   "` on every node waits for them";
+  }
+  return gaps;
 }
 
 void make_snapshot_parts(NodeParts& node, Uuid manifest) {
@@ -56,7 +81,9 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                              node.tasks.spawn(node.foreign_files->split_all(std::move(files)));
                            },
                        .keeps_lost = [&node] { return node.auto_snapshots->hours() > 0; },
-                       .is_kept = note_replaced});
+                       .is_kept = note_replaced,
+                       .node = node.info.host_id,
+                       .unrepaired = [&node] { return unrepaired_replications(node); }});
   node.ring_snapshots = std::make_unique<RingSnapshots>(
       RingSnapshots::Parts{.env = node.env,
                            .local = *node.local,
@@ -98,6 +125,11 @@ Task<Result<std::vector<SnapshotOfTable>>> snapshots_by_table(NodeParts& node) {
   co_return all;
 }
 
+Task<std::map<std::string, std::string>> list_read_gaps(NodeParts& node) {
+  const auto list = [&node] { return gaps_of_live_nodes(node); };
+  co_return co_await run_on(*node.env.shards.front(), list);
+}
+
 Task<void> record_damage_soon(NodeParts& node) {
   const auto wake = [&node] { node.known_damage->look_soon(); };
   co_await run_on(*node.env.shards.front(), wake);
@@ -124,7 +156,8 @@ void make_request_path(NodeParts& node) {
          [&node](bool drop, std::string keyspace, std::string table) {
            return node.catalog_applier->snapshot_before_loss(drop, {std::move(keyspace), std::move(table)});
          },
-         [&node] { return snapshots_by_table(node); }, [&node] { return node.features.list_uplinks(); }}));
+         [&node] { return snapshots_by_table(node); }, [&node] { return node.features.list_uplinks(); },
+         [&node] { return list_read_gaps(node); }}));
   }
 }
 

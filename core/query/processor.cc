@@ -304,9 +304,16 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
   if (guardrails != nullptr && !plan.table()->is_virtual)
     CO_TRY_STATUS(check_read(bound, options.page_size, *guardrails, result.warnings));
   if (plan.table()->is_virtual) {
-    const SystemState state{services_.env.clock, services_.env.log,   services_.node,
-                            services_.catalog,   services_.shards,    services_.prepared,
-                            services_.clients,   services_.snapshots, who.site ? UplinkLister() : services_.uplinks};
+    const SystemState state{services_.env.clock,
+                            services_.env.log,
+                            services_.node,
+                            services_.catalog,
+                            services_.shards,
+                            services_.prepared,
+                            services_.clients,
+                            services_.snapshots,
+                            who.site ? UplinkLister() : services_.uplinks,
+                            who.site ? ReadGapLister() : services_.read_gaps};
     const SchemaRef visible = who.site ? schema_for_site(*schema(), *who.site) : schema();
     const auto source = system_table_source(*plan.table(), visible, state);
     CO_TRY(result.body, co_await run_select(request, *source, own, result.warnings, size));

@@ -154,6 +154,7 @@ struct QueryServices {
   std::function<Task<Result<std::string>>(bool drop, std::string keyspace, std::string table)> before_loss;
   SnapshotLister snapshots;  // for system_views.snapshots
   UplinkLister uplinks;      // for system_views.uplinks
+  ReadGapLister read_gaps;   // for system_views.read_gaps
 };
 std::unique_ptr<QueryProcessor> make_query_processor(QueryServices services);
 

@@ -101,7 +101,10 @@ class Plan {
       ++order_;
       plan_.through = std::max(plan_.through, record.at);
       if (const auto* schema = std::get_if<SchemaRef>(&record.what)) learn(*schema, record.at);
-      if (const auto* file = std::get_if<SnapshotFile>(&record.what)) take(*file, run.begins().place.number);
+      if (const auto* file = std::get_if<SnapshotFile>(&record.what)) {
+        take(*file, run.begins().place.number);
+        plan_.last_flush[file->table] = record.at;
+      }
       if (is_ignored(record.at)) continue;
       if (const auto* mark = std::get_if<FlushedThrough>(&record.what)) marks_.push_back({*mark, order_, record.at});
       if (const auto* place = std::get_if<BackupPlace>(&record.what)) take_restored(*place, record.at);

@@ -20,6 +20,7 @@ struct BackupPlan {
   std::vector<std::string> missing;   // in words; none: the chain is whole
   std::vector<std::string> left_out;  // truncated and dropped tables
   Timestamp through{0};               // the last thing that the runs tell of
+  std::map<TableId, Timestamp> last_flush;
   uint64_t runs = 0;
   std::set<TableId> dropped;  // by DROP, since the snapshot
   std::vector<TableRef>

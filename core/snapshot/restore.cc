@@ -124,9 +124,9 @@ Task<Status> Restore::plan() {
   co_return Status{};
 }
 
-// Writes from before `until` may still be in memory, where no incremental backup has them.
+// Recent writes may still be in memory, where no incremental backup has them.
 Task<Status> Restore::flush_for_backups() {
-  if (!request_.until || !request_.backups) co_return Status{};
+  if (!request_.backups) co_return Status{};
   const auto tables = all_.tables_in({request_.keyspace, request_.table});
   std::vector<SnapshotFile> files;
   co_return tables ? co_await all_.collect(*tables, files) : Status{};  // a dropped table has nothing in memory
@@ -248,6 +248,14 @@ Status Restore::read_backups() {
   told_.missing.insert(told_.missing.end(), damage.begin(), damage.end());
   told_.left_out = std::move(plan.left_out);
   told_.through = plan.through;
+  if (!copied) return {};
+  // Nothing has flushed the tables of a copy's node, so each of them ends with its own last flush.
+  for (const auto& [name, keyspace] : snapshot_.schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (const Timestamp flushed = std::max(snapshot_.taken_at, plan.last_flush[table->id]);
+          is_requested(*table, request_) && to_seconds(flushed) < to_seconds(told_.through))
+        told_.notes.push_back("the backups have the writes to " + name + "." + table_name +
+                              " only up to its last flush, at " + utc_text(flushed));
   return {};
 }
 

@@ -68,7 +68,8 @@ Task<Status> Restore::keep_what_goes() {
   }
   if (request_.of_ring)
     for (const TableRef& table : tables) parts_.is_kept(table->id);
-  if (!co_await all_.hold_anything(tables)) co_return Status{};
+  // In a ring, an empty part shows that the snapshot lacks no rows of this node.
+  if (tables.empty() || (!request_.of_ring && !co_await all_.hold_anything(tables))) co_return Status{};
   const std::string of = tables.size() == 1 ? tables.front()->name : request_.snapshot;
   auto kept = request_.of_ring ? co_await all_.take_tables(request_.kept_as, tables, false)
                                : co_await all_.take_own("replaced", of, tables);

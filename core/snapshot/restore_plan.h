@@ -31,6 +31,7 @@ struct RestoreRequest {
   bool replace = false;               // instead of what the tables hold, not beside it
   bool to_all_replicas = false;       // the files come from another ring, so a node's fellow replicas lack their rows
   std::optional<Timestamp> until{};   // later writes and deletions are left out (restore_until.h)
+  bool accepts_loss = false;  // `replace` goes ahead although token ranges are missing; only the coordinator needs it
   // A node's part of a restore in a ring:
   std::optional<Uuid> of_ring{};  // the restore's id
   std::string kept_as{};          // what the snapshot is called of what is replaced

@@ -2,10 +2,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/data/token_range.h"
+#include "core/replication/repair/range_repair.h"
 #include "core/replication/rules/placement.h"
 #include "core/snapshot/restore_until.h"
 #include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
+#include "core/snapshot/snapshot_gaps.h"
 #include "core/snapshot/snapshot_turn.h"
 
 namespace ringlet {
@@ -51,6 +54,32 @@ Error is_away(const std::string& address) {
           {}};
 }
 
+// Makes the live replicas of each range hold the same rows. `next` is the first token that is not done, so a repetition continues there.
+Task<Status> equalize_live_replicas(Replicas& replicas, TableId table, Token& next,
+                                    const std::function<Status()>& may_go_on) {
+  const PlacementRef placement = replicas.placement_of(table);
+  if (!placement) co_return Status{};
+  for (const Placement::Range& range : placement->ranges()) {
+    if (range.last < next) continue;
+    std::vector<NodeIndex> live;
+    for (const NodeIndex owner : placement->replicas_of(range).owners)
+      if (const RingNode& node = placement->ring().node(owner);
+          replicas.is_self(node) || !replicas.health().is_down(node.id))
+        live.push_back(owner);
+    if (live.size() > 1)
+      CO_TRY_STATUS(co_await repair_range(replicas, placement, {.owners = live}, table,
+                                          range_of_tokens(next, range.last), may_go_on));
+    if (range.last.raw != INT64_MAX) next = Token{range.last.raw + 1};
+  }
+  co_return Status{};
+}
+
+RestoredRing with_gaps(RestoredRing restored, const SnapshotGaps& gaps) {
+  restored.gaps = gaps.missing;
+  restored.report.notes.insert(restored.report.notes.end(), gaps.doubts.begin(), gaps.doubts.end());
+  return restored;
+}
+
 }  // namespace
 
 // --- a restore that this node leads ------------------------------------------------------------------------------------
@@ -78,10 +107,32 @@ Task<Result<RestoredRing>> RingSnapshots::restore_alone(Led& led) {
   auto report = co_await SnapshotTurn::restore(parts_.snapshots, led.request, std::move(control));
   led.ended = true;
   if (!report) co_return fail(std::move(report).error());
-  co_return RestoredRing{*std::move(report), {}};
+  co_return with_gaps({*std::move(report)}, led.gaps);
 }
 
+// A downloaded backup has parts of other nodes, and core/features/backup checks those.
+Task<Result<SnapshotGaps>> RingSnapshots::check_coverage(const RestoreRequest& request, const SnapshotOfRing* known) {
+  if (is_transfer_snapshot(request.snapshot)) co_return SnapshotGaps{};
+  std::vector<SnapshotOfRing> listed;
+  if (known == nullptr) {
+    CO_TRY(listed, co_await list());
+    for (const SnapshotOfRing& one : listed)
+      if (one.all.name == request.snapshot) known = &one;
+  }
+  if (known == nullptr) co_return fail(Errc::not_found, "there is no snapshot " + request.snapshot);
+  const RingRef ring = co_await parts_.catalog.ring();
+  SnapshotGaps gaps = gaps_of(known->parts, {request.keyspace, request.table}, request.backups ? ring : nullptr);
+  // A node that is restarting has not lost its part, so that error is one after which the restore is repeated.
+  if (const auto silent = std::ranges::find(known->nodes, SnapshotOnNode::State::silent, &SnapshotOnNode::state);
+      silent != known->nodes.end() && !request.incomplete && !gaps.missing.empty())
+    co_return fail(is_away(silent->address));
+  CO_TRY_STATUS(check_may_replace("the snapshot " + request.snapshot, request, gaps));
+  co_return gaps;
+}
+
+// Coverage is checked again here, because a part cannot be deleted once its node is copying it.
 Task<Status> RingSnapshots::decide(Led& led) {
+  CO_TRY(led.gaps, co_await check_coverage(led.request));
   if (led.cancel_flag()) co_return fail(Errc::cancelled, "nothing was restored: the restore was cancelled");
   if (led.owner) CO_TRY_STATUS(co_await led.owner->decide(led.request));
   led.is_decided = true;
@@ -91,6 +142,7 @@ Task<Status> RingSnapshots::decide(Led& led) {
 Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request, std::optional<RestoreOwner> owner) {
   const bool is_alone = parts_.replicas() == nullptr;
   if (is_alone) request.of_ring.reset();
+  const bool is_continued = request.of_ring.has_value();
   std::shared_ptr<Led> led = led_;
   // begin() may have continued the same restore already.
   if (!led || !request.of_ring || led->request.of_ring != request.of_ring || !led->is_decided) {
@@ -110,13 +162,43 @@ Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request, std::o
     }
     running_.spawn(commit_everywhere(led));
   }
+  if (is_continued) {  // the decision is made, but the report still has to name the gaps
+    RestoreRequest decided = led->request;
+    decided.accepts_loss = true;
+    led->gaps = (co_await check_coverage(decided)).value_or(SnapshotGaps{});
+  }
   for (Instant patience{}; !led->ended && !stopping_;) {
     const Instant now = parts_.env.clock.now();
     if (patience == Instant{} || is_at_work(*led)) patience = now + kAwayPatience;
     if (now >= patience) break;
     (void)co_await news_.wait_until(now + kBetweenQuestions);
   }
-  co_return told(*led);
+  RestoredRing restored = told(*led);
+  co_await fill_replicas(restored.report);
+  co_return with_gaps(std::move(restored), led->gaps);
+}
+
+// A replica that joined after the snapshot, or lacks its part, has none of the rows yet.
+Task<void> RingSnapshots::fill_replicas(RestoreReport& report) {
+  const std::function<Status()> may_go_on = [this] {
+    return stopping_ ? fail(Errc::cancelled, "the node is shutting down") : Status{};
+  };
+  for (const SnapshotTable& table : report.tables) {
+    if (table.files == 0) continue;
+    Token next{INT64_MIN};
+    Status done;
+    for (Instant patience = kNever; parts_.replicas() != nullptr;) {
+      const Token began = next;
+      done = co_await equalize_live_replicas(*parts_.replicas(), table.id, next, may_go_on);
+      const Instant now = parts_.env.clock.now();
+      if (patience == kNever || next != began) patience = now + kAwayPatience;
+      if (done || stopping_ || now >= patience) break;
+      (void)co_await stopped_.wait_until(now + kBetweenQuestions);
+    }
+    if (!done)
+      report.missing.push_back("rows of " + table.keyspace + "." + table.table +
+                               " on some replicas, until `ringlet repair` succeeds: " + done.error().detail);
+  }
 }
 
 bool RingSnapshots::is_at_work(const Led& led) {
@@ -125,7 +207,7 @@ bool RingSnapshots::is_at_work(const Led& led) {
   });
 }
 
-// Is the restore worth something without this one's part? A node without the snapshot came later, or has lost its disk since.
+// A node without the snapshot came later, or has lost its disk since. check_coverage() decides whether rows are missing then.
 bool RingSnapshots::does_without(const Led& led, const Follower& follower) {
   const Errc why = follower.problem->code;
   return why == Errc::not_found || (led.request.incomplete && (follower.is_silent || why == Errc::corrupt));
@@ -141,6 +223,7 @@ Task<Status> RingSnapshots::check_restore(RestoreRequest& request) {
   if (found == known.end()) co_return fail(Errc::not_found, "there is no snapshot " + request.snapshot);
   for (const SnapshotOnNode& node : found->nodes)
     if (node.state == SnapshotOnNode::State::silent && !request.incomplete) co_return fail(is_away(node.address));
+  CO_TRY_STATUS(co_await check_coverage(request, &*found));
   request.kept_as.clear();
   if (!request.replace) co_return Status{};
   const std::string& table = request.as_table.empty() ? request.table : request.as_table;
@@ -240,7 +323,7 @@ RestoredRing RingSnapshots::told(const Led& led) const {
       add(address, follower.state.report, restored.report);
     else if (!led.ended)
       restored.waits_for.push_back(address);
-    else if (follower.problem && follower.problem->code != Errc::not_found)
+    else if (follower.problem && (follower.problem->code != Errc::not_found || follower.state.copied))
       restored.report.missing.push_back(address + ": " + follower.problem->detail);
   }
   const auto nodes = std::ranges::count_if(led.followers, [](const Follower& one) { return one.state.done; });

@@ -64,6 +64,7 @@ std::vector<SnapshotOfRing> snapshots_of_ring(const SnapshotsByNode& by_node) {
       }
       if (!at->damage.empty()) here = {address, SnapshotOnNode::State::damaged, at->damage};
       add(*at, snapshot.all);
+      snapshot.parts.push_back(*at);
     }
     const auto is_whole = [](const SnapshotOnNode& node) { return node.state == SnapshotOnNode::State::whole; };
     if (std::ranges::none_of(snapshot.nodes, is_whole)) {
@@ -150,6 +151,7 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
     if (snapshots != nullptr && snapshots->size() == 1) {
       any = true;
       add(snapshots->front(), taken.all);
+      taken.parts.push_back(snapshots->front());
       continue;
     }
     auto* why = one.answer ? std::get_if<Error>(&*one.answer) : &one.answer.error();
@@ -209,7 +211,7 @@ Task<bool> RingSnapshots::keep_columns_as_others(TableRef table, SchemaRef befor
 // A table's id is lost once. Of several snapshots that have it the newest counts: the statements of the others have failed.
 // A snapshot that only this node has is not extended, because it may be that of an earlier TRUNCATE under the same id.
 Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> lost, SchemaRef before) {
-  if (!co_await parts_.snapshots.hold_anything(lost)) co_return lost;
+  if (lost.empty()) co_return lost;
   const std::vector<Heard> heard = co_await ask_all(ListSnapshots{}, kKeepWithin);
   std::map<TableId, const SnapshotSummary*> newest;
   std::set<std::string> of_peers;
@@ -227,7 +229,8 @@ Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> 
   for (const TableRef& table : lost)
     if (const SnapshotSummary* snapshot = newest[table->id]) by_snapshot[snapshot->name].push_back(table);
   for (const auto& [name, tables] : by_snapshot) {
-    LateWrites part{.name = name, .tables = tables, .schema = before, .may_extend = of_peers.contains(name)};
+    LateWrites part{
+        .name = name, .tables = tables, .schema = before, .may_extend = of_peers.contains(name), .may_be_empty = true};
     if (co_await SnapshotTurn::complete(parts_.snapshots, std::move(part)))
       for (const TableRef& table : tables) std::erase(lost, table);
   }
@@ -278,7 +281,6 @@ Task<RingAnswer> RingSnapshots::take_here(TakeSnapshot take) {
   const auto tables = parts_.snapshots.tables_in(take.scope);
   if (!tables) co_return tables.error();
   for (const TableRef& table : *tables) parts_.is_kept(table->id, take.name);
-  if (!co_await parts_.snapshots.hold_anything(*tables)) co_return PartState{.done = true};
   auto taken = co_await parts_.snapshots.take_as(take.name, take.scope);
   if (!taken) co_return std::move(taken).error();  // the node keeps it when the tables go
   if (is_column_snapshot(take.name)) note_columns_kept(take.scope);

@@ -3,7 +3,7 @@
 //
 //   take      all nodes begin at one moment: whatever was acknowledged before is in the snapshot
 //   restore   every node checks and copies its files, and nobody sees anything; when all have, all commit. Rows that belong to other nodes than when
-//             the snapshot was taken are brought to those, and replicas that lack some get them by a repair, soon
+//             the snapshot was taken are brought to those, and the live replicas then exchange what they lack
 // Always holds
 //   - a restore that has begun to commit comes to its end: who was away, or lost power, does its part when it is back, the node that leads too.
 //     Before that, any node's "no" ends it for all, and nothing has changed
@@ -29,10 +29,12 @@ struct SnapshotOnNode {
 struct SnapshotOfRing {
   SnapshotSummary all;  // of all nodes together
   std::vector<SnapshotOnNode> nodes;
+  std::vector<SnapshotSummary> parts;  // for gaps_of()
 };
 struct RestoredRing {
   RestoreReport report;                // of all nodes together
   std::vector<std::string> waits_for;  // nodes that do their part when they are back
+  std::vector<std::string> gaps;       // rows that no part has, in words
 };
 
 // What each node has, by its address; put together by name. Pure.
@@ -126,6 +128,7 @@ class RingSnapshots final : public PeerService {
     RestoreRequest request;
     std::vector<Follower> followers;
     bool refused = false;  // by one of them, before anybody has committed; or another restore has taken its place
+    SnapshotGaps gaps;
     bool ended = false;
     std::optional<RestoreOwner> owner{};
     bool is_decided = false;  // to commit
@@ -152,6 +155,8 @@ class RingSnapshots final : public PeerService {
   void note_columns_kept(const TableScope& scope);
 
   Task<Result<RestoredRing>> restore_alone(Led& led);
+  Task<Result<SnapshotGaps>> check_coverage(const RestoreRequest& request, const SnapshotOfRing* known = nullptr);
+  Task<void> fill_replicas(RestoreReport& report);
   Task<Status> decide(Led& led);
   Task<void> add_followers(Led& led);
   Task<Status> copy_everywhere(Led& led);

@@ -10,7 +10,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kHasUntil = 1 << 5, kHasNotes = 1 << 2;
+constexpr uint8_t kHasUntil = 1 << 5, kHasNotes = 1 << 2, kHasOrigin = 1 << 1;
 
 // A code on the wire is its place here: frozen. Every conflict travels as busy, and any other code that is not here as the first.
 constexpr Errc kCodes[] = {Errc::io,       Errc::not_found, Errc::exists,  Errc::busy,        Errc::cancelled,
@@ -79,10 +79,11 @@ void write_summary(const SnapshotSummary& snapshot, ByteWriter& out) {
   out.sized_bytes(snapshot.damage);
   out.signed_vint(snapshot.taken_at.raw);
   out.unsigned_vint(snapshot.shards);
-  out.u8(snapshot.whole ? 1 : 0);
+  out.u8(static_cast<uint8_t>((snapshot.whole ? 1 : 0) | (snapshot.origin.empty() ? 0 : kHasOrigin)));
   out.unsigned_vint(snapshot.backup_run);
   out.unsigned_vint(snapshot.alone_bytes);
   write_tables(snapshot.tables, out);
+  if (!snapshot.origin.empty()) out.sized_bytes(snapshot.origin);
 }
 SnapshotSummary read_summary(ByteReader& in) {
   SnapshotSummary snapshot;
@@ -90,10 +91,12 @@ SnapshotSummary read_summary(ByteReader& in) {
   snapshot.damage = in.sized_bytes();
   snapshot.taken_at = Timestamp{in.signed_vint()};
   snapshot.shards = static_cast<uint16_t>(in.unsigned_vint());
-  snapshot.whole = in.u8() == 1;
+  const uint8_t flags = in.u8();
+  snapshot.whole = (flags & 1) != 0;
   snapshot.backup_run = in.unsigned_vint();
   snapshot.alone_bytes = in.unsigned_vint();
   snapshot.tables = read_tables(in);
+  if ((flags & kHasOrigin) != 0) snapshot.origin = in.sized_bytes();
   return snapshot;
 }
 

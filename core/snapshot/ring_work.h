@@ -9,7 +9,8 @@
 //                        2 undo losses, 3 replace; from format version 2 on, 4 to all replicas; from format version 3 on, 5 until),
 //                        [signed vint until]
 //   answer   1 refused   u8 code, why
-//            2 snapshots vint n, n of them: name, damage, vint microseconds, vint shards, u8 whole, vint run of backups, vint bytes alone, tables
+//            2 snapshots vint n, n of them: name, damage, vint microseconds, vint shards, u8 flags (bit 0 whole; from format version 4 on,
+//                        1 origin), vint run of backups, vint bytes alone, tables, [origin]
 //            3 part      u8 bit 0 copied, 1 done, from format version 3 on 2 notes; vint per mille, step, tables, kept, vint microseconds;
 //                        missing, left out, [notes]: vint n, n texts
 // Tables: vint n, n times keyspace, table, 16 bytes id, vint files, bytes, damaged files, hidden rows. Texts are vint length and bytes.

@@ -85,7 +85,7 @@ Result<std::string> add_now(Disk& disk, const LateWrites& late, const SnapshotMa
 
 Task<Result<std::string>> SnapshotTurn::add_files(Snapshots& snapshots, LateWrites late,
                                                   std::vector<ManifestFile> files) {
-  if (files.empty()) co_return std::string();
+  if (files.empty() && !late.may_be_empty) co_return std::string();
   MUST(!late.tables.empty());
   if (!late.name.empty()) CO_TRY_STATUS(check_snapshot_name(late.name));  // it may come from a peer
   Env& env = snapshots.parts_.env;
@@ -99,6 +99,7 @@ Task<Result<std::string>> SnapshotTurn::add_files(Snapshots& snapshots, LateWrit
                                 .shard = file.shard,
                                 .shard_count = file.shard_count});
   Snapshots::record_schema(late.tables, *late.schema, manifest);
+  co_await snapshots.record_origin(manifest);
   for (const Instant deadline = env.clock.now() + kTakeWithin;;) {
     const bool is_turn_taken = snapshots.work_.has_value();
     const auto add = [&] { return add_now(env.disk, late, manifest, is_turn_taken); };

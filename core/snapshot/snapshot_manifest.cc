@@ -8,7 +8,7 @@ namespace ringlet {
 namespace {
 
 constexpr BytesView kMagic = "RINGSNAP";
-constexpr uint32_t kVersion = 2;
+constexpr uint32_t kVersion = 3, kVersionWithoutOrigin = 2;
 constexpr size_t kHeadBytes = 12, kHashBytes = 8, kFileBytesLeast = 16 + 4 + 8;
 static_assert(kMagic.size() + sizeof kVersion == kHeadBytes);
 
@@ -61,7 +61,7 @@ uint64_t SnapshotManifest::bytes() const {
 void encode_snapshot(const SnapshotManifest& manifest, Bytes& bytes) {
   ByteWriter out(bytes);
   out.bytes(kMagic);
-  out.little(kVersion);
+  out.little(manifest.origin.empty() ? kVersionWithoutOrigin : kVersion);
   out.signed_vint(manifest.taken_at.raw);
   out.unsigned_vint(manifest.shards);
   out.unsigned_vint(manifest.whole ? 1 : 0);
@@ -72,6 +72,7 @@ void encode_snapshot(const SnapshotManifest& manifest, Bytes& bytes) {
   out.sized_bytes(schema);
   out.unsigned_vint(manifest.files.size());
   for (const SnapshotFile& file : manifest.files) encode_snapshot_file(file, out);
+  if (!manifest.origin.empty()) out.sized_bytes(manifest.origin);
   out.little(hash_of(bytes));
 }
 
@@ -82,7 +83,7 @@ Result<SnapshotManifest> decode_snapshot(BytesView bytes, const std::string& pat
   const size_t body_end = bytes.size() - kHashBytes;
   if (load_little<uint64_t>(bytes.data() + body_end) != hash_of(bytes.substr(0, body_end)))
     return damaged(path, "checksum mismatch");
-  if (version != kVersion)
+  if (version != kVersion && version != kVersionWithoutOrigin)
     return fail(Errc::invalid, path + ": format version " + std::to_string(version) + ", this program reads version " +
                                    std::to_string(kVersion) + ": use the release that wrote it");
   ByteReader in(bytes.substr(kHeadBytes, body_end - kHeadBytes));
@@ -97,6 +98,7 @@ Result<SnapshotManifest> decode_snapshot(BytesView bytes, const std::string& pat
   const uint64_t files = in.unsigned_vint();
   if (in.bad() || files > in.left() / kFileBytesLeast) return damaged(path, "the manifest is malformed");
   for (uint64_t n = 0; n < files; ++n) manifest.files.push_back(decode_snapshot_file(in));
+  if (version == kVersion) manifest.origin = in.sized_bytes();
   if (in.bad() || !in.done()) return damaged(path, "the manifest is malformed");
   for (const SnapshotFile& file : manifest.files)
     if (!manifest.schema->table(file.table) || file.shard >= file.shard_count)

@@ -1,6 +1,6 @@
 // The manifest of a snapshot: what `snapshots/NAME/manifest` holds. It is written last, so a folder without one is no snapshot.
 //
-// File, version 2. Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
+// File, version 3. Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
 //   offset  size  field
 //   0       8     magic "RINGSNAP"
 //   8       4     format version
@@ -9,7 +9,8 @@
 // Body      signed vint taken at (wall microseconds), vint shards, vint scope (1: every table that there was, 0: some), vint
 //           number and 16 bytes id of the run of backups that began with it (number 0: none did), sized bytes schema
 //           (encode_schema() of the keyspaces and tables that are in it), vint files, and for each: 16 bytes table id, vint file
-//           id, vint bytes, vint shard, vint shard count, u64 hash64 of the sstable's footer
+//           id, vint bytes, vint shard, vint shard count, u64 hash64 of the sstable's footer; then sized bytes origin
+//           (snapshot_gaps.h). Before format version 4 the file has version 2, and no origin
 // The footer's hash stands for the whole file: every byte of an sstable is in the footer or in a block with a checksum of its
 // own, seeded with what the footer says. So a snapshot reads 128 bytes of each file, and a restore checks all of them.
 #pragma once
@@ -47,6 +48,7 @@ struct SnapshotManifest {
   BackupPlace backups;
   SchemaRef schema;  // its version says nothing elsewhere
   std::vector<SnapshotFile> files;
+  Bytes origin;  // empty: it is not known
 
   uint64_t bytes() const;
 };

@@ -12,9 +12,10 @@ struct LateWrites {
   std::string name;       // "": a new snapshot, which is named after `what` and the first table
   const char* what = "";  // dropped, truncated or replaced
   std::vector<TableRef> tables;
-  SchemaRef schema;        // has the tables
-  bool may_create = true;  // false: Errc::not_found if there is no such snapshot
-  bool may_extend = true;  // false: Errc::exists if there is one
+  SchemaRef schema;           // has the tables
+  bool may_create = true;     // false: Errc::not_found if there is no such snapshot
+  bool may_extend = true;     // false: Errc::exists if there is one
+  bool may_be_empty = false;  // a part without files shows that its node had no rows
 };
 
 class SnapshotTurn {

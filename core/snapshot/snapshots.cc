@@ -11,6 +11,7 @@
 #include "core/env/run_on.h"
 #include "core/snapshot/restore.h"
 #include "core/snapshot/snapshot_folder.h"
+#include "core/snapshot/snapshot_gaps.h"
 #include "core/snapshot/snapshot_turn.h"
 
 namespace ringlet {
@@ -24,26 +25,6 @@ Task<void> wait_for_transfer_snapshot(const std::optional<SnapshotWork>& work, E
   const Instant patience = clock.now() + kScheduledWorkPatience;
   while (work && is_transfer_snapshot(work->told.name) && std::string_view(work->told.kind) != "restore")
     if (!co_await ended.wait_until(patience)) break;
-}
-
-SnapshotSummary summary_of(const std::string& name, const SnapshotManifest& manifest) {
-  SnapshotSummary summary{.name = name,
-                          .taken_at = manifest.taken_at,
-                          .shards = manifest.shards,
-                          .whole = manifest.whole,
-                          .backup_run = manifest.backups.number};
-  for (const auto& [keyspace_name, keyspace] : manifest.schema->keyspaces)
-    for (const auto& [table_name, table] : keyspace->tables) {
-      SnapshotTable line{keyspace_name, table_name, table->id};
-      for (const SnapshotFile& file : manifest.files) {
-        if (file.table != table->id) continue;
-        ++line.files;
-        line.bytes += file.bytes;
-        line.damaged_files += file.damaged ? 1 : 0;
-      }
-      summary.tables.push_back(std::move(line));
-    }
-  return summary;
 }
 
 Result<std::vector<SnapshotSummary>> list_now(Disk& disk, const std::vector<ManifestFile>& live) {
@@ -71,6 +52,27 @@ Result<std::vector<SnapshotSummary>> list_now(Disk& disk, const std::vector<Mani
 }
 
 }  // namespace
+
+SnapshotSummary summary_of(const std::string& name, const SnapshotManifest& manifest) {
+  SnapshotSummary summary{.name = name,
+                          .taken_at = manifest.taken_at,
+                          .shards = manifest.shards,
+                          .whole = manifest.whole,
+                          .backup_run = manifest.backups.number,
+                          .origin = manifest.origin};
+  for (const auto& [keyspace_name, keyspace] : manifest.schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables) {
+      SnapshotTable line{keyspace_name, table_name, table->id};
+      for (const SnapshotFile& file : manifest.files) {
+        if (file.table != table->id) continue;
+        ++line.files;
+        line.bytes += file.bytes;
+        line.damaged_files += file.damaged ? 1 : 0;
+      }
+      summary.tables.push_back(std::move(line));
+    }
+  return summary;
+}
 
 uint64_t SnapshotSummary::damaged_files() const {
   uint64_t count = 0;
@@ -221,6 +223,7 @@ Task<Status> Snapshots::take_begun(const std::string& name, const std::vector<Ta
   manifest.taken_at = parts_.env.clock.wall();
   manifest.shards = parts_.shards.count();
   record_schema(tables, as_of ? *as_of : *parts_.catalog.schema(), manifest);
+  co_await record_origin(manifest);
   work_->told.step = "link";
   work_->files = manifest.files.size();
   const auto link = [&] { return link_all(name, manifest); };
@@ -281,6 +284,17 @@ void Snapshots::record_schema(const std::vector<TableRef>& tables, const Schema&
   }
   std::erase_if(manifest.files, [&](const SnapshotFile& file) { return gone.contains(file.table); });
   manifest.schema = std::move(schema);
+}
+
+Task<void> Snapshots::record_origin(SnapshotManifest& manifest) {
+  if (parts_.catalog.format() < kOriginFormat) co_return;
+  SnapshotOrigin origin{.node = parts_.node, .ring = co_await parts_.catalog.ring()};
+  Replications unrepaired = parts_.unrepaired();
+  for (const auto& [name, keyspace] : manifest.schema->keyspaces) {
+    origin.replications[name] = std::move(unrepaired[name]);
+    origin.replications[name].push_back(keyspace->replication);
+  }
+  manifest.origin = encode_origin(origin);
 }
 
 // On the background executor; a link takes microseconds, and flushes get their turn between them.

@@ -22,6 +22,7 @@
 
 #include "core/catalog/catalog.h"
 #include "core/query/result.h"
+#include "core/replication/repair/repair_marks.h"
 #include "core/snapshot/backups.h"
 #include "core/snapshot/restore_plan.h"
 #include "core/snapshot/snapshot_manifest.h"
@@ -51,8 +52,18 @@ struct SnapshotSummary {
   uint64_t alone_bytes =
       0;               // of files that no table and no other snapshot has: what removing it frees, but for backups
   std::string damage;  // why it cannot be read; the rest is empty then
+  Bytes origin;        // of one node's part (snapshot_gaps.h)
 
   uint64_t damaged_files() const;
+};
+
+SnapshotSummary summary_of(const std::string& name, const SnapshotManifest& manifest);
+
+struct SnapshotGaps {
+  std::vector<std::string> missing;  // rows that no part has, in words
+  std::vector<std::string> doubts;   // sentences about what may be missing
+
+  std::string summary() const;  // of `missing`, which must not be empty
 };
 
 struct RestoreReport {
@@ -102,6 +113,8 @@ class Snapshots {
     std::function<bool()> keeps_lost;  // is a snapshot wanted of what a restore replaces? (auto_snapshots.h)
     std::function<void(const TableId&)>
         is_kept;  // what the table holds, though the ring's log is about to take it away
+    const NodeId& node;
+    std::function<Replications()> unrepaired;  // Repairs::unrepaired_replications()
   };
   explicit Snapshots(Parts parts) : parts_(std::move(parts)) {}
 
@@ -148,6 +161,7 @@ class Snapshots {
   Task<Status> link_all(const std::string& name, SnapshotManifest& manifest);
   Task<void> keep_names(bool keep);
   static void record_schema(const std::vector<TableRef>& tables, const Schema& now, SnapshotManifest& manifest);
+  Task<void> record_origin(SnapshotManifest& manifest);
   Status going_on() const;
 
   Parts parts_;

@@ -68,10 +68,17 @@ void shorten(BackupOutcome& outcome) {
 Task<Status> check_restore(BackupJob& job, const BackupHead& head, const Schema& schema, BackupRepository& repository) {
   CO_TRY_STATUS(check_taken_before("the backup " + head.name, head.taken_at, job.request));
   CO_TRY(const auto parts, co_await repository.contents(head));
+  const SnapshotGaps gaps = gaps_of_backup(head, parts, job.request);
+  // Without --incomplete, the download reports a part that cannot be read, with its cause.
+  if (job.request.incomplete || parts.size() == head.nodes.size())
+    CO_TRY_STATUS(check_may_replace("the backup " + head.name, job.request, gaps));
   job.outcome.missing = rows_over_limits(head, parts, job.request, schema, job.workers.size());
+  if (!job.outcome.missing.empty() && !job.request.incomplete)
+    co_return fail(over_limit_error(job.outcome.missing.front()));
+  job.outcome.missing.insert(job.outcome.missing.end(), gaps.missing.begin(), gaps.missing.end());
+  job.outcome.notes = gaps.doubts;
   shorten(job.outcome);
-  if (job.outcome.missing.empty() || job.request.incomplete) co_return Status{};
-  co_return fail(over_limit_error(job.outcome.missing.front()));
+  co_return Status{};
 }
 
 Task<Status> list_in(BackupRepository& repository, std::vector<NodeId> nodes, BackupListing& listing) {
@@ -524,7 +531,11 @@ Task<void> RemoteBackups::age_schedules() {
 
 Task<void> RemoteBackups::give_up_on_absent_nodes(const BackupJob& job) {
   const Instant now = node_.env().clock.now();
+  const RingRef ring = co_await node_.catalog().ring();
   const auto is_absent = [&](const NodeId& node) {
+    // A node that was removed or replaced does not come back.
+    if (ring && is_down(node) && (ring->has_left(node) || ring->node(*ring->find(node)).state == RingNode::State::dead))
+      return true;
     if (is_down(node)) return now - down_since_.try_emplace(node, now).first->second >= kAbsentNodePatience;
     down_since_.erase(node);
     return false;

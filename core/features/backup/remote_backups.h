@@ -83,6 +83,7 @@ class RemoteBackups final : public NodeService, public JobSource {
   Task<Status> finish(const BackupJob& seen, BackupOutcome outcome);
   Task<Status> prepare(BackupJob& job);
   static Task<Status> check_wish(BackupJob& job, SchemaRef schema, RingRef ring, BackupRepository& repository);
+  bool can_cancel(const BackupJob& job) const;
   Status check_can_start(const BackupJob& job) const;
   Task<Status> start_job(const BackupJob& job);
   Task<Result<BackupOutcome>> wait_for_outcome(const BackupJob& job);

@@ -28,16 +28,21 @@ Status RemoteBackups::check_can_start(const BackupJob& job) const {
   return ringlet::check_can_start(node_, job_kind(job.kind), job.request.incomplete);
 }
 
+// Only a restore changes the ring. Any other job can be given up while nobody is there to commit it.
+bool RemoteBackups::can_cancel(const BackupJob& job) const {
+  return job.stage != BackupJob::Stage::commit || (job.kind != BackupKind::restore && is_down(job.coordinator));
+}
+
 Task<Status> RemoteBackups::cancel() {
   const Entered entered(requests_);
   const auto seen = job_in(*node_.catalog().entries());
   if (!seen) co_return fail(Errc::not_found, "no backup, restore or verification is in progress");
   // The job may reach its next stage before the proposal.
   for (auto job = seen; job && job->id == seen->id; job = job_in(*node_.catalog().entries())) {
-    if (job->stage == BackupJob::Stage::commit)
+    if (!can_cancel(*job))
       co_return fail(Errc::busy, "cannot cancel " + describe(outcome_of(*job)) + ": " + kCommitting);
     BackupOutcome outcome = job->stage == BackupJob::Stage::clean ? job->outcome : outcome_of(*job);
-    if (job->stage == BackupJob::Stage::transfer) outcome.error = "it was cancelled";
+    if (job->stage != BackupJob::Stage::clean) outcome.error = "it was cancelled";
     CO_TRY_STATUS(co_await finish(*job, std::move(outcome)));
   }
   const auto last = outcome_in(*node_.catalog().entries(), seen->outcome_entry());
@@ -66,7 +71,7 @@ void RemoteBackups::add_jobs(const RingRef& /*ring*/, std::vector<RingJob>& jobs
   if (const auto job = job_in(*node_.catalog().entries())) {
     RingJob& listed =
         jobs.emplace_back(RingJob{short_job_id(job->id), job_kind(job->kind), describe(outcome_of(*job))});
-    if (job->stage == BackupJob::Stage::commit) listed.obstacle = kCommitting;
+    if (!can_cancel(*job)) listed.obstacle = kCommitting;
     for (const BackupWorker& worker : job->workers) listed.nodes.push_back(progress_of(*job, worker));
     if (job->kind == BackupKind::restore) return;
   }

@@ -220,6 +220,13 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
     if (worker.state == BackupWorker::State::done) head.nodes.push_back(worker.node);
   if (head.nodes.empty()) co_return false;
   head.missing_nodes = job.workers.size() - head.nodes.size();
+  std::vector<SnapshotManifest> parts;
+  const RepositoryWork read = [&](BackupRepository& repository) { return store_in(parts, repository.contents(head)); };
+  CO_TRY_STATUS(co_await with_repository(job.target, Use::job, read));
+  if (const SnapshotGaps gaps = gaps_of_backup(head, parts, job.request); !gaps.missing.empty()) {
+    head.missing_nodes = std::max<uint64_t>(head.missing_nodes, 1);
+    outcome.error += (outcome.error.empty() ? "it lacks " : "; it lacks ") + gaps.summary();
+  }
   if (head.whole) {
     manifest.access = node_.catalog().schema()->access;
     manifest.entries = entries_to_back_up(kinds_, *node_.catalog().entries());
@@ -381,6 +388,7 @@ Task<Status> RemoteBackups::commit_snapshot_restore(const BackupJob& job, Backup
   if (!is_abandoned_ && coordinated(job.id)) snapshot_result_.emplace(job.id, restored);
   if (!restored) co_return fail(restored.error());
   copy_report(restored->report, outcome);
+  for (const std::string& gap : restored->gaps) outcome.notes.push_back("the snapshot lacks " + gap);
   co_return check_restored_whole("snapshot", job.request, outcome.missing);
 }
 
@@ -418,13 +426,7 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
   for (const std::string& address : co_await nodes_without_download(node_, job))
     outcome.missing.push_back("the files that node " + address +
                               " had downloaded before it was removed or replaced; repeat the restore");
-  for (const SnapshotTable& restored_table : restored->report.tables) {
-    const TableRef table = node_.catalog().schema()->table(restored_table.id);
-    if (!repairs || !table || node_.repairs() == nullptr) continue;
-    if (const auto compared = co_await node_.repairs()->repair(table); !compared)
-      outcome.missing.push_back("rows of " + table->keyspace + "." + table->name +
-                                " on some replicas, until `ringlet repair` succeeds: " + compared.error().detail);
-  }
+  outcome.notes.insert(outcome.notes.end(), job.outcome.notes.begin(), job.outcome.notes.end());
   if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
     outcome.missing.push_back("the files of " + counted(nodes, "node") + " of the original ring");
   if (const size_t nodes = head.nodes.size() + head.missing_nodes;

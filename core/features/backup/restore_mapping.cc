@@ -201,6 +201,17 @@ std::vector<std::string> limit_replication(Schema& schema, size_t nodes) {
   return changed;
 }
 
+SnapshotGaps gaps_of_backup(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
+                            const RestoreRequest& request) {
+  // Earlier releases recorded no token ranges, but they did record that every node took part.
+  const auto is_older = [](const SnapshotManifest& part) { return part.origin.empty(); };
+  if (head.missing_nodes == 0 && parts.size() == head.nodes.size() && std::ranges::any_of(parts, is_older)) return {};
+  std::vector<SnapshotSummary> summaries;
+  summaries.reserve(parts.size());
+  for (const SnapshotManifest& part : parts) summaries.push_back(summary_of(head.name, part));
+  return gaps_of(summaries, {request.keyspace, request.table});
+}
+
 std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
                                           const RestoreRequest& request, const Schema& schema, size_t nodes) {
   Schema saved;

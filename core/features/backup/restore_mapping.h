@@ -4,6 +4,7 @@
 #include "core/catalog/catalog_command.h"
 #include "core/catalog/format_version.h"
 #include "core/features/backup/backup_job.h"
+#include "core/snapshot/snapshot_gaps.h"
 
 namespace ringlet {
 
@@ -25,6 +26,10 @@ bool has_user_tables(const Schema& schema);  // otherwise tokens can change with
 void merge_schema(Schema& merged, const Schema& part);
 // Lowers each replication factor to `nodes`, and returns the keyspaces that changed.
 std::vector<std::string> limit_replication(Schema& schema, size_t nodes);
+
+// What the readable `parts` of a backup lack of the requested tables.
+SnapshotGaps gaps_of_backup(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
+                            const RestoreRequest& request);
 
 // Says for each table what its max_bytes would remove on a ring of `nodes` with this schema. `parts`: one for each node of the backup.
 std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,

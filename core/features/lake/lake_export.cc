@@ -10,6 +10,7 @@
 #include "core/features/lake/lake_folder.h"
 #include "core/features/lake/lake_spans.h"
 #include "core/features/lake/row_files.h"
+#include "core/snapshot/snapshot_gaps.h"
 #include "core/storage/compaction/compaction_budget.h"
 #include "core/storage/sstable/sstable.h"
 
@@ -283,6 +284,16 @@ Task<Result<std::vector<LakeReport>>> export_to_lake(Disk& disk, const Clock& cl
   const auto newest =
       std::ranges::max_element(snapshots, {}, [](const LakeSnapshot& s) { return s.manifest.taken_at; });
   CO_TRY(const auto tables, tables_of(*newest->manifest.schema, options));
+  std::vector<SnapshotSummary> parts;
+  parts.reserve(snapshots.size());
+  for (const LakeSnapshot& snapshot : snapshots) parts.push_back(summary_of(snapshot.folder, snapshot.manifest));
+  const SnapshotGaps gaps = gaps_of(parts, {options.keyspace, options.table});
+  if (!gaps.missing.empty() && !options.incomplete)
+    co_return fail(Errc::invalid,
+                   "these snapshots lack " + gaps.summary() +
+                       ". Nothing was exported: name the snapshot directory of every node, or add --incomplete");
+  for (const std::string& gap : gaps.missing) options.warn("the export lacks " + gap);
+  for (const std::string& doubt : gaps.doubts) options.warn(doubt);
   CompactionBudget budget(options.bytes_per_second);
   std::vector<LakeReport> reports;
   for (const TableRef& table : tables) {

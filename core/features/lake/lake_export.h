@@ -44,6 +44,8 @@ struct LakeOptions {
       512u << 10;  // to compare so much of a table costs about as much as to seek one span in its files
   std::function<void(const std::string& table, const LakeProgress&)> progress = {};
   std::function<void()> give_way = {};  // called every few rows: others may have the processor now
+  bool incomplete = false;              // although the snapshots lack token ranges
+  std::function<void(const std::string&)> warn = [](const std::string&) {};
 };
 
 struct LakeReport {

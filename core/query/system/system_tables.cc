@@ -197,6 +197,8 @@ class SystemSource final : public ReadSource {
       co_return co_await add_prepared_statements(rows, state_);
     else if (is("system_views", "queries"))
       co_return co_await add_running_statements(rows, state_);
+    else if (is("system_views", "read_gaps"))
+      co_return co_await add_read_gaps(rows, state_);
     else if (is("system_views", "snapshots"))
       co_return co_await add_snapshots(rows, state_);
     else if (is("system_views", "uplinks"))

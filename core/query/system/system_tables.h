@@ -53,6 +53,9 @@ struct UplinkOfNode {
 };
 using UplinkLister = std::function<Task<Result<std::vector<UplinkOfNode>>>()>;
 
+// By keyspace: what a read of a whole table may miss, in words.
+using ReadGapLister = std::function<Task<std::map<std::string, std::string>>()>;
+
 class PreparedTexts;
 
 struct SystemState {
@@ -65,6 +68,7 @@ struct SystemState {
   std::function<std::vector<ConnectedClient>(ShardId)> clients;  // asked on that shard's executor; may be empty
   SnapshotLister snapshots;                                      // from any shard's executor; may be empty
   UplinkLister uplinks;                                          // the same
+  ReadGapLister read_gaps;                                       // the same
 };
 
 // Rows are a snapshot taken by read(). `schema` is the one that the statement was planned with.

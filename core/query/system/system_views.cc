@@ -306,6 +306,13 @@ Task<Status> add_running_statements(SystemRows& rows, const SystemState& state) 
   co_return co_await state.shards.run_on_all(list);
 }
 
+Task<Status> add_read_gaps(SystemRows& rows, const SystemState& state) {
+  if (!state.read_gaps) co_return Status{};
+  for (const auto& [keyspace, missing] : co_await state.read_gaps())
+    rows.add({{"keyspace_name", keyspace}, {"missing", missing}});
+  co_return Status{};
+}
+
 Task<Status> add_snapshots(SystemRows& rows, const SystemState& state) {
   if (!state.snapshots) co_return Status{};
   CO_TRY(const auto all, co_await state.snapshots());

@@ -32,6 +32,7 @@ void add_log_lines(SystemRows& rows, const Log& log);
 void add_gossip_info(SystemRows& rows, const Schema& schema, const SystemState& state);
 Task<Status> add_prepared_statements(SystemRows& rows, const SystemState& state);
 Task<Status> add_running_statements(SystemRows& rows, const SystemState& state);
+Task<Status> add_read_gaps(SystemRows& rows, const SystemState& state);
 Task<Status> add_snapshots(SystemRows& rows, const SystemState& state);
 Task<Status> add_uplinks(SystemRows& rows, const SystemState& state);
 
