@@ -19,7 +19,7 @@ struct LimitUnit {
 constexpr LimitUnit kSizeUnits[] = {
     {"T", uint64_t{1} << 40}, {"G", 1u << 30}, {"M", 1u << 20}, {"K", 1u << 10}, {"", 1}};
 constexpr LimitUnit kAgeUnits[] = {{"d", 86400}, {"h", 3600}, {"m", 60}, {"s", 1}};
-constexpr uint64_t kWeekSeconds = uint64_t{7} * 86400;
+constexpr uint64_t kDaySeconds = 86400, kYearDays = 365;
 
 struct Quantity {
   uint64_t number = 0;
@@ -63,15 +63,22 @@ Result<uint64_t> parse_max_bytes(const std::string& text) {
                                 text + "'); leave it out for no size limit");
 }
 
+// Months are rounded up to whole days, so that twelve of them are a year.
+uint64_t seconds_of(const Quantity& quantity) {
+  constexpr LimitUnit kLongUnits[] = {{"w", 7 * kDaySeconds}, {"y", kYearDays * kDaySeconds}};
+  if (quantity.unit == "mo")
+    return (std::min(quantity.number, kRetentionSecondsMax) * kYearDays + 11) / 12 * kDaySeconds;
+  return std::max(in_base_unit(quantity, kAgeUnits), in_base_unit(quantity, kLongUnits));
+}
+
 // The unit is required and in lower case: '30' could be meant as days, and '6M' as months.
 Result<uint64_t> parse_max_age(const std::string& text) {
-  constexpr LimitUnit kWeeks[] = {{"w", kWeekSeconds}};
   const auto quantity = split_quantity(text);
-  const uint64_t age = quantity ? std::max(in_base_unit(*quantity, kAgeUnits), in_base_unit(*quantity, kWeeks)) : 0;
+  const uint64_t age = quantity ? seconds_of(*quantity) : 0;
   if (age > 0 && age <= kRetentionSecondsMax) return age;
   return fail(Errc::config,
-              "retention: max_age must be a duration from 1s to 36500d with the unit s, m, h, d or w, such as '12h' or "
-              "'30d' (got '" +
+              "retention: max_age must be a duration from 1s to 36500d with the unit s, m (minutes), h, d, w, mo "
+              "(months) or y, such as '30d' or '6mo' (got '" +
                   text + "'); leave it out for no age limit");
 }
 

@@ -98,10 +98,7 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                                },
                            .was_handed_over = [&node](TableId table) { return clean_up_restored(node, table); }});
   node.auto_snapshots = std::make_unique<AutoSnapshots>(node.env, *node.local, *node.shards, *node.snapshots,
-                                                        node.options.auto_snapshot_hours);
-  node.auto_snapshots->on_kept([&node](std::string name, TableScope scope) {
-    return node.ring_snapshots->keep_everywhere(std::move(name), std::move(scope));
-  });
+                                                        *node.ring_snapshots, node.options.auto_snapshot_hours);
 }
 
 void make_flash_meter(NodeParts& node) {
@@ -130,6 +127,11 @@ Task<std::map<std::string, std::string>> list_read_gaps(NodeParts& node) {
   co_return co_await run_on(*node.env.shards.front(), list);
 }
 
+Task<Result<std::string>> snapshot_before_expiry(NodeParts& node, TableScope scope, RetentionLimits limits) {
+  const auto keep = [&] { return node.auto_snapshots->before_expiry(std::move(scope), limits); };
+  co_return co_await run_on(*node.env.shards.front(), keep);
+}
+
 Task<void> record_damage_soon(NodeParts& node) {
   const auto wake = [&node] { node.known_damage->look_soon(); };
   co_await run_on(*node.env.shards.front(), wake);
@@ -147,8 +149,17 @@ void make_request_path(NodeParts& node) {
     node.admissions.push_back(
         std::make_unique<WriteAdmission>(node.env, node.info, (*node.shards)[ShardId{s}], *node.coordinators.back()));
     node.processors.push_back(make_query_processor(
-        {node.env, *node.shards, ShardId{s}, *node.coordinators.back(), *node.admissions.back(), *node.catalog,
-         *node.logins, *node.prepared, node.memory.plan_bytes, node.info, *node.troubles,
+        {node.env,
+         *node.shards,
+         ShardId{s},
+         *node.coordinators.back(),
+         *node.admissions.back(),
+         *node.catalog,
+         *node.logins,
+         *node.prepared,
+         node.memory.plan_bytes,
+         node.info,
+         *node.troubles,
          [&node](const SchemaChange& change) { node.client_events.announce(change); },
          [&node] { node.client_events.announce_access_change(); },
          [&node](ShardId shard) { return node.client_events.clients_of(shard); },
@@ -156,7 +167,11 @@ void make_request_path(NodeParts& node) {
          [&node](bool drop, std::string keyspace, std::string table) {
            return node.catalog_applier->snapshot_before_loss(drop, {std::move(keyspace), std::move(table)});
          },
-         [&node] { return snapshots_by_table(node); }, [&node] { return node.features.list_uplinks(); },
+         [&node](std::string keyspace, std::string table, RetentionLimits limits) {
+           return snapshot_before_expiry(node, {std::move(keyspace), std::move(table)}, limits);
+         },
+         [&node] { return snapshots_by_table(node); },
+         [&node] { return node.features.list_uplinks(); },
          [&node] { return list_read_gaps(node); }}));
   }
 }

@@ -378,6 +378,9 @@ Task<Result<QueryResult>> Processor::change_schema(const cql::Statement& stateme
     }
   } else if (const auto* all = std::get_if<cql::DropKeyspace>(&statement)) {
     CO_TRY(kept, co_await services_.before_loss(true, all->name, {}));
+  } else if (const auto limits =
+                 retention_tightened_by(statement, *home().schema, planning, services_.catalog.format())) {
+    CO_TRY(kept, co_await services_.before_expiry(limits->keyspace, limits->table, limits->after));
   } else if (const auto column = column_dropped_by(statement, *home().schema, planning)) {
     CO_TRY(kept, co_await services_.before_loss(true, column->keyspace, column->table + "." + column->name));
     // Clocks that are behind the data count separately on each node, and the drop must be later than the others' writes.

@@ -22,6 +22,7 @@
 
 #include "core/catalog/catalog.h"
 #include "core/catalog/logins/logins.h"
+#include "core/data/retention_limits.h"
 #include "core/env/request_context.h"
 #include "core/env/task.h"
 #include "core/query/result.h"
@@ -152,6 +153,8 @@ struct QueryServices {
   // Called before a table, or a whole keyspace (`table` is empty), is dropped or truncated. If it fails, so does the
   // statement. What it returns is told with the statement's result: what keeps the data, if anything does.
   std::function<Task<Result<std::string>>(bool drop, std::string keyspace, std::string table)> before_loss;
+  // The same before their retention gets these tighter limits.
+  std::function<Task<Result<std::string>>(std::string keyspace, std::string table, RetentionLimits)> before_expiry;
   SnapshotLister snapshots;  // for system_views.snapshots
   UplinkLister uplinks;      // for system_views.uplinks
   ReadGapLister read_gaps;   // for system_views.read_gaps

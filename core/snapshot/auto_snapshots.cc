@@ -8,6 +8,7 @@
 #include "core/data/data_set.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
 #include "core/snapshot/snapshot_turn.h"
 
@@ -86,8 +87,7 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
   if (hours_ == 0) co_return std::string();
   auto tables = snapshots_.tables_in(scope);
   if (!tables) co_return std::string();
-  std::erase_if(*tables, [](const TableRef& table) { return is_data_set(table->id); });  // its source has it
-  if (!co_await snapshots_.hold_anything(*tables)) co_return std::string();
+  if (!(co_await ring_.estimate_loss(scope, {})).has_data) co_return std::string();
   const std::string whose = scope.table.empty() ? "the keyspace " + scope.keyspace : scope.keyspace + "." + scope.table;
   if (const auto now = co_await space(); now && is_short_of_space(*now)) {
     const std::string why = "No snapshot was taken of " + whose + ": " + kShortOfSpace;
@@ -101,7 +101,11 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
   if (!taken)
     co_return fail(taken.error().code,
                    "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " + taken.error().detail);
-  if (keeper_) co_await keeper_(taken->name, scope);
+  co_await ring_.keep_everywhere(taken->name, scope);
+  // A node that is down adds its part of a removed table when it is back, but retention does not wait for that.
+  SnapshotGaps gaps;
+  if (const RestoreRequest undo{.snapshot = taken->name, .incomplete = true}; is_expiry_snapshot(taken->name))
+    gaps = (co_await ring_.check_coverage(undo)).value_or(SnapshotGaps{});
   co_await remove_outlived();
   const int64_t until_ms = env_.clock.wall().raw / 1000 + int64_t{hours_} * kHourMs;
   const uint64_t damaged = taken->damaged_files();
@@ -111,7 +115,21 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
       (of_column ? " " + whose + " --as " + scope.keyspace + "." + copy : "") +
       (damaged == 0 ? "` restores it"
                     : " --incomplete` restores what is readable: " + counted(damaged, "file") +
-                          (damaged == 1 ? " is" : " are") + " corrupt");
+                          (damaged == 1 ? " is" : " are") + " corrupt") +
+      (gaps.missing.empty() ? "" : ". It lacks " + gaps.summary());
+}
+
+Task<Result<std::string>> AutoSnapshots::before_expiry(TableScope scope, RetentionLimits limits) {
+  MUST(limits.any());
+  const LossEstimate loss = co_await ring_.estimate_loss(scope, limits);
+  if (loss.rows == 0) co_return std::string();
+  std::string notice = "This retention removes about " + grouped(loss.rows) + " of the " +
+                       counted(loss.of_rows, "row") + " in " + scope.keyspace +
+                       (scope.table.empty() ? "" : "." + scope.table) + ". ";
+  CO_TRY(const std::string kept, co_await before("expired", std::move(scope)));
+  notice += kept.empty() ? "No snapshot was taken, because auto-snapshot-hours is 0" : kept;
+  env_.log.warning("retention", notice);
+  co_return notice;
 }
 
 Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef before) {
@@ -128,12 +146,14 @@ Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef
   co_await remove_outlived();
 }
 
-AutoSnapshots::AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours)
+AutoSnapshots::AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, RingSnapshots& ring,
+                             uint32_t hours)
     : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now),
       env_(env),
       local_(local),
       shards_(shards),
       snapshots_(snapshots),
+      ring_(ring),
       hours_(hours),
       looked_(env.clock.now()) {}
 

@@ -1,5 +1,6 @@
 // Snapshots that the node takes by itself, before data goes: `dropped-<time>-<name>`, `truncated-<time>-<name>`, and `replaced-<time>-<name>`
-// before a restore that replaces; `dropped-<time>-column-of-<table>` before a column is dropped. The time is one that people read, in older
+// before a restore that replaces; `dropped-<time>-column-of-<table>` before a column is dropped; `expired-<time>-<name>` before
+// a tighter retention. The time is one that people read, in older
 // names milliseconds. A snapshot is links: it costs nothing but the space that would have been freed.
 //
 // On a gateway that space matters. So they are kept for hours, not for ever: long enough for a mistake to be seen. The hours are
@@ -29,20 +30,19 @@ SnapshotAges decode_ages(BytesView bytes);  // malformed entries are dropped: ag
 bool is_short_of_space(const DiskSpace& space);
 inline constexpr const char* kShortOfSpace = "less than an eighth of the disk is free";
 
+class RingSnapshots;
+
 class AutoSnapshots final : public PeriodicService {
  public:
   // `hours` 0: none is taken.
-  AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours);
+  AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, RingSnapshots& ring, uint32_t hours);
   Task<Status> start() override;
-  // What is told of each snapshot that a statement here has led to; set before the node serves.
-  using Keeper = std::function<Task<void>(std::string name, TableScope scope)>;
-  void on_kept(Keeper keeper) { keeper_ = std::move(keeper); }
-
   // All of this class is on shard 0's executor. Each returns what its statement's client is told: which snapshot keeps the
   // data and until when, or why none does; nothing where there was no data, or none is wanted.
   Task<Result<std::string>> before_drop(TableScope scope) { return before("dropped", std::move(scope)); }
   Task<Result<std::string>> before_truncate(TableScope scope) { return before("truncated", std::move(scope)); }
   Task<Result<std::string>> before_column_drop(TableScope scope) { return before(nullptr, std::move(scope)); }
+  Task<Result<std::string>> before_expiry(TableScope scope, RetentionLimits limits);  // also says how many rows go
   // Another node's statement drops a column that `table` of `before` has. A failure is logged.
   Task<void> after_column_drop(TableRef table, SchemaRef before) {
     return after_loss(nullptr, std::move(table), std::move(before));
@@ -64,8 +64,8 @@ class AutoSnapshots final : public PeriodicService {
   LocalStore& local_;
   Shards& shards_;
   Snapshots& snapshots_;
+  RingSnapshots& ring_;
   uint32_t hours_;
-  Keeper keeper_;
   SnapshotAges ages_;  // as of `looked_`
   Instant looked_;
 };

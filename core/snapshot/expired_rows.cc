@@ -8,10 +8,13 @@
 
 namespace ringlet {
 
+Timestamp horizon_by_age(const RetentionLimits& limits, Timestamp now) {
+  const auto max_age = static_cast<int64_t>(limits.max_age_seconds);
+  return max_age == 0 ? kNoTimestamp : Timestamp{now.raw - max_age * 1'000'000};
+}
+
 Timestamp horizon_of_target(const RestoreTarget& target, const Horizons& horizons, Timestamp now) {
-  const Timestamp known = horizons.of(target.to->id);
-  const auto max_age = static_cast<int64_t>(retention_limits(target.to->options).max_age_seconds);
-  return max_age == 0 ? known : std::max(known, Timestamp{now.raw - max_age * 1'000'000});
+  return std::max(horizons.of(target.to->id), horizon_by_age(retention_limits(target.to->options), now));
 }
 
 Task<Result<uint64_t>> count_rows_below(SstableReader& file, Timestamp horizon, std::function<Status()> going_on) {
@@ -36,7 +39,8 @@ Error expired_rows_error(const Table& table, uint64_t rows, Timestamp horizon) {
   return {Errc::invalid, "the retention of " + table.keyspace + "." + table.name + " would remove up to " +
                              counted(rows, "row") + " of the snapshot, written before " +
                              timestamp_text(horizon.raw / 1000) +
-                             ". Nothing was restored: use --incomplete to restore only the newer rows, or restore "
+                             ". Nothing was restored: raise or remove the retention first, use --incomplete to restore "
+                             "only the newer rows, or restore "
                              "--as a table that you create with the same columns and no retention"};
 }
 

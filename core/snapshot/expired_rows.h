@@ -4,11 +4,13 @@
 #include <functional>
 
 #include "core/data/horizons.h"
+#include "core/data/retention_limits.h"
 #include "core/snapshot/restore_plan.h"
 #include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
 
+Timestamp horizon_by_age(const RetentionLimits& limits, Timestamp now);  // kNoTimestamp without a max_age
 // The horizon that the target has, or that its max_age will give it. kNoTimestamp: neither.
 Timestamp horizon_of_target(const RestoreTarget& target, const Horizons& horizons, Timestamp now);
 

@@ -42,7 +42,8 @@ Task<Result<RestoreReport>> Restore::run() {
   if (is_download()) CO_TRY_STATUS(co_await complete_download());
   const auto check = [&]() -> Task<Status> {
     CO_TRY_STATUS(co_await check_all());
-    if (!request_.incomplete) CO_TRY_STATUS(co_await refuse_expired());
+    // What the earlier limits remove would have gone anyway.
+    if (!request_.incomplete && !undoes_retention(request_)) CO_TRY_STATUS(co_await refuse_expired());
     co_return make_room();
   };
   CO_TRY_STATUS(co_await run_on(env.asked, check));
@@ -98,6 +99,7 @@ Task<Status> Restore::plan() {
     return restore_columns(snapshot_, request_, now, dropped_);
   };
   CO_TRY_STATUS(co_await propose_with_retry(parts_.catalog, std::move(columns)));
+  CO_TRY_STATUS(co_await take_retention_back());
   const auto dice = parts_.env.rng.stream("restore");
   const auto new_id = [&] { return time_uuid(ticks_of(parts_.shards[ShardId{0}].stamps.next()), dice->next()); };
   const SchemaRef schema = parts_.catalog.schema();

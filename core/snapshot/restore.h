@@ -7,6 +7,7 @@
 
 #include "core/snapshot/restore_control.h"
 #include "core/snapshot/restore_plan.h"
+#include "core/snapshot/retention_undo.h"
 #include "core/snapshot/snapshots.h"
 #include "core/storage/truncation.h"
 
@@ -47,6 +48,10 @@ class Restore {
   void note_later_writes();
   Status check_places();
   std::string path_of(const SnapshotFile& file) const;
+  // restore_retention.cc
+  std::vector<SavedRows> read_saved_rows(const Schema& schema) const;
+  Task<Status> take_retention_back();
+
   // restore_download.cc
   bool is_download() const;
   Bytes commit_mark() const;

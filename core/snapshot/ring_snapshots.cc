@@ -9,6 +9,7 @@
 
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
+#include "core/replication/rules/placement.h"
 #include "core/snapshot/snapshot_folder.h"
 #include "core/snapshot/snapshot_turn.h"
 
@@ -165,11 +166,33 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
 }
 
 Task<void> RingSnapshots::keep_everywhere(std::string name, TableScope scope) {
-  if (const auto tables = parts_.snapshots.tables_in(scope))
+  if (const auto tables = parts_.snapshots.tables_in(scope); tables && !is_expiry_snapshot(name))
     for (const TableRef& table : *tables) parts_.is_kept(table->id, name);
   if (parts_.replicas() == nullptr) co_return;
   if (is_column_snapshot(name)) note_columns_kept(scope);
   (void)co_await ask_all(TakeSnapshot{name, scope, true}, kKeepWithin);
+}
+
+Task<LossEstimate> RingSnapshots::estimate_loss(TableScope scope, RetentionLimits limits) {
+  const bool can_ask = parts_.replicas() != nullptr && parts_.catalog.format() >= kLossEstimateFormat;
+  if (!can_ask || !limits.any())
+    if (const LossEstimate own = co_await parts_.snapshots.estimate_loss(scope, limits); own.has_data || !can_ask)
+      co_return own;
+  const std::vector<Heard> heard = co_await ask_all(EstimateLoss{scope, limits}, kKeepWithin);
+  LossEstimate all;
+  uint64_t answers = 0;
+  for (const Heard& one : heard) {
+    const auto* loss = one.answer ? std::get_if<LossEstimate>(&*one.answer) : nullptr;
+    if (loss == nullptr) continue;
+    all = {all.has_data || loss->has_data, all.rows + loss->rows, all.of_rows + loss->of_rows};
+    ++answers;
+  }
+  const KeyspaceRef keyspace = parts_.catalog.schema()->keyspace(scope.keyspace);
+  if (!keyspace || answers == 0) co_return all;
+  const uint64_t nodes = heard.size(),
+                 copies = std::clamp<uint64_t>(ReplicationFactors::of(keyspace->replication).total, 1, nodes);
+  for (uint64_t* rows : {&all.rows, &all.of_rows}) *rows = (*rows * nodes + answers * copies - 1) / (answers * copies);
+  co_return all;
 }
 
 void RingSnapshots::note_columns_kept(const TableScope& scope) {
@@ -219,7 +242,8 @@ Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> 
     const auto* snapshots = one.answer ? std::get_if<std::vector<SnapshotSummary>>(&*one.answer) : nullptr;
     if (snapshots == nullptr) continue;
     for (const SnapshotSummary& snapshot : *snapshots) {
-      if (!is_auto_snapshot(snapshot.name) || is_column_snapshot(snapshot.name)) continue;
+      if (!is_auto_snapshot(snapshot.name) || is_column_snapshot(snapshot.name) || is_expiry_snapshot(snapshot.name))
+        continue;
       if (one.node.id != parts_.info.host_id) of_peers.insert(snapshot.name);
       for (const SnapshotTable& table : snapshot.tables)
         if (auto& known = newest[table.id]; known == nullptr || known->taken_at < snapshot.taken_at) known = &snapshot;
@@ -262,6 +286,8 @@ Task<Bytes> RingSnapshots::answer(PeerRequest request) {
 Task<RingAnswer> RingSnapshots::carry_out(RingQuestion question) {
   if (auto* take = std::get_if<TakeSnapshot>(&question)) co_return co_await take_here(std::move(*take));
   if (auto* part = std::get_if<RestorePart>(&question)) co_return take_part(std::move(*part));
+  if (auto* loss = std::get_if<EstimateLoss>(&question))
+    co_return co_await parts_.snapshots.estimate_loss(std::move(loss->scope), loss->limits);
   if (auto* gone = std::get_if<DeleteSnapshot>(&question)) {
     Status removed = co_await parts_.snapshots.remove(std::move(gone->name));
     if (!removed) co_return std::move(removed).error();
@@ -280,7 +306,8 @@ Task<RingAnswer> RingSnapshots::take_here(TakeSnapshot take) {
   }
   const auto tables = parts_.snapshots.tables_in(take.scope);
   if (!tables) co_return tables.error();
-  for (const TableRef& table : *tables) parts_.is_kept(table->id, take.name);
+  if (!is_expiry_snapshot(take.name))
+    for (const TableRef& table : *tables) parts_.is_kept(table->id, take.name);
   auto taken = co_await parts_.snapshots.take_as(take.name, take.scope);
   if (!taken) co_return std::move(taken).error();  // the node keeps it when the tables go
   if (is_column_snapshot(take.name)) note_columns_kept(take.scope);

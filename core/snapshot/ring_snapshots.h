@@ -73,6 +73,10 @@ class RingSnapshots final : public PeerService {
   Task<Result<SnapshotOfRing>> take(std::string name, TableScope scope);
   // What the node has just kept before a statement takes it away, the others keep under the same name.
   Task<void> keep_everywhere(std::string name, TableScope scope);
+  // Snapshots::estimate_loss() of all nodes that respond, with each row counted once.
+  Task<LossEstimate> estimate_loss(TableScope scope, RetentionLimits limits);
+  // What the snapshot lacks of the requested tables. An error if that forbids the restore. `known`: the result of a recent list().
+  Task<Result<SnapshotGaps>> check_coverage(const RestoreRequest& request, const SnapshotOfRing* known = nullptr);
   // This node was away then, and has just heard of the loss: it adds its part to the snapshots that others have of these tables, which
   // `before` had. Returns the tables that are not kept so.
   Task<std::vector<TableRef>> keep_as_others(std::vector<TableRef> lost, SchemaRef before);
@@ -155,7 +159,6 @@ class RingSnapshots final : public PeerService {
   void note_columns_kept(const TableScope& scope);
 
   Task<Result<RestoredRing>> restore_alone(Led& led);
-  Task<Result<SnapshotGaps>> check_coverage(const RestoreRequest& request, const SnapshotOfRing* known = nullptr);
   Task<void> fill_replicas(RestoreReport& report);
   Task<Status> decide(Led& led);
   Task<void> add_followers(Led& led);

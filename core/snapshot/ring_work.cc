@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/fields.h"
 #include "core/peer/peer_envelope.h"
 #include "core/replication/rpc/messages.h"
 
@@ -140,6 +141,13 @@ Result<RestorePart> read_part(ByteReader& in) {
   return part;
 }
 
+void estimate_question_fields(Fields& f, EstimateLoss& e) {
+  f(e.scope.keyspace, e.scope.table, e.limits.max_bytes, e.limits.max_age_seconds);
+  f.require(e.limits.max_age_seconds <= kRetentionSecondsMax);
+}
+
+void estimate_fields(Fields& f, LossEstimate& e) { f(e.has_data, e.rows, e.of_rows); }
+
 void write_state(const PartState& state, ByteWriter& out) {
   const bool has_notes = !state.report.notes.empty();
   out.u8(static_cast<uint8_t>((state.copied ? 1 : 0) | (state.done ? 2 : 0) | (has_notes ? kHasNotes : 0)));
@@ -178,6 +186,7 @@ Bytes encode_ring_question(const RingQuestion& question) {
     }
     if (const auto* gone = std::get_if<DeleteSnapshot>(&question)) out.sized_bytes(gone->name);
     if (const auto* part = std::get_if<RestorePart>(&question)) write_part(*part, out);
+    if (const auto* loss = std::get_if<EstimateLoss>(&question)) encode_fields(*loss, estimate_question_fields, out);
   });
 }
 
@@ -195,6 +204,7 @@ Result<RingQuestion> decode_ring_question(BytesView bytes) {
   if (kind == 3) {
     TRY(question, read_part(in));
   }
+  if (kind == 4 && !decode_fields(in, estimate_question_fields, question.emplace<EstimateLoss>())) return malformed();
   if (kind >= std::variant_size_v<RingQuestion> || in.bad() || !in.done()) return malformed();
   return question;
 }
@@ -211,6 +221,7 @@ Bytes encode_ring_answer(const RingAnswer& answer) {
       for (const SnapshotSummary& snapshot : *snapshots) write_summary(snapshot, out);
     }
     if (const auto* state = std::get_if<PartState>(&answer)) write_state(*state, out);
+    if (const auto* loss = std::get_if<LossEstimate>(&answer)) encode_fields(*loss, estimate_fields, out);
   });
 }
 
@@ -228,6 +239,7 @@ Result<RingAnswer> decode_ring_answer(BytesView bytes) {
     answer = std::move(snapshots);
   }
   if (kind == 2) answer = read_state(in);
+  if (kind == 3 && !decode_fields(in, estimate_fields, answer.emplace<LossEstimate>())) return malformed();
   if (kind >= std::variant_size_v<RingAnswer> || in.bad() || !in.done()) return malformed();
   return answer;
 }

@@ -8,11 +8,13 @@
 //            4 restore   u8 stage, 16 bytes id, name, keyspace, table, as keyspace, as table, kept as, u8 flags (bit 0 with backups, 1 incomplete,
 //                        2 undo losses, 3 replace; from format version 2 on, 4 to all replicas; from format version 3 on, 5 until),
 //                        [signed vint until]
+//            5 estimate  from format version 4 on: keyspace, table, vint max_bytes, vint max_age
 //   answer   1 refused   u8 code, why
 //            2 snapshots vint n, n of them: name, damage, vint microseconds, vint shards, u8 flags (bit 0 whole; from format version 4 on,
 //                        1 origin), vint run of backups, vint bytes alone, tables, [origin]
 //            3 part      u8 bit 0 copied, 1 done, from format version 3 on 2 notes; vint per mille, step, tables, kept, vint microseconds;
 //                        missing, left out, [notes]: vint n, n texts
+//            4 estimate  u8 1 if there is data, vint rows that go, vint rows
 // Tables: vint n, n times keyspace, table, 16 bytes id, vint files, bytes, damaged files, hidden rows. Texts are vint length and bytes.
 #pragma once
 
@@ -22,7 +24,7 @@
 
 namespace ringlet {
 
-inline constexpr FormatVersion kRestoreNotesFormat{3};
+inline constexpr FormatVersion kRestoreNotesFormat{3}, kLossEstimateFormat{4};
 
 struct ListSnapshots {};
 struct TakeSnapshot {
@@ -43,7 +45,11 @@ struct RestorePart {
   Stage stage = Stage::copy;
   RestoreRequest request;  // of_ring is set
 };
-using RingQuestion = std::variant<ListSnapshots, TakeSnapshot, DeleteSnapshot, RestorePart>;
+struct EstimateLoss {
+  TableScope scope;
+  RetentionLimits limits;
+};
+using RingQuestion = std::variant<ListSnapshots, TakeSnapshot, DeleteSnapshot, RestorePart, EstimateLoss>;
 
 struct PartState {
   bool copied = false, done = false;
@@ -51,7 +57,7 @@ struct PartState {
   std::string step;
   RestoreReport report{};  // when it is done
 };
-using RingAnswer = std::variant<Error, std::vector<SnapshotSummary>, PartState>;
+using RingAnswer = std::variant<Error, std::vector<SnapshotSummary>, PartState, LossEstimate>;
 
 Bytes encode_ring_question(const RingQuestion& question);
 Result<RingQuestion> decode_ring_question(BytesView bytes);  // Errc::corrupt

@@ -18,6 +18,8 @@ bool is_auto_snapshot(const std::string& name);  // taken by the node itself: au
 // releases expire it like any other name that begins with "dropped-".
 inline constexpr std::string_view kColumnOf = "column-of-";
 bool is_column_snapshot(std::string_view name);
+// One that was taken before a tighter retention: expired-2026-12-24-17.38-orders. Other names that begin so are free for users.
+bool is_expiry_snapshot(std::string_view name);
 // What the node calls one that it takes before `of` is `what`: truncated-2026-12-24-17.38-orders, in UTC; the second one of that minute ends
 // in .2. Cut to a name's length.
 std::string auto_snapshot_name(const std::string& what, Timestamp now, const std::string& of, int count);

@@ -8,6 +8,7 @@
 #include "core/base/numbers.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/data/keyspace_retention.h"
 #include "core/env/run_on.h"
 #include "core/snapshot/restore.h"
 #include "core/snapshot/snapshot_folder.h"
@@ -105,10 +106,11 @@ Task<void> Snapshots::stop() {
 Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope) {
   CO_TRY_STATUS(check_snapshot_name(name));
   if (is_auto_snapshot(name))
-    co_return fail(Errc::invalid,
-                   "names that begin with dropped-, truncated- or replaced- are reserved for automatic snapshots: "
-                   "choose a name other than " +
-                       name);
+    co_return fail(
+        Errc::invalid,
+        "names that begin with dropped-, truncated-, replaced- or expired-TIME are reserved for automatic snapshots: "
+        "choose a name other than " +
+            name);
   co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   CO_TRY(const auto tables, tables_in(scope));
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", name));
@@ -127,7 +129,7 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
 Task<Result<SnapshotSummary>> Snapshots::take_before(const char* what, TableScope scope) {
   const Instant patience = parts_.env.clock.now() + kPatience;  // a restore may take hours: then it is busy after all
   while (work_ && co_await ended_.wait_until(patience)) continue;
-  CO_TRY(const auto tables, tables_in(scope));
+  CO_TRY(const auto tables, tables_in(scope, std::string_view(what) == "expired"));
   const std::string of = scope.table.empty() ? scope.keyspace : scope.table;
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", of));
   co_return co_await take_own(what, of, tables);
@@ -135,7 +137,7 @@ Task<Result<SnapshotSummary>> Snapshots::take_before(const char* what, TableScop
 
 Task<Result<SnapshotSummary>> Snapshots::take_as(std::string name, TableScope scope) {
   CO_TRY_STATUS(check_snapshot_name(name));
-  CO_TRY(const auto tables, tables_in(scope));
+  CO_TRY(const auto tables, tables_in(scope, is_expiry_snapshot(name)));
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", name));
   co_return co_await take_tables(name, tables, false);
 }
@@ -185,7 +187,7 @@ Task<Result<SnapshotSummary>> Snapshots::take_tables(const std::string& name, co
   co_return fail(std::move(status).error());
 }
 
-Result<std::vector<TableRef>> Snapshots::tables_in(const TableScope& scope) const {
+Result<std::vector<TableRef>> Snapshots::tables_in(const TableScope& scope, bool by_retention) const {
   std::vector<TableRef> tables;
   const SchemaRef schema = parts_.catalog.schema();
   for (const auto& [name, keyspace] : schema->keyspaces)
@@ -193,6 +195,8 @@ Result<std::vector<TableRef>> Snapshots::tables_in(const TableScope& scope) cons
       if ((scope.keyspace.empty() || scope.keyspace == name) && (scope.table.empty() || scope.table == table_name) &&
           !is_set_aside(table_name) && !is_change_log(table->id))
         tables.push_back(table);
+  if (by_retention && scope.table.empty())
+    std::erase_if(tables, [](const TableRef& table) { return !follows_keyspace(*table); });
   if (tables.empty() && !scope.table.empty())
     return fail(Errc::not_found, "there is no table " + scope.keyspace + "." + scope.table);
   if (tables.empty() && !scope.keyspace.empty() && !schema->keyspace(scope.keyspace))

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "core/catalog/catalog.h"
+#include "core/data/retention_limits.h"
 #include "core/query/result.h"
 #include "core/replication/repair/repair_marks.h"
 #include "core/snapshot/backups.h"
@@ -64,6 +65,12 @@ struct SnapshotGaps {
   std::vector<std::string> doubts;   // sentences about what may be missing
 
   std::string summary() const;  // of `missing`, which must not be empty
+};
+
+// What a statement is about to remove.
+struct LossEstimate {
+  bool has_data = false;
+  uint64_t rows = 0, of_rows = 0;  // only for retention; a row counts once for each file that has a version of it
 };
 
 struct RestoreReport {
@@ -126,7 +133,10 @@ class Snapshots {
   Task<Result<SnapshotSummary>> take_as(std::string name, TableScope scope);
   // The same of a table that the schema has lost since `before`, and the engines still have.
   Task<Result<SnapshotSummary>> take_lost(const char* what, TableRef table, SchemaRef before);
-  Result<std::vector<TableRef>> tables_in(const TableScope& scope) const;
+  // `by_retention`: of a keyspace, only the tables that follow its retention.
+  Result<std::vector<TableRef>> tables_in(const TableScope& scope, bool by_retention = false) const;
+  // What these limits would remove from this node now. Without limits, only whether there is data (loss_estimate.cc).
+  Task<LossEstimate> estimate_loss(TableScope scope, RetentionLimits limits);
   Task<bool> hold_anything(const std::vector<TableRef>& tables);
   Task<Result<std::vector<SnapshotSummary>>> list();  // by name
   Task<Status> remove(std::string name);

@@ -41,6 +41,7 @@ Task<Status> Retention::start() {
   if (stored) {
     CO_TRY(RetentionRecord record, decode_retention_record(*stored));
     horizons_ = std::move(record.horizons);
+    resets_ = std::move(record.resets);
     parts_.time.recall({record.agreed_time, record.unset_from, std::move(record.steps)});
   }
   is_started_ = true;
@@ -50,6 +51,7 @@ Task<Status> Retention::start() {
   read_clocks();
   looks_.start(PeriodicTask::FirstRun::after_pause);
   lowerings_.start(PeriodicTask::FirstRun::after_pause);
+  find_resets();
   if (!is_stored_ || !limited_tables().empty()) looks_.run_by(parts_.env.clock.now() + seconds(1));
   co_return Status{};
 }
@@ -72,7 +74,7 @@ Task<Status> Retention::join() {
   co_await lowerings_.join();
   co_await watchers_.join();
   co_await raising_.acquire();  // an adoption may be under way
-  if (is_started_ && !is_stored_) std::ignore = co_await store(horizons_);
+  if (is_started_ && !is_stored_) std::ignore = co_await store(horizons_, resets_);
   is_started_ = false;
   raising_.release();
   co_return Status{};
@@ -80,6 +82,9 @@ Task<Status> Retention::join() {
 
 // A new max_age is in force before its statement returns. Among many tables, a new one gets its horizon up to a second later.
 Task<void> Retention::on_catalog_change(const CatalogState& before, const CatalogState& after) {
+  constexpr Duration kResetPatience =
+      seconds(5);  // restored rows may arrive from other nodes as soon as the change has returned
+  if (find_resets()) co_await await_lowering(parts_.env.clock.now() + kResetPatience);
   constexpr size_t kPromptTablesMax = 200;
   size_t tables = 0;
   for (const auto& [name, keyspace] : after.schema->keyspaces) tables += keyspace->tables.size();
@@ -193,7 +198,13 @@ HorizonMap Retention::horizons_by_age() {
 Task<void> Retention::raise(HorizonMap wanted, Source source) {
   co_await raising_.acquire();
   HorizonMap all = horizons_, next;
-  for (const auto& [table, horizon] : wanted) {
+  for (const auto& [key, horizon] : wanted) {
+    TableId table = key;
+    if (source == Source::peer && !reset_tables_.empty()) {
+      const TableRef found = parts_.shards[ShardId{0}].horizons.table_of(key, schema());
+      if (!found) continue;
+      table = found->id;
+    }
     if (source == Source::own_limits && horizon > parts_.time.horizon_limit())
       continue;  // the clock was corrected meanwhile
     Timestamp& known = all.try_emplace(table, horizon).first->second;
@@ -204,7 +215,7 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
       next.insert(all.extract(table->second->id));
   if (is_started_ && (next != horizons_ || !is_stored_)) {
     is_stored_ = true;  // read_clocks() may clear it during the write
-    const bool has_stored = PLANTED(cut_before_horizon_synced) || co_await store(next);
+    const bool has_stored = PLANTED(cut_before_horizon_synced) || co_await store(next, resets_);
     if (has_stored || source == Source::peer) {
       const HorizonMap before = std::exchange(horizons_, std::move(next));
       for (const auto& [table, horizon] : before)
@@ -219,15 +230,22 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
   raising_.release();
 }
 
-Task<Status> Retention::store(const HorizonMap& horizons) {
+Task<Status> Retention::store(const HorizonMap& horizons, Resets resets) {
   TimeService::Memory time = parts_.time.memory();
-  const RetentionRecord record{horizons, time.agreed_time, time.unset_from, std::move(time.steps)};
+  const RetentionRecord record{horizons, time.agreed_time, time.unset_from, std::move(time.steps), std::move(resets)};
   co_return co_await parts_.local.set_setting(std::string(kRetentionSetting), encode_retention_record(record));
 }
 
 // All engines come first: a request that sees a horizon on its own shard may read any other shard next.
 Task<void> Retention::publish(bool is_synced) {
   const auto horizons = std::make_shared<const Horizons>(horizons_);
+  HorizonMap by_key = horizons_;
+  std::map<Uuid, TableId> reset_keys;
+  for (const auto& [table, count] : resets_) {
+    reset_keys[horizon_key(table, count)] = table;
+    if (const auto moved = by_key.extract(table)) by_key[horizon_key(table, count)] = moved.mapped();
+  }
+  const auto exchanged = reset_keys.empty() ? horizons : std::make_shared<const Horizons>(std::move(by_key));
   auto to_engine = [&](Shard& shard) -> Task<void> {
     for (const auto& [table, horizon] : horizons->by_table())
       shard.engine.cutter().set_horizon(table, horizon, is_synced);
@@ -236,6 +254,8 @@ Task<void> Retention::publish(bool is_synced) {
   co_await parts_.shards.visit_all(to_engine);
   auto to_requests = [&](Shard& shard) -> Task<void> {
     shard.horizons.current = horizons;
+    shard.horizons.exchanged = exchanged;
+    shard.horizons.reset_keys = reset_keys;
     shard.horizons.keeper = this;
     std::erase_if(shard.horizons.writes_below,
                   [&](const auto& one) { return horizons->of(one.first) == kNoTimestamp; });

@@ -1,7 +1,8 @@
 // Retention: decides, stores and publishes the horizons of this node's tables. Each shard's Cutter (core/storage/retention) removes the rows.
 //
 // Always holds
-//   - a horizon lasts as long as its table ID. It falls only on a lone node, from the future, and after all that it hid is durably removed
+//   - a horizon lasts as long as its table ID. It falls only by a reset (core/data/horizon_reset.h), or from the future on a lone node,
+//     and only after all that it hid is durably removed
 //   - only the limits of the table or its keyspace raise it, here or on a peer; the disk's free space is never an input
 //   - max_age waits while a peer has a newer schema
 //   - it never passes the time that the node can rely on, so a wrong clock does not hide the writes that follow its correction
@@ -58,7 +59,8 @@ class Retention final : public NodeService, public HorizonKeeper {
   HorizonMap horizons_by_age();
   enum class Source : uint8_t { own_limits, peer };
   Task<void> raise(HorizonMap wanted, Source source);
-  Task<Status> store(const HorizonMap& horizons);
+  using Resets = std::map<TableId, uint64_t>;
+  Task<Status> store(const HorizonMap& horizons, Resets resets);
   Task<void> publish(bool is_synced);
   const Schema& schema() const { return *parts_.shards[ShardId{0}].schema; }
 
@@ -71,6 +73,9 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<void> evict(const Budget& budget, Eviction eviction);
 
   // horizon_lowering.cc
+  bool awaits_reset(const Table& table) const;
+  std::vector<TableRef> tables_to_lower() const;
+  bool find_resets();  // true: one has to be carried out
   bool is_lowering_due() const;
   Task<void> lower_horizons();
   Task<Status> lower(TableRef table, Timestamp from);
@@ -79,8 +84,10 @@ class Retention final : public NodeService, public HorizonKeeper {
   const Parts parts_;
   Timestamp present_{0};  // of new writes, unless the peers or the drivers contradict this node's clock
   HorizonMap horizons_;
-  bool is_stored_ = true;     // horizons_ and the time service's memory are in metadata.db
-  HorizonMap evicted_below_;  // while that is between the horizon and the present
+  Resets resets_;                      // that are carried out and stored
+  std::vector<TableId> reset_tables_;  // all that the schema has
+  bool is_stored_ = true;              // horizons_ and the time service's memory are in metadata.db
+  HorizonMap evicted_below_;           // while that is between the horizon and the present
   std::map<TableId, Instant> warned_of_eviction_;
   size_t sized_tables_ = 0;  // with max_bytes, at the last look
   Instant measure_at_{};     // if they are many, unless files or the schema change earlier

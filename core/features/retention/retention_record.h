@@ -5,6 +5,7 @@
 //   u8 1 if the clock is unset, [signed vint its first timestamp],
 //   vint steps x (signed vint first timestamp, signed vint time, signed vint microseconds)
 // Version 2, written only while a step is in doubt: each step ends with u8 ClockStep::Doubt
+// Version 3, written only after a reset (core/data/horizon_reset.h): it ends with vint tables x (16 bytes ID, vint resets)
 #pragma once
 
 #include "core/data/horizons.h"
@@ -12,13 +13,14 @@
 
 namespace ringlet {
 
-inline constexpr uint8_t kRetentionRecordVersion = 2;
+inline constexpr uint8_t kRetentionRecordVersion = 3;
 
 struct RetentionRecord {
   HorizonMap horizons;
   Timestamp agreed_time{0};
   std::optional<Timestamp> unset_from;
   std::vector<ClockStep> steps;
+  std::map<TableId, uint64_t> resets;  // that this node has carried out
   friend bool operator==(const RetentionRecord&, const RetentionRecord&) = default;
 };
 

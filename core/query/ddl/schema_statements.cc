@@ -239,6 +239,16 @@ std::optional<ColumnName> column_dropped_by(const cql::Statement& statement, con
   return std::nullopt;
 }
 
+std::optional<RetentionChange> retention_tightened_by(const cql::Statement& statement, const Schema& schema,
+                                                      const SchemaPlanning& planning, FormatVersion format) {
+  const bool alters_table = std::holds_alternative<cql::AlterTable>(statement) && names_table_retention(statement);
+  if (!alters_table && !std::holds_alternative<cql::AlterKeyspace>(statement)) return std::nullopt;
+  const auto planned = plan_schema_statement(statement, schema, planning).value_or(std::nullopt);
+  auto change =
+      planned && check_retention(planned->command, format) ? retention_change(planned->command, schema) : std::nullopt;
+  return change && is_tighter(change->after, change->before) ? change : std::nullopt;
+}
+
 Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, Shard& home, Catalog& catalog,
                                                SchemaPlanning planning) {
   for (int tries = 1;; ++tries) {
@@ -247,6 +257,8 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
     if (!planned) co_return QueryResult{};
     keep_retention_choice(planned->command, *schema, names_table_retention(statement), catalog.format());
     CO_TRY_STATUS(check_retention(planned->command, catalog.format()));
+    if (const auto change = retention_change(planned->command, *schema))
+      if (std::string age = spelled_max_age(*change); !age.empty()) planned->warnings.push_back(std::move(age));
     auto done = co_await catalog.propose(std::move(planned->command));
     if (done) co_return QueryResult{std::move(planned->change), std::move(planned->warnings)};
     // propose() waits its turn, so the change that was faster is in force here by now.

@@ -9,6 +9,7 @@
 #include "core/cql/syntax/ast.h"
 #include "core/env/rng.h"
 #include "core/query/result.h"
+#include "core/query/retention_rules.h"
 #include "core/replication/rules/guardrails.h"
 #include "core/storage/shard/shard.h"
 
@@ -41,6 +42,10 @@ struct ColumnName {
 // One of the columns that the statement would drop. None if it is no ALTER TABLE ... DROP, would be refused, or has nothing to do.
 std::optional<ColumnName> column_dropped_by(const cql::Statement& statement, const Schema& schema,
                                             const SchemaPlanning& planning);
+
+// The same for a new or lower limit of retention on an existing table or keyspace.
+std::optional<RetentionChange> retention_tightened_by(const cql::Statement& statement, const Schema& schema,
+                                                      const SchemaPlanning& planning, FormatVersion format);
 
 // SchemaChange, or Void when nothing was to be done. Runs on `home`'s executor, against the snapshot that it holds; the
 // statement and `home` outlive the Task. Errc::overloaded when other changes were faster again and again.

@@ -8,14 +8,14 @@
 namespace ringlet {
 
 Bytes HorizonExchange::add_to_request(const NodeId& peer, Bytes request) const {
-  const Horizons& own = *context_.shard().horizons.current;
+  const Horizons& own = *context_.shard().horizons.exchanged;
   if (own.digest() == 0) return request;
   const auto known = peer_digests_.find(peer);
   return with_horizons(request, own, known == peer_digests_.end() || known->second != own.digest());
 }
 
 Bytes HorizonExchange::add_to_reply(const HorizonNote& of_request, Bytes reply) const {
-  const Horizons& own = *context_.shard().horizons.current;
+  const Horizons& own = *context_.shard().horizons.exchanged;
   if (own.digest() == 0) return reply;
   return with_horizons(reply, own, of_request.digest != own.digest());
 }
@@ -28,7 +28,8 @@ bool HorizonExchange::has_higher(const HorizonNote& note) const {
   const Shard& shard = context_.shard();
   if (shard.horizons.keeper == nullptr || PLANTED(horizon_not_carried)) return false;
   return std::ranges::any_of(note.horizons, [&](const auto& one) {
-    return one.second > shard.horizons.current->of(one.first) && shard.schema->table(one.first) != nullptr;
+    return one.second > shard.horizons.exchanged->of(one.first) &&
+           shard.horizons.table_of(one.first, *shard.schema) != nullptr;
   });
 }
 
