@@ -49,6 +49,7 @@ void CqlPipeline::send(Row row) {
   const int16_t stream = connection.free_streams.back();
   connection.free_streams.pop_back();
   options_.timestamp = row.timestamp;
+  options_.consistency = row.level = level_->code();
   append_execute(stream, ids_[row.statement], row.values, options_, connection.out);
   ++row.attempts;
   connection.waiting.emplace(stream, std::move(row));
@@ -114,7 +115,10 @@ Status CqlPipeline::handle(Connection& connection, const CqlAnswer& answer) {
   const auto* error = std::get_if<CqlError>(&answer.body);
   if (error != nullptr && error->code == kCqlUnprepared)
     return fail(Errc::io, "the table's schema changed during the operation: " + error->message);
-  if (error != nullptr && is_worth_another_try(*error) && node.mapped().attempts < kAttemptsMax) {
+  const bool awaits_replicas =
+      error != nullptr && error->code == kCqlUnavailable && level_->may_repeat(node.mapped().level);
+  if (awaits_replicas) --node.mapped().attempts;
+  if (awaits_replicas || (error != nullptr && is_worth_another_try(*error) && node.mapped().attempts < kAttemptsMax)) {
     again_.push_back(std::move(node.mapped()));
     return {};
   }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cli/client/cql_client.h"
+#include "cli/client/transfer_level.h"
 
 namespace ringlet::cli {
 
@@ -21,16 +22,17 @@ class CqlPipeline {
     std::optional<int64_t> timestamp = {};  // a default, by the node's clock; none where the statement has its own
     uint64_t lane = 0;                      // rows of one lane go over one connection, in their order
     int attempts = 0;
+    uint16_t level = 0;  // of the last attempt
   };
   // Called for every row once: no error when the node has acknowledged it.
   using Done = std::function<void(const Row& row, const CqlError* error)>;
 
   static Result<std::unique_ptr<CqlPipeline>> open(const CqlTarget& target, size_t connections, size_t window,
                                                    Done done);
-  // One connection has prepared the texts: ids are a function of it.
-  void use(std::vector<Bytes> prepared_ids, CqlOptions options) {
+  // One connection has prepared the texts: ids are a function of it. `level` outlives the pipeline.
+  void use(std::vector<Bytes> prepared_ids, TransferLevel& level) {
     ids_ = std::move(prepared_ids);
-    options_ = std::move(options);
+    level_ = &level;
   }
 
   bool has_room(uint64_t lane) const { return connections_[lane % connections_.size()].in_flight < window_; }
@@ -59,6 +61,7 @@ class CqlPipeline {
   Done done_;
   std::vector<Bytes> ids_;
   CqlOptions options_;
+  TransferLevel* level_ = nullptr;
   std::vector<Connection> connections_;
   std::deque<Row> again_;  // answered "later": sent again after a pause
   size_t in_flight_ = 0;

@@ -8,13 +8,14 @@
 #include "cli/transfer/csv.h"
 #include "cli/transfer/exporter.h"
 #include "core/base/numbers.h"
+#include "core/data/json.h"
 
 namespace ringlet::cli {
 namespace {
 
 struct ExportCommand {
   ExportOptions options;
-  std::string delimiter = ",";
+  std::string delimiter = ",", consistency;
   CqlFlags flags;
   bool json = false;
 };
@@ -26,6 +27,9 @@ int run_export(ExportCommand command) {
     return wrong_usage("--delimiter must be one character or the word tab, not '" + command.delimiter + "'");
   if (!TableName::parse(options.table))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
+  const auto level = chosen_consistency(command.consistency);
+  if (!level) return wrong_usage(level.error().detail);
+  options.consistency = *level;
   auto target = target_of(command.flags);
   if (!target) return fail_with(target.error());
   options.target = *std::move(target);
@@ -35,13 +39,15 @@ int run_export(ExportCommand command) {
   if (!done) return fail_with(done.error());
   std::FILE* out = options.path == "-" ? stderr : stdout;  // the summary stays out of the data
   if (command.json) {
-    std::fprintf(out, "{\"rows\": %llu, \"seconds\": %.3f}\n", static_cast<unsigned long long>(done->rows),
-                 done->seconds);
+    std::fprintf(out, "{\"rows\": %llu, \"seconds\": %.3f, \"may_lack\": %s}\n",
+                 static_cast<unsigned long long>(done->rows), done->seconds,
+                 done->may_lack.empty() ? "null" : json_quoted(done->may_lack).c_str());
     return kDone;
   }
   const double rate = static_cast<double>(done->rows) / std::max(0.001, done->seconds);
   std::fprintf(out, "exported %s of %s in %s (%s rows/s)\n", counted(done->rows, "row").c_str(), options.table.c_str(),
                time_span(done->seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str());
+  if (!done->may_lack.empty()) std::fprintf(out, "WARNING: the file may be missing %s\n", done->may_lack.c_str());
   return kDone;
 }
 
@@ -57,6 +63,7 @@ void add_export(CommandLine& line) {
       "--escape-formulas", work->options.escapes_formulas,
       "put an apostrophe before text that a spreadsheet would run as a formula; import does not remove it");
   command->add_flag("--json", work->json, "print the summary as JSON");
+  add_consistency_flag(*command, work->consistency);
   add_cql_flags(*command, work->flags);
   command->add_examples({{"ringlet export shop.orders orders.csv", "export all rows with a header"},
                          {"ringlet export shop.orders - | gzip > orders.csv.gz", "compress while exporting"}});

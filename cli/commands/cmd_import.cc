@@ -20,15 +20,20 @@ struct ImportCommand {
   ImportOptions options;
   CqlFlags flags;
   std::vector<std::string> constants, types;
-  std::string key, precision, default_policy;
+  std::string key, precision, default_policy, consistency;
   std::optional<uint32_t> http_port;
   bool json = false, is_dry_run = false;
 };
 
 void print_json(const ImportSummary& summary) {
-  std::printf("{\"rows\": %llu, \"refused\": %llu, \"resumed_at_row\": %llu, \"seconds\": %.3f}\n",
-              static_cast<unsigned long long>(summary.rows), static_cast<unsigned long long>(summary.refused),
-              static_cast<unsigned long long>(summary.resumed_at_row), summary.seconds);
+  std::printf(
+      "{\"rows\": %llu, \"refused\": %llu, \"resumed_at_row\": %llu, \"seconds\": %.3f, \"replaced\": %llu, "
+      "\"edited\": %llu, \"deleted\": %llu, \"below_quorum\": %s}\n",
+      static_cast<unsigned long long>(summary.rows), static_cast<unsigned long long>(summary.refused),
+      static_cast<unsigned long long>(summary.resumed_at_row), summary.seconds,
+      static_cast<unsigned long long>(summary.conflicts.replaced),
+      static_cast<unsigned long long>(summary.conflicts.edited),
+      static_cast<unsigned long long>(summary.conflicts.deleted), summary.is_below_quorum ? "true" : "false");
 }
 
 int report(const ImportSummary& summary, const char* unit, const std::string& into, bool json) {
@@ -43,7 +48,12 @@ int report(const ImportSummary& summary, const char* unit, const std::string& in
     std::printf(", after %s in an earlier run", counted(summary.resumed_at_row, unit).c_str());
   if (summary.refused > 0)
     std::printf("; %s %s rejected", counted(summary.refused, unit).c_str(), summary.refused == 1 ? "was" : "were");
-  std::printf("\n");
+  const auto [replaced, edited, deleted] = summary.conflicts;
+  if (replaced > 0) std::printf("; %s replaced stored values", counted(replaced, unit).c_str());
+  if (edited > 0) std::printf("; %s lost to later edits", counted(edited, unit).c_str());
+  if (deleted > 0) std::printf("; %s lost to deletions", counted(deleted, unit).c_str());
+  std::puts(edited + deleted > 0 ? " (--overwrite makes the file win)" : "");
+  if (summary.is_below_quorum) std::printf("WARNING: %s\n", kImportedToOneReplica);
   return kDone;
 }
 
@@ -74,8 +84,9 @@ int run_line_import(const ImportCommand& command) {
   if (!command.http_port && target->port != CqlFlags{}.port)
     return wrong_usage("for line protocol, add --http-port; for CSV, give the table as KEYSPACE.TABLE, not '" +
                        options.table + "'");
-  const auto summary = import_lines({std::move(node), options.table, command.default_policy, command.precision,
-                                     options.file, options.errors_max, options.errors_file, command.json});
+  const auto summary =
+      import_lines({std::move(node), options.table, command.default_policy, command.precision, options.file,
+                    options.errors_max, options.errors_file, command.json, options.consistency, options.overwrites});
   if (!summary) return fail_with(summary.error());
   return report(summary->points, "point", summary->keyspaces.empty() ? options.table : summary->keyspaces,
                 command.json);
@@ -101,6 +112,9 @@ int print_plan(const ImportCommand& command) {
 int run_import(ImportCommand command) {
   ImportOptions& options = command.options;
   options.quiet = command.json;
+  const auto level = chosen_consistency(command.consistency);
+  if (!level) return wrong_usage(level.error().detail);
+  options.consistency = *level;
   if (!command.is_dry_run) {
     if (!options.table.contains('.')) return run_line_import(command);
     if (!command.precision.empty() || !command.default_policy.empty())
@@ -173,6 +187,10 @@ void add_import(CommandLine& line) {
   command->add_option("--connections", &import->options.connections, "number of connections to the node")
       ->between(1, 64);
   command->add_option("--in-flight", &import->options.window, "rows in flight per connection")->between(1, 1000);
+  command->add_flag("--overwrite", import->options.overwrites,
+                    "for line protocol and annotated CSV: also win over deletions, and over values written more than "
+                    "an hour after their time");
+  add_consistency_flag(*command, import->consistency);
   command->add_flag("--restart", import->options.restart, "start from the first row instead of resuming");
   command->add_flag("--json", import->json, "print the summary as JSON");
   command->add_option("--precision", &import->precision, "unit of the times in line protocol (default: ns)")

@@ -17,6 +17,8 @@ struct CqlFlags {
 };
 void add_cql_flags(Verb& command, CqlFlags& flags);
 
+void add_consistency_flag(Verb& command, std::string& level);
+Result<std::optional<uint16_t>> chosen_consistency(const std::string& level);  // Errc::config
 // --host may name the port, too.
 Result<CqlTarget> target_of(const CqlFlags& flags);
 

@@ -14,7 +14,7 @@ constexpr std::string_view kFlags[] = {
     "--key=",       "--type=",           "--set=",       "--columns=",      "--skip-header", "--skip-lines=",
     "--skip-rows=", "--skip-columns=",   "--delimiter=", "--quote=",        "--null=",       "--cqlsh",
     "--encoding=",  "--date-format=",    "--thousands=", "--decimal-comma", "--booleans=",   "--max-errors=",
-    "--precision=", "--default-policy=", "--restart"};
+    "--precision=", "--default-policy=", "--restart",    "--overwrite"};
 constexpr size_t kMessagesMax = 100, kMessageBytesMax = 2048, kLineBytesMax = 512u << 10;
 constexpr uint32_t kImportSecondsMax = 24 * 3600;
 
@@ -60,6 +60,8 @@ void ImportOutput::feed(std::string_view text) {
     const size_t after_digits = line.find_first_not_of("0123456789", kMessage.size());
     if (line.starts_with(kError))
       error = line.substr(kError.size(), kMessageBytesMax);
+    else if (line.starts_with("WARNING: ") && messages.size() <= kMessagesMax)
+      messages.push_back(line.substr(0, kMessageBytesMax));
     else if (!line.starts_with(kMessage))
       result = std::move(line);
     else if (after_digits != line.npos && line[after_digits] == '%')

@@ -179,7 +179,7 @@ Status Shell::copy_from(const CopyRequest& request, const CopyOptions& copy) {
   TRY(const std::vector<std::string> columns, columns_of(request));
   ImportOptions options = import_options(request, copy, columns);
   options.target = session_.target();
-  options.cql.consistency = options_.consistency;
+  options.consistency = options_.consistency;
 
   // What an earlier COPY refused is kept, and may be what is to be copied now.
   TRY(const std::string earlier, set_aside(options.errors_file));
@@ -219,7 +219,7 @@ Status Shell::copy_to(const CopyRequest& request, const CopyOptions& copy) {
   TRY(std::vector<std::string> columns, columns_of(request));
   ExportOptions options = export_options(request, copy, std::move(columns));
   options.target = session_.target();
-  options.cql.consistency = options_.consistency;
+  options.consistency = options_.consistency;
   TRY(const ExportSummary done, export_table(options));
   if (options.path != "-")
     std::printf("%s exported to %s in %s.\n", counted(done.rows, "row").c_str(), counted(done.files, "file").c_str(),

@@ -9,8 +9,8 @@ namespace ringlet::cli {
 
 Result<CounterWriter> CounterWriter::prepare(CqlClient client, const TableName& table,
                                              const std::vector<TableColumn>& columns, std::span<const RecordPart> parts,
-                                             const CqlOptions& options) {
-  CounterWriter writer(std::move(client), options);
+                                             TransferLevel& level) {
+  CounterWriter writer(std::move(client), level);
   writer.types_.assign(columns.size(), native_type(TypeKind::counter));
   for (const RecordPart& part : parts) {
     writer.counters_.emplace_back();
@@ -56,7 +56,8 @@ Status CounterWriter::write(const CqlValues& values, size_t part) {
 Status CounterWriter::bring_to(const Counter& counter, int64_t wanted, const CqlValues& values) {
   CqlValues keys;
   for (const size_t key : counter.keys) keys.push_back(values[key]);
-  TRY(const CqlRows rows, rows_of(client_.execute(counter.read, keys, options_)));
+  TRY(const CqlRows rows,
+      rows_of(level_->run({}, [&](const CqlOptions& at) { return client_.execute(counter.read, keys, at); })));
   // A row that lacks clustering columns stands before those that begin like it and have them.
   const auto is_null = [](const auto& value) { return !value; };
   const bool is_there =
@@ -66,7 +67,7 @@ Status CounterWriter::bring_to(const Counter& counter, int64_t wanted, const Cql
   Bytes difference;  // modulo 2^64, as the counter itself counts
   ByteWriter(difference).big<uint64_t>(static_cast<uint64_t>(wanted) - static_cast<uint64_t>(current));
   keys.insert(keys.begin(), std::move(difference));
-  TRY(const CqlAnswer answer, client_.execute(counter.add, keys, options_));
+  TRY(const CqlAnswer answer, client_.execute(counter.add, keys, {.consistency = level_->code()}));
   if (const auto* error = std::get_if<CqlError>(&answer.body)) return fail(as_error(*error));
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "cli/client/cql_client.h"
 #include "cli/client/table_facts.h"
+#include "cli/client/transfer_level.h"
 #include "cli/transfer/import_values.h"
 
 namespace ringlet::cli {
@@ -15,7 +16,7 @@ class CounterWriter {
   // `columns` are those of a file's rows, `parts` are parts_of() them.
   static Result<CounterWriter> prepare(CqlClient client, const TableName& table,
                                        const std::vector<TableColumn>& columns, std::span<const RecordPart> parts,
-                                       const CqlOptions& options = {});
+                                       TransferLevel& level = {});
   const std::vector<TypeRef>& types() const { return types_; }  // one for each column
 
   // One value for each column; a null counter is left as it is.
@@ -27,12 +28,12 @@ class CounterWriter {
     std::vector<size_t> keys;  // and where those of its row
     Bytes read, add;           // prepared statements
   };
-  CounterWriter(CqlClient client, const CqlOptions& options) : client_(std::move(client)), options_(options) {}
+  CounterWriter(CqlClient client, TransferLevel& level) : client_(std::move(client)), level_(&level) {}
   Status prepare_counter(const TableName& table, const std::vector<TableColumn>& columns, const RecordPart& part,
                          size_t value);
   Status bring_to(const Counter& counter, int64_t wanted, const CqlValues& values);
   CqlClient client_;
-  CqlOptions options_;
+  TransferLevel* level_;
   std::vector<std::vector<Counter>> counters_;  // of each part
   std::vector<TypeRef> types_;
 };

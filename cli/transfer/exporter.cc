@@ -12,6 +12,7 @@
 #include "cli/client/cql_client.h"
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
+#include "cli/client/transfer_level.h"
 #include "core/base/utf8.h"
 #include "net/client/interrupt.h"
 
@@ -129,14 +130,15 @@ void append_row(const CqlRows& rows, const std::vector<std::optional<Bytes>>& ro
 
 Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement, const ExportOptions& options,
                                 Progress& progress) {
-  CqlOptions query = options.cql;
+  TransferLevel level(options.consistency);
+  CqlOptions query;
   query.page_size = kPageRows;
   Outputs files(options);
   uint64_t count = 0;
   Bytes text;
   for (bool first = true; first || query.paging_state; first = false) {
     if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
-    TRY(CqlRows rows, rows_of(client.query(statement, query)));
+    TRY(CqlRows rows, rows_of(level.run(query, [&](const CqlOptions& at) { return client.query(statement, at); })));
     if (first) TRY_STATUS(files.begin(rows.columns));
     for (const auto& row : rows.rows) {
       if (files.is_full()) TRY_STATUS(files.begin(rows.columns));
@@ -149,7 +151,9 @@ Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement,
     query.paging_state = std::move(rows.paging_state);
   }
   TRY_STATUS(files.publish());
-  return ExportSummary{count, files.count(), progress.seconds()};
+  return ExportSummary{
+      count, files.count(), progress.seconds(),
+      level.has_fallen_back() ? "writes that one replica has missed, because no quorum of replicas was up" : ""};
 }
 
 Result<std::string> tokens_between(CqlClient& client, const TableName& table, const ExportOptions& options) {
@@ -171,7 +175,14 @@ Result<ExportSummary> copy_table(const ExportOptions& options, Progress& progres
   const std::string statement =
       "SELECT " + (options.columns.empty() ? "*" : options.columns) + " FROM " + table->cql() + where;
   TRY(const CqlPrepared prepared, client.prepare(statement));  // a table that is not there leaves no file
-  return copy_rows(client, statement, options, progress);
+  std::string unrepaired = read_gap_of(client, table->keyspace);
+  TRY(ExportSummary summary, copy_rows(client, statement, options, progress));
+  if (const std::string down = summary.may_lack.empty() ? "" : read_gap_of(client, table->keyspace, true);
+      !down.empty())
+    summary.may_lack = down + ", because no quorum of replicas was up";
+  if (unrepaired.empty()) unrepaired = read_gap_of(client, table->keyspace);
+  if (!unrepaired.empty()) summary.may_lack += (summary.may_lack.empty() ? "" : "; and ") + unrepaired;
+  return summary;
 }
 
 }  // namespace

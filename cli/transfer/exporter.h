@@ -21,14 +21,15 @@ struct ExportOptions {
   std::string null;                                // what stands for null
   CsvFormat format;
   ForeignForms forms;
-  bool escapes_formulas = false;  // a text that a spreadsheet would run gets an apostrophe in front
-  CqlOptions cql;                 // the consistency of what is read
+  bool escapes_formulas = false;        // a text that a spreadsheet would run gets an apostrophe in front
+  std::optional<uint16_t> consistency;  // none: see cli/client/transfer_level.h
   bool header = true, of_cqlsh = false, quiet = false;  // of_cqlsh: texts have escapes, as its COPY TO writes them
 };
 
 struct ExportSummary {
   uint64_t rows = 0, files = 0;
   double seconds = 0;
+  std::string may_lack;  // in words; empty: nothing
 };
 
 Result<ExportSummary> export_table(const ExportOptions& options);

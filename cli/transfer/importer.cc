@@ -68,11 +68,12 @@ Result<ImportSummary> Importer::import_file(const ImportOptions& options) {
   TRY_STATUS(kept);
   if (options.keeps_marks && importer.source_.input().can_go_on()) remove_mark(mark_path(options.file.path));
   importer.warn_of_retention();
-  if (importer.had_table_ && importer.source_.annotated())
-    importer.tell("each row was written at its own time, so any later DELETE or write of that row in " + options.table +
-                  " wins over it");
+  if (importer.had_table_ && importer.source_.annotated() && !options.overwrites)
+    importer.tell("each row was written at its own time, so any later DELETE of that row in " + options.table +
+                  " wins over it, unless you add --overwrite");
   TRY_STATUS(distinct);
-  return ImportSummary{importer.acknowledged_, importer.refused_, resumed_at, importer.progress_.seconds()};
+  return ImportSummary{importer.acknowledged_,       importer.refused_,   resumed_at,
+                       importer.progress_.seconds(), importer.conflicts_, importer.level_.has_fallen_back()};
 }
 
 void Importer::tell(const std::string& text) {
@@ -130,6 +131,13 @@ Status Importer::prepare() {
   mark_.offset = source_.reader().offset();
   mark_.line = source_.reader().line();
   TRY_STATUS(choose_start(client));
+  if (source_.annotated() && had_table_) {
+    const auto any = rows_of(level_.run(
+        {}, [&](const CqlOptions& at) { return client.query("SELECT * FROM " + table_.cql() + " LIMIT 1", at); }));
+    if (!any)
+      tell("stored rows may win over those of the file, because they cannot be read: " + printable(any.error().detail));
+    compares_rows_ = options_.overwrites || (any && !any->rows.empty());
+  }
   const bool has_counters = std::ranges::any_of(facts.columns, &TableColumn::is_counter);
   if (source_.annotated())
     return has_counters ? fail(Errc::invalid, "annotated CSV cannot be imported into a counter table")
@@ -138,7 +146,7 @@ Status Importer::prepare() {
   if (!has_counters) return prepare_rows(client);
   if (options_.ttl_seconds) return fail(Errc::invalid, "counter tables do not support a TTL: import without one");
   if (!options_.constants.empty()) return fail(Errc::invalid, "--set does not support counter tables");
-  TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, options_.cql));
+  TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, level_));
   file_.types = counters_->types();
   return {};
 }
@@ -163,7 +171,9 @@ Status Importer::prepare_constants() {
     const std::string& name = facts_.columns[*column].name;
     source_columns_[*column].role = ColumnRole::regular;  // the file need not have it
     constant_names_ += ", " + quote_if_needed(name);
-    constant_terms_ += ", fromJson(" + to_literal(*native_type(TypeKind::text), json_quoted(constant.value)) + ")";
+    const std::string term = "fromJson(" + to_literal(*native_type(TypeKind::text), json_quoted(constant.value)) + ")";
+    constant_terms_ += ", " + term;
+    if (facts_.columns[*column].is_key()) fixed_keys_ += quote_if_needed(name) + " = " + term + " AND ";
   }
   return {};
 }
@@ -197,6 +207,9 @@ Status Importer::begin_block() {
   TRY_STATUS(drain());
   TRY_STATUS(use_fields());
   TRY_STATUS(prepare_rows(*client_));
+  if (compares_rows_) {
+    TRY(stored_points_, StoredPoints::prepare(*client_, table_, file_.columns, fixed_keys_));
+  }
   const AnnotatedCsv& annotated = *source_.annotated();
   std::string skipped;
   integers_as_doubles_.clear();
@@ -268,8 +281,26 @@ Result<int64_t> Importer::timestamp_of(uint64_t row) {
     return fail(kept.error());
   }
   oldest_timestamp_ = std::min(oldest_timestamp_, *time);
-  const auto elapsed = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began_);
-  return std::min<int64_t>(*time, mark_.first_timestamp + elapsed.count());
+  return std::min(*time, node_time());
+}
+
+int64_t Importer::node_time() const {
+  return mark_.first_timestamp +
+         std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began_).count();
+}
+
+// Only a write shows whether a deletion hides a row, and not when that deletion was made. Such a row gets the present time.
+Result<int64_t> Importer::correct(const CqlValues& values, int64_t at) {
+  TRY(auto found, stored_points_->compare(*client_, level_, values, at, options_.overwrites));
+  if (found.lacks_values && options_.overwrites) {
+    CqlValues stamped = values;
+    ByteWriter(stamped.emplace_back(Bytes()).value()).big(found.timestamp);
+    TRY_STATUS(level_.run({}, [&](const CqlOptions& options) { return client_->execute(insert_, stamped, options); }));
+    TRY(const auto again, stored_points_->compare(*client_, level_, values, at, true));
+    if (again.lacks_values) found = {std::max(found.timestamp, node_time()), {.replaced = 1}};
+  }
+  conflicts_.add(found.conflicts);
+  return found.timestamp;
 }
 
 Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vector<size_t>& values) const {
@@ -310,7 +341,8 @@ Status Importer::prepare_rows(CqlClient& client) {
   if (!pipeline_) {
     TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
   }
-  pipeline_->use(std::move(statements), options_.cql);
+  insert_ = statements.front();
+  pipeline_->use(std::move(statements), level_);
   return {};
 }
 
@@ -362,7 +394,7 @@ Status Importer::send_rows() {
 }
 
 Status Importer::send(const CsvRecord& record) {
-  TRY(const int64_t at, timestamp_of(next_row_));
+  TRY(int64_t at, timestamp_of(next_row_));
   const uint64_t row = next_row_++;
   auto values = values_of(record, source_.fields(), file_, options_.file);
   if (values && nanos_field_) {
@@ -384,6 +416,9 @@ Status Importer::send(const CsvRecord& record) {
     std::vector<PlaceWritten> written = places_of(*values, parts_[*part]);
     while (std::ranges::any_of(written, [this](const PlaceWritten& one) { return under_way_.must_wait(one); }))
       TRY_STATUS(turn(100));
+    if (stored_points_ && parts_[*part].is_row) {
+      TRY(at, correct(*values, at));
+    }
     if (const std::vector<size_t>& named = parts_[*part].values; named.size() < values->size()) {
       CqlValues of_part;
       for (const size_t value : named) of_part.push_back(std::move((*values)[value]));

@@ -5,7 +5,7 @@
 // what others have written since the first one stays. The last of several rows with one key wins: those rows follow each other on one
 // connection (rows_under_way.h).
 // A row of annotated CSV is written USING TIMESTAMP of its own time, capped at the present, and never below the table's retention horizon.
-// Such an import keeps no mark: running it again does not overwrite newer writes.
+// A row that corrects a stored one goes just above it (stored_points.h). Such an import keeps no mark, because it can be repeated.
 // Counters have no timestamps: counter_writer.h.
 #pragma once
 
@@ -22,6 +22,7 @@
 #include "cli/transfer/refused_rows.h"
 #include "cli/transfer/repeated_keys.h"
 #include "cli/transfer/rows_under_way.h"
+#include "cli/transfer/stored_points.h"
 
 namespace ringlet::cli {
 
@@ -44,7 +45,8 @@ struct ImportOptions {
   std::string errors_file;              // gets the rows that were refused, as the file has them; empty: none
   bool errors_file_goes_on = false;     // it has those of another file
   std::optional<uint32_t> ttl_seconds;  // of what is written; the table's own otherwise
-  CqlOptions cql;                       // the consistency of what is written
+  std::optional<uint16_t> consistency;  // none: see cli/client/transfer_level.h
+  bool overwrites = false;              // annotated CSV also wins over deletions and late edits
   size_t connections = 4, window = 256;
   bool restart = false, quiet = false;
   bool keeps_marks = true;                            // an interrupted run can be gone on with
@@ -54,6 +56,8 @@ struct ImportOptions {
 struct ImportSummary {
   uint64_t rows = 0, refused = 0, resumed_at_row = 0;
   double seconds = 0;
+  ingest::ImportConflicts conflicts;
+  bool is_below_quorum = false;
 };
 
 class Importer {
@@ -87,6 +91,8 @@ class Importer {
   Status check_integers() const;
   Status check_file_against_horizon() const;
   Result<int64_t> timestamp_of(uint64_t row);
+  int64_t node_time() const;
+  Result<int64_t> correct(const CqlValues& values, int64_t at);
   Status report_repeats();
   void warn_of_retention();
   Status prepare_rows(CqlClient& client);
@@ -121,6 +127,12 @@ class Importer {
   std::string constant_names_, constant_terms_;  // CQL, each element after a comma
   std::vector<RecordPart> parts_;
   std::vector<size_t> partition_values_, key_values_;
+  TransferLevel level_{options_.consistency};
+  bool compares_rows_ = false;  // annotated CSV may meet stored ones
+  std::optional<StoredPoints> stored_points_;
+  ingest::ImportConflicts conflicts_;
+  std::string fixed_keys_;
+  Bytes insert_;                           // of a whole row
   std::unique_ptr<CqlPipeline> pipeline_;  // its statements are those of parts_
   std::optional<CounterWriter> counters_;  // instead of the pipeline
   ImportMark mark_;                        // low-water: every row before it has been acknowledged or refused

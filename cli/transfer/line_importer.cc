@@ -9,6 +9,7 @@
 #include "cli/transfer/influx_keyspaces.h"
 #include "cli/transfer/line_protocol_file.h"
 #include "cli/transfer/point_repeats.h"
+#include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/data/retention_limits.h"
@@ -89,7 +90,8 @@ class LineImporter {
       : options_(options),
         points_(options),
         refused_rows_(options.errors_file, false),
-        progress_("import", options.quiet) {}
+        progress_("import", options.quiet),
+        level_(options.consistency) {}
 
   Result<LineImportSummary> run() {
     if (is_same_file(options_.errors_file, options_.file.path))
@@ -114,10 +116,10 @@ class LineImporter {
     if (announced_.empty())
       return fail(Errc::invalid, points_.input->name() + " has no points; check the command that wrote it");
     TRY_STATUS(warn_of_retention());
-    if (deleted_ > 0)
-      tell("warning: an earlier DELETE hides " + counted(deleted_, "point") +
-           " of this import, because a point is written with its own time, and the deletion is newer. TRUNCATE the "
-           "table and import again, or use another keyspace");
+    if (const uint64_t deleted = summary_.points.conflicts.deleted; deleted > 0)
+      tell("warning: an earlier DELETE hides " + counted(deleted, "point") +
+           " of this import. To bring them back, import again with --overwrite");
+    summary_.points.is_below_quorum = level_.has_fallen_back();
     summary_.points.seconds = progress_.seconds();
     return summary_;
   }
@@ -146,16 +148,24 @@ class LineImporter {
   Result<Json> post(const std::string& keyspace, const std::string& body, uint64_t first_repeat) {
     const std::string path = "/api/v1/import?db=" + client::percent_encoded(keyspaces_[keyspace].database, false) +
                              "&precision=" + client::percent_encoded(options_.precision, false) +
-                             "&first_repeat=" + std::to_string(first_repeat);
-    Result<std::string> text = ask_admin(options_.node, "POST", path, body);
+                             "&first_repeat=" + std::to_string(first_repeat) +
+                             (options_.overwrites ? "&overwrite=true" : "") + "&consistency=";
+    const auto send = [&] {
+      return ask_admin(options_.node, "POST", path + lower_case(consistency_name(level_.code())), body);
+    };
+    Result<std::string> text = send();
+    // HTTP has one status for an overloaded node and for missing replicas.
     for (int attempt = 1; !text && text.error().code == Errc::overloaded && attempt < kAttemptsMax; ++attempt) {
       ::poll(nullptr, 0, kFirstWaitMs << attempt);
-      text = ask_admin(options_.node, "POST", path, body);
+      level_.may_repeat(level_.code());
+      text = send();
     }
     if (!text) return fail(Errc::io, text.error().detail);
     Json response = Json::parse(*text, nullptr, false);
     if (!response.is_object() || !response["horizons"].is_object() || !response["rejections"].is_array())
       return fail(Errc::protocol, "the server is not a node's HTTP port; check --host and --http-port");
+    if (options_.overwrites && !response.contains("replaced"))
+      return fail(Errc::invalid, "--overwrite needs release 0.4.0 or later on the node: upgrade it");
     keyspaces_[keyspace].horizons = std::move(response["horizons"]);
     if (response["new_table_horizon"].is_number())
       keyspaces_[keyspace].new_table_horizon = integer_at(response, "new_table_horizon", INT64_MIN);
@@ -283,7 +293,8 @@ class LineImporter {
     has_sent_ = true;
     TRY(Json response, post(keyspace_, request.body, first_repeat));
     summary_.points.rows += static_cast<uint64_t>(integer_at(response, "stored", 0));
-    deleted_ += static_cast<uint64_t>(integer_at(response, "deleted", 0));
+    const auto count = [&response](const char* name) { return static_cast<uint64_t>(integer_at(response, name, 0)); };
+    summary_.points.conflicts.add({count("replaced"), count("edited"), count("deleted")});
     for (const Json& rejection : response["rejections"]) {
       const auto number = static_cast<uint64_t>(integer_at(rejection, "line", 0));
       const auto line = std::ranges::lower_bound(request.lines, number, {}, &Request::Line::in_body);
@@ -327,11 +338,12 @@ class LineImporter {
   InfluxOrigin origin_, rejected_origin_;
   std::string keyspace_;   // of origin_, and of the two requests
   Request first_, later_;  // the points that repeat none, and those that may
-  uint64_t next_repeat_ = 1, deleted_ = 0;
+  uint64_t next_repeat_ = 1;
   bool has_sent_ = false;
   RefusedRows refused_rows_;
   std::string first_problem_;
   Progress progress_;
+  TransferLevel level_;
   LineImportSummary summary_;
 };
 

@@ -20,6 +20,8 @@ struct LineImportOptions {
   uint64_t errors_max = 0;
   std::string errors_file;
   bool quiet = false;
+  std::optional<uint16_t> consistency;
+  bool overwrites = false;
 };
 
 struct LineImportSummary {

@@ -234,6 +234,8 @@ class SstableImport {
   Status send_rows() {
     const auto done = [this](const CqlPipeline::Row& row, const CqlError* error) {
       bytes_in_flight_ -= bytes_of(row.values);
+      if (level_.has_fallen_back() && !std::exchange(has_warned_, true))
+        std::fprintf(stderr, "warning: %s\n", kImportedToOneReplica);
       if (error != nullptr && refusal_.empty()) refusal_ = error->message;
     };
     TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
@@ -266,7 +268,7 @@ class SstableImport {
     if (is_new) {
       TRY(CqlPrepared prepared, client_.prepare(statement.text));
       ids_.push_back(std::move(prepared.id));
-      pipeline_->use(ids_, {});
+      pipeline_->use(ids_, level_);
     }
     const uint64_t lane = summary_.statements;
     while (!pipeline_->has_room(lane) || bytes_in_flight_ > kBytesInFlightMax) TRY_STATUS(pipeline_->turn(100));
@@ -328,6 +330,8 @@ class SstableImport {
   std::string where_;
   std::vector<HiddenColumn> hidden_;  // of columns that were dropped
   CqlClient client_;
+  TransferLevel level_{std::nullopt};
+  bool has_warned_ = false;
   std::unique_ptr<CqlPipeline> pipeline_;
   std::map<std::string, size_t> prepared_;
   std::vector<Bytes> ids_;

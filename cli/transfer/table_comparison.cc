@@ -7,6 +7,7 @@
 
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
+#include "cli/client/transfer_level.h"
 #include "core/base/murmur3.h"
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
@@ -134,6 +135,8 @@ class Side {
  public:
   static Result<Side> open(const ComparedTable& table, const Question& question, const ComparisonOptions& options) {
     TRY(CqlClient client, CqlClient::connect(table.target, options.silent_seconds_max));
+    if (const std::string gap = read_gap_of(client, TableName::parse(table.name)->keyspace); !gap.empty())
+      std::fprintf(stderr, "warning: at %s, the comparison may miss %s\n", table.target.host.c_str(), gap.c_str());
     Side side(std::move(client), question);
     const std::string from = " FROM " + TableName::parse(table.name)->cql(),
                       select = "SELECT " + question.columns + from;

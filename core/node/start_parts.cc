@@ -39,8 +39,8 @@ Replications unrepaired_replications(const NodeParts& node) {
 }
 
 // What a read of a whole table may miss at present, by keyspace. On shard 0's executor.
-std::map<std::string, std::string> gaps_of_live_nodes(const NodeParts& node) {
-  std::map<std::string, std::string> gaps;
+std::map<std::string, ReadGap> gaps_of_live_nodes(const NodeParts& node) {
+  std::map<std::string, ReadGap> gaps;
   const Replicas* const replicas = node.coordinators.front()->replicas();
   if (replicas == nullptr) return gaps;
   std::set<NodeId> live{node.info.host_id};
@@ -49,10 +49,10 @@ std::map<std::string, std::string> gaps_of_live_nodes(const NodeParts& node) {
   const Replications unrepaired = unrepaired_replications(node);
   for (const auto& [name, keyspace] : node.catalog->schema()->keyspaces) {
     const Coverage coverage = coverage_of(replicas->ring(), {&keyspace->replication, 1}, live);
-    if (!coverage.is_complete()) gaps[name] = coverage.describe(name);
+    if (!coverage.is_complete()) gaps[name].down = coverage.describe(name);
     if (unrepaired.contains(name))
-      gaps[name] = "rows that have not reached the new replicas of " + name + "; `ringlet repair " + name +
-                   "` on every node waits for them";
+      gaps[name].unrepaired = "rows that have not reached the new replicas of " + name + "; `ringlet repair " + name +
+                              "` on every node waits for them";
   }
   return gaps;
 }
@@ -122,7 +122,7 @@ Task<Result<std::vector<SnapshotOfTable>>> snapshots_by_table(NodeParts& node) {
   co_return all;
 }
 
-Task<std::map<std::string, std::string>> list_read_gaps(NodeParts& node) {
+Task<std::map<std::string, ReadGap>> list_read_gaps(NodeParts& node) {
   const auto list = [&node] { return gaps_of_live_nodes(node); };
   co_return co_await run_on(*node.env.shards.front(), list);
 }

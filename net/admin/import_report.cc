@@ -11,7 +11,7 @@ namespace ringlet::http {
 
 void ImportReport::commit(const ingest::Batch& batch) {
   lines_.commit(batch);
-  deleted_ += batch.deleted();
+  conflicts_.add(batch.conflicts());
   for (const ingest::Rejection& rejection : batch.rejections()) {
     if (rejected_.size() < kLinesMax) rejected_.push_back(rejection.source);
     if (errors_.size() < kErrorsMax) errors_.push_back(rejection.error.detail);
@@ -43,7 +43,8 @@ Response ImportReport::response(Node& node, const std::string& keyspace, const I
                   std::to_string(lines_.rejected()) + R"(,"rejections":[)" + rejections + R"(],"horizons":{)" +
                   horizons + R"(},"new_table_horizon":)" +
                   (limits_new_tables ? std::to_string(aged(found->options.max_age_seconds)) : "null") +
-                  R"(,"deleted":)" + std::to_string(deleted_) + "}\n"};
+                  R"(,"deleted":)" + std::to_string(conflicts_.deleted) + R"(,"edited":)" +
+                  std::to_string(conflicts_.edited) + R"(,"replaced":)" + std::to_string(conflicts_.replaced) + "}\n"};
 }
 
 }  // namespace ringlet::http

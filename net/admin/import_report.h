@@ -25,7 +25,7 @@ class ImportReport final : public ingest::PointSource {
 
  private:
   ingest::LineSource& lines_;
-  uint64_t deleted_ = 0;
+  ingest::ImportConflicts conflicts_;
   std::vector<uint32_t> rejected_;
   std::vector<std::string> errors_;  // of the first of those
 };

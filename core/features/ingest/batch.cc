@@ -108,7 +108,8 @@ void Batch::begin(Context context) {
   replaced_integers_.clear();
   other_bytes_ = next_partition_ = next_row_ = 0;
   fractions_.clear();
-  points_ = deleted_ = kept_bytes_ = used_blocks_ = 0;
+  points_ = kept_bytes_ = used_blocks_ = 0;
+  conflicts_ = {};
   lacks_arrivals_ = false;
 }
 

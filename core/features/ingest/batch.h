@@ -158,8 +158,8 @@ class Batch {
   bool next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history = {});
   // Of the last mutation, in the order of rows and columns.
   std::span<const ReplacedCell> replaced_integers() const { return replaced_integers_; }
-  void count_deleted(uint32_t points) { deleted_ += points; }
-  uint32_t deleted() const { return deleted_; }  // of points(): imported ones that a deletion hides
+  ImportConflicts& conflicts() { return conflicts_; }  // of points()
+  const ImportConflicts& conflicts() const { return conflicts_; }
   void reject_last_mutation(const Error& error);
   const Table& table_of_last_mutation() const { return *partitions_[next_partition_ - 1].table->layout.table; }
 
@@ -299,7 +299,8 @@ class Batch {
   Bytes bytes_;
   uint32_t kept_bytes_ = 0;  // the rest of bytes_ is free
   size_t other_bytes_ = 0;
-  uint32_t points_ = 0, deleted_ = 0;
+  uint32_t points_ = 0;
+  ImportConflicts conflicts_;
   bool lacks_arrivals_ = false;
   std::vector<Cell>
       fractions_;  // values that only a sibling holds, each with its integer column, in the order of bytes_

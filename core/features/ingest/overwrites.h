@@ -1,4 +1,4 @@
-// What the stored rows mean for a mutation of points: which integers its fractions replace, and which points a deletion hides. Pure.
+// What the stored rows mean for a mutation of points: which integers its fractions replace, and which imported points win. Pure.
 //
 // Always holds
 //   - only a stored value gets a tombstone, because one for every fraction would make reads of the series fail
@@ -7,6 +7,7 @@
 #include <span>
 
 #include "core/data/mutation.h"
+#include "core/features/ingest/history.h"
 #include "core/replication/fragment_page.h"
 
 namespace ringlet::ingest {
@@ -18,7 +19,8 @@ struct ReplacedCell {
 
 // `stored` is a forward read of the partition that covers the mutation's rows. `cells` are in the order of the rows.
 void delete_replaced(Mutation& mutation, std::span<const ReplacedCell> cells, const FragmentPage& stored, Seconds now);
-// The rows of which a stored deletion hides at least one value.
-uint32_t count_deleted_rows(const Mutation& mutation, const FragmentPage& stored);
+// Returns the imported rows that must win over `stored` but would lose or tie, stamped just above it. They stay old for retention.
+Mutation correct_stored_rows(const Mutation& mutation, const FragmentPage& stored, const History& history,
+                             ImportConflicts& conflicts);
 
 }  // namespace ringlet::ingest

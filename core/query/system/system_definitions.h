@@ -144,7 +144,7 @@ inline constexpr const char* kSystemTables[] = {
     "CREATE TABLE system_views.uplinks (name text PRIMARY KEY, host_id uuid, lost_rows bigint, refused_rows bigint, "
     "sent_rows bigint, state text, tables map<text, text>, trouble text, waiting_bytes bigint, waiting_rows bigint, "
     "waiting_since timestamp)",
-    "CREATE TABLE system_views.read_gaps (keyspace_name text PRIMARY KEY, missing text)",
+    "CREATE TABLE system_views.read_gaps (keyspace_name text PRIMARY KEY, down text, unrepaired text)",
     "CREATE TABLE system_views.disk_usage (keyspace_name text, table_name text, mebibytes bigint, "
     "PRIMARY KEY ((keyspace_name, table_name)))",
     "CREATE TABLE system_views.max_sstable_size (keyspace_name text, table_name text, mebibytes bigint, "

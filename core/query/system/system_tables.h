@@ -53,8 +53,12 @@ struct UplinkOfNode {
 };
 using UplinkLister = std::function<Task<Result<std::vector<UplinkOfNode>>>()>;
 
-// By keyspace: what a read of a whole table may miss, in words.
-using ReadGapLister = std::function<Task<std::map<std::string, std::string>>()>;
+// What a read of a whole table may miss, in words.
+struct ReadGap {
+  std::string down;        // below a quorum, because of nodes that are down
+  std::string unrepaired;  // at any level, after a change of replication
+};
+using ReadGapLister = std::function<Task<std::map<std::string, ReadGap>>()>;  // by keyspace
 
 class PreparedTexts;
 

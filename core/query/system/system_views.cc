@@ -309,7 +309,7 @@ Task<Status> add_running_statements(SystemRows& rows, const SystemState& state) 
 Task<Status> add_read_gaps(SystemRows& rows, const SystemState& state) {
   if (!state.read_gaps) co_return Status{};
   for (const auto& [keyspace, missing] : co_await state.read_gaps())
-    rows.add({{"keyspace_name", keyspace}, {"missing", missing}});
+    rows.add({{"keyspace_name", keyspace}, {"down", missing.down}, {"unrepaired", missing.unrepaired}});
   co_return Status{};
 }
 

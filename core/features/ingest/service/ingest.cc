@@ -50,27 +50,6 @@ Status admit(WriteAdmission& admission, const WriteAdmission::Author& author, co
   return {};
 }
 
-ReadCommand rows_of(const Mutation& mutation) {
-  ReadCommand command{.table = mutation.table, .token = mutation.token, .range = {}, .bytes_max = kReadBytesMax};
-  append_partition_prefix(mutation.token, mutation.partition_key, command.range.first_prefix);
-  command.range.one_partition = true;
-  command.range.static_row = !mutation.static_row.empty();
-  command.range.slices.clear();
-  for (const RowWrite& row : mutation.rows) command.range.slices.push_back({row.position, row.position + kPositionEnd});
-  return command;
-}
-
-// New points usually lie beyond the stored ones, so one small slice around them all is read first.
-ReadCommand rows_around(const TableId& table, Token token, BytesView key, const Bytes& first, const Bytes& last) {
-  constexpr size_t kAroundBytesMax = 16u << 10;
-  ReadCommand around{.table = table, .token = token, .range = {}, .bytes_max = kAroundBytesMax};
-  append_partition_prefix(token, key, around.range.first_prefix);
-  around.range.one_partition = true;
-  around.range.static_row = false;
-  around.range.slices.front() = {first, last + kPositionEnd};
-  return around;
-}
-
 ArrivalLane arrival_lane(Node& node) {
   const Replicas* const replicas = node.coordinator(kHome).replicas();
   if (replicas == nullptr || !node.shards()[kHome].stamps.behind()) return {};
@@ -360,67 +339,12 @@ Task<Result<std::vector<HeldWrites>>> Ingest::held_writes(const Batch& batch) {
   co_return all;
 }
 
-// Until `all_until` it tries to read all replicas. The write does not depend on those beyond its level.
-Task<Result<std::optional<Outranked>>> Ingest::find_outranked(Mutation& mutation, Consistency level, Instant all_until,
-                                                              const RequestContext& context) {
-  const ReadCommand command = rows_of(mutation);
-  const RequestContext briefly{.clock = context.clock, .deadline = all_until, .cancelled = &stopping_};
-  const bool asks_all = context.clock.now() < all_until;
-  Result<FragmentPage> stored;
-  if (asks_all) stored = co_await read(command, Consistency::all, briefly);
-  if (!asks_all || !stored) stored = co_await read(command, level, context);
-  if (!stored) co_return fail(std::move(stored).error());
-  std::optional<Outranked> outranked = take_outranked(mutation, *stored);
-  if (!outranked) co_return outranked;
-  auto propose = [token = mutation.token](Shard& shard) -> Task<Result<Timestamp>> {
-    co_return shard.timestamps.next_for(token, std::nullopt);
-  };
-  Shards& shards = node_.shards();
-  CO_TRY(const Timestamp proposed, co_await shards.run_on(shards.owner_of(mutation.token), propose));
-  CO_TRY_STATUS(outranked->restamp(proposed));
-  co_return outranked;
-}
-
 Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& context) {
   std::vector<Mutation> one;
   one.push_back(std::move(mutation));
   Status fits = co_await node_.coordinator(kHome).check_growth(one, context);
   mutation = std::move(one.front());
   co_return fits;
-}
-
-Task<Status> Ingest::meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
-                                      const RequestContext& context) {
-  const ReadCommand around = rows_around(mutation.table, mutation.token, mutation.partition_key,
-                                         mutation.rows.front().position, mutation.rows.back().position);
-  Result<FragmentPage> stored = co_await read(around, writer.level, context);
-  if (!stored && stored.error().code == Errc::invalid) stored = co_await read(rows_of(mutation), writer.level, context);
-  // Rows that are too large to compare are still written.
-  if (!stored) co_return stored.error().code == Errc::invalid ? Status{} : fail(std::move(stored).error());
-  if (writer.history) batch.count_deleted(count_deleted_rows(mutation, *stored));
-  delete_replaced(mutation, batch.replaced_integers(), *stored, now);
-  co_return Status{};
-}
-
-// Only a series that meets stored data as new as one of its rows is compared row by row.
-Task<Status> Ingest::count_deleted(Batch& batch, const ReadingBlock& block, const Writer& writer,
-                                   const RequestContext& context) {
-  for (uint32_t index = 0; index < block.series.size(); ++index) {
-    const ReadingBlock::Series& series = block.series[index];
-    Bytes first, last;
-    block.append_position(series, series.first_row, first);
-    block.append_position(series, series.end_row() - 1, last);
-    const ReadCommand around = rows_around(block.table, series.token, block.key(series), first, last);
-    const Result<FragmentPage> stored = co_await read(around, writer.level, context);
-    if (!stored && stored.error().code != Errc::invalid) co_return fail(stored.error());
-    if (stored && newest_in(*stored) < std::ranges::min(std::span(block.row_at).subspan(series.first_row, series.rows)))
-      continue;
-    const ReadingBlock one = select_series(block, {&index, 1});
-    Mutation mutation;
-    for (BlockMutations parts(one); parts.next(mutation);)
-      CO_TRY_STATUS(co_await meet_stored_rows(batch, mutation, writer, Seconds{0}, context));
-  }
-  co_return Status{};
 }
 
 // `outcome` keeps the first error.
@@ -474,14 +398,16 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     if (const TableId& table = use.layout.table->id; reads_first(table) || coordinator.may_outgrow(table))
       without_blocks.push_back(table);
   const std::span<ReadingBlock> blocks = batch.take_blocks(at, now, writer.history, without_blocks);
-  for (size_t i = 0; writer.history && i < blocks.size(); ++i)
-    CO_TRY_STATUS(co_await count_deleted(batch, blocks[i], writer, context));
   PendingWrites pending;
-  for (ReadingBlock& block : blocks) pending.running.spawn(write_block(batch, block, writer, context, pending.outcome));
-  const auto start = [&](Mutation& mutation) {
+  const StartWrite start = [&](Mutation& mutation) {
     pending.running.enter();
     coordinator.start_write(mutation, writer.level, {.context = &context}, pending);
   };
+  for (size_t i = 0; writer.history && pending.outcome && i < blocks.size(); ++i)
+    if (Status met = co_await meet_stored_series(batch, blocks[i], writer, start, context); !met)
+      pending.outcome = std::move(met);
+  for (ReadingBlock& block : blocks)
+    if (pending.outcome) pending.running.spawn(write_block(batch, block, writer, context, pending.outcome));
   for (Mutation mutation; pending.outcome && batch.next(at, now, mutation, writer.history);) {
     if (pending.running.running() >= kMutationsInFlightMax) co_await pending.running.join();
     Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation.stamp.at, {&mutation.token, 1});
@@ -489,7 +415,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
     if (admitted && (writer.history || !batch.replaced_integers().empty())) [[unlikely]]
-      admitted = co_await meet_stored_rows(batch, mutation, writer, now, context);
+      admitted = co_await meet_stored_rows(batch, mutation, writer, now, start, context);
     if (admitted && reads_first(mutation.table)) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
       if (!outranked)

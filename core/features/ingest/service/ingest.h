@@ -30,6 +30,7 @@
 namespace ringlet {
 class Node;
 struct ReadCommand;
+
 }  // namespace ringlet
 
 namespace ringlet::ingest {
@@ -39,7 +40,7 @@ struct Writer {
   std::string address;  // without the port
   Protocol protocol = Protocol::http;
   Consistency level = Consistency::one;
-  std::optional<History> history = {};  // of an import, whose points do not win over later writes
+  std::optional<History> history = {};  // of an import
   std::string database = {};            // as an HTTP request names the keyspace
 };
 
@@ -89,11 +90,12 @@ class Ingest final : public Service {
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<void> write_block(const Batch& batch, ReadingBlock& block, const Writer& writer, const RequestContext& context,
                          Status& outcome);
-  Task<Status> count_deleted(Batch& batch, const ReadingBlock& block, const Writer& writer,
-                             const RequestContext& context);
+  using StartWrite = std::function<void(Mutation&)>;
+  Task<Status> meet_stored_series(Batch& batch, const ReadingBlock& block, const Writer& writer,
+                                  const StartWrite& start, const RequestContext& context);
   Task<Status> check_growth(Mutation& mutation, const RequestContext& context);
   Task<Status> meet_stored_rows(Batch& batch, Mutation& mutation, const Writer& writer, Seconds now,
-                                const RequestContext& context);
+                                const StartWrite& start, const RequestContext& context);
   Task<bool> may_hold_future_data();
   Task<Result<std::vector<HeldWrites>>> held_writes(const Batch& batch);
   Task<Result<std::optional<Outranked>>> find_outranked(Mutation& mutation, Consistency level, Instant all_until,
