@@ -36,7 +36,7 @@ namespace ringlet::http {
 AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
                    CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, MqttSwitch& mqtt,
                    ProcessControl process)
-    : reporter_(node, probe, health, rollups, std::move(cql)),
+    : reporter_(node, probe, health, std::move(cql)),
       gate_(node),
       commands_(reporter_, data_sets),
       snapshots_(node),

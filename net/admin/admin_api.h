@@ -6,6 +6,7 @@
 
 #include "core/features/dataset/data_sets.h"
 #include "core/features/health/health_monitor.h"
+#include "core/features/rollup/rollups.h"
 #include "net/admin/file_commands.h"
 #include "net/admin/gate.h"
 #include "net/admin/mqtt_listener_requests.h"

@@ -2,12 +2,12 @@
 #include "net/admin/node_report.h"
 
 #include "core/env/run_on.h"
-#include "core/features/retention/disk_forecast.h"
+#include "core/features/health/disk_forecast.h"
 #include "core/features/retention/retention.h"
 #include "core/features/retention/retention_hold.h"
-#include "core/features/uplink/uplinks.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/upkeep/flash_meter.h"
+#include "net/admin/metric_table.h"
 
 namespace ringlet::http {
 namespace {
@@ -86,10 +86,12 @@ Task<Result<NodeReport>> Reporter::gather() {
   report.written = node_.flash().written(report.engine());
   report.last_day = node_.flash().last_day(report.written);
   report.backups = co_await node_.backups().state();
-  CO_TRY(report.uplinks, co_await node_.service<Uplinks>().report());
+  for (const MetricSection& section : metric_sections()) {
+    if (section.gather == nullptr) continue;
+    CO_TRY_STATUS(co_await section.gather(node_, report.gathered[section.heading]));
+  }
   if (const RingRef ring = co_await node_.catalog().ring(); ring && !node_.ring_keeper().is_alone())
     report.ring = ring_report(*ring, node_.ring_keeper(), node_.info().host_id);
-  report.rollups = rollups_.status();
   report.disk_full = node_.local().reserve().full();
   report.uptime = node_.env().clock.now() - started_;
   // Files are read where waiting harms no request.

@@ -8,8 +8,7 @@
 
 #include "core/env/host_probe.h"
 #include "core/features/health/health_monitor.h"
-#include "core/features/rollup/rollups.h"
-#include "core/features/uplink/uplinks.h"
+#include "core/features/spec/metric.h"
 #include "core/node/node.h"
 #include "core/snapshot/backups.h"
 #include "net/admin/hung_disk.h"
@@ -28,13 +27,6 @@ struct ShardReport {
   std::map<TableId, uint64_t> writes_below_horizon;
 };
 
-struct TableReport {
-  TableRef table;
-  TableCounts counts;                // summed over shards
-  Timestamp horizon = kNoTimestamp;  // of its retention
-  uint64_t writes_below_horizon = 0;
-};
-
 struct RingReport {
   struct Peer {
     std::string address;
@@ -51,9 +43,8 @@ struct NodeReport {
   CommitLog::Counts log;
   WrittenBytes written, last_day;  // to flash: since the start; in the last day of running
   BackupState backups;
-  std::optional<RingReport> ring;  // none: the node is alone
-  std::vector<Uplinks::Line> uplinks;
-  std::vector<RollupStatus> rollups;
+  std::optional<RingReport> ring;                 // none: the node is alone
+  std::map<std::string_view, std::any> gathered;  // by sections of metrics, under their headings
   Result<DiskSpace> disk;
   std::optional<double> days_until_full;  // nullopt: the tables stop growing before
   bool disk_full = false;                 // writes are refused
@@ -73,11 +64,10 @@ struct NodeReport {
 class Reporter {
  public:
   using CqlCounter = std::function<Task<CqlCounts>()>;
-  Reporter(Node& node, HostProbe& probe, HealthMonitor& health, const Rollups& rollups, CqlCounter cql)
+  Reporter(Node& node, HostProbe& probe, HealthMonitor& health, CqlCounter cql)
       : node_(node),
         probe_(probe),
         health_(health),
-        rollups_(rollups),
         cql_(std::move(cql)),
         started_(node.env().clock.now()),
         guard_(node.env().clock, health) {}
@@ -93,7 +83,6 @@ class Reporter {
   Node& node_;
   HostProbe& probe_;
   HealthMonitor& health_;
-  const Rollups& rollups_;
   const CqlCounter cql_;
   const Instant started_;
   HungDiskGuard guard_;

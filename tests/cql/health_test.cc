@@ -3,7 +3,6 @@
 
 #include "core/base/json.h"
 #include "core/features/health/health_monitor.h"
-#include "core/features/rollup/rollups.h"
 #include "core/node/startup/clock_mark.h"
 #include "core/snapshot/auto_snapshots.h"
 #include "net/admin/file_commands.h"
@@ -24,8 +23,7 @@ struct QuietProbe final : HostProbe {
 struct Watched {
   explicit Watched(NodeScene& scene)
       : monitor(scene.node, probe, {}),
-        rollups(scene.node),
-        reporter(scene.node, probe, monitor, rollups, {}),
+        reporter(scene.node, probe, monitor, {}),
         routes([](const http::Request&, http::Need) { return everybody(); }) {
     http::add_health_requests(routes, reporter, monitor);
   }
@@ -42,7 +40,6 @@ struct Watched {
 
   QuietProbe probe;
   HealthMonitor monitor;
-  Rollups rollups;
   http::Reporter reporter;
   http::Routes routes;
 };

@@ -22,10 +22,6 @@ constexpr double kCardDaysLeft = 180;      // time to send somebody with another
 constexpr unsigned kCardUsedMost = 90;     // percent of its life
 constexpr int64_t kDay = 86400;
 
-Finding finding(HealthLevel level, std::string title, std::string means, std::string todo) {
-  return {.level = level, .title = std::move(title), .means = std::move(means), .todo = std::move(todo)};
-}
-
 std::string were(uint64_t count, const char* what) { return counted(count, what) + (count == 1 ? " was" : " were"); }
 
 constexpr const char* kMakeRoom = "Remove other programs' files from the disk, or enlarge the disk.";
@@ -39,7 +35,7 @@ Finding against_writes(Finding found) {
 
 Found disk_full(Facts facts) {
   if (!facts.disk_full) return {};
-  return against_writes(finding(
+  return against_writes(make_finding(
       HealthLevel::bad, "The disk is full. Writes are rejected.", "Stored data is intact, and reads still work.",
       std::string(kMakeRoom) +
           " You can also limit a table with the `retention` option, `TRUNCATE` or `DROP` one, or `DELETE` old rows. An "
@@ -51,11 +47,11 @@ Found disk_guardrail(Facts facts) {
   if (facts.disk_full || !facts.disk || facts.disk->total_bytes == 0) return {};
   const uint64_t percent = 100 - facts.disk->free_bytes * 100 / facts.disk->total_bytes;
   if (percent <= facts.disk_percent_max) return {};
-  return against_writes(finding(HealthLevel::bad, "Disk usage is above its guardrail. Writes are rejected.",
-                                "Stored data is intact. The disk is " + std::to_string(percent) +
-                                    " % full, and `data_disk_usage_percentage_fail_threshold` is " +
-                                    std::to_string(facts.disk_percent_max) + ".",
-                                kMakeRoom));
+  return against_writes(make_finding(HealthLevel::bad, "Disk usage is above its guardrail. Writes are rejected.",
+                                     "Stored data is intact. The disk is " + std::to_string(percent) +
+                                         " % full, and `data_disk_usage_percentage_fail_threshold` is " +
+                                         std::to_string(facts.disk_percent_max) + ".",
+                                     kMakeRoom));
 }
 
 bool stores_nothing(Facts facts) { return facts.data_gone || !facts.write_error.empty(); }
@@ -63,40 +59,42 @@ bool stores_nothing(Facts facts) { return facts.data_gone || !facts.write_error.
 Found writes_fail(Facts facts) {
   if (facts.data_gone)
     return against_writes(
-        finding(HealthLevel::bad, "The data directory is missing.",
-                "New writes are rejected or will be lost when the node stops, and more and more reads will fail.",
-                "Do not stop the node. Save the tables that it can still read with `ringlet export`."));
+        make_finding(HealthLevel::bad, "The data directory is missing.",
+                     "New writes are rejected or will be lost when the node stops, and more and more reads will fail.",
+                     "Do not stop the node. Save the tables that it can still read with `ringlet export`."));
   if (facts.write_error.empty() || facts.disk_full || !facts.disk) return {};
-  return against_writes(finding(HealthLevel::bad, "Writes fail because of a disk error.",
-                                facts.write_error + ". Data that had not reached the disk is lost if the node stops.",
-                                "Check the disk and the kernel log. The node keeps retrying."));
+  return against_writes(
+      make_finding(HealthLevel::bad, "Writes fail because of a disk error.",
+                   facts.write_error + ". Data that had not reached the disk is lost if the node stops.",
+                   "Check the disk and the kernel log. The node keeps retrying."));
 }
 
 Found data_moved(Facts facts) {
   if (!facts.data_moved || facts.data_gone) return {};
-  return finding(HealthLevel::bad, "The data directory was moved.",
-                 "The node still writes to the moved directory, but will not find its data at the next start.",
-                 "Stop the node, move the directory back, and start the node again.");
+  return make_finding(HealthLevel::bad, "The data directory was moved.",
+                      "The node still writes to the moved directory, but will not find its data at the next start.",
+                      "Stop the node, move the directory back, and start the node again.");
 }
 
 Found lost_files(Facts facts) {
   if (facts.lost_files == 0 || stores_nothing(facts)) return {};
-  return finding(HealthLevel::bad, were(facts.lost_files, "file") + " deleted while the node was running.",
-                 "The node is rewriting the deleted files. If it stops first, their data is lost.",
-                 "Keep the node running, and make sure that the disk has free space.");
+  return make_finding(HealthLevel::bad, were(facts.lost_files, "file") + " deleted while the node was running.",
+                      "The node is rewriting the deleted files. If it stops first, their data is lost.",
+                      "Keep the node running, and make sure that the disk has free space.");
 }
 
 Found disk_silent(Facts facts) {
   if (facts.disk) return {};
-  return finding(HealthLevel::bad, "The disk is not responding.",
-                 facts.disk.error().detail + ". Reads and writes may fail.", "Check the disk and the kernel log.");
+  return make_finding(HealthLevel::bad, "The disk is not responding.",
+                      facts.disk.error().detail + ". Reads and writes may fail.", "Check the disk and the kernel log.");
 }
 
 Found flush_fails(Facts facts) {
   if (facts.flush_error.empty() || facts.disk_full || !facts.disk || stores_nothing(facts)) return {};
-  return finding(HealthLevel::bad, "Memtables cannot be flushed to disk.",
-                 facts.flush_error + ". Writes still go to the commit log, but will be rejected once memory is full.",
-                 "Check the disk and the permissions of the data directory. The node keeps retrying.");
+  return make_finding(
+      HealthLevel::bad, "Memtables cannot be flushed to disk.",
+      facts.flush_error + ". Writes still go to the commit log, but will be rejected once memory is full.",
+      "Check the disk and the permissions of the data directory. The node keeps retrying.");
 }
 
 Found disk_nearly_full(Facts facts) {
@@ -104,18 +102,19 @@ Found disk_nearly_full(Facts facts) {
   const bool soon = facts.disk_seconds_left && *facts.disk_seconds_left < kDiskDaysLeast * kDay;
   if (!soon && facts.disk->free_bytes >= facts.disk->total_bytes / 100 * kDiskShareLeast) return {};
   if (facts.disk->free_bytes == 0)
-    return finding(HealthLevel::warn, "The disk has no free space.",
-                   "The node is using its reserved space. When that runs out, writes will be rejected.", kMakeRoom);
+    return make_finding(HealthLevel::warn, "The disk has no free space.",
+                        "The node is using its reserved space. When that runs out, writes will be rejected.",
+                        kMakeRoom);
   const std::string when = facts.disk_seconds_left ? "At the current rate it will be full in " +
                                                          rough_span(*facts.disk_seconds_left) + ". Then writes"
                                                    : "Once it is full, writes";
-  return finding(HealthLevel::warn, "The disk is nearly full: " + byte_size(facts.disk->free_bytes) + " free.",
-                 when + " will be rejected.", kMakeRoom);
+  return make_finding(HealthLevel::warn, "The disk is nearly full: " + byte_size(facts.disk->free_bytes) + " free.",
+                      when + " will be rejected.", kMakeRoom);
 }
 
 Found failed_syncs(Facts facts) {
   if (facts.failed_syncs == 0 || stores_nothing(facts)) return {};
-  return finding(
+  return make_finding(
       HealthLevel::warn, "The disk reported a write error.",
       "An fsync failed " + counted(facts.failed_syncs, "time") +
           " since the node started. The node rewrites the affected data to a new file before it acknowledges it.",
@@ -124,26 +123,28 @@ Found failed_syncs(Facts facts) {
 
 Found write_mismatch(Facts facts) {
   if (facts.write_mismatches == 0) return {};
-  return finding(HealthLevel::warn, counted(facts.write_mismatches, "new data file") + " did not read back as written.",
-                 "The node discards such a file, keeps its input, and writes the rows again without compression. They "
-                 "then take more space, which counts against a table's `max_bytes`.",
-                 "The cause is faulty memory or a bug in Ringlet. `ringlet log` names the table. Test the machine's "
-                 "memory, and report the log line if the memory is sound. This finding clears at a restart.");
+  return make_finding(
+      HealthLevel::warn, counted(facts.write_mismatches, "new data file") + " did not read back as written.",
+      "The node discards such a file, keeps its input, and writes the rows again without compression. They "
+      "then take more space, which counts against a table's `max_bytes`.",
+      "The cause is faulty memory or a bug in Ringlet. `ringlet log` names the table. Test the machine's "
+      "memory, and report the log line if the memory is sound. This finding clears at a restart.");
 }
 
 Found damaged_files(Facts facts) {
   if (facts.damaged_files == 0) return {};
-  return finding(HealthLevel::bad, counted(facts.damaged_files, "data file") + " cannot be read.",
-                 "Reads that need the corrupt parts fail. All other data is intact.",
-                 "Run `ringlet verify` to list the corrupt files and `ringlet scrub` to salvage the readable rows. A "
-                 "snapshot may have the rest.");
+  return make_finding(
+      HealthLevel::bad, counted(facts.damaged_files, "data file") + " cannot be read.",
+      "Reads that need the corrupt parts fail. All other data is intact.",
+      "Run `ringlet verify` to list the corrupt files and `ringlet scrub` to salvage the readable rows. A "
+      "snapshot may have the rest.");
 }
 
 Found log_holes(Facts facts) {
   if (facts.log_holes.empty()) return {};
   std::string where;
   for (const std::string& hole : facts.log_holes) where += (where.empty() ? "" : "; ") + hole;
-  Finding found = finding(
+  Finding found = make_finding(
       HealthLevel::bad, "The commit log was corrupt.", "Writes from before a restart may be missing: " + where + ".",
       with_all_nodes(facts,
                      std::string("Restore them from a snapshot or a backup if you have one. ") + kSaidUntilSnapshot));
@@ -153,7 +154,7 @@ Found log_holes(Facts facts) {
 
 Found quarantined_files(Facts facts) {
   if (facts.quarantined_files == 0) return {};
-  return finding(
+  return make_finding(
       HealthLevel::warn, were(facts.quarantined_files, "file") + " quarantined.",
       "Quarantined files are corrupt or belong to another node. Queries do not read them.",
       "If rows are missing, restore a snapshot. Then delete the files from `quarantine/` in the data directory.");
@@ -161,7 +162,7 @@ Found quarantined_files(Facts facts) {
 
 Found partition_damaged(Facts facts) {
   if (!facts.partition_was_damaged) return {};
-  return finding(
+  return make_finding(
       HealthLevel::warn, "The data partition was corrupt.",
       "The file system was repaired at boot. Rows or settings may be missing even if no other finding reports it.",
       "Compare the tables with another copy, and replace the memory card. This finding clears after a week.");
@@ -169,9 +170,9 @@ Found partition_damaged(Facts facts) {
 
 Found crashed(Facts facts) {
   if (facts.crash.empty()) return {};
-  return finding(HealthLevel::warn, "The node crashed before this start.", "Its report is: " + facts.crash + ".",
-                 "Send the report and the output of `ringlet log` to the maintainers. This finding clears after a "
-                 "week, or at the next restart.");
+  return make_finding(HealthLevel::warn, "The node crashed before this start.", "Its report is: " + facts.crash + ".",
+                      "Send the report and the output of `ringlet log` to the maintainers. This finding clears after a "
+                      "week, or at the next restart.");
 }
 
 Found scrub_losses(Facts facts) {
@@ -181,11 +182,12 @@ Found scrub_losses(Facts facts) {
     if (!(tables + ",").contains(table + ",")) tables += (tables.empty() ? "" : ", ") + table;
     losses += (losses.empty() ? "" : "; ") + table + ": " + loss;
   }
-  Finding found = finding(HealthLevel::warn, "Corrupt data was lost from " + tables + ".",
-                          "Scrub salvaged the readable rows. " + losses + ".",
-                          with_all_nodes(facts,
-                                         "Restore the rest from a snapshot with `ringlet restore`. This finding clears "
-                                         "when you restore the table or take a full snapshot."));
+  Finding found =
+      make_finding(HealthLevel::warn, "Corrupt data was lost from " + tables + ".",
+                   "Scrub salvaged the readable rows. " + losses + ".",
+                   with_all_nodes(facts,
+                                  "Restore the rest from a snapshot with `ringlet restore`. This finding clears "
+                                  "when you restore the table or take a full snapshot."));
   found.since = facts.scrub_losses_since;
   found.action_label = "Show snapshots";
   found.action_way = "#/backups";
@@ -194,76 +196,77 @@ Found scrub_losses(Facts facts) {
 
 Found rebuilt(Facts facts) {
   if (facts.rebuilt_why.empty()) return {};
-  Finding found = finding(HealthLevel::warn, "The node's metadata was rebuilt.",
-                          facts.rebuilt_why + ". Tables or settings may be missing.",
-                          "Check with `ringlet tables` that all tables exist. " + std::string(kSaidUntilSnapshot));
+  Finding found = make_finding(HealthLevel::warn, "The node's metadata was rebuilt.",
+                               facts.rebuilt_why + ". Tables or settings may be missing.",
+                               "Check with `ringlet tables` that all tables exist. " + std::string(kSaidUntilSnapshot));
   found.since = facts.rebuilt_since;
   return found;
 }
 
 Found clock_behind(Facts facts) {
   if (!facts.clock_behind) return {};
-  return finding(HealthLevel::warn, "The clock is behind the data.",
-                 "Stored writes have timestamps later than this machine's clock, so rows may expire late.",
-                 "Set the system clock. If it is right and was ahead before, run `ringlet clock trust` and then "
-                 "`ringlet clock repair`. `ringlet clock` shows the details.");
+  return make_finding(HealthLevel::warn, "The clock is behind the data.",
+                      "Stored writes have timestamps later than this machine's clock, so rows may expire late.",
+                      "Set the system clock. If it is right and was ahead before, run `ringlet clock trust` and then "
+                      "`ringlet clock repair`. `ringlet clock` shows the details.");
 }
 
 Found clocks_differ(Facts facts) {
   constexpr int64_t kSecondsApartMax = 10;
   const int64_t apart_s = std::abs(facts.other_time_ahead_s);
   if (apart_s <= kSecondsApartMax) return {};
-  return finding(HealthLevel::warn,
-                 "The clock of node " + facts.node_of_other_time + " is " + rough_span(static_cast<double>(apart_s)) +
-                     (facts.other_time_ahead_s > 0 ? " ahead of" : " behind") + " this node's.",
-                 "Rows expire at different times on different nodes. Writes timestamped by a clock that is over an "
-                 "hour ahead override later writes.",
-                 "Run an NTP client on every node.");
+  return make_finding(
+      HealthLevel::warn,
+      "The clock of node " + facts.node_of_other_time + " is " + rough_span(static_cast<double>(apart_s)) +
+          (facts.other_time_ahead_s > 0 ? " ahead of" : " behind") + " this node's.",
+      "Rows expire at different times on different nodes. Writes timestamped by a clock that is over an "
+      "hour ahead override later writes.",
+      "Run an NTP client on every node.");
 }
 
 Found clock_overruled(Facts facts) {
   if (facts.overruled_clocks.empty()) return {};
   const auto& [address, ahead_s] = *facts.overruled_clocks.begin();
-  return finding(HealthLevel::warn,
-                 "The clock of node " + address + " is " + rough_span(static_cast<double>(std::abs(ahead_s))) +
-                     (ahead_s > 0 ? " ahead of" : " behind") + " the ring's time.",
-                 "That node ignores its clock and uses the time of the ring's trusted majority, so its reads and "
-                 "writes are correct.",
-                 "Correct the clock of that machine, preferably with NTP.");
+  return make_finding(HealthLevel::warn,
+                      "The clock of node " + address + " is " + rough_span(static_cast<double>(std::abs(ahead_s))) +
+                          (ahead_s > 0 ? " ahead of" : " behind") + " the ring's time.",
+                      "That node ignores its clock and uses the time of the ring's trusted majority, so its reads and "
+                      "writes are correct.",
+                      "Correct the clock of that machine, preferably with NTP.");
 }
 
 Found clock_untrusted(Facts facts) {
   if (facts.clock_trusted || facts.clock_behind) return {};
-  return finding(HealthLevel::note, "The clock is not known to be synchronized.",
-                 "The system reports no time synchronization. Write timestamps and expiry depend on this clock.",
-                 "Run an NTP client, or confirm that the time is correct with `ringlet clock trust`.");
+  return make_finding(HealthLevel::note, "The clock is not known to be synchronized.",
+                      "The system reports no time synchronization. Write timestamps and expiry depend on this clock.",
+                      "Run an NTP client, or confirm that the time is correct with `ringlet clock trust`.");
 }
 
 Found data_from_future(Facts facts) {
   if (!facts.future_horizons.empty() && facts.clock_trusted)
-    return finding(
+    return make_finding(
         HealthLevel::warn, "A retention horizon is in the future.",
         "New rows of " + name_list(facts.future_horizons) +
             " are kept, but overwriting a value may have no effect and max_age removes nothing.",
         "Check the time with `ringlet clock`. A single node lowers the horizon by itself, or its log says why not. "
         "In a ring, save the rows with `ringlet export`, TRUNCATE the table and import them again.");
   if (facts.future_files == 0 || facts.clock_behind) return {};
-  return finding(HealthLevel::warn, "Some data has timestamps in the future.",
-                 counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
-                     " writes with future timestamps. New writes and deletes to the same cells have no effect.",
-                 std::string("Check the time with `ringlet clock`. If it is correct, ") +
-                     (facts.clock_trusted ? "" : "run `ringlet clock trust`. Then ") +
-                     "`ringlet clock repair` resets those "
-                     "timestamps to now. In a ring, run it on every node.");
+  return make_finding(HealthLevel::warn, "Some data has timestamps in the future.",
+                      counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
+                          " writes with future timestamps. New writes and deletes to the same cells have no effect.",
+                      std::string("Check the time with `ringlet clock`. If it is correct, ") +
+                          (facts.clock_trusted ? "" : "run `ringlet clock trust`. Then ") +
+                          "`ringlet clock repair` resets those "
+                          "timestamps to now. In a ring, run it on every node.");
 }
 
 Found flash_over_budget(Facts facts) {
   if (facts.flash_budget == 0 || facts.flash_last_day <= facts.flash_budget) return {};
-  return finding(HealthLevel::warn, "The daily flash write budget is exceeded.",
-                 byte_size(facts.flash_last_day) + " was written in the last day, and the budget is " +
-                     byte_size(facts.flash_budget) +
-                     ". No data is at risk, but compactions are postponed and reads may slow down.",
-                 "Write less, or raise `--flash-write-budget`.");
+  return make_finding(HealthLevel::warn, "The daily flash write budget is exceeded.",
+                      byte_size(facts.flash_last_day) + " was written in the last day, and the budget is " +
+                          byte_size(facts.flash_budget) +
+                          ". No data is at risk, but compactions are postponed and reads may slow down.",
+                      "Write less, or raise `--flash-write-budget`.");
 }
 
 Found card_worn(Facts facts) {
@@ -272,7 +275,7 @@ Found card_worn(Facts facts) {
   const std::string when = facts.card_seconds_left
                                ? "At the current write rate it will wear out in " + rough_span(*facts.card_seconds_left)
                                : "It is wearing out";
-  return finding(
+  return make_finding(
       HealthLevel::warn, "The memory card is near the end of its life.",
       when + (says_so ? ", and it reports that its life is nearly used up." : ", assuming a low-cost card.") +
           " A worn card can lose data.",
@@ -281,15 +284,16 @@ Found card_worn(Facts facts) {
 
 Found backups_gap(Facts facts) {
   if (!facts.backups_on || (facts.backups_made && facts.backups_gap_why.empty())) return {};
-  Finding found = facts.backups_made
-                      ? finding(HealthLevel::warn, "Incremental backups have a gap.",
-                                "Backups have resumed, but lack the data that was flushed during the gap: " +
-                                    facts.backups_gap_why + ".",
-                                "Take a full snapshot with `ringlet snapshot` to start a complete backup.")
-                      : finding(HealthLevel::warn, "Incremental backups have stopped.",
-                                facts.backups_why + ". New data is not backed up.",
-                                "They resume automatically once the cause is fixed. Then take a full snapshot to start "
-                                "a complete backup.");
+  Finding found =
+      facts.backups_made
+          ? make_finding(HealthLevel::warn, "Incremental backups have a gap.",
+                         "Backups have resumed, but lack the data that was flushed during the gap: " +
+                             facts.backups_gap_why + ".",
+                         "Take a full snapshot with `ringlet snapshot` to start a complete backup.")
+          : make_finding(HealthLevel::warn, "Incremental backups have stopped.",
+                         facts.backups_why + ". New data is not backed up.",
+                         "They resume automatically once the cause is fixed. Then take a full snapshot to start "
+                         "a complete backup.");
   found.since = facts.backups_made ? facts.backups_gap_since : facts.backups_since;
   return found;
 }
@@ -302,10 +306,10 @@ Found certificate_ends(Facts facts) {
                                ? "Replace the certificate file. The node reloads it without a restart."
                                : "Renew it with `ringlet cert renew`.";
   if (left <= 0)
-    return finding(HealthLevel::bad, "The certificate has expired.",
-                   "Clients that verify it cannot connect. Stored data is not affected.", todo);
-  return finding(HealthLevel::warn, "The certificate expires in " + rough_span(static_cast<double>(left)) + ".",
-                 "After that, clients that verify it cannot connect.", todo);
+    return make_finding(HealthLevel::bad, "The certificate has expired.",
+                        "Clients that verify it cannot connect. Stored data is not affected.", todo);
+  return make_finding(HealthLevel::warn, "The certificate expires in " + rough_span(static_cast<double>(left)) + ".",
+                      "After that, clients that verify it cannot connect.", todo);
 }
 
 std::string all_silent(Facts facts) {
@@ -319,19 +323,20 @@ Found requests_timed_out(Facts facts) {
   const std::string title = counted(facts.timeouts, "request") + " timed out in the last 5 minutes.";
   const std::string late = !facts.late_nodes.empty() ? facts.late_nodes : all_silent(facts);
   if (!late.empty())
-    return finding(
+    return make_finding(
         HealthLevel::warn, title,
         "No response arrived in time from " + late + ". A write that timed out may or may not have been applied.",
         "Run `ringlet ring` to see which nodes are up. If the slow node is up, check its disk load, its network and "
         "`ringlet status --host ADDRESS`.");
-  return finding(HealthLevel::warn, title, "A write that timed out may or may not have been applied.",
-                 "Scans of many rows are the usual cause: query by partition key, or use smaller pages. If writes time "
-                 "out, check whether the disk is slow.");
+  return make_finding(
+      HealthLevel::warn, title, "A write that timed out may or may not have been applied.",
+      "Scans of many rows are the usual cause: query by partition key, or use smaller pages. If writes time "
+      "out, check whether the disk is slow.");
 }
 
 Found requests_refused(Facts facts) {
   if (facts.refusals == 0 || facts.disk_full) return {};
-  return finding(
+  return make_finding(
       HealthLevel::warn, were(facts.refusals, "request") + " rejected in the last 5 minutes.",
       "The node was short of memory or disk space, or held back a site. Clients have to retry rejected writes.",
       "If the disk has free space, send fewer concurrent requests or raise `--memory`.");
@@ -340,235 +345,88 @@ Found requests_refused(Facts facts) {
 Found left_ring(Facts facts) {
   if (!facts.has_left_ring) return {};
   if (const size_t end = facts.stop_reason.find(". "); end != std::string::npos)
-    return against_writes(finding(HealthLevel::bad, "This node has left its ring.",
-                                  "Requests to it fail, because " + facts.stop_reason.substr(0, end + 1),
-                                  "Stop this node." + facts.stop_reason.substr(end + 1) + "."));
-  return finding(HealthLevel::bad, "This node has left its ring.",
-                 "It owns no data, and requests to it fail. The other nodes serve the ring's data.",
-                 "Stop this node. To rejoin the ring, start it with an empty data directory and a new invitation.");
+    return against_writes(make_finding(HealthLevel::bad, "This node has left its ring.",
+                                       "Requests to it fail, because " + facts.stop_reason.substr(0, end + 1),
+                                       "Stop this node." + facts.stop_reason.substr(end + 1) + "."));
+  return make_finding(
+      HealthLevel::bad, "This node has left its ring.",
+      "It owns no data, and requests to it fail. The other nodes serve the ring's data.",
+      "Stop this node. To rejoin the ring, start it with an empty data directory and a new invitation.");
 }
 
 Found ring_looks_here(Facts facts) {
   if (!facts.looked_for) return {};
   const auto& [means, todo] = *facts.looked_for;
-  return against_writes(finding(HealthLevel::bad, "A ring expects one of its nodes at this address.", means, todo));
-}
-
-std::string in_a_row(const std::vector<std::string>& all) {
-  std::string text;
-  for (const std::string& one : all) text += (text.empty() ? "" : "; ") + one;
-  return text;
-}
-
-Found uplinks_stuck(Facts facts) {
-  if (facts.stuck_uplinks.empty()) return {};
-  return finding(
-      HealthLevel::warn, "An uplink is stalled.",
-      in_a_row(facts.stuck_uplinks) + ". New rows wait; those that exceed the backlog's age limit are never sent.",
-      "`ringlet uplink check NAME` tests the target. The uplink resumes by itself once the connection, table or "
-      "permission is there. `ringlet uplink set NAME` corrects its address, login or CA and keeps the backlog. "
-      "`ringlet uplink refused NAME` lists rows that keep failing.");
-}
-
-Found uplinks_lack_columns(Facts facts) {
-  if (facts.uplink_columns.empty()) return {};
-  return finding(HealthLevel::warn, "An uplink's target lacks columns.", in_a_row(facts.uplink_columns) + ".",
-                 "Add the columns. The uplink then sends the values that the table still holds. Retention by "
-                 "`max_age` waits up to a day for that. `ringlet uplink set NAME --columns` leaves columns out.");
-}
-
-Found uplink_losses(Facts facts) {
-  if (facts.uplink_losses.empty()) return {};
-  return finding(
-      HealthLevel::warn, "An uplink did not deliver some rows.",
-      in_a_row(facts.uplink_losses) +
-          ". The target may lack these rows. `ringlet uplink copy NAME` sends those that the tables still hold.",
-      "`ringlet uplink` shows the period of the lost rows, and `ringlet uplink refused NAME` lists the "
-      "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
-}
-
-Found rollups_stopped(Facts facts) {
-  if (facts.stopped_rollups.empty()) return {};
-  return finding(HealthLevel::warn, "A roll-up has stopped.",
-                 in_a_row(facts.stopped_rollups) +
-                     ". No new windows are written, and source rows that expire meanwhile will be missing from them.",
-                 with_all_nodes(facts,
-                                "Fix the error, and the roll-up catches up within a minute. If you do not need it, "
-                                "remove it with `ringlet rollup remove KEYSPACE.TABLE`."));
-}
-
-Found rollout_stopped(Facts facts) {
-  if (facts.stopped_rollouts.empty()) return {};
-  Finding found = finding(HealthLevel::warn, "The rollout of an update has stopped.",
-                          in_a_row(facts.stopped_rollouts) + ". No further site installs it.",
-                          "`ringlet rollout` lists the sites and their errors. Offer a newer update, or run "
-                          "`ringlet rollout resume` or `ringlet rollout remove`.");
-  found.action_label = "Show the sites";
-  found.action_way = "#/sites";
-  found.is_local = false;
-  return found;
-}
-
-Found rollups_lack_columns(Facts facts) {
-  if (facts.rollup_gaps.empty()) return {};
-  std::string means, advice;
-  for (const auto& [gap, commands] : facts.rollup_gaps) {
-    means += gap + ". ";
-    advice += (advice.empty() ? "" : " ") + commands;
-  }
-  return finding(HealthLevel::warn, "A roll-up lacks columns of its source.",
-                 means + "Their history ends when the source's rows are removed.", advice);
-}
-
-Found points_rejected(Facts facts) {
-  if (facts.rejections.causes.empty()) return {};
-  std::string means, advice;
-  for (const auto& [cause, fix] : facts.rejections.causes) {
-    means += (means.empty() ? "" : " ") + cause + ".";
-    if (!advice.contains(fix)) advice += fix + " ";
-  }
-  return finding(facts.rejections.are_all_unwanted ? HealthLevel::note : HealthLevel::warn,
-                 "Data from devices was rejected in the last hour.", means,
-                 advice + "For details, see `ringlet mqtt rejected`, or `/api/v1/rejections` for line protocol too.");
-}
-
-Found alerts_failing(Facts facts) {
-  if (facts.failing_destinations.empty()) return {};
-  return Finding{.title = "Alerts are not being delivered.",
-                 .means = in_a_row(facts.failing_destinations) + ".",
-                 .todo = "Fix the cause, then run `ringlet alert test NAME` to retry immediately.",
-                 .action_label = "Show the destinations",
-                 .action_way = "#/alerts"};
-}
-
-Found backups_failing(Facts facts) {
-  if (facts.backup_problems.empty()) return {};
-  return finding(
-      HealthLevel::warn, "Scheduled backups are failing or overdue.", in_a_row(facts.backup_problems) + ".",
-      "Run `ringlet backup status`. Fix the cause, then repeat `ringlet backup schedule` to retry immediately.");
-}
-
-// It quotes nothing that a site has reported.
-Found about_sites(const std::vector<std::string>& sites, const char* what, const char* todo) {
-  if (sites.empty()) return {};
-  Finding found =
-      finding(HealthLevel::warn, counted(sites.size(), "site") + (sites.size() == 1 ? " is " : " are ") + what,
-              "Affected: " + name_list(sites) + ".", todo);
-  found.action_label = "Show the sites";
-  found.action_way = "#/sites";
-  found.is_local = false;
-  found.subjects = sites;
-  return found;
-}
-
-Found sites_silent(Facts facts) {
-  return about_sites(facts.sites.silent, "silent.", "Check the site's power and network. Its rows wait there.");
-}
-
-Found sites_unhealthy(Facts facts) {
-  return about_sites(facts.sites.unhealthy, "unhealthy.", "`ringlet site list` shows each site's findings.");
-}
-
-Found sites_cloned(Facts facts) {
-  return about_sites(facts.sites.cloned, "running on two boxes, which can overwrite each other's rows.",
-                     "Run `ringlet hub leave` on the copy, and invite it under a name of its own.");
-}
-
-Found sites_lack_ca(Facts facts) {
-  return about_sites(facts.sites.without_ca, "without the hub's newest CA.",
-                     "A site gets a prepared CA with its next report. After the rotation, it needs `ringlet site "
-                     "invite --replace`.");
-}
-
-Found sites_need_review(Facts facts) {
-  if (!facts.sites.need_review) return {};
-  Finding found = finding(HealthLevel::warn, "The hub was restored, so its sites need a review.",
-                          "Boxes and tokens that were revoked, replaced or used after the backup may have access "
-                          "again. Rollouts wait for the review.",
-                          "Check `ringlet site list`, revoke them again, and run `ringlet site reviewed`.");
-  found.is_local = false;
-  return found;
-}
-
-Found hub_unreachable(Facts facts) {
-  if (facts.hub_trouble.empty()) return {};
-  return finding(HealthLevel::warn, "This site cannot join its hub or report to it.", facts.hub_trouble + ".",
-                 "Fix the cause. The node keeps trying, and `ringlet hub report` tries at once.");
+  return against_writes(
+      make_finding(HealthLevel::bad, "A ring expects one of its nodes at this address.", means, todo));
 }
 
 Found memory_near_cap(Facts facts) {
   if (!facts.memory_resident || *facts.memory_resident < facts.memory_limit / 100 * kMemoryShareMost) return {};
-  return finding(HealthLevel::warn, "The node is at its memory limit.",
-                 byte_size(*facts.memory_resident) + " of " + byte_size(facts.memory_limit) +
-                     " is in use. Stored data is not at risk, but requests may be rejected.",
-                 "Raise `--memory`, or connect fewer clients.");
+  return make_finding(HealthLevel::warn, "The node is at its memory limit.",
+                      byte_size(*facts.memory_resident) + " of " + byte_size(facts.memory_limit) +
+                          " is in use. Stored data is not at risk, but requests may be rejected.",
+                      "Raise `--memory`, or connect fewer clients.");
 }
+
+constexpr FindingKind kUrgentFindings[] = {
+    {"left_ring", left_ring},
+    {"ring_looks_here", ring_looks_here},
+    {"catalogs_diverged", catalogs_diverged},
+    {"rival_ring", rival_ring},
+    {"older_copy", older_copy},
+    {"disk_full", disk_full},
+    {"disk_guardrail", disk_guardrail, true},
+    {"disk_silent", disk_silent, true},
+    {"writes_fail", writes_fail, true, "writes succeed again"},
+    {"data_moved", data_moved, true, "the data directory is back at its path"},
+    {"lost_files", lost_files},
+    {"flush_fails", flush_fails},
+    {"damaged_files", damaged_files},
+    {"data_unavailable", data_unavailable, true, "every row has a live replica again"},
+    {"log_holes", log_holes},
+    {"scrub_losses", scrub_losses},
+    {"certificate_ends", certificate_ends, true},
+    {"disk_nearly_full", disk_nearly_full, true},
+    {"failed_syncs", failed_syncs, true},
+    {"write_mismatch", write_mismatch},
+    {"majority_lost", majority_lost, true, "the ring has a majority again"},
+    {"peer_port_blocked", peer_port_blocked},
+    {"peer_disk_fails", peer_disk_fails, true},
+    {"takeover_blocked", takeover_blocked, true},
+    {"one_current_copy", one_current_copy},
+    {"nodes_silent", nodes_silent},
+    {"node_rejected", node_rejected},
+    {"requests_timed_out", requests_timed_out},
+    {"requests_refused", requests_refused},
+    {"too_few_nodes", too_few_nodes},
+    {"witness_unused", witness_unused, true},
+    {"export_only", export_only},
+    {"single_replica", single_replica, true},
+    {"clock_behind", clock_behind},
+    {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
+    {"clock_overruled", clock_overruled, true, "no clock is overruled by the ring's time any more"},
+    {"data_from_future", data_from_future},
+    {"backups_gap", backups_gap},
+};
+
+constexpr FindingKind kLesserFindings[] = {
+    {"flash_over_budget", flash_over_budget, true},
+    {"card_worn", card_worn, true},
+    {"memory_near_cap", memory_near_cap, true},
+    {"crashed", crashed},
+    {"partition_damaged", partition_damaged, true},
+    {"quarantined_files", quarantined_files},
+    {"rebuilt", rebuilt},
+    {"ring_of_two", ring_of_two},
+    {"secrets_exposed", secrets_exposed, true},
+    {"clock_untrusted", clock_untrusted},
+};
 
 }  // namespace
 
-constinit const std::array<FindingKind, kFindingKinds> kFindings = {
-    {{"left_ring", left_ring},
-     {"ring_looks_here", ring_looks_here},
-     {"catalogs_diverged", catalogs_diverged},
-     {"rival_ring", rival_ring},
-     {"older_copy", older_copy},
-     {"disk_full", disk_full},
-     {"disk_guardrail", disk_guardrail, true},
-     {"disk_silent", disk_silent, true},
-     {"writes_fail", writes_fail, true, "writes succeed again"},
-     {"data_moved", data_moved, true, "the data directory is back at its path"},
-     {"lost_files", lost_files},
-     {"flush_fails", flush_fails},
-     {"damaged_files", damaged_files},
-     {"data_unavailable", data_unavailable, true, "every row has a live replica again"},
-     {"log_holes", log_holes},
-     {"scrub_losses", scrub_losses},
-     {"certificate_ends", certificate_ends, true},
-     {"disk_nearly_full", disk_nearly_full, true},
-     {"failed_syncs", failed_syncs, true},
-     {"write_mismatch", write_mismatch},
-     {"majority_lost", majority_lost, true, "the ring has a majority again"},
-     {"peer_port_blocked", peer_port_blocked},
-     {"peer_disk_fails", peer_disk_fails, true},
-     {"takeover_blocked", takeover_blocked, true},
-     {"one_current_copy", one_current_copy},
-     {"nodes_silent", nodes_silent},
-     {"node_rejected", node_rejected},
-     {"requests_timed_out", requests_timed_out},
-     {"requests_refused", requests_refused},
-     {"too_few_nodes", too_few_nodes},
-     {"witness_unused", witness_unused, true},
-     {"export_only", export_only},
-     {"single_replica", single_replica, true},
-     {"clock_behind", clock_behind},
-     {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
-     {"clock_overruled", clock_overruled, true, "no clock is overruled by the ring's time any more"},
-     {"data_from_future", data_from_future},
-     {"alerts_failing", alerts_failing, true, "alerts are delivered again"},
-     {"backups_gap", backups_gap},
-     {"backups_failing", backups_failing},
-     {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
-     {"uplinks_lack_columns", uplinks_lack_columns},
-     {"uplink_losses", uplink_losses},
-     {"rollout_stopped", rollout_stopped},
-     {"rollups_stopped", rollups_stopped},
-     {"rollups_lack_columns", rollups_lack_columns},
-     {"points_rejected", points_rejected},
-     {"sites_cloned", sites_cloned, true},
-     {"sites_silent", sites_silent, true},
-     {"sites_unhealthy", sites_unhealthy, true},
-     {"sites_lack_ca", sites_lack_ca, true},
-     {"sites_need_review", sites_need_review, true},
-     {"hub_unreachable", hub_unreachable, true},
-     {"flash_over_budget", flash_over_budget, true},
-     {"card_worn", card_worn, true},
-     {"memory_near_cap", memory_near_cap, true},
-     {"crashed", crashed},
-     {"partition_damaged", partition_damaged, true},
-     {"quarantined_files", quarantined_files},
-     {"rebuilt", rebuilt},
-     {"ring_of_two", ring_of_two},
-     {"secrets_exposed", secrets_exposed, true},
-     {"clock_untrusted", clock_untrusted}}};
+std::span<const FindingKind> urgent_findings() { return kUrgentFindings; }
+
+std::span<const FindingKind> lesser_findings() { return kLesserFindings; }
 
 }  // namespace ringlet

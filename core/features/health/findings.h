@@ -1,7 +1,7 @@
 // Each kind of finding: its code, and the function that finds it in the facts. Private to core/features/health.
 #pragma once
 
-#include <array>
+#include <span>
 
 #include "core/features/health/verdict.h"
 
@@ -13,7 +13,9 @@ struct FindingKind {
   bool to_log = false;                                       // nobody else tells the node's log of it
   const char* over = nullptr;                                // what the log says at its end; null: nothing
 };
-inline constexpr size_t kFindingKinds = 63;
-extern const std::array<FindingKind, kFindingKinds> kFindings;
+
+// Within a level, the findings of features rank between these two lists.
+std::span<const FindingKind> urgent_findings();
+std::span<const FindingKind> lesser_findings();
 
 }  // namespace ringlet

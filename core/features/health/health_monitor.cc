@@ -10,10 +10,8 @@
 #include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/features/health/card_life.h"
-#include "core/features/health/findings.h"
+#include "core/features/health/disk_forecast.h"
 #include "core/features/health/gateway_advice.h"
-#include "core/features/retention/disk_forecast.h"
-#include "core/features/uplink/uplinks.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
@@ -65,21 +63,6 @@ void note_safety(const RingState& state, HealthFacts& facts) {
   facts.witness = assess_witness(state);
 }
 
-void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, HealthFacts& facts) {
-  for (const Uplinks::Line& line : uplinks) {
-    UplinkReport report = line.report;
-    report.failing_row.clear();  // findings are logged, and a partition key is data
-    const std::string& name = line.settings->name;
-    if (const std::string why = report.stall(line.settings->paused); !why.empty())
-      facts.stuck_uplinks.push_back(name + ": " + why);
-    for (const MissingColumns& missing : report.missing_columns)
-      facts.uplink_columns.push_back(name + ": " + missing.advice);
-    if (report.losses.rows + report.refused_rows > 0)
-      facts.uplink_losses.push_back(name + ": " + counted(report.losses.rows, "row") + " lost, " +
-                                    grouped(report.refused_rows) + " rejected");
-  }
-}
-
 // A table with retention grows like any other until it reaches its limit, and then its size swings, so the disk's recent growth predicts
 // nothing. On a node with such a table, the tables' own forecast replaces it.
 Task<Status> forecast_with_retention(Node& node, HealthFacts& facts) {
@@ -121,11 +104,15 @@ void note_histories(Peers& peers, const Ring& ring, const std::string& own_addre
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate)
+HealthMonitor::HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate,
+                             std::vector<FeatureHealth> features, EntryKinds entry_kinds)
     : PeriodicService(node.env().clock, kSecond, PeriodicTask::FirstRun::now),
       node_(node),
       probe_(probe),
       certificate_(std::move(certificate)),
+      features_(std::move(features)),
+      kinds_(describe_findings(features_)),
+      entry_kinds_(entry_kinds),
       requests_(node.shards().count()) {}
 
 Task<Status> HealthMonitor::join() {
@@ -201,7 +188,15 @@ Task<void> HealthMonitor::take_second() {
 
 Task<Result<Verdict>> HealthMonitor::look() {
   CO_TRY(const HealthFacts known, co_await facts());
-  Verdict verdict = judge(known);
+  std::vector<Finding> of_features;
+  for (const FeatureHealth& feature : features_) {
+    for (const FeatureFinding& kind : feature.findings)
+      if (kind.find != nullptr) add_finding(of_features, kind.code, kind.find(node_));
+    if (feature.survey == nullptr) continue;
+    std::vector<Finding> surveyed = co_await feature.survey(node_, known);
+    for (Finding& found : surveyed) of_features.push_back(std::move(found));
+  }
+  Verdict verdict = judge(known, std::move(of_features));
   const auto is_gateway = [this] { return node_.env().disk.exists("firmware/status").value_or(false); };
   if (!verdict.findings.empty() && co_await run_on(node_.env().local, is_gateway)) advise_for_gateway(verdict);
   if (std::ranges::any_of(verdict.findings, is_about_space)) {
@@ -240,8 +235,8 @@ void HealthMonitor::remember(Verdict& verdict) {
 
 void HealthMonitor::tell(const Finding& finding) {
   const auto kind =
-      std::ranges::find(kFindings, finding.code, [](const FindingKind& of) { return std::string_view(of.code); });
-  if (kind == kFindings.end() || !kind->to_log) return;
+      std::ranges::find(kinds_, finding.code, [](const FindingDescription& of) { return std::string_view(of.code); });
+  if (kind == kinds_.end() || !kind->to_log) return;
   const Instant now = node_.env().clock.now();
   const auto told = told_.find(finding.code);
   if (told != told_.end() && now - told->second.at < (told->second.is_over ? kTellAnew : kTellAgain)) return;
@@ -253,7 +248,7 @@ void HealthMonitor::tell(const Finding& finding) {
 
 // A beginning that was told gets its end told, too.
 void HealthMonitor::tell_ends() {
-  for (const FindingKind& kind : kFindings) {
+  for (const FindingDescription& kind : kinds_) {
     const auto told = told_.find(kind.code);
     if (kind.over == nullptr || told == told_.end() || told->second.is_over || since_.contains(kind.code)) continue;
     told->second.is_over = true;
@@ -284,7 +279,6 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   facts.backups_since = backups.since;
   facts.backups_gap_why = backups.gap_why;
   facts.backups_gap_since = backups.gap_since;
-  if (const auto uplinks = co_await node_.service<Uplinks>().report()) judge_uplinks(*uplinks, facts);
   if (!node_.log().trouble().empty()) (void)co_await node_.log().sync();  // is it over? No client may be writing
   facts.write_error = node_.log().trouble();
   Executor& home = *Executor::current();
@@ -372,8 +366,8 @@ void HealthMonitor::ask_losses(HealthFacts& facts) const {
 }
 
 std::vector<std::string> HealthMonitor::exposed_secrets() const {
-  if (!stored_secrets_ || node_.membership().keys().list().removed().empty()) return {};
-  return stored_secrets_();
+  if (entry_kinds_.empty() || node_.membership().keys().list().removed().empty()) return {};
+  return stored_secrets(entry_kinds_, *node_.catalog().entries());
 }
 
 // What can be had without waiting.
@@ -386,13 +380,6 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   facts.failed_syncs = failed_syncs();
   if (node_.env().clock.now() - crash_noted_at_ < seconds(kCrashShownDays * 86400)) facts.crash = crash_;
   ask_losses(facts);
-  if (stopped_rollouts_) facts.stopped_rollouts = stopped_rollouts_();
-  if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
-  if (failing_destinations_) facts.failing_destinations = failing_destinations_();
-  if (rollup_gaps_) facts.rollup_gaps = rollup_gaps_();
-  if (rejections_) facts.rejections = rejections_();
-  if (add_fleet_facts_) add_fleet_facts_(facts);
-  if (backup_problems_) facts.backup_problems = backup_problems_();
   for (const KeyList& keys = node_.membership().keys().list(); const auto& [id, key] : keys.nodes) {
     if (!keys.is_removed(id)) continue;
     facts.removed_nodes.push_back(key.address);

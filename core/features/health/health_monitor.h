@@ -9,8 +9,10 @@
 #include <functional>
 #include <map>
 
+#include "core/catalog/entry_kind.h"
 #include "core/env/host_probe.h"
 #include "core/env/periodic_task.h"
+#include "core/features/health/feature_health.h"
 #include "core/features/health/history.h"
 #include "core/features/health/verdict.h"
 #include "core/node/node.h"
@@ -23,28 +25,11 @@ class HealthMonitor final : public PeriodicService {
     Seconds ends{};
     bool brought = false;
   };
-  using CertificateTeller = std::function<std::optional<Certificate>()>;       // of the one that clients are shown
-  HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate);  // all outlive it
+  using CertificateTeller = std::function<std::optional<Certificate>()>;  // of the one that clients are shown
+  // The node, the probe and the entry kinds outlive it.
+  HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate, std::vector<FeatureHealth> features = {},
+                EntryKinds entry_kinds = {});
 
-  // Lists the roll-ups that have stopped, each with its error. Set it before start().
-  void watch_rollups(std::function<std::vector<std::string>()> stopped) { stopped_rollups_ = std::move(stopped); }
-  // The same for roll-ups that lack columns, each with its advice.
-  using RollupGaps = std::function<std::vector<std::pair<std::string, std::string>>()>;
-  void watch_rollup_gaps(RollupGaps gaps) { rollup_gaps_ = std::move(gaps); }
-  // The same for backup schedules that fail or are overdue.
-  void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
-  // The same for rollouts of firmware updates that have stopped.
-  void watch_rollouts(std::function<std::vector<std::string>()> stopped) { stopped_rollouts_ = std::move(stopped); }
-  // The same for alert destinations that fail.
-  void watch_alerts(std::function<std::vector<std::string>()> failing) { failing_destinations_ = std::move(failing); }
-  // The same for the causes of rejected points.
-  void watch_rejections(std::function<HealthFacts::Rejections()> recent) { rejections_ = std::move(recent); }
-
-  // Adds the facts of a hub and of a site.
-  void watch_fleet(std::function<void(HealthFacts&)> add) { add_fleet_facts_ = std::move(add); }
-
-  // The same for the names of the secrets that the catalog stores.
-  void watch_secrets(std::function<std::vector<std::string>()> stored) { stored_secrets_ = std::move(stored); }
   std::vector<std::string> exposed_secrets() const;  // empty unless a node was removed since the CA was last changed
 
   void note_crash(std::string report);  // of the previous run; call it before start()
@@ -74,11 +59,9 @@ class HealthMonitor final : public PeriodicService {
   Node& node_;
   HostProbe& probe_;
   const CertificateTeller certificate_;
-  std::function<std::vector<std::string>()> stopped_rollups_, stopped_rollouts_;
-  RollupGaps rollup_gaps_;
-  std::function<HealthFacts::Rejections()> rejections_;
-  std::function<std::vector<std::string>()> backup_problems_, stored_secrets_, failing_destinations_;
-  std::function<void(HealthFacts&)> add_fleet_facts_;
+  const std::vector<FeatureHealth> features_;
+  const std::vector<FindingDescription> kinds_;
+  const EntryKinds entry_kinds_;
   History history_;
   std::optional<DiskSpace> disk_space_;
   StatementCounts counted_;

@@ -1,4 +1,4 @@
-// The findings about the ring's replicas and membership. Private to core/features/health. Their advice names only commands that can work in the
+// The findings about the ring's replicas and membership. Their advice names only commands that can work in the
 // ring's present state.
 #pragma once
 

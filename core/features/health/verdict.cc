@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/numbers.h"
+#include "core/features/health/feature_health.h"
 #include "core/features/health/findings.h"
 
 namespace ringlet {
@@ -69,15 +70,17 @@ const Finding* Verdict::local_fault() const {
   return found == findings.end() ? nullptr : &*found;
 }
 
-Verdict judge(const HealthFacts& facts) {
+Verdict judge(const HealthFacts& facts, std::vector<Finding> of_features) {
+  std::vector<Finding> all;
+  for (const FindingKind& kind : urgent_findings()) add_finding(all, kind.code, kind.find(facts));
+  for (Finding& found : of_features) all.push_back(std::move(found));
+  for (const FindingKind& kind : lesser_findings()) add_finding(all, kind.code, kind.find(facts));
   Verdict verdict{.card_seconds_left = facts.card_seconds_left};
-  for (const FindingKind& kind : kFindings)
-    if (auto found = kind.find(facts)) {
-      found->code = kind.code;
-      const auto lesser =
-          std::ranges::find_if(verdict.findings, [&](const Finding& other) { return other.level < found->level; });
-      verdict.findings.insert(lesser, *std::move(found));
-    }
+  for (Finding& found : all) {
+    const auto lesser =
+        std::ranges::find_if(verdict.findings, [&](const Finding& other) { return other.level < found.level; });
+    verdict.findings.insert(lesser, std::move(found));
+  }
   verdict.checks = {disk_check(facts), flash_check(facts), clock_check(facts), backups_check(facts)};
   if (const auto fewest = facts.ring.fewest_live_replicas)
     verdict.checks.push_back(replicas_check(facts.ring, *fewest));
@@ -93,10 +96,14 @@ Verdict judge(const HealthFacts& facts) {
 
 std::string manual_link_of(std::string_view code) { return "troubleshooting.md#" + std::string(code); }
 
-std::vector<std::string_view> finding_codes() {
-  std::vector<std::string_view> codes;
-  for (const FindingKind& kind : kFindings) codes.emplace_back(kind.code);
-  return codes;
+Finding make_finding(HealthLevel level, std::string title, std::string means, std::string todo) {
+  return {.level = level, .title = std::move(title), .means = std::move(means), .todo = std::move(todo)};
+}
+
+std::string in_a_row(const std::vector<std::string>& all) {
+  std::string text;
+  for (const std::string& one : all) text += (text.empty() ? "" : "; ") + one;
+  return text;
 }
 
 }  // namespace ringlet

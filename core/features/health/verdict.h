@@ -1,4 +1,4 @@
-// What is wrong with a node, in words: judged from facts alone, in this one place. Pure.
+// What is wrong with a node, in words: judged from facts and from the findings of its features. Pure.
 //
 // Always holds
 //   - a fact that is not known speaks for nothing and against nothing
@@ -91,28 +91,6 @@ struct HealthFacts {
   DataSafety ring;                         // empty on a standalone node
   WitnessLimits witness;
 
-  std::vector<std::string> failing_destinations;  // of alerts, each with its error
-
-  std::vector<std::string> backup_problems;   // of schedules, each a sentence
-  std::vector<std::string> stuck_uplinks;     // each with why nothing gets through
-  std::vector<std::string> uplink_losses;     // the same, with how many rows never will
-  std::vector<std::string> uplink_columns;    // the same, with the columns that its target lacks and the command
-  std::vector<std::string> stopped_rollups;   // each with its error
-  std::vector<std::string> stopped_rollouts;  // of firmware updates, each a sentence
-  std::vector<std::pair<std::string, std::string>> rollup_gaps;  // which columns a roll-up lacks, and what to do
-  // Points and JSON members that were not stored in the last hour: how many and why, and what to do.
-  struct Rejections {
-    std::vector<std::pair<std::string, std::string>> causes;
-    bool are_all_unwanted = true;  // no MQTT rule asks for them
-  } rejections;
-
-  // Of a hub: the names of its sites.
-  struct Sites {
-    std::vector<std::string> silent, unhealthy, cloned, without_ca;
-    bool need_review = false;  // since a restore
-  } sites;
-  std::string hub_trouble;  // of a site: why it cannot join its hub, or report to it
-
   // In the last kRefusalSeconds.
   uint64_t timeouts = 0, refusals = 0;
   std::string late_nodes;  // for whose answers requests that timed out have waited; empty: for none
@@ -136,7 +114,10 @@ struct Finding {
   bool stops_writes = false;
   bool is_local = true;                    // false: it is about the ring, and this node itself works
   std::vector<std::string> subjects = {};  // such as sites; each is an alert of its own
+  bool is_dismissible = false;
 };
+Finding make_finding(HealthLevel level, std::string title, std::string means, std::string todo);
+std::string in_a_row(const std::vector<std::string>& all);  // separated by semicolons
 
 // A line of the page's short list: "Disk", "lasts 14 months at this pace".
 struct HealthCheck {
@@ -153,9 +134,7 @@ struct Verdict {
   const Finding* against_writes() const;  // null: they go on
   const Finding* local_fault() const;     // the first bad finding about this node itself; null if there is none
 };
-Verdict judge(const HealthFacts& facts);
-
-std::vector<std::string_view> finding_codes();  // all that there can be
+Verdict judge(const HealthFacts& facts, std::vector<Finding> of_features = {});
 
 // The section of the manual that explains a finding, as a link between its pages: "troubleshooting.md#disk_full".
 std::string manual_link_of(std::string_view code);

@@ -61,7 +61,8 @@ def check_readme_length(tree: Tree) -> list[str]:
 
 
 def check_findings(tree: Tree) -> list[str]:
-    codes = {code for path in tree.cpp(under="core/features/health/") for code in re.findall(r'\{"(\w+)", \1\b', tree.texts[path])}
+    paths = [path for path in tree.cpp(under="core/features/") if path.endswith(("/findings.cc", "_spec.cc"))]
+    codes = {code for path in paths for code in re.findall(r'\{"(\w+)", (?:\1|find_\w+|nullptr)\b', tree.texts[path])}
     if not codes:
         return ["core/features/health/findings.cc:1: this rule cannot find the table of findings"]
     return [f"{TROUBLESHOOTING}:1: no heading for the finding {code}" for code in sorted(codes - anchors_of(tree.texts.get(TROUBLESHOOTING) or ""))]

@@ -276,8 +276,8 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
   co_return lines;
 }
 
-HealthFacts::Sites Hub::facts() const {
-  HealthFacts::Sites facts = facts_;
+SiteFacts Hub::facts() const {
+  SiteFacts facts = facts_;
   facts.need_review = restores().needs_review;
   return facts;
 }

@@ -41,7 +41,7 @@ class Hub final : public PeriodicService {
   Task<Status> end_review() { return set_review(false); }
   Task<Result<std::vector<SiteLine>>> list();  // in the order of the names
   HubRestores restores() const;
-  HealthFacts::Sites facts() const;  // as of the last list(), which runs at least once a minute
+  SiteFacts facts() const;  // as of the last list(), which runs at least once a minute
   // Prepares the next CA if sites depend on the present one. Errc::busy names the online sites that lack it.
   Task<Status> prepare_rotation();
   Task<Result<HubSerial>> store_serial();
@@ -67,7 +67,7 @@ class Hub final : public PeriodicService {
   std::vector<std::string> authorities() const;
 
   Node& node_;
-  HealthFacts::Sites facts_;
+  SiteFacts facts_;
   MonthlyTraffic traffic_;  // of month 0 until it is loaded
   bool is_traffic_stored_ = true, are_shares_stored_ = true;
   Instant store_traffic_at_{}, mark_at_{};

@@ -144,8 +144,8 @@ std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines) {
 }
 
 // A site that falls silent stays unhealthy, or that alert would be resolved without a reason.
-HealthFacts::Sites facts_of(const std::vector<SiteLine>& lines) {
-  HealthFacts::Sites facts;
+SiteFacts facts_of(const std::vector<SiteLine>& lines) {
+  SiteFacts facts;
   for (const SiteLine& line : lines) {
     if (line.state == SiteState::silent) facts.silent.push_back(line.role->name);
     if (line.state == SiteState::cloned) facts.cloned.push_back(line.role->name);

@@ -22,6 +22,12 @@ struct SiteLine {
   bool has_bad_finding() const { return !total.findings.empty() && total.findings.front().level == HealthLevel::bad; }
 };
 
+// The names of the sites that need attention.
+struct SiteFacts {
+  std::vector<std::string> silent, unhealthy, cloned, without_ca;
+  bool need_review = false;  // since a restore
+};
+
 std::span<const SiteRoleRef> sites_in(const AccessRef& access);
 SiteTimes times_of(const SiteRole& role);
 
@@ -30,7 +36,7 @@ Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Time
 // `newest_ca` is the short_hash() of the prepared CA, or else of the current one.
 SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_ca, Timestamp now);
 std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines);
-HealthFacts::Sites facts_of(const std::vector<SiteLine>& lines);
+SiteFacts facts_of(const std::vector<SiteLine>& lines);
 
 void add_restore(HubRestores& restores, HubRestore restore);
 // Earlier by a margin, because a snapshot takes its time after it has flushed, and the hub's nodes do not share a clock.

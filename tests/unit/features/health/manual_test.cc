@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "core/features/health/verdict.h"
+#include "core/features/features.h"
 
 using namespace ringlet;
 

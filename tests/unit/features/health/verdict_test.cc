@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/env/clock.h"
+#include "core/features/features.h"
 
 using namespace ringlet;
 
@@ -75,15 +76,6 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.silent_nodes = {"10.0.0.2"}; }), "nodes_silent");
     CHECK_EQ(codes_with([](Facts& f) { f.clock_trusted = false; }), "clock_untrusted");
     CHECK_EQ(codes_with([](Facts& f) { f.future_files = 1; }), "data_from_future");
-    CHECK_EQ(codes_with([](Facts& f) { f.stuck_uplinks = {"cloud: no route to host"}; }), "uplinks_stuck");
-    CHECK_EQ(codes_with([](Facts& f) { f.uplink_columns = {"cloud: k.t lacks z"}; }), "uplinks_lack_columns");
-    CHECK_EQ(codes_with([](Facts& f) { f.uplink_losses = {"cloud: 3 rows lost, 0 refused"}; }), "uplink_losses");
-    CHECK_EQ(codes_with([](Facts& f) { f.stopped_rollouts = {"2.0 for box"}; }), "rollout_stopped");
-    CHECK_EQ(codes_with([](Facts& f) { f.stopped_rollups = {"k.t_60s: no change log"}; }), "rollups_stopped");
-    CHECK_EQ(codes_with([](Facts& f) { f.rollup_gaps = {{"k.t_60s: it lacks v", "Run it."}}; }),
-             "rollups_lack_columns");
-    CHECK_EQ(codes_with([](Facts& f) { f.backup_problems = {"The last backup failed"}; }), "backups_failing");
-    CHECK_EQ(codes_with([](Facts& f) { f.failing_destinations = {"ops: no response"}; }), "alerts_failing");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_made = false; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_gap_why = "they were switched off"; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.write_error = "sda: read-only file system"; }), "writes_fail");
@@ -173,15 +165,11 @@ TEST_SUITE("health verdict") {
     }
   }
 
-  TEST_CASE("rejected points are a warning with cause and fix, and topics without a rule only a note") {
+  TEST_CASE("findings of features rank by level, and then between the node's urgent and lesser findings") {
     HealthFacts facts = well();
-    facts.rejections.causes = {{"2 lines: a", "Fix it."}, {"1 line: b", "Fix it."}};
-    CHECK(judge(facts).findings.at(0).level == HealthLevel::note);
-    facts.rejections.are_all_unwanted = false;
-    const Finding found = judge(facts).findings.at(0);
-    CHECK((found.code == "points_rejected" && found.level == HealthLevel::warn));
-    CHECK_EQ(found.means, "2 lines: a. 1 line: b.");
-    CHECK(found.todo.starts_with("Fix it. For details"));
+    facts.failed_syncs = facts.quarantined_files = 1;
+    CHECK_EQ(codes(judge(facts, {{.code = "a"}, {.code = "b", .level = HealthLevel::bad}})),
+             "b failed_syncs a quarantined_files");
   }
 
   TEST_CASE("what scrub could not save is told by table and number of rows") {

@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/data/retention_limits.h"
-#include "core/features/retention/disk_forecast.h"
+#include "core/features/health/disk_forecast.h"
 #include "core/features/retention/retention_record.h"
 #include "core/query/retention_rules.h"
 #include "core/replication/rpc/messages.h"

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/features/retention/disk_forecast.h"
+#include "core/features/health/disk_forecast.h"
 #include "core/features/retention/horizon_plan.h"
 #include "core/storage/retention/slice_plan.h"
 #include "core/time/clock_history.h"

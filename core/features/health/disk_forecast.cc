@@ -1,5 +1,5 @@
 // core/storage/recent_writes.h says how fast a table has grown.
-#include "core/features/retention/disk_forecast.h"
+#include "core/features/health/disk_forecast.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,0 +1,95 @@
+// What a node gets from hubs and their sites.
+#include "core/features/fleet/sites/sites_spec.h"
+
+#include "core/base/numbers.h"
+#include "core/features/fleet/intake/intake.h"
+#include "core/features/fleet/sites/hub.h"
+#include "core/features/fleet/sites/hub_client.h"
+
+namespace ringlet::fleet {
+namespace {
+
+void add_hub_and_client(Node& node, const FeatureContext& context) {
+  auto& hub = node.add_service(std::make_unique<Hub>(node));
+  node.add_service(std::make_unique<HubClient>(node, context.options.dial_uplink));
+  serve_intake(node, std::bind_front(&Hub::store_serial, &hub));
+}
+
+// It quotes nothing that a site has reported.
+std::optional<Finding> about_sites(const std::vector<std::string>& sites, const char* what, const char* todo) {
+  if (sites.empty()) return {};
+  Finding found =
+      make_finding(HealthLevel::warn, counted(sites.size(), "site") + (sites.size() == 1 ? " is " : " are ") + what,
+                   "Affected: " + name_list(sites) + ".", todo);
+  found.action_label = "Show the sites";
+  found.action_way = "#/sites";
+  found.is_local = false;
+  found.subjects = sites;
+  return found;
+}
+
+std::optional<Finding> find_sites_cloned(Node& node) { return sites_cloned(node.service<Hub>().facts()); }
+
+std::optional<Finding> find_sites_silent(Node& node) { return sites_silent(node.service<Hub>().facts()); }
+
+std::optional<Finding> find_sites_unhealthy(Node& node) { return sites_unhealthy(node.service<Hub>().facts()); }
+
+std::optional<Finding> find_sites_lack_ca(Node& node) { return sites_lack_ca(node.service<Hub>().facts()); }
+
+std::optional<Finding> find_sites_need_review(Node& node) { return sites_need_review(node.service<Hub>().facts()); }
+
+std::optional<Finding> find_hub_unreachable(Node& node) {
+  return hub_unreachable(node.service<HubClient>().lasting_trouble());
+}
+
+}  // namespace
+
+std::optional<Finding> sites_cloned(const SiteFacts& sites) {
+  return about_sites(sites.cloned, "running on two boxes, which can overwrite each other's rows.",
+                     "Run `ringlet hub leave` on the copy, and invite it under a name of its own.");
+}
+
+std::optional<Finding> sites_silent(const SiteFacts& sites) {
+  return about_sites(sites.silent, "silent.", "Check the site's power and network. Its rows wait there.");
+}
+
+std::optional<Finding> sites_unhealthy(const SiteFacts& sites) {
+  return about_sites(sites.unhealthy, "unhealthy.", "`ringlet site list` shows each site's findings.");
+}
+
+std::optional<Finding> sites_lack_ca(const SiteFacts& sites) {
+  return about_sites(sites.without_ca, "without the hub's newest CA.",
+                     "A site gets a prepared CA with its next report. After the rotation, it needs `ringlet site "
+                     "invite --replace`.");
+}
+
+std::optional<Finding> sites_need_review(const SiteFacts& sites) {
+  if (!sites.need_review) return {};
+  Finding found = make_finding(HealthLevel::warn, "The hub was restored, so its sites need a review.",
+                               "Boxes and tokens that were revoked, replaced or used after the backup may have access "
+                               "again. Rollouts wait for the review.",
+                               "Check `ringlet site list`, revoke them again, and run `ringlet site reviewed`.");
+  found.is_local = false;
+  return found;
+}
+
+std::optional<Finding> hub_unreachable(const std::string& trouble) {
+  if (trouble.empty()) return {};
+  return make_finding(HealthLevel::warn, "This site cannot join its hub or report to it.", trouble + ".",
+                      "Fix the cause. The node keeps trying, and `ringlet hub report` tries at once.");
+}
+
+FeatureSpec sites_spec() {
+  return {
+      .add_services = add_hub_and_client,
+      .entry_kinds = {hub_link_entries()},
+      .health = {.findings = {{"sites_cloned", find_sites_cloned, true},
+                              {"sites_silent", find_sites_silent, true},
+                              {"sites_unhealthy", find_sites_unhealthy, true},
+                              {"sites_lack_ca", find_sites_lack_ca, true},
+                              {"sites_need_review", find_sites_need_review, true},
+                              {"hub_unreachable", find_hub_unreachable, true}}},
+  };
+}
+
+}  // namespace ringlet::fleet

@@ -1,0 +1,47 @@
+// What a node gets from firmware updates that a hub offers to its sites.
+#include "core/features/fleet/updates/updates_spec.h"
+
+#include "core/features/fleet/sites/hub.h"
+#include "core/features/fleet/sites/hub_client.h"
+#include "core/features/fleet/updates/rollouts.h"
+#include "core/features/fleet/updates/site_updates.h"
+
+namespace ringlet {
+namespace {
+
+void add_updates(Node& node, const FeatureContext& /*context*/) {
+  auto& client = node.service<fleet::HubClient>();
+  auto& rollouts = node.add_service(std::make_unique<Rollouts>(node));
+  node.service<fleet::Hub>().offer_update = std::bind_front(&Rollouts::take_status, &rollouts);
+  SiteUpdates::Link link{[&client] { return client.is_reporter(); },
+                         std::bind_front(&fleet::HubClient::call, &client, CallKind::update_chunk),
+                         [&client] { client.report_soon(); }};
+  auto& updates = node.add_service(std::make_unique<SiteUpdates>(node, std::move(link)));
+  client.update_status = [&updates] { return updates.status(); };
+  client.on_offer = std::bind_front(&SiteUpdates::take_offer, &updates);
+}
+
+std::optional<Finding> find_rollout_stopped(Node& node) { return rollout_stopped(stopped_rollouts(node.catalog())); }
+
+}  // namespace
+
+std::optional<Finding> rollout_stopped(const std::vector<std::string>& reasons) {
+  if (reasons.empty()) return {};
+  Finding found = make_finding(HealthLevel::warn, "The rollout of an update has stopped.",
+                               in_a_row(reasons) + ". No further site installs it.",
+                               "`ringlet rollout` lists the sites and their errors. Offer a newer update, or run "
+                               "`ringlet rollout resume` or `ringlet rollout remove`.");
+  found.action_label = "Show the sites";
+  found.action_way = "#/sites";
+  found.is_local = false;
+  return found;
+}
+
+FeatureSpec updates_spec() {
+  return {
+      .add_services = add_updates,
+      .health = {.findings = {{"rollout_stopped", find_rollout_stopped}}},
+  };
+}
+
+}  // namespace ringlet
