@@ -10,6 +10,7 @@
 #include "core/features/health/health_monitor.h"
 #include "core/features/spec/metric.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 #include "core/snapshot/backups.h"
 #include "net/admin/hung_disk.h"
 
