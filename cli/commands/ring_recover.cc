@@ -76,7 +76,11 @@ void print_recovery_text(const RecoveryPlan& plan, bool is_done) {
   say("The schema and the roles are those of this node's catalog, version " + std::to_string(plan.epoch.base.raw) +
       ".");
   say("What may be lost:");
-  say("- Writes, deletions, conditional writes and schema changes that reached only " + address_list(plan.lost) + ".");
+  if (plan.lost.empty())
+    say("- Changes of the schema and the roles that this node's catalog lacks. No node is lost.");
+  else
+    say("- Writes, deletions, conditional writes and schema changes that reached only " + address_list(plan.lost) +
+        ".");
   if (!plan.lost_rows.tables.empty())
     say("- Up to " + std::to_string(std::max(1L, std::lround(plan.lost_rows.share * 100))) +
         " % of the partitions of " + name_list(plan.lost_rows.tables) + ", which have no replica on a survivor.");
@@ -88,6 +92,8 @@ void print_recovery_text(const RecoveryPlan& plan, bool is_done) {
   if (is_done)
     say("The ring is recovered, with epoch " + to_string(plan.epoch.ids.back()) +
         ". Start this node, and any other survivors follow it.");
+  else if (plan.lost.empty())
+    say("Nothing was changed. Start all nodes, and add --yes only if the ring does not recover by itself.");
   else
     say("Nothing was changed. Start any node that is not lost, and look again. Then add --yes to remove the lost nodes "
         "for good.");

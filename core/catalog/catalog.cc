@@ -145,6 +145,7 @@ Task<Status> Catalog::step(raft::Input input) {
   }
   const bool was_alone = raft_->is_alone();
   raft_->set_vote_floor(is_frozen() ? raft::kVoteForNone : vote_floor_);
+  raft_->set_stands_in(stands_in_);
   raft::Output output = raft_->step(input);
   const auto applied = apply_committed(state_, output);
   Status stored = applied ? Status{} : fail(applied.error());

@@ -99,6 +99,7 @@ class Catalog {
   raft::Position log_end() const { return log_end_; }
   bool is_current() const { return raft_ && raft_->is_current(); }
   void set_vote_floor(raft::Position floor) { vote_floor_ = floor; }  // see raft.h
+  void set_stands_in(bool stands_in) { stands_in_ = stands_in; }      // likewise
   // While there is a reason, nothing is proposed or applied, and proposals fail with it.
   void freeze(std::string reason) { frozen_because_ = std::move(reason); }
   bool is_frozen() const { return !frozen_because_.empty(); }
@@ -149,6 +150,7 @@ class Catalog {
   raft::Position log_end_;
   raft::LogIndex history_stored_through_;  // it is stored about a second later, and not at all on a lone node
   raft::Position vote_floor_ = raft::kVoteForAny;
+  bool stands_in_ = false;
   std::string frozen_because_;
 
   CarryOut carry_out_;

@@ -123,6 +123,17 @@ raft::Position HistoryGuard::floor_for_copy() const {
   return floor;
 }
 
+// Whether an older copy can vote for none of the voters, because this learner's log is ahead of all theirs.
+bool HistoryGuard::must_stand_in() const {
+  bool has_copy = false;
+  for (const NodeId& voter : parts_.catalog.members().voters) {
+    const auto found = peers_.find(voter);
+    if (found == peers_.end() || raft::reaches(found->second.log_end, parts_.catalog.log_end())) return false;
+    has_copy |= found->second.abstains;
+  }
+  return has_copy;
+}
+
 void HistoryGuard::review_votes(bool is_checking) {
   std::erase_if(peers_, [this](const auto& peer) { return !replicas_->ring()->find(peer.first); });
   const bool is_copy = member_.generations.has_to_fetch() || member_.is_too_old;
@@ -140,6 +151,7 @@ void HistoryGuard::review_votes(bool is_checking) {
   }
   const bool may_vote = !abstains_ || PLANTED(older_copy_votes);
   parts_.catalog.set_vote_floor(is_checking ? raft::kVoteForNone : may_vote ? raft::kVoteForAny : floor_for_copy());
+  parts_.catalog.set_stands_in(must_stand_in());
 }
 
 std::vector<NodeId> HistoryGuard::abstaining_peers() const {

@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - an older copy neither votes nor counts toward a quorum until it has caught up. Only if every member responds does it vote, and then
-//     only for a log that is as long as all of theirs
+//     only for a log that is as long as all of theirs. If only a learner has such a log, as in a ring of two, that learner is elected
 //   - an ordinary restart changes nothing
 //   - once two members' catalogs contradict each other, no member that knows it changes its catalog, serves a quorum or purges a
 //     tombstone, until an operator chooses a side with `ringlet ring recover`
@@ -57,6 +57,7 @@ class HistoryGuard {
 
   void apply_split();
   raft::Position floor_for_copy() const;
+  bool must_stand_in() const;
 
   const Parts parts_;
   RingMember& member_;

@@ -116,6 +116,38 @@ TEST_CASE(
     });
 }
 
+TEST_CASE("sim: in a ring of two, either node catches up from an older copy, although only one of them votes") {
+  for (const uint64_t seed : seeds(8))
+    run_cluster(seed, {.machines = 2, .factor = 2, .services = true}, [seed](SimCluster& cluster) -> Task<void> {
+      std::vector<Table> tables = {table_of(1, "t", native_type(TypeKind::int_))};
+      co_await cluster.found(std::move(tables));
+      co_await cluster.join(1);
+      co_await settle(cluster, 2);
+      StatementScene scene{cluster};
+      const size_t restored = seed % 8 < 6 ? 0 : 1, other = 1 - restored;
+      co_await cluster.shut_down(restored);
+      DiskState copy = snapshot_of(cluster, restored);
+      co_await cluster.wake(restored, 0);
+      co_await scene.pass(seconds(10));
+      co_await scene.run(0, "CREATE TABLE k.a (k int PRIMARY KEY)");
+      co_await scene.run(0, "INSERT INTO k.a (k) VALUES (7)");
+      cluster.node(restored).options().is_restored = seed % 2 == 0;
+      if (seed % 4 == 0) co_await cluster.crash(other);  // it then sends a snapshot instead of entries
+      co_await start_from_copy(cluster, restored, std::move(copy));
+      if (seed % 4 == 0) {
+        CHECK_FALSE(co_await cluster.query(restored, "CREATE TABLE k.b (k int PRIMARY KEY)"));
+        co_await cluster.wake(other, 0);
+      }
+      co_await scene.pass(seconds(20));
+      co_await settle(cluster, 2);
+      for (const size_t machine : {0, 1}) CHECK_FALSE(co_await has_finding(cluster, machine, "older_copy"));
+      co_await scene.run(restored, "CREATE TABLE k.b (k int PRIMARY KEY)");
+      co_await scene.expect(restored, kClaimRow, {1});
+      co_await cluster.crash(other);
+      co_await scene.expect(restored, "SELECT k FROM k.a", {7}, Consistency::one);
+    });
+}
+
 TEST_CASE("sim: a restored witness lets no stale node take over") {
   in_site(1, true, [](StatementScene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;

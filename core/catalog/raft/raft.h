@@ -82,6 +82,9 @@ class Raft {
   // A member that may have forgotten entries which it acknowledged cannot judge candidates by its own log. It votes only for one whose log
   // reaches `floor`, and that includes itself.
   void set_vote_floor(Position floor) { vote_floor_ = floor; }
+  // Lets a learner be elected by the voters, for when it alone has entries that they have forgotten. It counts toward no majority, and it
+  // steps down as soon as its log is committed.
+  void set_stands_in(bool stands_in) { stands_in_ = stands_in; }
   bool is_current() const;  // it has all that its present leader has committed in its term
 
   Term term() const { return ballot_.term; }
@@ -160,6 +163,7 @@ class Raft {
   LogIndex committed_, applied_;
   LogIndex leader_committed_;  // the highest that any leader has reported
   Position vote_floor_ = kVoteForAny;
+  bool stands_in_ = false;
   std::variant<Following, Canvassing, Leading> role_;
   int ticks_ = 0;     // since the leader was heard of; of a leader, since it counted who is there
   int patience_ = 0;  // so many ticks without a leader: an election

@@ -22,6 +22,7 @@ bool Raft::is_alone() const { return members().voters == std::set<NodeId>{self_}
 // Also who is on the way out: until that is committed, nobody else may have a log that is long enough to be elected.
 bool Raft::may_lead() const {
   if (!reaches(log_.last(), vote_floor_)) return false;
+  if (stands_in_ && members().learners.contains(self_)) return true;
   return members().voters.contains(self_) || log_.members_at(committed_).voters.contains(self_);
 }
 
