@@ -12,12 +12,19 @@ namespace ringlet::cli {
 namespace {
 
 constexpr size_t kReceiveBytes = 64u << 10;
+constexpr size_t kBytesInFlightMax = 2u << 20;  // of values; the last row may go beyond it
 constexpr int kAttemptsMax = 20;
 constexpr int kPauseMs = 100;
 
 // Upserts with a timestamp of their own may be sent again without harm, whatever became of the first.
 bool is_worth_another_try(const CqlError& error) {
   return error.code == kCqlOverloaded || error.code == kCqlWriteTimeout;
+}
+
+size_t value_bytes_of(const CqlPipeline::Row& row) {
+  size_t bytes = 0;
+  for (const auto& value : row.values) bytes += sizeof value + (value ? value->size() : 0);
+  return bytes;
 }
 
 }  // namespace
@@ -36,9 +43,14 @@ Result<std::unique_ptr<CqlPipeline>> CqlPipeline::open(const CqlTarget& target, 
   return pipeline;
 }
 
+bool CqlPipeline::has_room(uint64_t lane) const {
+  return connections_[lane % connections_.size()].in_flight < window_ && bytes_in_flight_ < kBytesInFlightMax;
+}
+
 void CqlPipeline::push(Row row) {
   MUST(has_room(row.lane));
   ++in_flight_;
+  bytes_in_flight_ += value_bytes_of(row);
   ++connections_[row.lane % connections_.size()].in_flight;
   send(std::move(row));
 }
@@ -76,11 +88,11 @@ void CqlPipeline::wait(int wait_ms) {
 Status CqlPipeline::flush(Connection& connection) {
   while (connection.sent < connection.out.size()) {
     TRY(const size_t sent, connection.socket.try_send(BytesView(connection.out).substr(connection.sent)));
-    if (sent == 0) return {};
+    if (sent == 0) break;
     connection.sent += sent;
   }
-  connection.out.clear();
-  connection.sent = 0;
+  if (connection.sent >= connection.out.size() / 2) connection.out.erase(0, std::exchange(connection.sent, 0));
+  if (connection.out.empty() && connection.out.capacity() > kBytesInFlightMax / 2) Bytes().swap(connection.out);
   return {};
 }
 
@@ -123,6 +135,7 @@ Status CqlPipeline::handle(Connection& connection, const CqlAnswer& answer) {
     return {};
   }
   --in_flight_;
+  bytes_in_flight_ -= value_bytes_of(node.mapped());
   --connection.in_flight;
   done_(node.mapped(), error);
   return {};

@@ -35,8 +35,8 @@ class CqlPipeline {
     level_ = &level;
   }
 
-  bool has_room(uint64_t lane) const { return connections_[lane % connections_.size()].in_flight < window_; }
-  void push(Row row);  // MUST has_room(row.lane)
+  bool has_room(uint64_t lane) const;  // by the rows of its connection, and by the bytes of all
+  void push(Row row);                  // MUST has_room(row.lane)
   // Sends, and handles what has been answered; waits up to `wait_ms` when there is nothing to do.
   Status turn(int wait_ms);
   size_t in_flight() const { return in_flight_; }
@@ -64,7 +64,7 @@ class CqlPipeline {
   TransferLevel* level_ = nullptr;
   std::vector<Connection> connections_;
   std::deque<Row> again_;  // answered "later": sent again after a pause
-  size_t in_flight_ = 0;
+  size_t in_flight_ = 0, bytes_in_flight_ = 0;
 };
 
 }  // namespace ringlet::cli

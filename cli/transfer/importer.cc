@@ -503,7 +503,7 @@ void Importer::acknowledge(uint64_t row, const CqlError* error) {
     return refuse(pending, error->message);
   }
   pending.done = true;
-  pending.text = {};
+  std::string().swap(pending.text);  // an assignment would keep the memory
   ++acknowledged_;
 }
 

@@ -31,7 +31,6 @@ namespace ringlet::cli {
 namespace {
 
 constexpr size_t kStatementsMax = 400;  // prepared; further ones are for single columns
-constexpr size_t kBytesInFlightMax = 64u << 20;
 constexpr size_t kTableIdChars = 32;
 
 int64_t now_us() {
@@ -232,8 +231,7 @@ class SstableImport {
   }
 
   Status send_rows() {
-    const auto done = [this](const CqlPipeline::Row& row, const CqlError* error) {
-      bytes_in_flight_ -= bytes_of(row.values);
+    const auto done = [this](const CqlPipeline::Row& /*row*/, const CqlError* error) {
       if (level_.has_fallen_back() && !std::exchange(has_warned_, true))
         std::fprintf(stderr, "warning: %s\n", kImportedToOneReplica);
       if (error != nullptr && refusal_.empty()) refusal_ = error->message;
@@ -252,12 +250,6 @@ class SstableImport {
     return check_refusal();
   }
 
-  static size_t bytes_of(const CqlValues& values) {
-    size_t bytes = 0;
-    for (const auto& value : values) bytes += value ? value->size() : 0;
-    return bytes;
-  }
-
   Status check_refusal() const {
     if (refusal_.empty()) return {};
     return fail(Errc::invalid, "the node rejected a row of " + summary_.table + ": " + refusal_);
@@ -271,8 +263,7 @@ class SstableImport {
       pipeline_->use(ids_, level_);
     }
     const uint64_t lane = summary_.statements;
-    while (!pipeline_->has_room(lane) || bytes_in_flight_ > kBytesInFlightMax) TRY_STATUS(pipeline_->turn(100));
-    bytes_in_flight_ += bytes_of(statement.values);
+    while (!pipeline_->has_room(lane)) TRY_STATUS(pipeline_->turn(100));
     pipeline_->push({summary_.statements++, known->second, std::move(statement.values), now_us(), lane});
     if (summary_.statements % 32 == 0) TRY_STATUS(pipeline_->turn(0));
     return check_refusal();
@@ -335,7 +326,6 @@ class SstableImport {
   std::unique_ptr<CqlPipeline> pipeline_;
   std::map<std::string, size_t> prepared_;
   std::vector<Bytes> ids_;
-  size_t bytes_in_flight_ = 0;
   std::string refusal_;
   Progress progress_;
 };
