@@ -12,6 +12,7 @@
 #include "core/features/alerts/peers.h"
 #include "core/features/alerts/table_pass.h"
 #include "core/features/health/health_monitor.h"
+#include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/node_info.h"
 
 namespace ringlet::alerts {
@@ -277,6 +278,9 @@ class AlertService final : public Alerts {
   Task<void> exchange() {
     if (is_active()) {
       exchanging_.run_by(clock_.now() + Peers::kExchangeEvery);
+      // So many alerts take more than the slack of the memory plan.
+      if (ledger_.alert_count() > node_.info().memory_bytes / kMemoryPerSeries / 4)
+        node_.service<CacheLoan>().request();
       co_await peers_.step();
     } else {
       peers_.resign();

@@ -23,7 +23,18 @@ std::string number_text(double number) {
 
 std::string span_text(int64_t ms) { return duration_text({.ns = millis(ms).nanos}); }
 
+// A firing alert holds the name of its series four times, so the longest names double its size.
+size_t room_for(const std::string& series) {
+  constexpr size_t kShortNameBytes = 64;
+  return series.size() <= kShortNameBytes ? 1 : 2;
+}
+
 }  // namespace
+
+void Evaluation::forget_tracks() {
+  for (const auto& [series, track] : tracks_) room_ += room_for(series);
+  tracks_.clear();
+}
 
 void Evaluation::begin(Now now) {
   now_ = now;
@@ -38,12 +49,12 @@ void Evaluation::begin(Now now) {
 // Starts over if another node or an operator has changed the alert.
 Evaluation::Series* Evaluation::track_of(const std::string& series) {
   const Alert& alert = ledger_.alert(rule.id, series);
-  if (room_ == 0 && !tracks_.contains(series)) {
+  if (room_ < room_for(series) && !tracks_.contains(series)) {
     is_full_ = true;
     return nullptr;
   }
   const auto [found, is_new] = tracks_.try_emplace(series);
-  room_ -= is_new ? 1 : 0;
+  room_ -= is_new ? room_for(series) : 0;
   Track& track = found->second;
   if (is_new || track.stamp != alert.stamp) {
     const bool has_new_limit = rule.has_limit() && alert.stamp / 1000 < static_cast<uint64_t>(rule.created_ms);
@@ -262,12 +273,17 @@ void Evaluation::report_failure() {
 
 void Evaluation::end() {
   if (outcome_) {
-    room_ += std::erase_if(tracks_, [this](const Series& series) {
+    const auto has_ended = [this](const Series& series) {
       if (series.second.newest_ms != kNoTime) return false;
       if (rule.kind == RuleKind::health) return true;
       const Alert& alert = ledger_.alert(rule.id, series.first);
       return rule.has_limit() ? series.second.fires_at == kNever && !alert.is(State::firing)
                               : alert.is(State::dismissed);
+    };
+    std::erase_if(tracks_, [&](const Series& series) {
+      if (!has_ended(series)) return false;
+      room_ += room_for(series.first);
+      return true;
     });
     status_.evaluated_ms = now_.ms;
   }
@@ -279,7 +295,7 @@ void Evaluation::end() {
   }
   is_first_ = is_first_ && !outcome_;
   if (outcome_ && std::exchange(lacked_replicas_, false) && rule.has_limit()) {  // rows may have been missed
-    room_ += std::exchange(tracks_, {}).size();
+    forget_tracks();
     is_first_ = true;
   }
   if (is_full_ && outcome_)

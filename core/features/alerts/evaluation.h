@@ -37,10 +37,11 @@ class Evaluation {
   };
   using Series = std::pair<const std::string, Track>;
 
-  // `room` is the number of series that all rules together may still add. It and the ledger outlive this.
+  // `room` is the number of series that all rules together may still add; one with a long name counts twice.
+  // It and the ledger outlive this.
   Evaluation(Rule its_rule, Ledger& ledger, size_t& room) : rule(std::move(its_rule)), ledger_(ledger), room_(room) {}
   Evaluation(const Evaluation&) = delete;
-  ~Evaluation() { room_ += tracks_.size(); }
+  ~Evaluation() { forget_tracks(); }
 
   void begin(Now now);
   // Takes the time of a partition's newest row. Returns its series, valid until end(), if the rows are needed.
@@ -62,6 +63,7 @@ class Evaluation {
 
  private:
   Series* track_of(const std::string& series);
+  void forget_tracks();
   void follow_clock(Track& track) const;
   int64_t first_counted_ms(const Track& track, bool of_future) const;
   bool take_row(Track& track, int64_t time_ms, bool has_value) const;

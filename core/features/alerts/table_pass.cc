@@ -5,7 +5,9 @@
 #include <charconv>
 #include <cmath>
 #include <list>
+#include <set>
 
+#include "core/base/checksum.h"
 #include "core/catalog/catalog.h"
 #include "core/data/keys.h"
 #include "core/data/row.h"
@@ -16,7 +18,7 @@
 namespace ringlet::alerts {
 namespace {
 
-constexpr size_t kPartitionsAtOnce = 256;
+constexpr size_t kPartitionsAtOnce = 256, kKeptPrefixBytesMax = 128;
 constexpr int64_t kLastMillis = 253'402'300'799'999;  // of the year 9999
 constexpr Duration kReadTimeout = seconds(60);
 
@@ -90,7 +92,9 @@ class Reader {
     std::vector<size_t> fields{};                      // the first one that has a value counts
   };
   struct Partition {
-    Bytes prefix{};
+    Bytes prefix{};  // empty if it is too long to keep: the partition is then read by its token
+    Token token{};
+    uint64_t prefix_hash = 0;
     int64_t first_ms = INT64_MAX, newest_ms = 0;
     std::vector<std::pair<const Watcher*, Evaluation::Series*>> readers{};
     bool of_future = false;
@@ -171,7 +175,10 @@ class Reader {
     const std::vector<BytesView> key = split_partition_key(table_, prefix.partition_key);
     std::vector<std::string> values;
     for (const Column* tag : tags_) values.push_back(tag_value(*tag, key));
-    Partition partition{.prefix = piece.prefix, .newest_ms = piece.summaries[0].last.time};
+    Partition partition{.prefix = piece.prefix.size() <= kKeptPrefixBytesMax ? piece.prefix : Bytes(),
+                        .token = token_of_prefix(piece.prefix),
+                        .prefix_hash = hash64(piece.prefix),
+                        .newest_ms = piece.summaries[0].last.time};
     std::string name;
     for (const Watcher& watcher : watchers_) {
       bool matches = true;
@@ -210,10 +217,17 @@ class Reader {
     const int64_t spread = 1000 + std::max<int64_t>(0, pass_.now.ms - scan_.times.first) / 4;
     const int64_t latest_first = std::min(scan_.times.first + spread, scan_.times.last);
     scan_.ranges.clear();
+    std::set<Token> tokens;  // each only once, so that it identifies its range
     do {
+      const Partition& partition = *batch_end_->second;
+      if (!tokens.insert(partition.token).second) break;
       ReadRange& range = scan_.ranges.emplace_back();
-      range.first_prefix = batch_end_->second->prefix;
-      range.one_partition = true;
+      range.first_prefix = partition.prefix;
+      range.one_partition = !partition.prefix.empty();
+      if (!range.one_partition) {
+        append_token_prefix(partition.token, range.first_prefix);
+        if (partition.token.raw < INT64_MAX) append_token_prefix(Token{partition.token.raw + 1}, range.last_prefix);
+      }
       range.static_row = false;
       range.reversed = layout_.time->descending;
       ++batch_end_;
@@ -223,8 +237,8 @@ class Reader {
   }
 
   void take_rows(const series::Piece& piece) {
-    while (current_ != batch_end_ && current_->second->prefix != piece.prefix) ++current_;
-    if (current_ == batch_end_) return;
+    while (current_ != batch_end_ && current_->second->token != token_of_prefix(piece.prefix)) ++current_;
+    if (current_ == batch_end_ || current_->second->prefix_hash != hash64(piece.prefix)) return;
     for (const auto& [watcher, series] : current_->second->readers) {
       values_.assign(piece.times.size(), NAN);
       for (const size_t field : watcher->fields)

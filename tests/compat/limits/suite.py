@@ -16,6 +16,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import crowds
 import faults
 import largest
+import long_texts
 import small_disk
 from checks import closed_or_refused, equal, refused, serves, test, tests
 from node import BINARY, Node, free_port
@@ -474,6 +475,7 @@ ON_OWN_NODES = (("an idle node with default settings has less than 4 MiB of anon
                 ("at the limit of file sizes writes are refused, reads go on, and service resumes", faults.file_size_limit),
                 ("on a full disk writes are refused, reads go on, and service resumes", faults.full_tmpfs),
                 *small_disk.TESTS,
+                *long_texts.TESTS,
                 ("with many shards too, values of nearly 16 MiB are written and read by many at once, and scanned, within 256M", largest.with_many_shards),
                 ("a few large rows among many small ones are merged, and read by many at once, within 64M", largest.among_small_rows),
                 ("clients that add to one row without end are refused, and the row is read and merged within 64M", largest.grown_row))

@@ -118,6 +118,15 @@ TEST_SUITE("alerts") {
     CHECK(b.sent.at(0).body.contains("covers only 2 of its series"));
   }
 
+  TEST_CASE("a series with a long name takes the room of two, and gives it back") {
+    AlertBench b;
+    b.pass({1}, "s=" + std::string(100, 'a'));
+    CHECK_EQ(b.room, 0);
+    b.newest.clear();
+    b.pass();
+    CHECK_EQ(b.room, 2);
+  }
+
   TEST_CASE("Alertmanager hears of a firing alert until it ends, and of the end for five minutes") {
     AlertBench b(Format::alertmanager);
     b.pass({99}, "1 x=a,alertname=b");
