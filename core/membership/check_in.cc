@@ -18,7 +18,7 @@ Bytes encode_check_in(const CheckIn& message) {
   out.unsigned_vint(message.ring.raw);
   out.unsigned_vint(message.catalog.raw);
   out.signed_vint(message.wall.raw);
-  out.u8((message.is_clock_trusted ? 1 : 0) | (message.is_clock_confirmed ? 2 : 0));
+  out.u8((message.is_clock_trusted ? 1 : 0) | (message.is_clock_confirmed ? 2 : 0) | (message.has_future_data ? 4 : 0));
   encode_epoch(message.epoch, out);
   if (message.status) encode_member_status(*message.status, out);
   if (message.status && !(message.heartbeat.empty() && message.version.empty())) {
@@ -48,6 +48,7 @@ Result<CheckIn> decode_check_in(BytesView bytes) {
   const uint8_t flags = in.u8();
   message.is_clock_trusted = (flags & 1) != 0;
   message.is_clock_confirmed = (flags & 2) != 0;
+  message.has_future_data = (flags & 4) != 0;
   TRY(message.epoch, decode_epoch(in));
   if (!in.done()) message.status = decode_member_status(in);
   if (!in.done()) {

@@ -5,8 +5,8 @@
 // fields, which the decoder skips.
 //
 // Message: u32 checksum of what follows (little-endian, seeded with the tag), u8 tag 0x7e, u8 kind, u8 standing, 8 bytes run (big-endian),
-// sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 flags (bit 0 it is trusted, 1 confirmed),
-// the epoch (epoch.h), [the status (member_status.h), [sized heartbeat, sized version]].
+// sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 flags (bit 0 it is trusted, 1 confirmed,
+// 2 has future data), the epoch (epoch.h), [the status (member_status.h), [sized heartbeat, sized version]].
 #pragma once
 
 #include "core/catalog/ring.h"
@@ -46,6 +46,7 @@ struct CheckIn {
   // Only beside a status; empty: none. A request has a greeting, and its reply the response to that (core/replication/rpc/heartbeat.h) and
   // a NodeVersion (version_messages.h).
   Bytes heartbeat{}, version{};
+  bool has_future_data = false;  // on the sender itself (core/time/future_data_hint.h)
   bool operator==(const CheckIn&) const = default;
 };
 

@@ -205,7 +205,8 @@ CheckIn Fence::own_message(CheckIn::Kind kind, const NodeId& peer) const {
           .is_clock_trusted = env_.clock.system_trusted(),
           .epoch = epoch_,
           .is_clock_confirmed = env_.clock.system_trusted() && env_.clock.ring_time() && !env_.clock.uses_ring_time(),
-          .status = history_.status_for(peer)};
+          .status = history_.status_for(peer),
+          .has_future_data = replicas_->context().shards.future_data.is_here(env_.clock)};
 }
 
 Task<Status> Fence::check_in(NodeId peer) {
@@ -284,6 +285,7 @@ void Fence::compare_histories(const NodeId& peer, const CheckIn& message) {
   if (message.run == 0 || compare_epochs(epoch_, message.epoch) != EpochOrder::same) return;
   const bool is_first = !history_.has_compared(peer);
   history_.compare(peer, message.status);
+  if (message.has_future_data) replicas_->context().shards.future_data.note_on_peer(env_.clock.now());
   peers_[peer].compared_at = env_.clock.now();
   history_.review_votes(was_paused());
   if (is_first) peers_[peer].asked_at = {};  // the peer records this run only from a message that says so

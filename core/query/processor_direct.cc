@@ -245,6 +245,7 @@ QueryProcessor::Direct Processor::write_directly(const PreparedRef& statement, c
   Mutation& mutation = plain_write_.mutation;
   if (!warnings.empty() || admission.must_measure_disk(author)) return Direct::declined;
   const bool is_deletion = modify->kind() == cql::ModifyPlan::Kind::delete_;
+  if (is_deletion && services_.shards.future_data.is_anywhere(clock)) return Direct::declined;
   const auto admitted =
       admission.admit(author, {*modify->table(), mutation.stamp.at, std::span(&mutation.token, 1), is_deletion});
   if (!admitted || !admitted->is_plain()) return Direct::declined;

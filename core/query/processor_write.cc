@@ -7,6 +7,7 @@
 #include "core/catalog/sites/site_shares.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/syntax/hide_passwords.h"
+#include "core/query/deletion_check.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/modify.h"
@@ -18,6 +19,8 @@ namespace {
 
 // Conditions and counters order their writes themselves: the client's default timestamp does not count.
 bool stamped_by_node(const WriteRequest::Part& part) { return part.plan->conditional() || part.plan->is_counter(); }
+
+bool is_delete_part(const WriteRequest::Part& part) { return part.plan->kind() == cql::ModifyPlan::Kind::delete_; }
 
 void give_up_after(std::optional<int64_t> timeout_ns, RequestContext& context) {
   if (timeout_ns) context.deadline = std::min(context.deadline, context.clock.now() + Duration{*timeout_ns});
@@ -141,7 +144,21 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
       services_.admission.charge(client.identity, bytes);
       return {};
     };
+  // A conditional deletion is placed above what it deletes, and a site only repeats the deletions of its own clients.
+  const bool checks_deletions = services_.shards.future_data.is_anywhere(context.clock) && !own_stamp &&
+                                !client.identity.site && std::ranges::any_of(request.parts, is_delete_part);
+  DeletionCheck check;
+  if (checks_deletions) [[unlikely]]
+    modify.on_built = [&check](const std::vector<Mutation>& mutations, size_t) {
+      check.keep_deletions(mutations);
+      return Status{};
+    };
   auto done = co_await run_modify(modify, services_.coordinator, timed);
+  if (done && checks_deletions) [[unlikely]] {
+    const Timestamp present = home().stamps.behind() ? home().stamps.newest() : context.clock.wall();
+    std::string warning = co_await check.warning(modify, present, services_.coordinator, timed);
+    if (!warning.empty()) warnings.push_back(std::move(warning));
+  }
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {
     std::optional<WriteType>& type = timeout_of(done.error()).write_type;

@@ -27,6 +27,11 @@ bool WriteAdmission::must_measure_disk(const Author& author) const {
 Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, const Write& write) {
   TRY_STATUS(author.who.site ? check_site(author, write) : check_permission(author, write.table));
   TRY_STATUS(check_timestamp(write));
+  const auto is_ahead_of = [&write](Timestamp time) {
+    return write.at.raw > time.raw + FutureDataHint::kAheadMicrosMin;
+  };
+  if (is_ahead_of(shard_.stamps.newest()) && is_ahead_of(env_.clock.wall())) [[unlikely]]
+    coordinator_.shards().future_data.note_here(env_.clock.now());
   Admitted admitted;
   if (author.guardrails != nullptr) [[unlikely]] {
     std::vector<std::string> warnings;

@@ -269,6 +269,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   facts.flush_error = engine.flush_error;
   facts.write_mismatches = engine.write_mismatches;
   facts.future_files = engine.future_sstables;
+  if (facts.future_files > 0) node_.shards().future_data.note_here(node_.env().clock.now());
   const WrittenBytes written = node_.flash().written(engine);
   written_ = written_before_ + written.total();
   facts.flash_last_day = node_.flash().last_day(written).total();

@@ -155,6 +155,7 @@ Task<Status> ClockMark::settle() {
                                    time_text_of(newest()) +
                                    ", which new writes cannot overwrite. Run `ringlet clock repair` to lower such "
                                    "timestamps to the current time");
+  shards_->future_data.note_here(env_.clock.now());
   co_return co_await forget_future();
 }
 

@@ -13,6 +13,7 @@
 #include "core/storage/shard/key_locks.h"
 #include "core/storage/shard/request_counts.h"
 #include "core/storage/shard/shard_horizons.h"
+#include "core/time/future_data_hint.h"
 #include "core/time/timestamp_policy.h"
 
 namespace ringlet {
@@ -94,6 +95,7 @@ class Shards {
   }
 
   TableWatches table_watches;
+  FutureDataHint future_data;
 
  private:
   std::vector<std::unique_ptr<Shard>> shards_;
