@@ -16,12 +16,15 @@ namespace ringlet::http {
 namespace {
 
 constexpr std::string_view kLineEnd = "\r\n", kHeadEnd = "\r\n\r\n";
+// The most that is skipped before a request. Some clients end a body with println(), and do not count its line end.
+constexpr std::string_view kEmptyLines = "\r\n\r\n\r\n\r\n";
 constexpr size_t kLengthDigitsMax = 18;
 
 Refusal malformed() { return {400, "malformed request"}; }
 Refusal malformed_chunk() { return {400, "malformed chunk in the request body"}; }
 Refusal bad_length() { return {400, "Content-Length is not a number"}; }
 Refusal two_lengths() { return {400, "send only one Content-Length or one Transfer-Encoding"}; }
+Refusal too_many_headers() { return {431, "too many headers"}; }
 Refusal other_coding() { return {501, "the only supported Transfer-Encoding is chunked"}; }
 Refusal other_version() { return {505, "only HTTP/1.1 and HTTP/1.0 are supported"}; }
 
@@ -39,9 +42,16 @@ bool has_lines(std::string_view text, size_t lines) {
   return std::ranges::count(text, '\n') == count && std::ranges::count(text, '\r') == count;
 }
 
+// `text` follows the method, and may be incomplete.
+bool can_begin_target(std::string_view text) {
+  const auto fits = [text](std::string_view start) {
+    return equal_ignoring_case(text.substr(0, start.size()), start.substr(0, text.size()));
+  };
+  return fits(" /") || fits(" http://") || fits(" https://");
+}
+
 // A client that speaks another protocol, or ends its lines with LF alone, would otherwise wait for the timeout.
 bool can_begin_head(std::string_view text) {
-  // Some clients add a line end after a body and then close. They expect no second response.
   if (kLineEnd.starts_with(text)) return true;
   char before = 0;
   for (const char c : text) {
@@ -49,7 +59,7 @@ bool can_begin_head(std::string_view text) {
     before = c;
   }
   const std::string_view method = text.substr(0, text.find(' '));
-  return is_token(method) && std::string_view(" /").starts_with(text.substr(method.size(), 2));
+  return is_token(method) && can_begin_target(text.substr(method.size()));
 }
 
 size_t query_string_bytes(std::string_view head) {
@@ -71,6 +81,22 @@ std::optional<Refusal> check_headers(const Request& request, bool is_version_1_0
   if (coding && is_version_1_0) return Refusal{400, "HTTP/1.0 has no Transfer-Encoding"};
   if (coding && !equal_ignoring_case(*coding, "chunked")) return other_coding();
   if (request.header("content-length").value_or("").size() > kLengthDigitsMax) return bad_length();
+  return std::nullopt;
+}
+
+std::optional<Refusal> read_target(std::string_view target, Request& request) {
+  if (!target.starts_with('/')) {
+    target.remove_prefix(target.find("//") + 2);
+    const std::string_view host = target.substr(0, target.find_first_of("/?"));
+    if (host.empty() || host.contains('@')) return Refusal{400, "the request's URL must have a host and no user name"};
+    std::erase_if(request.headers, [](const auto& header) { return header.first == "host"; });
+    request.headers.emplace_back("host", host);
+    if (request.headers.size() > kHttpHeadersMax) return too_many_headers();
+    target.remove_prefix(host.size());
+  }
+  const size_t question = target.find('?');
+  request.path = target.starts_with('/') ? target.substr(0, question) : "/";
+  if (question != std::string_view::npos) request.query = target.substr(question + 1);
   return std::nullopt;
 }
 
@@ -149,9 +175,16 @@ RequestParser::Next RequestParser::refuse(Refusal refusal) {
   return Next::refused;
 }
 
+bool RequestParser::between_requests() const { return !in_body_ && kEmptyLines.starts_with(buffer_); }
+
 RequestParser::Next RequestParser::next() {
   if (refusal_) return Next::refused;
   if (in_body_) return take_body(request_.body);
+  while (buffer_.starts_with(kLineEnd)) {
+    buffer_.erase(0, kLineEnd.size());
+    skipped_bytes_ += kLineEnd.size();
+    if (skipped_bytes_ > kEmptyLines.size()) return refuse(malformed());
+  }
   const size_t end = buffer_.find(kHeadEnd);
   const size_t query_bytes = query_string_bytes(buffer_);
   if (query_bytes > kQueryStringBytesMax)
@@ -161,7 +194,7 @@ RequestParser::Next RequestParser::next() {
   if (!can_begin_head(BytesView(buffer_).substr(0, end))) return refuse(malformed());
   if (end == Bytes::npos) return Next::more_bytes;
   request_ = {};
-  body_bytes_ = 0;
+  body_bytes_ = skipped_bytes_ = 0;
   if (auto refusal = read_head(BytesView(buffer_).substr(0, end + kHeadEnd.size()))) return refuse(*std::move(refusal));
   buffer_.erase(0, end + kHeadEnd.size());
   in_body_ = true;
@@ -174,7 +207,7 @@ std::optional<Refusal> RequestParser::read_head(std::string_view head) {
   // llhttp knows a fixed list of methods, and switches protocols for some. Here the routes decide about the method, so it always sees POST.
   request_.method = head.substr(0, head.find(' '));
   head.remove_prefix(request_.method.size());
-  if (!is_token(request_.method) || !head.starts_with(" /")) return malformed();
+  if (!is_token(request_.method) || !can_begin_target(head)) return malformed();
   const bool is_parsed = message.parse("POST") && message.parse(head);
   request_.headers = std::exchange(message.fields, {});
 
@@ -184,7 +217,7 @@ std::optional<Refusal> RequestParser::read_head(std::string_view head) {
   if (!protocol.starts_with(" HTTP/") || protocol.rfind(' ') != 0) return malformed();
   const bool is_version_1_0 = protocol == " HTTP/1.0";
   if (!is_version_1_0 && protocol != " HTTP/1.1") return other_version();
-  if (request_.headers.size() > kHttpHeadersMax) return Refusal{431, "too many headers"};
+  if (request_.headers.size() > kHttpHeadersMax) return too_many_headers();
   if (!message.has_head) {
     const llhttp_errno_t error = message.error();
     const bool has_length = request_.header("content-length") || request_.header("transfer-encoding");
@@ -197,9 +230,7 @@ std::optional<Refusal> RequestParser::read_head(std::string_view head) {
   if (auto refusal = check_headers(request_, is_version_1_0)) return refusal;
   if (!is_parsed) return malformed();
 
-  const size_t question = message.target.find('?');
-  request_.path = message.target.substr(0, question);
-  if (question != std::string_view::npos) request_.query = message.target.substr(question + 1);
+  if (auto refusal = read_target(message.target, request_)) return refusal;
   const std::string connection = lower_case(request_.header("connection").value_or(""));
   request_.keep_alive = is_version_1_0 ? connection == "keep-alive" : !connection.contains("close");
   request_.accepts_chunks = !is_version_1_0;

@@ -1,7 +1,8 @@
 // RequestParser: HTTP/1.1 requests from bytes. Pure. llhttp does the parsing, and this adds the limits and the stricter rules.
 //
 // Always holds
-//   - bytes may arrive cut anywhere, and several requests may follow each other
+//   - bytes may arrive cut anywhere, and several requests may follow each other. Up to four empty lines before a request are skipped
+//   - a target in absolute form, `http://host/path`, gives the path, and its host replaces the Host header (RFC 9112, section 3.2.2)
 //   - a head has at most kHttpHeadBytesMax beside its query string, and a body kLargeBodyBytesMax, which is checked before the body is
 //     buffered. A streamed body is handed on in pieces, and has at most kStreamedBodyBytesMax
 //   - a request that two parsers could read differently is refused: bare line feeds, folded lines, spaces before a colon, two lengths,
@@ -37,7 +38,7 @@ class RequestParser {
   // As announced so far, for the request that is being read.
   size_t body_bytes() const { return in_body_ ? body_bytes_ : 0; }
   bool in_body() const { return in_body_; }
-  bool between_requests() const { return buffer_.empty() && !in_body_; }
+  bool between_requests() const;
 
  private:
   class Message;
@@ -53,7 +54,7 @@ class RequestParser {
   Request request_;
   std::optional<Refusal> refusal_;
   bool in_body_ = false, streams_ = false, expects_continue_ = false;
-  size_t body_bytes_ = 0, data_left_ = 0;
+  size_t body_bytes_ = 0, data_left_ = 0, skipped_bytes_ = 0;
 };
 
 }  // namespace ringlet::http

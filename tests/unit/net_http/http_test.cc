@@ -101,6 +101,36 @@ TEST_SUITE("http requests") {
     CHECK(at_once.next() == Next::request);
     CHECK_EQ(at_once.request().method, "GET");
   }
+  TEST_CASE("a few empty lines before each request are skipped, and leave the connection idle") {
+    RequestParser parser;
+    std::string bodies;
+    for (const char c : "\r\n" + kPost + "\r\n\r\n\r\n\r\n" + kPost + "\r\n") {
+      parser.feed({&c, 1});
+      if (parser.next() == Next::request) bodies += parser.request().body;
+    }
+    CHECK_EQ(bodies, "hellohello");
+    parser.feed(kPost + "\r\n");
+    CHECK(parser.next() == Next::request);
+    CHECK(parser.between_requests());
+    CHECK_EQ(refusal_of("\r\n\r\n\r\n\r\n\r\n" + kGet), 400);
+  }
+  TEST_CASE("a target in absolute form gives the path and replaces the Host header") {
+    const auto parts = [](const std::string& target) {
+      RequestParser parser;
+      for (const char c : "POST " + target + " HTTP/1.1\r\nHost: a\r\n\r\n") {
+        parser.feed({&c, 1});
+        if (parser.next() == Next::refused) return std::to_string(parser.refusal().status);
+      }
+      const Request& request = parser.request();
+      return std::string(request.header("host").value_or("")) + " " + request.path + " " + request.query;
+    };
+    CHECK_EQ(parts("http://b:8080/write?db=p"), "b:8080 /write db=p");
+    CHECK_EQ(parts("HTTPS://[::1]?to=/x"), "[::1] / to=/x");
+    CHECK_EQ(parts("http://b"), "b / ");
+    CHECK_EQ(parts("//b/write"), "a //b/write ");
+    for (const char* target : {"http://", "http:///write", "http://user@b/", "http:/b", "ftp://b/", "b:80", "http"})
+      CHECK_EQ(parts(target), "400");
+  }
   TEST_CASE("what two readers could understand differently is refused") {
     CHECK_EQ(refusal_of("GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n"), 400);
     CHECK_EQ(refusal_of("GET / HTTP/1.1\r\n\r\n"), 400);
@@ -108,7 +138,6 @@ TEST_SUITE("http requests") {
     CHECK_EQ(refusal_of("GET / HTTP/1.1\r\nHost: a\r\n folded: b\r\n\r\n"), 400);
     CHECK_EQ(refusal_of("GET / HTTP/1.1\r\nHost: a\nX: b\r\n\r\n"), 400);
     CHECK_EQ(refusal_of("GET  / HTTP/1.1\r\nHost: a\r\n\r\n"), 400);
-    CHECK_EQ(refusal_of("GET http://localhost/ HTTP/1.1\r\nHost: a\r\n\r\n"), 400);
     CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\nx"), 400);
     CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: +1\r\n\r\nx"), 400);
     CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999999999999999\r\n\r\nx"), 400);
@@ -118,11 +147,10 @@ TEST_SUITE("http requests") {
     for (const char* chunks : {"x\r\n", "\r\n", "-1\r\n", "0x1\r\n", "1 \r\n", "1;\n\r\n", "1\r\nab\r\n"})
       CHECK_EQ(refusal_of(kChunked + chunks), 400);
     CHECK_EQ(refusal_of("GET / HTTP/2.0\r\nHost: a\r\n\r\n"), 505);
-    CHECK_EQ(refusal_of("\r\n\r\n"), 400);
   }
   TEST_CASE("what llhttp alone would accept is refused too") {
     for (const char* line :
-         {"GET /  HTTP/1.1", "GET /", "\r\nGET / HTTP/1.1", "DESCRIBE / RTSP/1.0", "OPTIONS * HTTP/1.1",
+         {"GET /  HTTP/1.1", "GET /", "\rGET / HTTP/1.1", "DESCRIBE / RTSP/1.0", "OPTIONS * HTTP/1.1",
           "GET / HTTP/1.1\nX: y", "GET / HTTP/1.1\r\nX:\r\n y", "GET / HTTP/1.1\r\nX:\nY: z"}) {
       CAPTURE(line);
       CHECK_EQ(refusal_of(line + std::string("\r\nHost: a\r\n\r\n")), 400);
