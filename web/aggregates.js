@@ -35,14 +35,17 @@ const groupsMost = 1000;
 const windowsMost = 1500,
   windowsUsual = 120; // eight lines then fit one page, and each page reads the whole range
 
-/** The columns to group by: a hub's `site`, static columns, or other text if there are none, and then the key. @param {Layout} layout */
+/** Whether an aggregate accumulates over its window, so that a shorter window has less of it. @param {string} aggregate */
+export const isTotal = (aggregate) => ["sum", "count", "increase"].includes(aggregate);
+
+/**
+ * The columns to group by, the likeliest first: a hub's `site`, static columns, the key, and other text if there are no static columns.
+ * @param {Layout} layout
+ */
 export function tagsOf({ table, names }) {
   const statics = table.columns.filter((column) => column.kind === "static" && isPlain(column));
-  const tags =
-    statics.length > 0
-      ? statics
-      : table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type));
-  return names.toSpliced(names[0]?.name === "site" ? 1 : 0, 0, ...tags);
+  if (statics.length > 0) return names.toSpliced(names[0]?.name === "site" ? 1 : 0, 0, ...statics);
+  return [...names, ...table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type))];
 }
 
 /** @type {(range: Range, wanted: number, pace: number) => number} the wanted length unless that makes too many windows; 0 is automatic */

@@ -2,8 +2,8 @@
 //
 // A key is made in the browser and saved as a key file for `ringlet restore`. The node receives only its hash.
 import { restoreFrom } from "./backup_restore.js";
-import { button, download, h, notice, prose, say } from "./elements.js";
-import { checkField, confirmRemoval, form, section, selectField, sideBySide, textField } from "./form.js";
+import { button, download, h, prose, say } from "./elements.js";
+import { checkField, confirmRemoval, form, reportDone, section, selectField, sideBySide, textField } from "./form.js";
 import { ask, mayManage } from "./node.js";
 import { many, span } from "./words.js";
 
@@ -103,7 +103,7 @@ function addTarget() {
       };
       const { notes } = await ask(`${path}/schedule`, { ...schedule, store: { ...account(), key: hash } });
       if (hash) download("ringlet-backup.key", key + "\n");
-      notice(["Target added. The first backup starts now.", ...notes].join(" "));
+      reportDone("Target added. The first backup starts now.", notes);
     },
   );
   made.addEventListener("input", () => (warning.hidden = !encrypt.control.checked));
@@ -157,17 +157,29 @@ function restoreLine({ name, destination, percent, problem }, isRunning) {
   return h("p", { class: problem ? "failed" : "quiet" }, prose(`The restore of ${name} from ${destination} ${state}`));
 }
 
-/** The age in words of the newest backup of a schedule that works; null if there is none. */
-export async function latestBackup() {
-  /** @type {{ schedules: Schedule[] }} */
-  const { schedules } = await ask(path).catch(() => ({ schedules: [] }));
+/** The age in words of the newest backup of a schedule that works; null if there is none. @param {Schedule[]} schedules */
+function latestAge(schedules) {
   const ages = schedules
     .filter(({ last_backup, problem }) => last_backup && !problem)
     .map((schedule) => schedule.seconds_since_success);
   return ages.length > 0 ? span(Math.min(...ages) * 1000) : null;
 }
 
-export async function targetsPart() {
+export const latestBackup = () =>
+  ask(path).then(
+    ({ schedules }) => latestAge(schedules),
+    () => null,
+  );
+
+/** A sentence about the latest backup, or "" if none is known. @type {(schedules: Schedule[], last: Job | null) => string} */
+function headlineOf(schedules, last) {
+  const age = latestAge(schedules);
+  if (age) return `The latest backup is ${age} old.`;
+  return last?.kind === "backup" && !last.problem ? "The latest backup succeeded." : "";
+}
+
+/** @param {(headline: string) => void} report is called after each poll */
+export async function targetsPart(report) {
   const list = h("ul", { class: "rows" }),
     restoring = h("div", { role: "status" });
   const about = "Scheduled backups to another disk or an S3 bucket survive the loss of a node.";
@@ -183,6 +195,7 @@ export async function targetsPart() {
   async function show() {
     /** @type {{ schedules: Schedule[], running: Job | null, last: Job | null }} */
     const { schedules, running, last } = await ask(path);
+    report(headlineOf(schedules, last));
     const job = running ?? last;
     restoring.replaceChildren(
       ...(job?.kind === "restore" && job.destination ? [restoreLine(job, job === running)] : []),

@@ -2,8 +2,9 @@
 import { button, card, h, heading, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
-import { restoredText } from "./backup_restore.js";
-import { latestBackup, targetsPart } from "./backup_targets.js";
+import { dataLossField, restoreReport } from "./backup_restore.js";
+import { targetsPart } from "./backup_targets.js";
+import { update } from "./form.js";
 import { bytes, date, many, short, span, when } from "./words.js";
 
 // Names of snapshots are folders: letters, digits, '-', '_' and dots.
@@ -17,9 +18,9 @@ const folderName = (text) =>
     .slice(0, 100);
 
 // What the node itself took, in words: dropped-2026-12-24-17.38-orders. Of a keyspace, the end is its name.
-const fates = { dropped: "dropped", truncated: "truncated", replaced: "replaced" };
+const fates = { dropped: "dropped", truncated: "truncated", replaced: "replaced", expired: "given a shorter retention" };
 function title({ name, tables = [] }) {
-  const [, fate, column, of] = /^(dropped|truncated|replaced)-\d[\d.-]*-(column-of-)?(\w+)/.exec(name) || [],
+  const [, fate, column, of] = /^(dropped|truncated|replaced|expired)-\d[\d.-]*-(column-of-)?(\w+)/.exec(name) || [],
     keyspaces = new Set(tables.map((t) => t.keyspace));
   if (!fate || tables.length === 0) return name;
   if (keyspaces.size > 1) return `${many(tables.length, "table")}, before they were ${fates[fate]}`;
@@ -40,15 +41,14 @@ function grouped(snapshots) {
 }
 
 // How far back there is a way to all that the node held.
-function wayBack(snapshots, backupAge) {
+function wayBack(snapshots, backup) {
   const whole = snapshots.filter((snapshot) => snapshot.whole).map((snapshot) => Date.now() - snapshot.taken_ms);
-  if (whole.length > 0) {
-    const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "";
-    return [`The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`, "Snapshots are stored on the nodes' own disks. To survive a disk failure, add a backup target below."];
-  }
+  const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "",
+    latest = whole.length > 0 && `The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`;
+  if (backup) return [backup, latest || "A snapshot on the nodes' own disks is a quicker way to undo a mistake."];
+  if (latest) return [latest, "Snapshots are stored on the nodes' own disks. To survive a disk failure, add a backup target below."];
   const usable = snapshots.filter((snapshot) => !snapshot.damage),
     cost = "A full snapshot is quick and initially uses no extra disk space.";
-  if (usable.length === 0 && backupAge) return [`The latest backup is ${backupAge} old.`, `The nodes have no snapshot of their own. ${cost}`];
   if (usable.length === 0) return ["There is no snapshot yet.", cost];
   if (usable.some(({ nodes = [] }) => nodes.some((node) => node.state !== "whole")))
     return ["No full snapshot is confirmed on every node.", "Some nodes are down or lack a snapshot, as listed below, so a restore may miss their rows. Take a snapshot when every node is up."];
@@ -103,6 +103,7 @@ function restore(snapshot, backups, began) {
   const over = h("input", { type: "radio", name: "into", value: "over", checked: true }),
     instead = h("input", { type: "radio", name: "into", value: "instead" }),
     aside = h("input", { type: "radio", name: "into", value: "aside" }),
+    dataLoss = dataLossField(),
     asideWords = h("small", {}),
     since = h("input", { type: "checkbox", checked: false }),
     until = h("input", { id: "until", autocomplete: "off", placeholder: "2026-01-05 14:30" }),
@@ -125,12 +126,13 @@ function restore(snapshot, backups, began) {
       what,
       h(
         "fieldset",
-        { class: "cards" },
+        { class: "cards", onchange: () => (dataLoss.element.hidden = !instead.checked) },
         h("legend", {}, "Destination"),
         card(over, "Merge into the current tables", h("small", {}, "Newer writes and deletes take precedence. Dropped tables are recreated.")),
         card(instead, "Replace the current data", h("small", {}, "The tables return to their state in the snapshot. Their current data is saved in a snapshot first.")),
         card(aside, "Restore as a new table", asideWords),
       ),
+      dataLoss.element,
       backups && snapshot.backup_run > 0 && h("label", {}, since, h("span", {}, "Include later incremental backups")),
       backups && snapshot.backup_run > 0 && h("div", {}, h("label", { for: "until" }, "Ignore changes after this time in UTC (optional, not with a merge)"), until),
       h("label", {}, incomplete, h("span", {}, "Allow an incomplete restore, if files are corrupt or missing or retention removes rows")),
@@ -143,7 +145,7 @@ function restore(snapshot, backups, began) {
             request = { name: snapshot.name, wait: false };
           if (table) Object.assign(request, { keyspace: table.keyspace, table: table.table });
           if (table && aside.checked) request.as = { keyspace: table.keyspace, table: asideName() };
-          if (instead.checked) request.replace = true;
+          if (instead.checked) Object.assign(request, { replace: true, accept_data_loss: dataLoss.control.checked });
           if (since.checked) request.backups = true;
           if (until.value.trim()) Object.assign(request, { backups: true, until: until.value.trim() });
           if (incomplete.checked) request.incomplete = true;
@@ -181,15 +183,15 @@ function work(running) {
 }
 function outcome(last) {
   if (last.error) return h("p", { class: "failed", role: "alert" }, prose(`The restore of ${last.name} failed: ${last.error}`));
-  return h("div", { class: "work" }, h("span", { class: "done" }, say(restoredText(last))));
+  return h("div", { class: "work" }, restoreReport(last));
 }
 
 export async function backupsView() {
-  const backupAge = await latestBackup();
   const top = h("div", {}),
     running = h("div", { class: "running", role: "status" }),
     list = h("ul", { class: "rows" });
   let state = null,
+    backup = "",
     busy = false,
     wasRunning = false;
 
@@ -213,8 +215,9 @@ export async function backupsView() {
       ),
     );
     if (state.snapshots.length === 0) list.append(h("li", { class: "nothing" }, "No snapshots yet."));
-    top.replaceChildren(heading(...wayBack(state.snapshots, backupAge), mayManage() && button("Take a snapshot", () => takeSnapshot(), "main")));
+    showHeadline();
   }
+  const showHeadline = () => update(top, heading(...wayBack(state.snapshots, backup), mayManage() && button("Take a snapshot", () => takeSnapshot(), "main")));
   const about = (snapshot, head) => [
     h(
       "div",
@@ -265,7 +268,10 @@ export async function backupsView() {
   };
   await show();
   await watch();
-  const targets = await targetsPart();
+  const targets = await targetsPart((headline) => {
+    backup = headline;
+    showHeadline();
+  });
   let switcher = switchLine();
   return {
     element: h(

@@ -51,7 +51,7 @@ const icons = {
   forward: "M10 6l6 6-6 6",
   plus: "M5 12h14M12 5v14",
   minus: "M5 12h14",
-  reset: "M4 9V4h5M20 9V4h-5M4 15v5h5M20 15v5h-5",
+  reset: "M5 14.5A7.5 7.5 0 1 0 6.7 6.7L4 9.5M4 4.5v5h5",
   pause: "M9 6v12M15 6v12",
   play: "M8 5l11 7-11 7z",
   you: "M12 4a4 4 0 1 0 0 8a4 4 0 0 0 0-8zM4.5 20a7.5 7.5 0 0 1 15 0",
@@ -147,11 +147,14 @@ export function newPassword(label) {
   return { input, fields: [h("label", { for: "new-password" }, label), input, hint, h("label", { class: "check" }, seen, " Show password")] };
 }
 
+// Nodes behind one reverse proxy share the browser's storage, so a key includes the page's subpath.
+export const storageKey = (name) => `ringlet${location.pathname.slice(0, -1)}.${name}`;
+
 // Kept by this browser; one that keeps nothing forgets it with the page.
 export function remember(name, value) {
   try {
-    if (value === undefined) return JSON.parse(localStorage.getItem("ringlet." + name));
-    localStorage.setItem("ringlet." + name, JSON.stringify(value));
+    if (value === undefined) return JSON.parse(localStorage.getItem(storageKey(name)));
+    localStorage.setItem(storageKey(name), JSON.stringify(value));
   } catch {
     return null;
   }
@@ -159,7 +162,7 @@ export function remember(name, value) {
 
 export function forget(...names) {
   try {
-    for (const name of names) localStorage.removeItem("ringlet." + name);
+    for (const name of names) localStorage.removeItem(storageKey(name));
   } catch {
     // Nothing is kept.
   }

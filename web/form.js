@@ -1,7 +1,7 @@
 // Dialogs with labelled fields, and the sections that list their results. A form stays open and shows the error if its action fails.
 import { copy, dialog } from "./dialog.js";
-import { button, h, prose, say } from "./elements.js";
-import { duration, secondsOf } from "./words.js";
+import { button, h, notice, prose, say } from "./elements.js";
+import { duration, secondsOf, sentence } from "./words.js";
 
 /**
  * @typedef {import("./elements.js").Attributes} Attributes
@@ -121,6 +121,20 @@ export const refresh = () => document.dispatchEvent(new Event("refresh"));
 export function form(title, parts, label, action, kind = "main") {
   const content = parts.map((part) => (part instanceof Object && "element" in part ? part.element : part));
   return dialog(title, content, [[label, async () => (await action()) !== false && refresh(), kind]]);
+}
+
+/**
+ * Reports that an action succeeded. The node's warnings about it stay until the user closes them.
+ * @param {string} outcome
+ * @param {string[]} warnings
+ */
+export function reportDone(outcome, warnings) {
+  if (warnings.length === 0) return notice(outcome);
+  dialog(
+    outcome,
+    warnings.map((text) => h("p", { class: "warned" }, prose(sentence(text)))),
+    [["Done", () => {}, "main"]],
+  );
 }
 
 /**

@@ -1,6 +1,6 @@
 // Health: one sentence, five checks in words, then the last minutes as charts. The node makes the words (/api/v1/health).
 import { button, choice, h, icon, link, prose, say } from "./elements.js";
-import { ask, beat, live, load, mayCreate, mayManage, shownHistory } from "./node.js";
+import { ask, beat, live, load, loadHealth, mayCreate, mayManage, shownHistory } from "./node.js";
 import { firingPart } from "./alerts.js";
 import { latestBackup } from "./backup_targets.js";
 import { chart, flashChart, redraw } from "./chart.js";
@@ -25,6 +25,8 @@ export const lost = () => ({
 });
 // What is just good to know ("note") is among the checks already.
 const troubles = () => live.health?.findings.filter((f) => f.level !== "note") || [];
+// These notes ask for a decision, so they are listed too.
+const advice = () => live.health.findings.filter((f) => f.level === "note" && (f.dismissible || f.code === "no_second_copy"));
 export const worst = () => (live.lostSince > 0 ? lost() : troubles()[0]);
 
 const sinceWords = (found) => `Since ${when(found.since_ms)}, for ${span(Date.now() - found.since_ms)}`;
@@ -35,6 +37,12 @@ const toManual = (found, attributes) => found.manual && link("manual/" + found.m
 // The node's advice names commands. These findings can also be dealt with in the console.
 const toRing = { go: "#/ring", label: "Replace or remove the node" },
   actions = { nodes_silent: toRing, data_unavailable: toRing, points_rejected: { go: "#/flows/rejected", label: "Show the rejected points" } };
+
+async function dismiss({ code }) {
+  await ask("/api/v1/health/dismiss", { code });
+  await loadHealth();
+}
+const dismissal = (found, kind) => found.dismissible && mayManage() && button("Dismiss", () => dismiss(found), kind);
 
 const wayIn = (action, about) => h("li", {}, action, h("small", {}, about));
 const waysIn = (address) =>
@@ -55,7 +63,7 @@ function words(found, isEmpty, address) {
       h("h1", {}, say(found.title)),
       h("p", { class: "lead" }, prose(found.means)),
       h("p", { class: "todo" }, prose(found.todo)),
-      h("div", { class: "actions" }, action?.go && h("a", { class: "button main", href: action.go }, say(action.label)), toManual(found, { class: "button" })),
+      h("div", { class: "actions" }, action?.go && h("a", { class: "button main", href: action.go }, say(action.label)), toManual(found, { class: "button" }), dismissal(found)),
       isEmpty && found.level === "warn" && h("div", { class: "below" }, waysIn(address)),
     ];
   if (isEmpty)
@@ -64,7 +72,7 @@ function words(found, isEmpty, address) {
       waysIn(address),
       h("div", { class: "actions below" }, mayCreate() && link("query/first", { class: "button" }, "Create a table"), link("manual/tutorial", { class: "button" }, "Read the tutorial")),
     ];
-  return [h("h1", {}, "The node is healthy."), h("p", { class: "lead calm" }, "No action is needed.")];
+  return [h("h1", {}, "The node is healthy."), advice().length === 0 && h("p", { class: "lead calm" }, "No action is needed.")];
 }
 
 // The node's check covers only incremental backups.
@@ -72,7 +80,7 @@ const checksOf = (hasBackup) => live.health.checks.map((check) => (hasBackup && 
 
 function verdict(dial, isEmpty, address, hasBackup) {
   const found = worst(),
-    more = live.lostSince > 0 ? [] : troubles().slice(1);
+    more = live.lostSince > 0 ? [] : [...troubles().slice(1), ...advice()];
   return [
     h(
       "div",
@@ -82,7 +90,7 @@ function verdict(dial, isEmpty, address, hasBackup) {
         h(
           "ul",
           { class: "also" },
-          more.map((f) => h("li", { class: f.level }, h("b", {}, say(f.title)), " ", prose(f.todo), " ", toManual(f, {}))),
+          more.map((f) => h("li", { class: f.level }, h("b", {}, say(f.title)), " ", prose(f.todo), " ", toManual(f, {}), " ", dismissal(f, "link"))),
         ),
       live.lostSince === 0 &&
         h(

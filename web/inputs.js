@@ -2,7 +2,7 @@
 import { button, h, link, prose, say } from "./elements.js";
 import { confirmRemoval, copyable, form, section, update, watch } from "./form.js";
 import { listenerSwitch, reachOf, readListener } from "./listener.js";
-import { ask, live, mayManage } from "./node.js";
+import { ask, live, mayManage, urlOf } from "./node.js";
 import { ruleForm } from "./rule_form.js";
 import { deviceTokenButton } from "./tokens.js";
 import { many, number } from "./words.js";
@@ -17,7 +17,7 @@ export function lineProtocolPart() {
     (location.protocol === "https:" ? " --cacert ca.pem" : "") +
     (me.state === "open" ? "" : " -H 'Authorization: Token TOKEN'");
   const about = "Telegraf and InfluxDB clients write to this address. Each measurement becomes a table.";
-  const command = `curl${flags} '${location.origin}/write?db=plant' --data-binary 'boiler,site=a temp=71.5'`;
+  const command = `curl${flags} '${urlOf("/write")}?db=plant' --data-binary 'boiler,site=a temp=71.5'`;
   const actions = [deviceTokenButton(), link("manual/line-protocol", { class: "button" }, "Read more")];
   const element = section("Line protocol", about, actions, copyable(command, "Copy the example"));
   return { element, tick() {} };

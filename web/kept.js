@@ -1,6 +1,6 @@
 // What this browser keeps of a reader's statements: the text in the editor, and what was run. A text with a password is not kept; all of it
 // goes with a logout, and before somebody else reads. Each tab has a draft of its own; a new one begins with the last of any.
-import { forget, remember } from "./elements.js";
+import { forget, remember, storageKey } from "./elements.js";
 import { isSecret } from "./cql.js";
 
 const draftMost = 1e6, // characters: as many as the node takes
@@ -10,9 +10,9 @@ const draftMost = 1e6, // characters: as many as the node takes
 // The tab's own value, undefined where it has none; `value` replaces it.
 function own(name, value) {
   try {
-    if (value === null) sessionStorage.removeItem("ringlet." + name);
-    else if (value !== undefined) sessionStorage.setItem("ringlet." + name, JSON.stringify([remember("reader"), value]));
-    const [reader, kept] = JSON.parse(sessionStorage.getItem("ringlet." + name)) || [];
+    if (value === null) sessionStorage.removeItem(storageKey(name));
+    else if (value !== undefined) sessionStorage.setItem(storageKey(name), JSON.stringify([remember("reader"), value]));
+    const [reader, kept] = JSON.parse(sessionStorage.getItem(storageKey(name))) || [];
     return reader === remember("reader") ? kept : undefined;
   } catch {
     return undefined;

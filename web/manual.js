@@ -19,7 +19,7 @@ const pages = new Map();
 function load(name) {
   const page =
     pages.get(name) ??
-    fetch(`/docs/${name}.md`, { signal: AbortSignal.timeout(timeoutMs) })
+    fetch(`docs/${name}.md`, { signal: AbortSignal.timeout(timeoutMs) })
       .then((response) => (response.ok ? response.text() : Promise.reject(new Error(`HTTP status ${response.status}`))))
       .then(parse, () => {
         pages.delete(name);

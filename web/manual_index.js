@@ -22,7 +22,7 @@ export const addressOf = (page, anchor) =>
  */
 export function resolve(href, page) {
   if (/^https?:/.test(href)) return href;
-  if (/^[\w-]+\.(svg|png)$/.test(href)) return `/docs/${href}`;
+  if (/^[\w-]+\.(svg|png)$/.test(href)) return `docs/${href}`;
   const target = /^(?:([\w-]+)\.md)?(?:#(.*))?$/.exec(href);
   return target && addressOf(target[1] ?? page, target[2]);
 }

@@ -70,7 +70,7 @@ export function render(tree, page) {
   const children = tree.children.map((child) => render(child, page)),
     address = tree.href === undefined ? null : resolve(tree.href, page);
   if (tree.tag === "img") {
-    if (!address?.startsWith("/docs/")) return textOf(tree);
+    if (!address?.startsWith("docs/")) return textOf(tree);
     return h("a", { href: address, target: "_blank" }, h("img", { src: address, alt: textOf(tree) }));
   }
   if (tree.tag === "a")

@@ -35,6 +35,12 @@ const tell = (what) => document.dispatchEvent(new Event(what));
 // Between a claim and its answer the node rejects requests, because the session's cookie has not arrived yet.
 let claims = 0;
 
+// The URL of one of the node's paths. It is relative to the page, which a reverse proxy may serve under a subpath.
+export const urlOf = (path) => new URL("." + path, location.origin + location.pathname).href;
+
+// A reverse proxy responds with a page of its own when it cannot reach the node.
+const isProxyError = ({ status, headers }) => [502, 503, 504].includes(status) && /^(text\/html|$)/.test(headers.get("Content-Type") ?? "");
+
 // Returns the response of a request that succeeded, with its body unread.
 export async function send(path, body, method = body === undefined ? "GET" : "POST") {
   const headers = { "X-Ringlet-Token": live.me.token || "" };
@@ -44,7 +50,7 @@ export async function send(path, body, method = body === undefined ? "GET" : "PO
   let answer;
   claims += claim;
   try {
-    answer = await fetch(path, {
+    answer = await fetch(urlOf(path), {
       method,
       headers,
       body: body === undefined || body instanceof Blob || body instanceof URLSearchParams ? body : JSON.stringify(body),
@@ -56,6 +62,7 @@ export async function send(path, body, method = body === undefined ? "GET" : "PO
   } finally {
     claims -= claim;
   }
+  if (isProxyError(answer)) throw new Error("The proxy cannot reach the node.");
   if (answer.status === 401 && claims === 0 && !/session|claim/.test(path)) tell("logged-out");
   if (!answer.ok) throw new Refused(answer.status, await jsonOf(answer));
   return answer;

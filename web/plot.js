@@ -1,4 +1,4 @@
-// A chart of lines over time, with axes, a cursor, a legend and controls to zoom and pan. It draws what it is given and fetches nothing.
+// A chart of lines or bars over time, with axes, a cursor, a legend and controls to zoom and pan. It draws what it is given and fetches nothing.
 //
 // Everything that a mouse can do has a button or a key too. A gap in the data is a gap in the line.
 import { h, icon, s, say } from "./elements.js";
@@ -7,15 +7,27 @@ import { runsOf } from "./silence.js";
 
 /**
  * @typedef {{ at: number, value: number, low: number, high: number, count: number, isState?: boolean, followsGap?: boolean }} Point a reading or a bucket
- * @typedef {{ name: string, points: Point[], silence?: string, pace?: number, interval?: number }} Line its points are in the order of time
  * @typedef {{ name: string, value: number }} Limit a horizontal line, which the value axis includes unless the legend hides it
  * @typedef {{ from: number, to: number }} Range
+ */
+
+/**
+ * @typedef {object} Line
+ * @property {string} name
+ * @property {Point[]} points in the order of time
+ * @property {string} [silence]
+ * @property {number} [pace]
+ * @property {number} [interval] the time that each point covers
+ * @property {Point} [latest] the last reading, which the legend prefers to the last bucket
+ * @property {boolean} [isMean] its values are shown with fewer digits
+ * @property {boolean} [isTotal] its axis includes zero, and it is drawn as bars unless several lines leave no room for them
  */
 
 export const linesMost = 8; // one for each colour
 const margin = { top: 10, right: 8, bottom: 26 },
   characterWidth = 7.5,
   dragLeast = 8, // pixels
+  barLeast = 3, // pixels
   spanLeast = 10, // ms
   timeMost = 8e15; // what a Date can hold
 
@@ -55,6 +67,37 @@ function shapesOf(points, x, y, line) {
     s("path", { class: "trace", d: runs.map((run) => `M${trace(run)}`).join("") }),
     s("path", { class: "lone", d: runs.map((run) => (run.length === 1 ? `M${path(run, "value")}h0` : "")).join("") }),
   ];
+}
+
+/** Whether a total is still growing. @type {(point: Point, line: Line) => boolean} */
+const isUnfinished = ({ at }, { isTotal = false, interval = 0 }) => isTotal && at + interval > Date.now();
+
+/**
+ * @param {Point[]} points
+ * @param {(at: number) => number} x
+ * @param {(value: number) => number} y
+ * @param {Line} line
+ * @param {Line[]} all the lines whose bars stand side by side in each window
+ */
+function barsOf(points, x, y, line, all) {
+  const edge = (/** @type {number} */ at, /** @type {number} */ side) =>
+    x(at + (line.interval ?? 0) * (0.1 + (0.8 * (all.indexOf(line) + side)) / all.length)).toFixed(1);
+  // A total of zero is one pixel high, which tells it from a window without readings.
+  const bar = (/** @type {Point} */ { at, value }) =>
+    `M${edge(at, 0)} ${y(0)}v${Math.round(y(value) - y(0)) || -1}H${edge(at, 1)}V${y(0)}Z`;
+  return [false, true].map((unfinished) =>
+    s("path", {
+      class: unfinished ? "bars unfinished" : "bars",
+      d: points.map((point) => (isUnfinished(point, line) === unfinished ? bar(point) : "")).join(""),
+    }),
+  );
+}
+
+/** What qualifies a value in the legend. @type {(point: Point, line: Line, hasCursor: boolean) => string} */
+function qualifierOf(point, line, hasCursor) {
+  if (isUnfinished(point, line)) return "so far";
+  if (point.low >= point.high) return "";
+  return hasCursor ? `${valueText(point.low)} to ${valueText(point.high)}` : "mean";
 }
 
 /**
@@ -110,6 +153,7 @@ export function plot(label, move) {
   let dragFrom = null;
   let range = { from: 0, to: 1 },
     box = { left: 0, right: 1, bottom: 1, low: 0, high: 1 },
+    barSpan = 0, // the time that a window of bars covers; 0 for lines
     emptyText = "",
     isLoading = false;
 
@@ -130,8 +174,11 @@ export function plot(label, move) {
       shown = visible(),
       all = shown.flat(),
       levels = limits.filter(({ name }) => all.length > 0 && !hidden.has(name)).map(({ value }) => value);
-    const low = all.reduce((least, point) => Math.min(least, point.low), Math.min(...levels)),
-      high = all.reduce((most, point) => Math.max(most, point.high), Math.max(...levels));
+    const drawn = lines.filter((_, i) => shown[i].length > 0),
+      totalSpan = drawn.find(({ isTotal }) => isTotal)?.interval ?? 0,
+      included = totalSpan > 0 ? [0, ...levels] : levels;
+    const low = all.reduce((least, point) => Math.min(least, point.low), Math.min(...included)),
+      high = all.reduce((most, point) => Math.max(most, point.high), Math.max(...included));
     const values = all.length > 0 ? valueTicks(low, high, height / 56) : [];
     const left = 10 + characterWidth * Math.max(2, ...values.map((tick) => tick.label.length));
     box = {
@@ -141,6 +188,7 @@ export function plot(label, move) {
       low: values[0]?.at ?? 0,
       high: values.at(-1)?.at ?? 1,
     };
+    barSpan = drawn.length === 1 || x(totalSpan) - x(0) >= barLeast * drawn.length ? totalSpan : 0;
     const times = timeTicks(range.from, range.to, (width - left) / 76);
     picture.setAttribute("viewBox", `0 0 ${width} ${height}`);
     picture.replaceChildren(
@@ -171,7 +219,13 @@ export function plot(label, move) {
         ),
       ),
       ...levels.map((level) => s("path", { class: "limit", d: `M${left} ${y(level)}H${box.right}` })),
-      ...shown.map((points, i) => s("g", { class: `colour-${i}` }, shapesOf(points, x, y, lines[i]))),
+      ...shown.map((points, i) =>
+        s(
+          "g",
+          { class: `colour-${i}` },
+          barSpan > 0 ? barsOf(points, x, y, lines[i], drawn) : shapesOf(points, x, y, lines[i]),
+        ),
+      ),
       s("text", { class: "empty", x: width / 2, y: height / 2 }, all.length === 0 && emptyText),
       overlay,
     );
@@ -183,9 +237,11 @@ export function plot(label, move) {
     const shown = visible(),
       span = range.to - range.from,
       at = cursor;
-    const closest = at === null ? undefined : nearest(shown.flat(), at);
+    const closest = at === null ? undefined : nearest(shown.flat(), at - barSpan / 2);
     const points = shown.map((all, i) => {
-      const point = closest ? nearest(all, closest.at) : all.at(-1);
+      const { latest } = lines[i],
+        last = latest && all.length > 0 && latest.at <= range.to ? latest : all.at(-1),
+        point = closest ? nearest(all, closest.at) : last;
       return closest &&
         point &&
         Math.abs(point.at - closest.at) >
@@ -197,22 +253,24 @@ export function plot(label, move) {
       ...(at !== null && dragFrom !== null
         ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })]
         : []),
-      ...(closest ? [s("path", { class: "axis", d: `M${x(closest.at)} ${margin.top}V${box.bottom}` })] : []),
+      ...(closest
+        ? [s("path", { class: "axis", d: `M${x(closest.at + barSpan / 2)} ${margin.top}V${box.bottom}` })]
+        : []),
       ...points.flatMap((point, i) =>
-        point ? [s("circle", { class: `mark colour-${i}`, cx: x(point.at), cy: y(point.value), r: 4 })] : [],
+        point && barSpan === 0
+          ? [s("circle", { class: `mark colour-${i}`, cx: x(point.at), cy: y(point.value), r: 4 })]
+          : [],
       ),
     );
     time.textContent = closest
       ? timeText(closest.at, 1)
       : `${timeText(range.from, span / 10)} to ${timeText(range.to, span / 10)}`;
     points.forEach((point, i) => {
-      const spread =
-        closest && point && point.low < point.high ? `${valueText(point.low)} to ${valueText(point.high)}` : "";
       const remark =
         lines[i].silence || (shown[i].length === 0 && !hidden.has(lines[i].name) && !isLoading ? "no data" : "");
       figures[i].replaceChildren(
-        h("b", {}, point ? valueText(point.value, point.count > 1 ? 4 : 6) : ""),
-        h("small", {}, spread),
+        h("b", {}, point ? valueText(point.value, point.count > 1 || lines[i].isMean ? 4 : 6) : ""),
+        h("small", {}, point && qualifierOf(point, lines[i], Boolean(closest))),
         h("small", { class: "silence" }, remark),
       );
     });
@@ -288,7 +346,9 @@ export function plot(label, move) {
   area.addEventListener("keydown", (event) => {
     if (event.key === "Escape") return leave();
     const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
-    const times = [...new Set(visible().flatMap((points) => points.map((point) => point.at)))].sort((a, b) => a - b);
+    const times = [...new Set(visible().flatMap((points) => points.map((point) => point.at + barSpan / 2)))].sort(
+      (a, b) => a - b,
+    );
     if (!direction || times.length === 0) return;
     const at = cursor ?? Infinity;
     cursor =

@@ -1,6 +1,6 @@
-// The form that sets a table's retention. Lower limits remove rows for good, so the form says how the table's present data compares.
-import { h, notice, say } from "./elements.js";
-import { form, selectField, sideBySide, textField } from "./form.js";
+// The form that sets a table's retention. Lower limits remove rows, so the form says how the table's present data compares.
+import { h, say } from "./elements.js";
+import { form, reportDone, selectField, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
 import { quoted } from "./words.js";
 
@@ -8,6 +8,8 @@ import { quoted } from "./words.js";
 
 /** @type {Units} */
 const ageUnits = [
+  [365 * 86400, "y", "years"],
+  [30 * 86400, "mo", "months"],
   [86400, "d", "days"],
   [3600, "h", "hours"],
   [60, "m", "minutes"],
@@ -24,9 +26,10 @@ const sizeUnits = [
  * @param {string} label
  * @param {Units} units
  * @param {number} current 0 for no limit
+ * @param {number} usual the unit to offer if there is no limit
  */
-function limitField(label, units, current) {
-  const [size] = units.find(([unit]) => current % unit === 0) ?? units[units.length - 1];
+function limitField(label, units, current, usual) {
+  const [size] = units.find(([unit]) => (current || usual) % unit === 0) ?? units[units.length - 1];
   const amount = textField(label, {
       type: "number",
       min: 1,
@@ -48,12 +51,12 @@ function limitField(label, units, current) {
 
 /** @param {{ keyspace: string, table: string, sstable_bytes: number, oldest_write_ms: number | null, retention: { max_bytes: number, max_age_seconds: number, shared: boolean } | null }} table */
 export function setRetention(table) {
-  const age = limitField("Maximum age", ageUnits, table.retention?.max_age_seconds ?? 0),
-    size = limitField("Maximum size on each node", sizeUnits, table.retention?.max_bytes ?? 0),
+  const age = limitField("Maximum age", ageUnits, table.retention?.max_age_seconds ?? 0, 86400),
+    size = limitField("Maximum size on each node", sizeUnits, table.retention?.max_bytes ?? 0, 2 ** 30),
     warning = h(
       "p",
       { class: "warned", role: "status", hidden: true },
-      "The table already exceeds this limit. Saving deletes its oldest rows, and that cannot be undone.",
+      "The table already exceeds this limit. Saving deletes its oldest rows.",
     );
   const about = h(
     "p",
@@ -72,10 +75,10 @@ export function setRetention(table) {
         age.value() > 0 && `'max_age': '${age.text()}'`,
         size.value() > 0 && `'max_bytes': '${size.text()}'`,
       ].filter(Boolean);
-      await ask("/api/v1/query", {
+      const { warnings } = await ask("/api/v1/query", {
         text: `ALTER TABLE ${quoted(table.keyspace)}.${quoted(table.table)} WITH retention = {${limits.join(", ")}}`,
       });
-      notice(limits.length > 0 ? "Retention saved." : "The table now keeps all rows.");
+      reportDone(limits.length > 0 ? "Retention saved." : "The table now keeps all rows.", warnings);
     },
   );
   made.addEventListener("input", () => {

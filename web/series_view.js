@@ -6,6 +6,7 @@ import {
   aggregateStatement,
   extentOfGroup,
   filtersOf,
+  isTotal,
   listGroups,
   loadWindows,
   tagsOf,
@@ -148,7 +149,7 @@ export async function seriesView(path) {
     checkedAt = 0, // for new readings
     took = 0,
     groupCount = 0;
-  /** @type {{ name: string, value: string | null, extent: Extent }[]} the chosen series, or the groups on this page */
+  /** @type {{ name: string, value: string | null, extent: Extent, latest?: Loaded["points"] }[]} the chosen series, or the groups on this page */
   let subjects = [];
   /** @type {Range | null} */
   let zoomed = null;
@@ -201,7 +202,7 @@ export async function seriesView(path) {
     const each = `the ${aggregates.get(options.aggregate)?.toLowerCase()} of ${interval < second ? `${interval} ms` : spanText(interval)}`;
     const sentences = [
       loaded.length > 0 &&
-        `Each point is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
+        `Each ${isTotal(options.aggregate) ? "value" : "point"} is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
       options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
       isGrouped() && `A line covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
       options.aggregate === "increase" && "A drop counts as a reset to zero.",
@@ -216,7 +217,7 @@ export async function seriesView(path) {
   function limits() {
     const inGroup = (/** @type {string | undefined} */ tag) =>
       tag === undefined || subjects.some(({ value }) => value === tag);
-    return (/^(sum|count|increase)$/.test(options.aggregate) ? [] : rules)
+    return (isTotal(options.aggregate) ? [] : rules)
       .filter(
         ({ column, tags, applies }) =>
           fields.some((field) => field.name === column) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
@@ -252,12 +253,19 @@ export async function seriesView(path) {
         silence: silences[i],
         pace: subject.extent.pace,
         interval: loaded[i]?.interval,
+        latest: isAggregated() || !loaded[i]?.interval ? undefined : subject.latest?.[k].at(-1),
+        isMean: isAggregated() && options.aggregate === "avg",
+        isTotal: isTotal(options.aggregate),
       })),
     );
     const { from, to } = range(),
       { newest } = extent();
     const starts = isAggregated() && !activity ? lines.map(({ points }) => points[0]?.at ?? from) : []; // the first window begins before the range
-    chart.show(lines, { from: Math.min(from, ...starts), to }, activity, limits());
+    const ends =
+      isTotal(options.aggregate) && !activity
+        ? lines.map(({ points, interval = 0 }) => (points.at(-1)?.at ?? -Infinity) + interval)
+        : []; // the last bar ends after it
+    chart.show(lines, { from: Math.min(from, ...starts), to: Math.max(to, ...ends) }, activity, limits());
     const health =
       silent === subjects.length
         ? `Last reading ${timeText(newest, day)}`
@@ -308,10 +316,11 @@ export async function seriesView(path) {
       });
     for (const [i, series] of isGrouped() ? [] : chosen.entries()) {
       const known = subjects[i]?.extent ?? (await extentOf(layout, series)),
-        { times } = await readingsOf(layout, series, [], { ...always, to: now + day }, paceReadings);
+        { times, points } = await readingsOf(layout, series, fields, { ...always, to: now + day }, paceReadings);
       fresh.push({
         name: nameOf(series),
         value: null,
+        latest: points,
         extent: { ...known, first: Math.min(known.first, ...times), newest: Math.max(...times), pace: paceOf(times) },
       });
     }

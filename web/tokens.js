@@ -3,7 +3,7 @@ import { dialog } from "./dialog.js";
 import { button, h, link, prose, say } from "./elements.js";
 import { confirmRemoval, copyable, form, section, selectField, textField } from "./form.js";
 import { reachOf, readListener } from "./listener.js";
-import { ask, live, mayManage } from "./node.js";
+import { ask, live, mayManage, urlOf } from "./node.js";
 import { quoted, when } from "./words.js";
 
 /** @typedef {{ name: string, login: boolean, superuser: boolean }} Role */
@@ -50,7 +50,7 @@ function addDeviceToken(proposed) {
       const host = ["0.0.0.0", "::"].includes(listener.address) ? location.hostname : listener.address;
       const uses = {
         MQTT: `${listener.port === 0 ? "Turn the listener on under Flows." : `Connect to ${host}, port ${listener.port}.`} The token is the password, with any user name.`,
-        "Line protocol": `Send it as \`Authorization: Token ...\` to \`${location.origin}/write?db=${keyspace.value()}\`.`,
+        "Line protocol": `Send it as \`Authorization: Token ...\` to \`${urlOf("/write")}?db=${keyspace.value()}\`.`,
       };
       dialog("Copy the token now", [
         h("p", {}, "It is shown only once."),

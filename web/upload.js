@@ -7,7 +7,7 @@ import { refresh, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
 import { forgetSchema } from "./schema.js";
 import { adviceIn, uploadOptions } from "./upload_options.js";
-import { many } from "./words.js";
+import { many, sentence as asSentence } from "./words.js";
 
 /**
  * @typedef {import("./upload_options.js").Plan} Plan
@@ -24,11 +24,7 @@ const path = "/api/v1/upload",
 const nameField = { required: true, pattern: "\\w{1,48}", title: "Up to 48 letters, digits and underscores" };
 const notations = ["date-format", "decimal-comma", "thousands", "encoding"];
 
-const sentence = (/** @type {string} */ text) =>
-  text
-    .replace(/^the file: /, "")
-    .replace(/^[a-z]+\b/, (word) => word[0].toUpperCase() + word.slice(1))
-    .replace(/\.?$/, ".");
+const sentence = (/** @type {string} */ text) => asSentence(text.replace(/^the file: /, ""));
 const discard = (/** @type {string} */ id) => ask(`${path}?id=${id}`, undefined, "DELETE").catch(() => {}); // the node also does so by itself
 const notesOf = (/** @type {Run} */ run) => run.messages.filter((text) => !text.startsWith("CREATE "));
 

@@ -36,9 +36,15 @@ const textFlags = {
 const switchFlags = {
   "decimal-comma": "Numbers have a decimal comma",
   "skip-header": "Replace the header by those names",
+  overwrite: "The file also wins over deletions and later edits",
 };
 const anyFormat = ["max-errors", "skip-lines", "encoding"],
   onlyLines = ["precision", "default-policy"];
+/** @type {(flag: string, format: string) => boolean} */
+const appliesTo = (flag, format) =>
+  flag === "overwrite"
+    ? format !== "CSV"
+    : anyFormat.includes(flag) || onlyLines.includes(flag) === (format === "line protocol");
 const types = {
     text: "text",
     double: "number",
@@ -114,9 +120,7 @@ export function uploadOptions(changed) {
 
   /** Hides the fields that do not apply. @param {string} format empty if it is not known */
   function showFor(format) {
-    for (const [flag, field] of all)
-      field.element.hidden =
-        format !== "" && !anyFormat.includes(flag) && onlyLines.includes(flag) !== (format === "line protocol");
+    for (const [flag, field] of all) field.element.hidden = format !== "" && !appliesTo(flag, format);
   }
 
   function reset() {

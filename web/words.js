@@ -56,3 +56,6 @@ const reserved = new Set(
 );
 export const quoted = (name) =>
   /^[a-z][a-z0-9_]*$/.test(name) && !reserved.has(name) ? name : `"${name.replace(/"/g, '""')}"`;
+
+// One of the node's messages as a sentence. A name at its start, such as plant.readings, keeps its case.
+export const sentence = (text) => text.replace(/^[a-z]+(?=[,:]? |'s|$)/, (word) => word[0].toUpperCase() + word.slice(1)).replace(/\.?$/, ".");

@@ -31,11 +31,25 @@ AcceptedTokens accepted_tokens(const Request& request, Need need) {
 
 bool changes_nothing(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }
 
-// The port answers plain and under TLS, so that either scheme may stand before the same host.
+// A reverse proxy may change the scheme and the host, so the browser's own verdict comes first. No page can set that header.
 bool from_another_page(const Request& request) {
+  if (request.header("sec-fetch-site") == "same-origin") return false;
   const auto origin = request.header("origin"), host = request.header("host");
   if (!origin) return request.header("sec-fetch-site").value_or("none") == "cross-site";
   return !host || *origin != (request.secure ? "https://" : "http://") + std::string(*host);
+}
+
+// The path under which a reverse proxy serves this node. Other applications and nodes on the proxy's host do not get the cookie.
+std::string_view cookie_path(const Request& request) {
+  const std::string_view prefix = request.header("x-forwarded-prefix").value_or("");
+  const auto is_path_char = [](char c) { return c > ' ' && c <= '~' && c != ';'; };
+  return prefix.starts_with('/') && std::ranges::all_of(prefix, is_path_char) ? prefix : "/";
+}
+
+std::string cookie_attributes(const Request& request) {
+  const bool page_has_tls = request.secure || request.header("origin").value_or("").starts_with("https://");
+  return "; Path=" + std::string(cookie_path(request)) + "; HttpOnly; SameSite=Strict" +
+         (page_has_tls ? "; Secure" : "");
 }
 
 bool from_browser(const Request& request) { return request.header("sec-fetch-mode").has_value(); }
@@ -130,7 +144,8 @@ Task<Judged> Gate::by_password(const Request& request, Need need, std::string na
 
 // Another name for each port, as browsers keep cookies by host alone; and the prefix that makes them insist on TLS, where there is TLS.
 std::string Gate::cookie_name(const Request& request) const {
-  return (request.secure ? "__Host-ringlet-" : "ringlet-") + std::to_string(node_.info().http_port);
+  const std::string tls_prefix = cookie_path(request) == "/" ? "__Host-" : "__Secure-";  // the first requires Path=/
+  return (request.secure ? tls_prefix : "") + "ringlet-" + std::to_string(node_.info().http_port);
 }
 
 std::string_view Gate::cookie_of(const Request& request) const {
@@ -176,9 +191,9 @@ Response Gate::tell(const Request& request) {
 Response Gate::session_answer(const Request& request, const std::string& name) {
   const std::string cookie = cookie_name(request) + "=" + name;
   Request known = {.method = "GET", .headers = {{"cookie", cookie}}, .secure = request.secure};
+  known.headers.emplace_back("x-forwarded-prefix", cookie_path(request));
   Response response = tell(known);
-  response.headers.emplace_back("Set-Cookie",
-                                cookie + "; Path=/; HttpOnly; SameSite=Strict" + (request.secure ? "; Secure" : ""));
+  response.headers.emplace_back("Set-Cookie", cookie + cookie_attributes(request));
   return response;
 }
 
@@ -222,8 +237,7 @@ Task<Response> Gate::claim(const Request& request) {
 Response Gate::log_out(const Request& request) {
   sessions_.end(cookie_of(request));
   Response response = {.body = dump(Json{{"state", "login"}})};
-  response.headers.emplace_back("Set-Cookie", cookie_name(request) + "=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict" +
-                                                  (request.secure ? "; Secure" : ""));
+  response.headers.emplace_back("Set-Cookie", cookie_name(request) + "=; Max-Age=0" + cookie_attributes(request));
   return response;
 }
 

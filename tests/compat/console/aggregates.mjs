@@ -1,6 +1,6 @@
 // Charts that group series and choose an aggregate, and how silence looks.
 import { base, cql, must, open, same, test } from "./browser.mjs";
-import { inspect, query } from "./nodes.mjs";
+import { inspect, onDarkPhone, query } from "./nodes.mjs";
 import { pointsOfWindows, windowFor } from "./web/aggregates.js";
 import { literal } from "./web/cql.js";
 import { callOf } from "./web/readings.js";
@@ -75,7 +75,7 @@ test("A chart groups by a tag with each aggregate, lists groups without readings
   await page.getByRole("radio", { name: "1 d" }).check();
   await page.getByLabel("Window").selectOption("15 minutes");
   same([await legend(page, "bdi"), (await legend(page, ".silence"))[1]], [[room, "attic", `(no ${tag})`], "silent for 3 d"]);
-  const expected = { Mean: "9.42857", Minimum: "1", Maximum: "24", Count: "7", "Last value": "6", Median: "6", "95th percentile": "24", Increase: "19", Sum: "66" };
+  const expected = { Mean: "9.429", Minimum: "1", Maximum: "24", Count: "7", "Last value": "6", Median: "6", "95th percentile": "24", Increase: "19", Sum: "66" };
   for (const [label, value] of Object.entries(expected)) {
     await page.getByLabel("Aggregate").selectOption({ label });
     same([label, ...(await legend(page, "b")).slice(0, 2)], [label, value, ""]);
@@ -103,4 +103,35 @@ test("Aggregates cover partitions by day, descending time UUIDs and booleans, in
     await page.getByLabel("Aggregate").selectOption({ label });
     same([by, await legend(page, "b"), await page.locator(".chart-state").textContent()], [by, values, "Last reading 2 Mar 2025, 04:00"]);
   }
+});
+
+test("The legend has the last reading instead of the last bucket's mean, and Chart by tag starts with the key", async () => {
+  await cql(`CREATE TABLE ${space}.freezers (room text, ts timestamp, door text, temp double, PRIMARY KEY (room, ts))`);
+  const end = Math.floor(Date.now() / hour) * hour - minute,
+    values_list = Array.from({ length: 2000 }, (_, age) => [end - age * minute, age === 0 ? -7.125 : -21 + Math.sin(age / 20)]);
+  await query(`INSERT INTO ${space}.freezers (room, ts, door, temp) VALUES ('cellar', ?, 'closed', ?)`, { values_list });
+  const page = await open(address("chart", "freezers", [["cellar"]], []));
+  await page.getByRole("radio", { name: "7 d" }).check();
+  await page.getByText("Each point is the mean of 30 minutes").waitFor();
+  same(await legend(page, "b"), ["-7.125"]);
+  await inspect(page, "last-reading");
+  await page.goto(address("tables", "freezers"));
+  await page.getByRole("button", { name: "Chart by tag" }).click();
+  same([await legend(page, "bdi"), await page.getByLabel("Group by").locator("option").allTextContents()], [["cellar"], ["room", "door", "All series as one"]]);
+});
+
+test("Daily totals are bars from zero, and the unfinished day is marked", async () => {
+  const now = Date.UTC(2026, 0, 20, 10);
+  await write([10, 6].flatMap((kw, hall) => Array.from({ length: 240 }, (_, age) => `energy,hall=${hall} kwh=${9000 - kw * age} ${now - age * hour}`)));
+  const before = (/** @type {Page} */ fresh) => fresh.clock.setFixedTime(now),
+    page = await open(address("chart", "energy", [], [], { aggregate: "increase", window: day }), { zone: "UTC", before });
+  await page.getByRole("radio", { name: "7 d" }).check();
+  same(await legend(page, ".at-cursor"), ["110so far", "66so far"]);
+  const bars = await page.locator(".colour-0 .bars").evaluateAll((paths) => paths.map((path) => path.getAttribute("d").split("Z").length - 1));
+  same([bars, await page.locator(".canvas .values text").first().textContent()], [[7, 1], "0"]);
+  await inspect(page, "bars");
+  await onDarkPhone(page, "bars");
+  await page.locator(".canvas").press("ArrowLeft");
+  await page.locator(".canvas").press("ArrowLeft");
+  same(await legend(page, ".at-cursor"), ["240", "144"]);
 });

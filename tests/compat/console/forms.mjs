@@ -56,6 +56,9 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByLabel("Destination").fill(destination);
     await page.getByLabel("Encrypt").check();
     const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
+    await page.getByRole("dialog").getByText(/same (disk|file system)/).waitFor();
+    await submit(page, "Done");
+    await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
     await page.getByText(/encrypted\. The last backup is/).waitFor();
     await inspect(page, "backups");
     await page.getByRole("link", { name: "Health", exact: true }).click();

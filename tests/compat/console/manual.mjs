@@ -102,7 +102,7 @@ test("Copy takes the commands of a transcript without their output", async () =>
 test("Search needs every word and ranks headings first; links resolve within the manual", () => {
   const sections = sectionsOf({ name: "p", title: "Page" }, parse("# Page\nA dead node, a node.\n## Remove a dead node\nText.\n## Other\nA node."));
   same(search(sections, "dead NODES").map((result) => result.anchor), ["remove-a-dead-node", ""]);
-  same(["a.md#b", "#b", "README.md", "a.svg", "../../core/README.md"].map((href) => resolve(href, "p")), ["#/manual/a/b", "#/manual/p/b", "#/manual", "/docs/a.svg", null]);
+  same(["a.md#b", "#b", "README.md", "a.svg", "../../core/README.md"].map((href) => resolve(href, "p")), ["#/manual/a/b", "#/manual/p/b", "#/manual", "docs/a.svg", null]);
 });
 
 test("The manual is served as Markdown, compressed only for a client that accepts gzip", async () => {

@@ -15,6 +15,8 @@ import "./alerts.mjs";
 import "./sites.mjs";
 import "./login.mjs";
 import "./manual.mjs";
+import "./proxy.mjs";
+import "./recovery.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -152,7 +154,7 @@ test("Nothing loads from elsewhere, and what was loaded once is kept", async () 
   must(policy.includes("default-src 'none'") && policy.includes("frame-ancestors 'none'"), policy);
   same(answer.headers.get("cache-control"), "no-cache");
   const script = /src="([^"]+console.js)"/.exec(await answer.text())[1];
-  const kept = await fetch(base + script);
+  const kept = await fetch(`${base}/${script}`);
   must(kept.headers.get("cache-control").includes("immutable"), "scripts are asked for again");
   same(kept.headers.get("x-content-type-options"), "nosniff");
 });
