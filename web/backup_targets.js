@@ -175,7 +175,7 @@ export const latestBackup = () =>
 function headlineOf(schedules, last) {
   const age = latestAge(schedules);
   if (age) return `The latest backup is ${age} old.`;
-  return last?.kind === "backup" && !last.problem ? "The latest backup succeeded." : "";
+  return last?.kind === "backup" && last.destination && !last.problem ? "The latest backup succeeded." : "";
 }
 
 /** @param {(headline: string) => void} report is called after each poll */

@@ -197,6 +197,7 @@ export async function backupsView() {
 
   async function show() {
     state = await ask("/api/v1/snapshots");
+    state.snapshots = state.snapshots.filter(({ name }) => !/^transfer-[0-9a-f-]{36}$/.test(name)); // a running backup's own, which goes with it
     const open = new Set([...list.querySelectorAll("details[open]")].map((details) => details.dataset.of));
     list.replaceChildren(
       ...grouped(state.snapshots).map(([name, [newest, ...older]]) =>

@@ -204,7 +204,7 @@ export async function seriesView(path) {
       loaded.length > 0 &&
         `Each ${isTotal(options.aggregate) ? "value" : "point"} is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
       options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
-      isGrouped() && `A line covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
+      isGrouped() && `A group covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
       options.aggregate === "increase" && "A drop counts as a reset to zero.",
       fields.some(({ type }) => type === "boolean") && "True is 1 and false is 0.",
       rollup && `Older points come from the roll-up ${rollup}.`,

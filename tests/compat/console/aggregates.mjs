@@ -115,9 +115,10 @@ test("The legend has the last reading instead of the last bucket's mean, and Cha
   await page.getByText("Each point is the mean of 30 minutes").waitFor();
   same(await legend(page, "b"), ["-7.125"]);
   await inspect(page, "last-reading");
+  await cql(`INSERT INTO ${space}.freezers (room, ts, door, temp) VALUES ('shop', ${end}, 'open', 4)`);
   await page.goto(address("tables", "freezers"));
   await page.getByRole("button", { name: "Chart by tag" }).click();
-  same([await legend(page, "bdi"), await page.getByLabel("Group by").locator("option").allTextContents()], [["cellar"], ["room", "door", "All series as one"]]);
+  same([await legend(page, "bdi"), await page.getByLabel("Group by").locator("option").allTextContents()], [["cellar", "shop"], ["room", "door", "All series as one"]]);
 });
 
 test("Daily totals are bars from zero, and the unfinished day is marked", async () => {

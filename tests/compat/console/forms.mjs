@@ -56,7 +56,7 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByLabel("Destination").fill(destination);
     await page.getByLabel("Encrypt").check();
     const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
-    await page.getByRole("dialog").getByText(/same (disk|file system)/).waitFor();
+    await page.getByRole("dialog").getByText("on the same disk").waitFor();
     await submit(page, "Done");
     await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
     await page.getByText(/encrypted\. The last backup is/).waitFor();

@@ -425,6 +425,12 @@ test("Backups says so when a snapshot is not on every node", async () => {
   await page.getByRole("heading", { name: "No full snapshot is confirmed on every node." }).waitFor();
 });
 
+test("The keys of the latency chart are squares, which cannot be read as minus signs", async () => {
+  const page = await open("/");
+  await page.locator(".reading .key").first().waitFor();
+  same(await page.evaluate(() => [...document.querySelectorAll(".reading .key")].map((key) => key.offsetWidth / key.offsetHeight)), [1, 1]);
+});
+
 test("The log goes on by itself", async () => {
   const page = await open("/#/log");
   await page.locator(".log li").first().waitFor();
