@@ -51,7 +51,7 @@ int run(const std::vector<std::string_view>& words) {
   CommandLine line;
   add_verbs(line);
   if (words.empty()) {
-    std::fputs(help_text(usage_of(line), help_width()).c_str(), stderr);
+    std::fputs(short_help(usage_of(line), help_width()).c_str(), stderr);
     return kWrongUsage;
   }
   std::string name(words.front());
@@ -60,11 +60,12 @@ int run(const std::vector<std::string_view>& words) {
   Verb* verb = line.find(name);
   if (verb == nullptr) return no_such_command(line, name);
   if (const Status parsed = verb->parse(std::span(words).subspan(1)); !parsed)
-    return wrong_usage(parsed.error().detail +
-                       (parsed.error().payload.get<Advice>() != nullptr ? "" : "; see `ringlet help " + name + "`"));
+    return wrong_usage(parsed.error().detail + (parsed.error().payload.get<Advice>() != nullptr
+                                                    ? ""
+                                                    : "; see `ringlet help " + verb->topic() + "`"));
   for (const std::string& warning : verb->warnings()) std::fprintf(stderr, "warning: %s\n", warning.c_str());
   if (!verb->wants_help()) return verb->run();
-  std::fputs(help_text(verb->usage(), help_width()).c_str(), stdout);
+  std::fputs(short_help(verb->topic_usage(), help_width()).c_str(), stdout);
   return kDone;
 }
 
@@ -76,6 +77,22 @@ Usage usage_of(const CommandLine& line) {
               {},
               {{"ringlet serve --data mydata", "start a node that accepts connections from this machine"},
                {"ringlet cql", "open a CQL shell on that node"}}};
+  usage.everyday = {{"serve", "run a node, as in `ringlet serve --data mydata`"},
+                    {"cql", "open a CQL shell, or run statements"},
+                    {"import", "load CSV or line protocol"},
+                    {"export", "write a table to a CSV file"},
+                    {"mqtt", "map MQTT topics to tables"},
+                    {"alert", "send messages about readings, silent sensors and health"},
+                    {"rollup", "aggregate a table by time window"},
+                    {"uplink", "forward writes to another cluster"},
+                    {"status", "show a node's health"},
+                    {"log", "print a node's recent log lines"},
+                    {"ring", "list, restart or rebalance the ring's nodes"},
+                    {"backup", "back up to a directory or S3, now or on a schedule"},
+                    {"restore", "restore a backup or a snapshot"},
+                    {"role", "manage logins"},
+                    {"token", "manage API tokens for devices and scripts"},
+                    {"manual", "read or search the manual"}};
   for (const auto& verb : line.verbs()) usage.verbs.push_back(verb->usage());
   return usage;
 }
@@ -97,7 +114,7 @@ int no_such_command(const CommandLine& line, const std::string& name) {
   for (const auto& verb : line.verbs()) names.push_back(verb->name());
   const std::string meant = did_you_mean(name, names);
   return wrong_usage("unknown command '" + name + "'" +
-                     (meant.empty() ? "; `ringlet help` lists the commands" : meant));
+                     (meant.empty() ? "; `ringlet help --all` lists the commands" : meant));
 }
 
 }  // namespace ringlet::cli

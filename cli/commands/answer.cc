@@ -29,16 +29,6 @@ int print_answer(const Result<std::string>& answer, bool as_json, const std::fun
   return kDone;
 }
 
-std::vector<std::string> split_list(const std::string& list, char between) {
-  std::vector<std::string> parts;
-  for (size_t at = 0; at < list.size();) {
-    const size_t end = std::min(list.find(between, at), list.size());
-    parts.push_back(list.substr(at, end - at));
-    at = end + 1;
-  }
-  return parts;
-}
-
 Status whole_name(const std::string& full) {
   if (!full.starts_with('.') && !full.ends_with('.')) return {};
   return fail(Errc::invalid, "'" + printable(full) + "' is not a valid name: use KEYSPACE.TABLE or KEYSPACE");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/words/table_name.h"
+#include "cli/words/usage.h"
 #include "core/base/result.h"
 
 namespace ringlet::cli {
@@ -21,7 +22,6 @@ int print_answer(const Result<std::string>& answer, bool as_json, const std::fun
 bool operator_confirms(const std::string& question);
 bool has_operator();
 
-std::vector<std::string> split_list(const std::string& list, char between = ',');  // "": nothing
 Status whole_name(const std::string& full);  // Errc::invalid for half of one: "ks." is never all of ks
 
 }  // namespace ringlet::cli

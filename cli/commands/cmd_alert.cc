@@ -1,4 +1,4 @@
-// ringlet alert: rules, destinations and what they did. A flag that its action would ignore is an error.
+// ringlet alert: rules, destinations and what they did.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
@@ -17,31 +17,6 @@
 
 namespace ringlet::cli {
 namespace {
-
-struct AlertStep {
-  std::string_view action;
-  const char *method, *path;  // below /api/v1/alerts
-  const char* needs_name_of;  // null: no name is required
-  std::string_view flags{};   // each is followed by a space
-};
-constexpr AlertStep kAlertSteps[] = {
-    {"list", "GET", "", nullptr},
-    {"history", "GET", "/history", nullptr, "--limit "},
-    {"add", "POST", "", "rule",
-     "--to --table --tag --column --above --below --clear --for --silent --health --every --late --replace "},
-    {"remove", "DELETE", "", "rule"},
-    {"mute", "POST", "/mute", "rule", "--for "},
-    {"unmute", "POST", "/mute", "rule"},
-    {"dismiss", "POST", "/dismiss", "rule", "--series "},
-    {"heartbeat", "POST", "/destinations", nullptr, "--url --url-file --authorization-file --ca --every --replace "},
-    {"destination list", "GET", "", nullptr},
-    {"destination add", "POST", "/destinations", "destination",
-     "--url --url-file --authorization-file --ca --format --replace "},
-    {"destination remove", "DELETE", "/destinations", "destination"},
-    {"destination test", "POST", "/destinations/test", "destination"},
-    {"destination pause", "POST", "/destinations/pause", "destination"},
-    {"destination resume", "POST", "/destinations/pause", "destination"},
-    {"destination attempts", "GET", "", "destination"}};
 
 struct AlertFlag {
   const char* name;
@@ -66,92 +41,41 @@ constexpr AlertFlag kAlertFlags[] = {
     {"--authorization-file", "FILE", "authorization",
      "file with the value of the Authorization header, such as Bearer TOKEN"},
     {"--ca", "FILE", "ca", "the CA of the destination's certificate, in PEM (default: the system's CAs)"},
-    {"--series", "SERIES", "series", "for dismiss: one series, such as sensor=a (default: all that are firing)"}};
+    {"--series", "SERIES", "series", "one series, such as sensor=a (default: all that are firing)"}};
 
-class AlertCommand {
- public:
-  explicit AlertCommand(Verb& verb);
-  Status check();
-  int run() const;
+struct AlertWork {
+  bool has(std::string_view flag) const { return verb->find(flag)->is_given(); }
 
- private:
-  bool has(std::string_view flag) const { return verb_.find(flag)->is_given(); }
-  Status find_step();
-  Status check_applies(const std::string& flag) const;
-  Status take(const AlertFlag& flag, const std::string& text);
-  Status take_rule();
-  int report_attempts(const std::string& response) const;
-  int report_test(const std::string& response) const;
-  std::string text_for(const Json& response) const;
-
-  const Verb& verb_;
-  AdminOptions admin_;
-  std::string action_ = "list", name_;
-  std::vector<std::string> words_, to_, tags_;
-  std::map<std::string, std::string> values_;  // by flag
-  uint32_t limit_ = 100;
-  bool replaces_ = false;
-  const AlertStep* step_ = nullptr;
-  Json body_ = Json::object();
+  const Verb* verb = nullptr;
+  AdminOptions admin;
+  std::string action = "list", name;
+  std::vector<std::string> to, tags;
+  std::map<std::string, std::string> values;  // by flag
+  uint32_t limit = 100;
+  bool replaces = false;
+  Json body = Json::object();
 };
 
-AlertCommand::AlertCommand(Verb& verb) : verb_(verb) {
-  verb.add_option("action", &action_,
-                  "list: show rules, firing alerts and destinations; history: show changes of state; add, remove, "
-                  "mute, unmute: change a rule; "
-                  "dismiss: forget a rule's series until they report again; destination add, destination remove, "
-                  "pause, resume: change a destination; "
-                  "test: send it a message; attempts: show its last deliveries; heartbeat: request --url regularly "
-                  "while the node is healthy")
-      ->preset("list")
-      ->one_of({"list", "history", "add", "remove", "mute", "unmute", "dismiss", "destination", "pause", "resume",
-                "test", "attempts", "heartbeat"});
-  verb.add_option("name", &words_, "the rule or destination")->type_name("NAME");
-  verb.add_option("--to", &to_, "the rule's destinations, separated by commas")->type_name("NAMES");
-  verb.add_option("--tag", &tags_, "watch only series with this tag; repeat it to require several")
+void add_alert_flags(Verb& verb, AlertWork& work) {
+  work.verb = &verb;
+  verb.add_option("name", &work.name, "the rule or destination")->type_name("NAME");
+  verb.add_option("--to", &work.to, "the rule's destinations, separated by commas")->type_name("NAMES");
+  verb.add_option("--tag", &work.tags, "watch only series with this tag; repeat it to require several")
       ->type_name("TAG=VALUE");
   for (const AlertFlag& flag : kAlertFlags)
-    verb.add_option(flag.name, &values_[flag.name], flag.help)->type_name(std::string(flag.value));
-  verb.add_option("--limit", &limit_, "for history: how many changes to show")->type_name("N")->between(1, 1000);
-  verb.add_flag("--replace", replaces_, "replace a rule or destination of the same name");
+    verb.add_option(flag.name, &work.values[flag.name], flag.help)->type_name(std::string(flag.value));
+  verb.add_option("--limit", &work.limit, "how many changes to show")->type_name("N")->between(1, 1000);
+  verb.add_flag("--replace", work.replaces, "replace a rule or destination of the same name");
   verb.find("--health")->one_of({"note", "warn", "bad"});
   verb.find("--format")->one_of({"json", "text", "alertmanager"});
   for (const char* other : {"--table", "--tag", "--late", "--column", "--clear"})
     verb.find("--health")->excludes(verb.find(other));
   for (const char* other : {"--for", "--column", "--clear"}) verb.find("--silent")->excludes(verb.find(other));
-  for (const char* limit : {"--above", "--below"}) verb.find(limit)->needs(verb.find("--column"));
-  add_admin_options(verb, admin_);
+  add_admin_options(verb, work.admin);
 }
 
-// The word "destination" may be left out where a rule has no such action.
-Status AlertCommand::find_step() {
-  std::span<const std::string> rest = words_;
-  if (action_ == "destination") {
-    action_ += " " + (rest.empty() ? "list" : rest.front());
-    rest = rest.subspan(rest.empty() ? 0 : 1);
-  }
-  step_ = std::ranges::find_if(kAlertSteps, [this](const AlertStep& step) {
-    return step.action == action_ || step.action == "destination " + action_;
-  });
-  if (step_ == std::end(kAlertSteps))
-    return fail(Errc::config, "destination must be followed by list, add, remove, test, pause, resume or attempts");
-  if (rest.size() > (action_.ends_with("list") ? 0U : 1U))
-    return fail(Errc::config, "too many arguments for alert " + action_);
-  if (action_ == "heartbeat") name_ = action_;
-  if (!rest.empty()) name_ = rest.front();
-  if (name_.contains("://")) return fail(Errc::config, "a URL is not a name: pass it with --url");
-  if (name_.empty() && step_->needs_name_of != nullptr)
-    return fail(Errc::config, "alert " + action_ + " needs the name of a " + step_->needs_name_of);
-  return {};
-}
-
-Status AlertCommand::check_applies(const std::string& flag) const {
-  if (!has(flag) || step_->flags.contains(flag + " ")) return {};
-  return fail(Errc::config, flag + " does not apply to alert " + action_);
-}
-
-Status AlertCommand::take(const AlertFlag& flag, const std::string& text) {
-  Json& member = body_[action_ == "mute" ? "seconds" : flag.member];
+Status take(AlertWork& work, const AlertFlag& flag, const std::string& text) {
+  Json& member = work.body[work.action == "mute" ? "seconds" : flag.member];
   if (flag.value == "DURATION") {
     TRY(member, parse_seconds(text == "0" ? "0s" : text));
   } else if (flag.value == "NUMBER") {
@@ -171,106 +95,173 @@ Status AlertCommand::take(const AlertFlag& flag, const std::string& text) {
   return {};
 }
 
-Status AlertCommand::take_rule() {
+Status take_rule(AlertWork& work) {
+  const bool is_new = work.action == "add";
   int kinds = 0;
   for (const std::string kind : {"above", "below", "silent", "health"})
-    if (has("--" + kind) && ++kinds == 1) body_["kind"] = kind;
-  if (kinds != 1) return fail(Errc::config, "specify exactly one of --above, --below, --silent and --health");
-  for (const std::string& names : to_)
-    for (const std::string& name : split_list(names)) body_["to"].push_back(name);
-  if (has("--health")) return {};
-  const auto [keyspace, table] = split_name(values_["--table"]);
-  if (keyspace.empty() || table.empty()) return fail(Errc::config, "specify the table as --table KEYSPACE.TABLE");
-  body_["keyspace"] = keyspace;
-  body_["table"] = table;
-  for (const std::string& tag : tags_) {
+    if (work.has("--" + kind) && ++kinds == 1) work.body["kind"] = kind;
+  if (kinds > 1 || (is_new && kinds == 0))
+    return fail(Errc::config, "specify exactly one of --above, --below, --silent and --health");
+  if (is_new && work.body.contains("limit") && !work.has("--column"))
+    return fail(Errc::config, "--" + work.body["kind"].get<std::string>() + " requires --column");
+  if (work.has("--to")) work.body["to"] = Json::array();
+  for (const std::string& names : work.to)
+    for (const std::string& name : split_list(names)) work.body["to"].push_back(name);
+  if (work.has("--table") || (is_new && !work.has("--health"))) {
+    const auto [keyspace, table] = split_name(work.values["--table"]);
+    if (keyspace.empty() || table.empty()) return fail(Errc::config, "specify the table as --table KEYSPACE.TABLE");
+    work.body["keyspace"] = keyspace;
+    work.body["table"] = table;
+  }
+  for (const std::string& tag : work.tags) {
     const std::string name = tag.substr(0, tag.find('='));
-    if (name.empty() || name == tag || body_["tags"].contains(name))
+    if (name.empty() || name == tag || work.body["tags"].contains(name))
       return fail(Errc::config, "--tag '" + printable(tag) + "': write TAG=VALUE, once for each tag");
-    body_["tags"][name] = tag.substr(name.size() + 1);
+    work.body["tags"][name] = tag.substr(name.size() + 1);
   }
   return {};
 }
 
-Status AlertCommand::check() {
-  TRY_STATUS(find_step());
-  for (const char* flag : {"--to", "--tag", "--limit", "--replace"}) TRY_STATUS(check_applies(flag));
+Status prepare(AlertWork& work) {
+  if (work.name.contains("://")) return fail(Errc::config, "a URL is not a name: pass it with --url");
   for (const AlertFlag& flag : kAlertFlags) {
-    TRY_STATUS(check_applies(flag.name));
-    if (!has(flag.name)) continue;
-    if (const Status taken = take(flag, values_[flag.name]); !taken)
+    if (!work.has(flag.name)) continue;
+    if (const Status taken = take(work, flag, work.values[flag.name]); !taken)
       return fail(Errc::config, flag.name + (": " + taken.error().detail));
   }
-  if (step_->flags.contains("--url ") && has("--url") == has("--url-file"))
-    return fail(Errc::config, "specify either --url or --url-file");
-  if (action_ == "mute" && !has("--for")) return fail(Errc::config, "specify how long to mute, such as --for 2h");
-  body_["name"] = name_;
-  if (replaces_) body_["replace"] = true;
-  if (action_ == "unmute") body_["seconds"] = 0;
-  if (action_ == "heartbeat") body_["format"] = action_;
-  if (std::string_view(step_->path).ends_with("/pause")) body_["paused"] = action_.ends_with("pause");
-  return action_ == "add" ? take_rule() : Status{};
+  if (work.action == "add" || work.action == "set") TRY_STATUS(take_rule(work));
+  if (work.action.ends_with("set")) {
+    if (work.body.empty()) return fail(Errc::config, "specify what to change");
+    work.body["change"] = true;
+  }
+  work.body["name"] = work.name.empty() ? "heartbeat" : work.name;  // no other change can omit the name
+  if (work.replaces) work.body["replace"] = true;
+  return {};
 }
 
-int AlertCommand::report_attempts(const std::string& response) const {
+Result<std::string> get(const AlertWork& work, const std::string& path = "") {
+  return ask_admin(work.admin.address, "GET", "/api/v1/alerts" + path);
+}
+
+Result<std::string> send(const AlertWork& work, const char* method, const std::string& path,
+                         Json body = Json::object()) {
+  body.update(work.body);
+  return ask_admin(work.admin.address, method, "/api/v1/alerts" + path,
+                   body.dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
+int show(const AlertWork& work, const Result<std::string>& response, std::string (*text)(const Json&)) {
+  return print_answer(response, work.admin.json, [text](const Json& json) { std::fputs(text(json).c_str(), stdout); });
+}
+
+int list(const AlertWork& work) {
+  return show(work, get(work),
+              [](const Json& json) { return alert_rules_text(json) + "\n" + alert_destinations_text(json); });
+}
+
+int list_history(const AlertWork& work) {
+  const std::string query =
+      "?limit=" + std::to_string(work.limit) + "&rule=" + client::percent_encoded(work.name, false);
+  return show(work, get(work, "/history" + query), alert_history_text);
+}
+
+int store_rule(const AlertWork& work) { return show(work, send(work, "POST", ""), alert_rules_text); }
+int remove_rule(const AlertWork& work) { return show(work, send(work, "DELETE", ""), alert_rules_text); }
+int mute(const AlertWork& work) { return show(work, send(work, "POST", "/mute", {{"seconds", 0}}), alert_rules_text); }
+
+int dismiss(const AlertWork& work) {
+  return show(work, send(work, "POST", "/dismiss"), [](const Json& json) {
+    return "dismissed " + grouped(json.at("dismissed").get<uint64_t>()) + " series\n";
+  });
+}
+
+int list_destinations(const AlertWork& work) { return show(work, get(work), alert_destinations_text); }
+
+int store_destination(const AlertWork& work) {
+  if (work.has("--url") == work.has("--url-file") && (work.has("--url") || !work.body.contains("change")))
+    return wrong_usage("specify either --url or --url-file");
+  const Json format = work.action == "heartbeat" ? Json{{"format", "heartbeat"}} : Json::object();
+  return show(work, send(work, "POST", "/destinations", format), alert_destinations_text);
+}
+
+int remove_destination(const AlertWork& work) {
+  return show(work, send(work, "DELETE", "/destinations"), alert_destinations_text);
+}
+
+int set_paused(const AlertWork& work) {
+  return show(work, send(work, "POST", "/destinations/pause", {{"paused", work.action.ends_with("pause")}}),
+              alert_destinations_text);
+}
+
+int list_attempts(const AlertWork& work) {
+  const auto response = get(work);
+  if (!response) return fail_with(response.error());
   std::string text;
   print_answer(response, false, [&](const Json& overview) {
     for (const Json& destination : overview.at("destinations"))
-      if (destination.at("name") == name_ && destination.at("url") != "")
-        text = admin_.json ? destination.dump(2) + "\n" : alert_attempts_text(destination);
+      if (destination.at("name") == work.name && destination.at("url") != "")
+        text = work.admin.json ? destination.dump(2) + "\n" : alert_attempts_text(destination);
   });
   if (text.empty())
-    return fail_with({Errc::not_found,
-                      "there is no destination " + name_ + ", or you are not a superuser: `ringlet alert` lists them",
-                      {}});
+    return fail_with(
+        {Errc::not_found,
+         "there is no destination " + work.name + ", or you are not a superuser: `ringlet alert list` lists them",
+         {}});
   std::fputs(text.c_str(), stdout);
   return kDone;
 }
 
-int AlertCommand::report_test(const std::string& response) const {
+int test_destination(const AlertWork& work) {
+  const auto response = send(work, "POST", "/destinations/test");
+  if (!response) return fail_with(response.error());
   std::string error;
-  if (admin_.json) std::fputs(response.c_str(), stdout);
+  if (work.admin.json) std::fputs(response->c_str(), stdout);
   print_answer(response, false, [&](const Json& attempt) {
     error = attempt.at("error").get<std::string>();
-    if (error.empty() && !admin_.json)
-      std::printf("delivered to %s in %d ms (HTTP status %d)\n", name_.c_str(), attempt.at("took_ms").get<int>(),
+    if (error.empty() && !work.admin.json)
+      std::printf("delivered to %s in %d ms (HTTP status %d)\n", work.name.c_str(), attempt.at("took_ms").get<int>(),
                   attempt.at("status").get<int>());
   });
-  return error.empty() ? kDone : fail_with({Errc::io, "not delivered to " + name_ + ": " + error, {}});
-}
-
-std::string AlertCommand::text_for(const Json& response) const {
-  if (action_ == "list") return alert_rules_text(response) + "\n" + alert_destinations_text(response);
-  if (action_ == "history") return alert_history_text(response);
-  if (action_ == "dismiss") return "dismissed " + grouped(response.at("dismissed").get<uint64_t>()) + " series\n";
-  if (action_ == "heartbeat" || step_->action.starts_with("destination")) return alert_destinations_text(response);
-  return alert_rules_text(response);
-}
-
-int AlertCommand::run() const {
-  const std::string method = step_->method;
-  std::string path = std::string("/api/v1/alerts") + step_->path;
-  if (action_ == "history")
-    path += "?limit=" + std::to_string(limit_) + "&rule=" + client::percent_encoded(name_, false);
-  const auto response = ask_admin(admin_.address, method, path,
-                                  method == "GET" ? "" : body_.dump(-1, ' ', false, Json::error_handler_t::replace));
-  if (response && action_.ends_with("attempts")) return report_attempts(*response);
-  if (response && action_.ends_with("test")) return report_test(*response);
-  return print_answer(response, admin_.json, [this](const Json& json) { std::fputs(text_for(json).c_str(), stdout); });
+  return error.empty() ? kDone : fail_with({Errc::io, "not delivered to " + work.name + ": " + error, {}});
 }
 
 }  // namespace
 
 void add_alert(CommandLine& line) {
-  Verb* verb = line.add_verb("alert", "send messages about readings, silent sensors and health");
-  const auto command = std::make_shared<AlertCommand>(*verb);
-  verb->add_examples(
+  Verb* command = line.add_verb("alert", "send messages about readings, silent sensors and health");
+  const auto work = std::make_shared<AlertWork>();
+  add_alert_flags(*command, *work);
+  command->add_examples(
       {{"ringlet alert destination add ops --url https://example.com/hook", "name a receiver of messages"},
        {"ringlet alert add hot --to ops --table plant.readings --column value --above 90", "report high readings"},
+       {"ringlet alert set hot --above 95", "raise that limit"},
        {"ringlet alert add quiet --to ops --table plant.readings --silent 30m", "report sensors that have stopped"},
        {"ringlet alert add health --to ops --health warn", "report problems of any node"}});
-  verb->checks([command] { return command->check(); });
-  verb->runs([command] { return command->run(); });
+  command->checks([work] { return prepare(*work); });
+  const std::string rule = "--to --table --tag --column --above --below --clear --for --silent --health --every --late";
+  const std::string receiver = "--url --url-file --authorization-file --ca";
+  command->add_actions(
+      work, {{"list", "", "show rules, firing alerts and destinations", list},
+             {"add", "NAME [" + rule + " --replace]", "add a rule with one of --above, --below, --silent and --health",
+              store_rule},
+             {"set", "NAME [" + rule + "]", "change the given settings of a rule", store_rule},
+             {"remove", "NAME", "remove a rule", remove_rule},
+             {"history", "[NAME --limit]", "show changes of state", list_history},
+             {"mute", "NAME --for", "stop a rule's messages for a time", mute},
+             {"unmute", "NAME", "send a rule's messages again", mute},
+             {"dismiss", "NAME [--series]", "forget a rule's series until they report again", dismiss},
+             {"heartbeat", "[NAME " + receiver + " --every --replace]",
+              "request a URL regularly while the node is healthy", store_destination},
+             {"destination list", "", "list the destinations", list_destinations, "destination"},
+             {"destination add", "NAME [" + receiver + " --format --replace]", "add a receiver of messages",
+              store_destination},
+             {"destination set", "NAME [" + receiver + " --format --every]",
+              "change the given settings of a destination or heartbeat", store_destination},
+             {"destination remove", "NAME", "remove a destination that no rule uses", remove_destination},
+             {"destination test", "NAME", "send a test message", test_destination, "test"},
+             {"destination pause", "NAME", "stop sending to a destination", set_paused, "pause"},
+             {"destination resume", "NAME", "continue sending to a destination", set_paused, "resume"},
+             {"destination attempts", "NAME", "show a destination's last deliveries", list_attempts, "attempts"}});
 }
 
 }  // namespace ringlet::cli

@@ -18,7 +18,7 @@ namespace {
 struct BackupWork {
   AdminOptions admin;
   StoreOptions store;
-  std::string action = "status", before, name, destination, every;
+  std::string action = "status", before, what, name, destination, every;
   uint64_t keep = 7;
 };
 
@@ -69,45 +69,50 @@ void print_report(const Json& json) {
                  byte_size(json.at("held_bytes").get<uint64_t>()) + " of disk space");
 }
 
-Result<std::string> ask(const BackupWork& work) {
-  const auto& to = work.admin.address;
-  if (work.action == "on" || work.action == "off")
-    return ask_admin(to, "POST", "/api/v1/backups", Json{{"on", work.action == "on"}}.dump());
-  if (work.action == "clear") {
-    const Json body = work.before.empty() ? Json::object() : Json{{"before", work.before}};
-    return ask_admin(to, "DELETE", "/api/v1/backups", body.dump());
-  }
-  if (work.action == "flush") {
-    TRY(const auto flushed, ask_admin(to, "POST", "/api/v1/flush"));
-  }
-  return ask_admin(to, "GET", "/api/v1/backups");
-}
+Result<std::string> ask(const BackupWork& work) { return ask_admin(work.admin.address, "GET", "/api/v1/backups"); }
 
 void print_cleared(const Json& json) {
   std::printf("cleared %s of backups\n", counted(json.at("cleared_runs").get<uint64_t>(), "run").c_str());
 }
 
-bool names_backup(const std::string& action) { return action == "verify" || action == "delete"; }
-bool needs_destination(const std::string& action) {
-  return names_backup(action) || action == "list" || action == "schedule" || action == "unschedule";
+int clear_increments(const BackupWork& work) {
+  const Json body = work.before.empty() ? Json::object() : Json{{"before", work.before}};
+  return print_answer(ask_admin(work.admin.address, "DELETE", "/api/v1/backups", body.dump()), work.admin.json,
+                      print_cleared);
 }
 
-int run_remote(const BackupWork& work) {
-  const std::string& action = work.action;
-  RemoteBackupCall call{work.admin, work.store, work.destination, "POST", "/" + action};
-  Json body = Json::object();
-  if (action == "list") return call_remote_backups(call, body, print_remote_list);
-  if (action == "delete" || action == "unschedule") {
-    call.method = "DELETE";
-    call.route = action == "delete" ? "" : "/schedule";
-  }
-  if (names_backup(action)) return call_remote_backups(call, {{"name", work.name}}, print_remote_outcome);
-  if (action == "schedule") {
-    const auto every = parse_seconds(work.every);
-    if (!every) return wrong_usage("backup schedule requires --every with a time such as 6h or 1d");
-    body = {{"every_seconds", *every}, {"keep", work.keep}};
-  }
-  return call_remote_backups(call, body, print_remote_status);
+int flush_increments(const BackupWork& work) {
+  const auto flushed = ask_admin(work.admin.address, "POST", "/api/v1/flush");
+  return print_answer(flushed ? ask(work) : flushed, work.admin.json, print_report);
+}
+
+int call(const BackupWork& work, const char* method, const char* route, void (*print)(const Json&),
+         Json body = Json::object()) {
+  return call_remote_backups({work.admin, work.store, work.destination, method, route}, std::move(body), print);
+}
+
+int back_up(const BackupWork& work) {
+  const auto body = snapshot_request(work.name, work.what);
+  return body ? call(work, "POST", "", print_remote_outcome, *body) : fail_with(body.error());
+}
+
+int list(const BackupWork& work) { return call(work, "POST", "/list", print_remote_list); }
+int verify(const BackupWork& work) {
+  return call(work, "POST", "/verify", print_remote_outcome, {{"name", work.what}});
+}
+int remove(const BackupWork& work) { return call(work, "DELETE", "", print_remote_outcome, {{"name", work.what}}); }
+int cancel(const BackupWork& work) { return call(work, "POST", "/cancel", print_remote_status); }
+int unschedule(const BackupWork& work) { return call(work, "DELETE", "/schedule", print_remote_status); }
+
+int schedule(const BackupWork& work) {
+  const auto every = parse_seconds(work.every);
+  if (!every) return wrong_usage("backup schedule requires --every with a time such as 6h or 1d");
+  return call(work, "POST", "/schedule", print_remote_status, {{"every_seconds", *every}, {"keep", work.keep}});
+}
+
+int list_schedules(const BackupWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/remote-backups"), work.admin.json,
+                      print_remote_status);
 }
 
 // A node of an older release has no remote backups.
@@ -129,69 +134,57 @@ bool is_in_ring(const BackupWork& work) {
 }
 
 int switch_increments(const BackupWork& work) {
-  return print_answer(ask(work), work.admin.json, [&work](const Json& json) {
+  const auto answer =
+      ask_admin(work.admin.address, "POST", "/api/v1/backups", Json{{"on", work.action == "on"}}.dump());
+  return print_answer(answer, work.admin.json, [&work](const Json& json) {
     print_report(json);
     if (is_in_ring(work))
       print_sentence("this affects only this node: run `ringlet backup " + work.action + "` on every node of the ring");
   });
 }
 
-int run(const BackupWork& work) {
-  if (needs_destination(work.action) || work.action == "cancel") return run_remote(work);
-  if (work.action == "status") return show_both(work);
-  if (work.action == "on" || work.action == "off") return switch_increments(work);
-  return print_answer(ask(work), work.admin.json, work.action == "clear" ? print_cleared : print_report);
-}
-
 }  // namespace
 
 void add_backup(CommandLine& line) {
-  Verb* command = line.add_verb(
-      "backup",
-      "schedule, list and verify backups in a directory or S3, or manage incremental backups on the node's own disk");
+  Verb* command = line.add_verb("backup",
+                                "take, schedule, list and verify backups in a directory or S3, or manage incremental "
+                                "backups on the node's own disk");
   auto work = std::make_shared<BackupWork>();
-  command
-      ->add_option("action", &work->action,
-                   "status: show schedules, the running job and incremental backups; schedule, unschedule: set or "
-                   "remove the schedule of a destination; list, verify, delete: backups at a destination; cancel: end "
-                   "the running job. For incremental backups: on, off; flush: flush memtables so that their data is "
-                   "backed up too; clear: delete them")
-      ->preset("status")
-      ->one_of(
-          {"status", "on", "off", "flush", "clear", "schedule", "unschedule", "list", "verify", "delete", "cancel"});
-  command->add_option("name", &work->name, "for verify and delete: name of the backup")->type_name("NAME");
-  command
-      ->add_option("--to", &work->destination,
-                   "for schedule and unschedule: a directory on the nodes, or s3://BUCKET/PREFIX")
+  command->add_option("name", &work->what, "the backup; for now, KEYSPACE.TABLE or KEYSPACE (default: all tables)")
+      ->type_name("NAME");
+  command->add_option("--name", &work->name, "name of the backup (default: the current time)")->type_name("NAME");
+  command->add_option("--to", &work->destination, "a directory on the nodes, or s3://BUCKET/PREFIX")->type_name("DEST");
+  command->add_option("--from", &work->destination, "the directory or s3://BUCKET/PREFIX that holds the backups")
       ->type_name("DEST");
-  command->add_option("--from", &work->destination, "for list, verify and delete: the same")->type_name("DEST");
-  command->add_option("--every", &work->every, "for schedule: time between backups, such as 6h or 1d")
-      ->type_name("TIME");
-  const Argument* keep = command->add_option("--keep", &work->keep, "for schedule: number of complete backups to keep");
+  command->add_option("--every", &work->every, "time between backups, such as 6h or 1d")->type_name("TIME");
+  command->add_option("--keep", &work->keep, "number of complete backups to keep");
   add_store_options(*command, work->store);
   add_key_option(*command, work->store);
-  command->add_option("--before", &work->before, "for clear: delete only the backups made before this snapshot")
+  command->add_option("--before", &work->before, "delete only the backups made before this snapshot")
       ->type_name("SNAPSHOT");
   add_admin_options(*command, work->admin);
-  command->checks([work, keep]() -> Status {
-    const std::string action = "backup " + work->action;
-    if (needs_destination(work->action) && work->destination.empty())
-      return fail(Errc::config, action + " requires " + (action.ends_with("schedule") ? "--to" : "--from") + " DEST");
-    if (!needs_destination(work->action) && (!work->destination.empty() || work->store.is_used()))
-      return fail(Errc::config, action + " takes no destination; to back up now, use `ringlet snapshot --to DEST`");
-    if (names_backup(work->action) == work->name.empty())
-      return fail(Errc::config, action + (work->name.empty() ? " requires the name of a backup" : " takes no name"));
-    if (work->action != "schedule" && (!work->every.empty() || keep->is_given()))
-      return fail(Errc::config, "--every and --keep can only be used with schedule");
-    if (!work->before.empty() && work->action != "clear")
-      return fail(Errc::config, "--before can only be used with clear");
-    return {};
-  });
+  const std::string store = std::string(kStoreFlags) + " --key-file";
   command->add_examples(
-      {{"ringlet backup schedule --to s3://plant/backups --every 1d --keep 7 --key-file backup.key",
+      {{"ringlet backup now --to /mnt/usb/backups", "back up all tables"},
+       {"ringlet backup schedule add --to s3://plant/backups --every 1d --keep 7 --key-file backup.key",
         "back up daily, encrypted, and keep a week"},
        {"ringlet backup verify monday --from /mnt/usb/backups", "read and check every byte of a backup"}});
-  command->runs([work] { return run(*work); });
+  command->add_actions(
+      work,
+      {{"status", "", "show schedules, the running job and incremental backups", show_both},
+       {"now", "--to [TABLE --name " + store + "]", "take a backup, uploading only new files", back_up, "add"},
+       {"list", "--from [" + store + "]", "list the backups at a destination", list},
+       {"verify", "NAME --from [" + store + "]", "read and check every byte of a backup", verify},
+       {"remove", "NAME --from [" + store + "]", "delete a backup", remove, "delete"},
+       {"cancel", "", "end the running job", cancel},
+       {"schedule list", "", "list the schedules", list_schedules},
+       {"schedule add", "--to --every [--keep " + store + "]",
+        "back up regularly, replacing any schedule of that destination", schedule, "schedule,schedule set"},
+       {"schedule remove", "--to [" + store + "]", "remove a schedule, leaving its backups", unschedule, "unschedule"},
+       {"on", "", "start incremental backups on the node's own disk", switch_increments},
+       {"off", "", "stop incremental backups", switch_increments},
+       {"flush", "", "flush memtables, so that incremental backups hold their data too", flush_increments},
+       {"clear", "[--before]", "delete incremental backups", clear_increments}});
 }
 
 }  // namespace ringlet::cli

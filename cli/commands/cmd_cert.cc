@@ -15,7 +15,7 @@ namespace {
 struct CertWork {
   AdminOptions admin;
   bool strands_sites = false;
-  std::string action;
+  std::string action = "status";
 };
 
 std::string text(const Json& json, const char* name) { return printable(json.at(name).get<std::string>()); }
@@ -42,7 +42,7 @@ void print_certificates(const Json& json) {
   for (const Json& site : json.value("pending_sites", Json::array()))
     std::printf(
         "site %s lacks the newest CA, and %s\n", printable(site.get<std::string>()).c_str(),
-        text(json, "next_sha256").empty() ? "needs `ringlet site invite --replace`" : "gets it with its next report");
+        text(json, "next_sha256").empty() ? "needs `ringlet site add --replace`" : "gets it with its next report");
   for (const Json& secret : json.at("exposed_secrets"))
     std::printf("exposed by a removed node, so change it: %s\n", printable(secret.get<std::string>()).c_str());
 }
@@ -107,17 +107,25 @@ bool is_rotation_wanted(const AdminOptions& admin) {
          operator_confirms("No CA is prepared, so every TLS client is locked out until it gets the new one. Continue?");
 }
 
-int run(const CertWork& work) {
-  if (work.action == "rotate-ca" && !is_rotation_wanted(work.admin))
-    return fail_with({Errc::cancelled,
-                      "the CA was not changed: `ringlet cert prepare-ca` lets clients trust the next one first",
-                      {}});
-  if (work.action == "authority") return print_answer(fetch_authority(work.admin), work.admin.json, print_authority);
-  const auto answer = work.action.empty()
-                          ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
-                          : ask_admin(work.admin.address, "POST", "/api/v1/certificates",
-                                      Json{{"action", work.action}, {"strand_sites", work.strands_sites}}.dump());
-  return print_answer(answer, work.admin.json, work.action == "rotate-ca" ? print_rotation : print_certificates);
+int show(const CertWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/certificates"), work.admin.json,
+                      print_certificates);
+}
+
+Result<std::string> post(const CertWork& work) {
+  return ask_admin(work.admin.address, "POST", "/api/v1/certificates",
+                   Json{{"action", work.action}, {"strand_sites", work.strands_sites}}.dump());
+}
+
+int show_ca(const CertWork& work) {
+  return print_answer(fetch_authority(work.admin), work.admin.json, print_authority);
+}
+int change(const CertWork& work) { return print_answer(post(work), work.admin.json, print_certificates); }
+
+int rotate_ca(const CertWork& work) {
+  if (is_rotation_wanted(work.admin)) return print_answer(post(work), work.admin.json, print_rotation);
+  return fail_with(
+      {Errc::cancelled, "the CA was not changed: `ringlet cert prepare-ca` lets clients trust the next one first", {}});
 }
 
 }  // namespace
@@ -125,19 +133,17 @@ int run(const CertWork& work) {
 void add_cert(CommandLine& line) {
   Verb* command = line.add_verb("cert", "show, renew or reload the node's TLS certificate, or change the ring's CA");
   auto work = std::make_shared<CertWork>();
-  command
-      ->add_option(
-          "action", &work->action,
-          "renew: issue a new certificate; reload: read the certificate files now instead of within 10 seconds; "
-          "prepare-ca: create the ring's next CA, so that clients can trust both; rotate-ca: replace the CA on every "
-          "node; "
-          "authority: print the CA certificate that clients must trust, without a login (default: show the "
-          "certificate)")
-      ->one_of({"renew", "reload", "authority", "prepare-ca", "rotate-ca"});
   command->add_flag("--strand-sites", work->strands_sites,
-                    "for rotate-ca on a hub: do not wait until the online sites have the next CA");
+                    "on a hub: do not wait until the online sites have the next CA");
   add_admin_options(*command, work->admin);
-  command->runs([work] { return run(*work); });
+  command->add_actions(work,
+                       {{"status", "", "show the certificate", show, "list"},
+                        {"authority", "", "print the CA certificate that clients must trust, without a login", show_ca},
+                        {"renew", "", "issue a new certificate", change},
+                        {"reload", "", "read the certificate files now instead of within 10 seconds", change},
+                        {"prepare-ca", "", "create the ring's next CA, so that clients can trust both", change},
+                        {"rotate-ca", "[--strand-sites]", "replace the CA on every node", rotate_ca}});
+  command->tolerate(kEveryArgument);
 }
 
 }  // namespace ringlet::cli

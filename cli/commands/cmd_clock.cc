@@ -14,7 +14,7 @@ namespace {
 
 struct ClockWork {
   AdminOptions admin;
-  std::string action;
+  std::string action = "status";
 };
 
 void print_clock(const Json& json) {
@@ -60,12 +60,13 @@ int repair(const ClockWork& work) {
   return work_on_tables(work.admin, {"timestamps", "checked for future timestamps in"});
 }
 
-int run(const ClockWork& work) {
-  if (work.action == "repair") return repair(work);
-  const auto& to = work.admin.address;
-  const auto answer = work.action.empty()
-                          ? ask_admin(to, "GET", "/api/v1/clock")
-                          : ask_admin(to, "POST", "/api/v1/clock", Json{{"trusted", work.action == "trust"}}.dump());
+int show(const ClockWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/clock"), work.admin.json, print_clock);
+}
+
+int set_trust(const ClockWork& work) {
+  const auto answer =
+      ask_admin(work.admin.address, "POST", "/api/v1/clock", Json{{"trusted", work.action == "trust"}}.dump());
   return print_answer(answer, work.admin.json, print_clock);
 }
 
@@ -74,13 +75,12 @@ int run(const ClockWork& work) {
 void add_clock(CommandLine& line) {
   Verb* command = line.add_verb("clock", "show the node's clock, mark it as trusted, or repair future timestamps");
   auto work = std::make_shared<ClockWork>();
-  command
-      ->add_option("action", &work->action,
-                   "trust: declare the clock correct; distrust: revoke that; repair: reset future timestamps to the "
-                   "current time, so that newer writes take effect (default: show the clock)")
-      ->one_of({"trust", "distrust", "repair"});
   add_admin_options(*command, work->admin);
-  command->runs([work] { return run(*work); });
+  command->add_actions(
+      work, {{"status", "", "show the clock", show},
+             {"trust", "", "declare the clock correct", set_trust},
+             {"distrust", "", "withdraw the declaration that the clock is correct", set_trust},
+             {"repair", "", "reset future timestamps to the current time, so that newer writes take effect", repair}});
 }
 
 }  // namespace ringlet::cli

@@ -56,12 +56,10 @@ int print_sealed(const Result<SealedDataSet>& sealed, bool json) {
   return kDone;
 }
 
-int build(DatasetCommand& command) {
-  BuildOptions& options = command.build;
+int build(const DatasetCommand& command) {
+  BuildOptions options = command.build;
   options.table = command.what;
   options.quiet = command.admin.json;
-  if (options.schema_file.empty() || options.from.empty() || options.out.empty())
-    return wrong_usage("dataset build requires --schema FILE.cql, --from FILE and --out DIR");
   const auto part = parse_part(command.part);
   if (!part) return fail_with(part.error());
   options.part = part->part;
@@ -86,8 +84,6 @@ int build(DatasetCommand& command) {
 }
 
 int publish(const DatasetCommand& command) {
-  if (command.where.empty())
-    return wrong_usage("dataset publish requires a directory or a URL such as https://HOST/PATH");
   const auto address = store_address(command.where, command.store);
   if (!address) return fail_with(address.error());
   const Status published = publish_data_set(command.what, *address, command.admin.json);
@@ -158,7 +154,7 @@ Status wait_until_ready(const DatasetCommand& command, const std::string& name) 
         std::all_of(found->at("behind").begin(), found->at("behind").end(), is_named))
       return {};
     if (const std::string problem = text(*found, "problem"); !problem.empty())
-      return fail(Errc::io, problem + "; the node will retry: see `ringlet dataset status`");
+      return fail(Errc::io, problem + "; the node will retry: see `ringlet dataset list`");
     progress.update(found->at("bytes_done").get<uint64_t>(), found->at("bytes").get<uint64_t>(), 0);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
@@ -172,8 +168,6 @@ int switch_to(const DatasetCommand& command, const std::string& name) {
 }
 
 int load(const DatasetCommand& command) {
-  if (command.where.empty())
-    return wrong_usage("dataset " + command.action + " requires the data set's directory or URL");
   const auto rate = parse_rate(command.rate);
   if (!rate) return fail_with(rate.error());
   Json body = body_of(command);
@@ -202,28 +196,33 @@ int load(const DatasetCommand& command) {
   });
 }
 
-int run(DatasetCommand& command) {
-  const std::string& action = command.action;
-  if (action == "status" || action == "list")
-    return print_answer(ask_admin(command.admin.address, "GET", kPath), command.admin.json,
-                        [&](const Json& answer) { print_sets(answer, command.what); });
-  const bool is_local = action == "seal" || action == "publish";
-  if (command.what.empty())
-    return wrong_usage("dataset " + action + " requires " + (is_local ? "the data set's directory" : "KEYSPACE.TABLE"));
-  if (action == "seal") return print_sealed(seal_data_set(command.what), command.admin.json);
-  if (action == "publish") return publish(command);
-  if (!TableName::parse(command.what))
-    return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + command.what + "'");
-  if (action == "build") return build(command);
-  if (action == "load" || action == "follow") return load(command);
-  if (action == "unfollow")
-    return print_answer(
-        ask_admin(command.admin.address, "DELETE", std::string(kPath) + "/follow", body_of(command).dump()),
-        command.admin.json, [&](const Json&) { std::printf("%s follows no location\n", command.what.c_str()); });
-  if (action == "switch") return switch_to(command, command.where);
-  if (action == "rollback")
-    return ask(command, "POST", std::string(kPath) + "/rollback", body_of(command),
-               "%s was rolled back to the data set %s\n");
+Status check(const DatasetCommand& command) {
+  if (command.action == "list" || command.action == "seal" || command.action == "publish" ||
+      TableName::parse(command.what))
+    return {};
+  return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + command.what + "'");
+}
+
+int list(const DatasetCommand& command) {
+  return print_answer(ask_admin(command.admin.address, "GET", kPath), command.admin.json,
+                      [&](const Json& answer) { print_sets(answer, command.what); });
+}
+
+int seal(const DatasetCommand& command) { return print_sealed(seal_data_set(command.what), command.admin.json); }
+int switch_set(const DatasetCommand& command) { return switch_to(command, command.where); }
+
+int unfollow(const DatasetCommand& command) {
+  return print_answer(
+      ask_admin(command.admin.address, "DELETE", std::string(kPath) + "/follow", body_of(command).dump()),
+      command.admin.json, [&](const Json&) { std::printf("%s follows no location\n", command.what.c_str()); });
+}
+
+int roll_back(const DatasetCommand& command) {
+  return ask(command, "POST", std::string(kPath) + "/rollback", body_of(command),
+             "%s was rolled back to the data set %s\n");
+}
+
+int remove(const DatasetCommand& command) {
   Json body = body_of(command);
   body["name"] = command.where;
   return ask(command, "DELETE", kPath, body, "%s: removed the data set %s\n");
@@ -234,17 +233,6 @@ int run(DatasetCommand& command) {
 void add_dataset(CommandLine& line) {
   Verb* command = line.add_verb("dataset", "build read-only tables offline and replace their contents atomically");
   auto work = std::make_shared<DatasetCommand>();
-  command
-      ->add_option(
-          "action", &work->action,
-          "build: create a data set from CSV, JSON lines or Parquet, on any machine; seal: finish a data set "
-          "built in parts; publish: copy it to a directory, S3 or a web server; load: make the nodes download it; "
-          "follow, unfollow: load and switch to each new data set at a location, or stop that; "
-          "switch: serve it as the table's contents; rollback: switch to the previous one; remove: delete one "
-          "from the nodes; status or list: list the data sets")
-      ->one_of(
-          {"build", "seal", "publish", "load", "follow", "unfollow", "switch", "rollback", "remove", "status", "list"})
-      ->required();
   command->add_option("what", &work->what, "KEYSPACE.TABLE; for seal and publish, the data set's directory")
       ->type_name("NAME");
   command
@@ -254,38 +242,36 @@ void add_dataset(CommandLine& line) {
                    "data set's name or a prefix of it")
       ->type_name("PLACE");
   command->add_option("--sha256", &work->sha256,
-                      "for load: the checksum printed by build or seal; any other data set is rejected");
+                      "the checksum printed by build or seal; any other data set is rejected");
   command->add_option("--rate", &work->rate,
-                      "for load: limit on the bytes per second that each node downloads; 0 means no limit");
-  command
-      ->add_option("--without", &work->without,
-                   "for load and switch: nodes not to wait for; reads avoid them until they have caught up")
+                      "limit on the bytes per second that each node downloads; 0 means no limit");
+  command->add_option("--without", &work->without, "nodes not to wait for; reads avoid them until they have caught up")
       ->type_name("ADDRESS");
-  command->add_option("--every", &work->every, "for follow: time between checks of the location")->type_name("TIME");
+  command->add_option("--every", &work->every, "time between checks of the location")->type_name("TIME");
   add_store_options(*command, work->store);
-  command->add_flag("--switch", work->then_switch, "for load: switch as soon as the data set is ready");
-  command->add_option("--schema", &work->build.schema_file, "for build: file with the table's CREATE TABLE statement")
+  command->add_flag("--switch", work->then_switch, "switch as soon as the data set is ready");
+  command->add_option("--schema", &work->build.schema_file, "file with the table's CREATE TABLE statement")
       ->type_name("FILE");
   command
       ->add_option("--from", &work->build.from,
-                   "for build: input as CSV with a header, JSON or Parquet; a comma-separated list of files, or "
+                   "input as CSV with a header, JSON or Parquet; a comma-separated list of files, or "
                    "a directory")
       ->type_name("FILE");
-  command->add_option("--out", &work->build.out, "for build: output directory")->type_name("DIR");
+  command->add_option("--out", &work->build.out, "output directory")->type_name("DIR");
   command
-      ->add_option(
-          "--part", &work->part,
-          "for build: build only one part; 2/3 is the second of three, and parts can be built on different machines")
+      ->add_option("--part", &work->part,
+                   "build only one part; 2/3 is the second of three, and parts can be built on different machines")
       ->type_name("I/N");
-  command->add_option("--memory", &work->memory, "for build: memory limit");
-  command->add_option("--temp", &work->build.temp, "for build: directory for temporary sort files (default: --out)")
+  command->add_option("--memory", &work->memory, "memory limit");
+  command->add_option("--temp", &work->build.temp, "directory for temporary sort files (default: --out)")
       ->type_name("DIR");
   command->add_option("--timestamp", &work->written,
-                      "for build: write time of the rows in microseconds, as returned by writetime()");
+                      "write time of the rows in microseconds, as returned by writetime()");
   command->add_option("--format-version", &work->build.format_version,
-                      "for build: 1 makes larger files that nodes of release 0.1.0 can load too");
-  command->add_option("--max-errors", &work->build.errors_max, "for build: number of rejected rows to tolerate");
-  add_file_flags(*command, work->build.file, "for build: ");
+                      "1 makes larger files that nodes of release 0.1.0 can load too");
+  command->add_option("--max-errors", &work->build.errors_max, "number of rejected rows to tolerate");
+  add_file_flags(*command, work->build.file, "");
+  const std::string file = command->flags_after("--max-errors"), store = kStoreFlags;
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet dataset build shop.prices --schema shop.cql --from prices.csv --out prices-monday",
@@ -295,7 +281,24 @@ void add_dataset(CommandLine& line) {
        {"ringlet dataset load shop.prices /share/monday --switch",
         "load it and switch atomically, without interrupting reads"},
        {"ringlet dataset rollback shop.prices", "return to the previous data set"}});
-  command->runs([work] { return run(*work); });
+  command->checks([work] { return check(*work); });
+  command->add_actions(
+      work,
+      {{"list", "[TABLE]", "list the data sets", list, "status"},
+       {"build",
+        "TABLE --schema --from --out [--part --memory --temp --timestamp --format-version --max-errors " + file + "]",
+        "create a data set from CSV, JSON lines or Parquet, on any machine", build},
+       {"seal", "DIR", "finish a data set that was built in parts", seal},
+       {"publish", "DIR PLACE [" + store + "]", "copy a data set to a directory, S3 or a web server", publish},
+       {"load", "TABLE PLACE [--switch --sha256 --rate --without " + store + "]", "make the nodes download a data set",
+        load, "add"},
+       {"switch", "TABLE [NAME --without]", "serve a data set as the table's contents", switch_set},
+       {"rollback", "TABLE", "switch to the previous data set", roll_back},
+       {"follow", "TABLE PLACE [--every --rate " + store + "]", "load and switch to each new data set at a location",
+        load},
+       {"unfollow", "TABLE", "stop following a location", unfollow},
+       {"remove", "TABLE [NAME]", "delete a data set from the nodes", remove}});
+  command->tolerate(kEveryArgument);
 }
 
 }  // namespace ringlet::cli

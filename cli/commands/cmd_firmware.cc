@@ -123,20 +123,27 @@ Result<std::string> change_network(const FirmwareWork& work) {
       "the gateway does not respond at its old or its new address; check its network connection and serial console");
 }
 
-int run(const FirmwareWork& work) {
-  if ((work.action == "install" || work.action == "network") && work.file.empty())
-    return wrong_usage(work.action + " requires a file: ringlet firmware " + work.action + " FILE");
-  if (work.action == "reset" && !work.erases)
-    return wrong_usage("a reset erases all data, roles and keys on the gateway; add --erase-all-data to confirm");
-  if (work.action == "status") return print_answer(ask_firmware(work.admin.address), work.admin.json, print_firmware);
-  if (work.action == "network") return print_answer(change_network(work), work.admin.json, print_firmware);
-  if (work.action == "recovery-key")
-    return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware/recovery-key", "{}"), work.admin.json,
-                        print_recovery_key);
-  if (work.action == "install" || work.action == "rollback")
-    return print_answer(change_slot(work), work.admin.json, print_firmware);
-  return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump()),
-                      work.admin.json, work.action == "reset" ? print_reset : print_firmware);
+int print_status(const FirmwareWork& work, const Result<std::string>& status) {
+  return print_answer(status, work.admin.json, print_firmware);
+}
+
+Result<std::string> post(const FirmwareWork& work) {
+  return ask_admin(work.admin.address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump());
+}
+
+int show(const FirmwareWork& work) { return print_status(work, ask_firmware(work.admin.address)); }
+int boot_other_slot(const FirmwareWork& work) { return print_status(work, change_slot(work)); }
+int set_network(const FirmwareWork& work) { return print_status(work, change_network(work)); }
+int clear_quarantine(const FirmwareWork& work) { return print_status(work, post(work)); }
+
+int reset(const FirmwareWork& work) {
+  if (work.erases) return print_answer(post(work), work.admin.json, print_reset);
+  return wrong_usage("a reset erases all data, roles and keys on the gateway; add --erase-all-data to confirm");
+}
+
+int show_recovery_key(const FirmwareWork& work) {
+  return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware/recovery-key", "{}"), work.admin.json,
+                      print_recovery_key);
 }
 
 }  // namespace
@@ -145,13 +152,6 @@ void add_firmware(CommandLine& line) {
   Verb* command =
       line.add_verb("firmware", "show, update or roll back a gateway's firmware, or change its network settings");
   auto work = std::make_shared<FirmwareWork>();
-  command
-      ->add_option("action", &work->action,
-                   "status: show the version and slots; install: write an update to the other slot and boot it; "
-                   "rollback: boot the other slot; network: apply new settings and keep them if the gateway stays "
-                   "reachable; reset: erase all data and return to factory state; recovery-key: print the recovery key "
-                   "of an encrypted gateway; clear-quarantine: delete quarantined files")
-      ->one_of({"status", "install", "rollback", "network", "reset", "recovery-key", "clear-quarantine"});
   command->add_option(
       "file", &work->file,
       "for install, the update file; for network, a settings file in the format of network.txt on the boot partition");
@@ -162,7 +162,15 @@ void add_firmware(CommandLine& line) {
         "install a new version; the gateway rolls back automatically if it fails"},
        {"ringlet firmware network network.txt --host gateway.local --tls-ca ca.pem --user admin",
         "change the addresses, name, Wi-Fi, DNS server or time server"}});
-  command->runs([work] { return run(*work); });
+  command->add_actions(
+      work, {{"status", "", "show the version and slots", show},
+             {"install", "FILE", "write an update to the other slot and boot it", boot_other_slot},
+             {"rollback", "", "boot the other slot", boot_other_slot},
+             {"network", "FILE", "apply new settings and keep them if the gateway stays reachable", set_network},
+             {"reset", "[--erase-all-data]", "erase all data and return to factory state", reset},
+             {"recovery-key", "", "print the recovery key of an encrypted gateway", show_recovery_key},
+             {"clear-quarantine", "", "delete quarantined files", clear_quarantine}});
+  command->tolerate(kEveryArgument);
 }
 
 }  // namespace ringlet::cli

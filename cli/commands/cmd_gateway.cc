@@ -36,16 +36,10 @@ Status keep_if_well(const SelfTest& test, uint32_t within_s) {
   return well;
 }
 
-Status run(const GatewayWork& work) {
-  if (work.action == "grow") return grow_data("/data");
-  if (work.action == "erase") return erase_data();
-  if (work.action == "take") return take_boot_file(work.what, work.name);
-  if (work.action == "mend") return mend_settings();
-  if (work.action == "keep") return keep_if_well(work.is_witness ? SelfTest{.cql_port = 0} : SelfTest{}, work.within_s);
-  if (work.action == "obey") return obey_orders();
-  if (work.action == "watch") return watch_progress();
-  if (work.action == "name") return answer_for_name();
-  return follow_time(work.what);
+int exit_code(const Status& done) { return done ? kDone : fail_with(done.error()); }
+
+int confirm_slot(const GatewayWork& work) {
+  return exit_code(keep_if_well(work.is_witness ? SelfTest{.cql_port = 0} : SelfTest{}, work.within_s));
 }
 
 }  // namespace
@@ -53,24 +47,29 @@ Status run(const GatewayWork& work) {
 void add_gateway(CommandLine& line) {
   Verb* command = line.add_verb("gateway", "internal tasks run by the gateway image's boot scripts");
   auto work = std::make_shared<GatewayWork>();
-  command
-      ->add_option("action", &work->action,
-                   "grow: expand the data file system to fill its partition; erase: wipe the data partition; take: "
-                   "validate and apply a file from the boot partition; mend: restore corrupt settings from their "
-                   "backup copies; keep: run the self-test and confirm the booted slot; obey: carry out requests from "
-                   "`ringlet firmware`; watch: feed the hardware watchdog while the node makes progress; name: answer "
-                   "mDNS queries for NAME.local; time: set the clock from time servers")
-      ->one_of({"grow", "erase", "take", "mend", "keep", "obey", "watch", "name", "time"})
-      ->required();
   command->add_option("what", &work->what, "for time, a comma-separated list of HOST or HOST:PORT; for take, the file");
-  command->add_option("--as", &work->name, "for take: the file's name as listed in README.txt on the boot partition")
+  command->add_option("--as", &work->name, "the file's name as listed in README.txt on the boot partition")
       ->type_name("NAME");
-  command->add_option("--within", &work->within_s, "for keep: time limit for the self-test")->type_name("SECONDS");
-  command->add_flag("--witness", work->is_witness, "for keep: the node is a witness, so do not test CQL");
-  command->runs([work] {
-    const Status done = run(*work);
-    return done ? kDone : fail_with(done.error());
-  });
+  command->add_option("--within", &work->within_s, "time limit for the self-test")->type_name("SECONDS");
+  command->add_flag("--witness", work->is_witness, "the node is a witness, so do not test CQL");
+  command->add_actions(
+      work, {{"grow", "", "expand the data file system to fill its partition",
+              [](const GatewayWork&) { return exit_code(grow_data("/data")); }},
+             {"erase", "", "wipe the data partition", [](const GatewayWork&) { return exit_code(erase_data()); }},
+             {"take", "[FILE --as]", "validate and apply a file from the boot partition",
+              [](const GatewayWork& given) { return exit_code(take_boot_file(given.what, given.name)); }},
+             {"mend", "", "restore corrupt settings from their backup copies",
+              [](const GatewayWork&) { return exit_code(mend_settings()); }},
+             {"keep", "[--within --witness]", "run the self-test and confirm the booted slot", confirm_slot},
+             {"obey", "", "carry out requests from `ringlet firmware`",
+              [](const GatewayWork&) { return exit_code(obey_orders()); }},
+             {"watch", "", "feed the hardware watchdog while the node makes progress",
+              [](const GatewayWork&) { return exit_code(watch_progress()); }},
+             {"name", "", "answer mDNS queries for NAME.local",
+              [](const GatewayWork&) { return exit_code(answer_for_name()); }},
+             {"time", "[SERVERS]", "set the clock from time servers",
+              [](const GatewayWork& given) { return exit_code(follow_time(given.what)); }}});
+  command->tolerate(kEveryArgument);
 }
 
 }  // namespace ringlet::cli

@@ -34,20 +34,15 @@ void print_jobs(const Json& json) {
   }
 }
 
-int run(const JobWork& work) {
-  if (work.action == "list")
-    return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/jobs"), work.admin.json, print_jobs);
+int list(const JobWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/jobs"), work.admin.json, print_jobs);
+}
+
+int cancel(const JobWork& work) {
   const std::string body = Json{{"id", work.id}}.dump(-1, ' ', false, Json::error_handler_t::replace);
   return print_answer(
       ask_admin(work.admin.address, "POST", "/api/v1/jobs/cancel", body), work.admin.json,
       [](const Json& json) { std::printf("cancelled %s\n", text_at(json.at("cancelled"), "description").c_str()); });
-}
-
-Status check(const JobWork& work) {
-  if (work.action == "cancel" && work.id.empty())
-    return fail(Errc::config, "the ID of a job is required: `ringlet job` lists them");
-  if (work.action == "list" && !work.id.empty()) return fail(Errc::config, "only cancel takes the ID of a job");
-  return {};
 }
 
 }  // namespace
@@ -55,14 +50,12 @@ Status check(const JobWork& work) {
 void add_job(CommandLine& line) {
   Verb* command = line.add_verb("job", "list or cancel the ring's restores, backups and data set loads");
   auto work = std::make_shared<JobWork>();
-  command->add_option("action", &work->action, "list: show the running jobs and each node's progress; cancel: end one")
-      ->preset("list")
-      ->one_of({"list", "cancel"});
-  command->add_option("id", &work->id, "for cancel: the job")->type_name("ID");
+  command->add_option("id", &work->id, "the job, as `ringlet job list` shows it")->type_name("ID");
   add_admin_options(*command, work->admin);
-  command->add_examples({{"ringlet job", "show what is running"}, {"ringlet job cancel 3fa4c1d09b27", "end that job"}});
-  command->checks([work] { return check(*work); });
-  command->runs([work] { return run(*work); });
+  command->add_examples(
+      {{"ringlet job list", "show what is running"}, {"ringlet job cancel 3fa4c1d09b27", "end that job"}});
+  command->add_actions(work, {{"list", "", "show the running jobs and each node's progress", list},
+                              {"cancel", "ID", "end a job", cancel}});
 }
 
 }  // namespace ringlet::cli

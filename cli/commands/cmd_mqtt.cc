@@ -33,21 +33,6 @@ Json settings_of(const MqttWork& work) {
   return body;
 }
 
-Result<std::string> ask(const MqttWork& work) {
-  const std::string path = "/api/v1/mqtt";
-  if (work.action == "list") return ask_admin(work.admin.address, "GET", path);
-  if (work.action == "rejected") return ask_admin(work.admin.address, "GET", path + "/rejected");
-  // An older node would ignore the settings that it does not know, and store other columns.
-  if (work.action == "add" && (work.flatten || !work.time_zone.empty())) {
-    TRY(const std::string rules, ask_admin(work.admin.address, "GET", path));
-    if (!Json::parse(rules, nullptr, false).contains("skipped_members"))
-      return fail(Errc::invalid, "the node's release has neither --flatten nor --time-zone: upgrade it first");
-  }
-  return ask_admin(work.admin.address, work.action == "remove" ? "DELETE" : "POST",
-                   work.action == "set" ? path + "/change" : path,
-                   settings_of(work).dump(-1, ' ', false, Json::error_handler_t::replace));
-}
-
 std::string text_of(const Json& json, const char* name) { return printable(json.at(name).get<std::string>()); }
 uint64_t count_of(const Json& json, const char* name) { return json.at(name).get<uint64_t>(); }
 
@@ -103,33 +88,54 @@ void print_rejected(const Json& json) {
   std::fputs(text.c_str(), stdout);
 }
 
-Status check(const MqttWork& work) {
-  if ((work.action == "add" || work.action == "set" || work.action == "remove") && work.filter.empty())
-    return fail(Errc::config, "a topic filter is required, such as 'plant/{site}/{sensor}'");
-  if (work.action == "set" && settings_of(work).size() == 1)
-    return fail(Errc::config, "specify what to change, such as --flatten");
-  if (work.action != "add" && (work.action != "set" || (work.table.empty() && work.keyspace.empty()))) return {};
-  const auto [keyspace, table] = split_name(work.table);
-  if (work.keyspace.empty() ? keyspace.empty() || table.empty() : !work.table.empty() || work.keyspace.contains('.'))
-    return fail(Errc::config, "specify either --table KEYSPACE.TABLE or, for line protocol, --keyspace KEYSPACE");
-  return {};
+int list(const MqttWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/mqtt"), work.admin.json, print_rules);
 }
+
+int list_rejected(const MqttWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/mqtt/rejected"), work.admin.json, print_rejected);
+}
+
+int send_rule(const MqttWork& work, const char* method, const char* path) {
+  const std::string body = settings_of(work).dump(-1, ' ', false, Json::error_handler_t::replace);
+  return print_answer(ask_admin(work.admin.address, method, path, body), work.admin.json, print_rules);
+}
+
+constexpr const char* kOneTarget = "specify either --table KEYSPACE.TABLE or, for line protocol, --keyspace KEYSPACE";
+
+bool has_one_target(const MqttWork& work) {
+  const auto [keyspace, table] = split_name(work.table);
+  return work.keyspace.empty() ? !keyspace.empty() && !table.empty()
+                               : work.table.empty() && !work.keyspace.contains('.');
+}
+
+int add(const MqttWork& work) {
+  if (!has_one_target(work)) return wrong_usage(kOneTarget);
+  // An older node would ignore the settings that it does not know, and store other columns.
+  if (work.flatten || !work.time_zone.empty()) {
+    const auto rules = ask_admin(work.admin.address, "GET", "/api/v1/mqtt");
+    if (!rules) return fail_with(rules.error());
+    if (!Json::parse(*rules, nullptr, false).contains("skipped_members"))
+      return fail_with(
+          {Errc::invalid, "the node's release has neither --flatten nor --time-zone: upgrade it first", {}});
+  }
+  return send_rule(work, "POST", "/api/v1/mqtt");
+}
+
+int set(const MqttWork& work) {
+  if (settings_of(work).size() == 1) return wrong_usage("specify what to change, such as --flatten");
+  if (!(work.table + work.keyspace).empty() && !has_one_target(work)) return wrong_usage(kOneTarget);
+  return send_rule(work, "POST", "/api/v1/mqtt/change");
+}
+
+int remove(const MqttWork& work) { return send_rule(work, "DELETE", "/api/v1/mqtt"); }
 
 }  // namespace
 
 void add_mqtt(CommandLine& line) {
   Verb* command = line.add_verb("mqtt", "map MQTT topics to tables, and show rejected messages");
   auto work = std::make_shared<MqttWork>();
-  command
-      ->add_option("action", &work->action,
-                   "list: list the rules; add: add a rule for the whole ring, creating its table if it is missing; "
-                   "set: change the given settings of a rule; "
-                   "remove: remove a rule, leaving its table; rejected: show the last messages that this node rejected")
-      ->preset("list")
-      ->one_of({"list", "add", "set", "remove", "rejected"});
-  command
-      ->add_option("filter", &work->filter,
-                   "for add, set and remove: the topics; a level is literal, {column}, + or a final #")
+  command->add_option("filter", &work->filter, "the topics; a level is literal, {column}, + or a final #")
       ->type_name("FILTER");
   command->add_option("--table", &work->table, "the table for the messages")->type_name("KEYSPACE.TABLE");
   command
@@ -145,7 +151,7 @@ void add_mqtt(CommandLine& line) {
       ->type_name("COLUMN");
   const Argument* flatten = command->add_flag(
       "--flatten", work->flatten, "give each leaf of nested JSON a column, named by its path joined with _");
-  command->add_flag("--no-flatten", work->no_flatten, "for set: store nested JSON as text again")->excludes(flatten);
+  command->add_flag("--no-flatten", work->no_flatten, "store nested JSON as text again")->excludes(flatten);
   command
       ->add_option("--time-zone", &work->time_zone,
                    "the zone of times that name none, such as Europe/Berlin (default: UTC)")
@@ -173,10 +179,17 @@ void add_mqtt(CommandLine& line) {
         "store what is published to topics such as plant/north/temperature"},
        {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
        {"ringlet mqtt rejected", "show why messages were not stored"}});
-  command->checks([work] { return check(*work); });
-  command->runs([work] {
-    return print_answer(ask(*work), work->admin.json, work->action == "rejected" ? print_rejected : print_rules);
-  });
+  const std::string settings =
+      "--table --keyspace --format --column --time-zone --time-member --time-unit --unknown-members --consistency "
+      "--flatten";
+  command->add_actions(
+      work,
+      {{"list", "", "list the rules", list},
+       {"add", "FILTER [" + settings + "]", "add a rule for the whole ring, creating its table if it is missing", add},
+       {"set", "FILTER [" + settings + " --no-flatten]", "change the given settings of a rule", set},
+       {"remove", "FILTER", "remove a rule, leaving its table", remove},
+       {"rejected", "", "show the last messages that this node rejected", list_rejected}});
+  command->tolerate(kEveryArgument);
 }
 
 }  // namespace ringlet::cli

@@ -53,24 +53,21 @@ void print_ring(const Json& ring) {
 
 struct RingWork {
   AdminOptions admin;
-  std::string action, file;
+  std::string action = "list", file;
   RollingFlags rolling;
   bool cancel = false;
   RecoverFlags recover;
 };
 
-int run(const RingWork& work) {
-  for (const Argument* flag : work.recover.all)
-    if (flag->is_given() && work.action != "recover") return wrong_usage(flag->name() + " needs the action recover");
-  if (work.cancel && work.action != "rebalance") return wrong_usage("--cancel needs the action rebalance");
-  if (work.action == "update") return run_rolling_update(work.admin, work.rolling, work.file);
-  if (!work.file.empty()) return wrong_usage("only `ringlet ring update` takes a file");
-  if (work.action == "restart") return run_rolling_restart(work.admin, work.rolling);
-  for (const Argument* flag : work.rolling.all)
-    if (flag->is_given()) return wrong_usage(flag->name() + " needs the action restart or update");
-  if (work.action == "recover") return run_recover(work.recover, work.admin.json);
-  if (work.action == "rebalance") return work.cancel ? cancel_ring_rebalance(work.admin) : rebalance_ring(work.admin);
-  if (work.action == "finalize") return finalize_ring(work.admin);
+int restart(const RingWork& work) { return run_rolling_restart(work.admin, work.rolling); }
+int update(const RingWork& work) { return run_rolling_update(work.admin, work.rolling, work.file); }
+int finalize(const RingWork& work) { return finalize_ring(work.admin); }
+int recover(const RingWork& work) { return run_recover(work.recover, work.admin.json); }
+int rebalance(const RingWork& work) {
+  return work.cancel ? cancel_ring_rebalance(work.admin) : rebalance_ring(work.admin);
+}
+
+int list(const RingWork& work) {
   return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/ring"), work.admin.json, print_ring);
 }
 
@@ -102,7 +99,8 @@ int decommission(const Leaving& leaving) {
   const auto print = [&leaving](const Json& ring) {
     print_ring(ring);
     std::printf(
-        "The removal of %s has started. It is complete when `ringlet ring` on the remaining nodes does not list it.\n",
+        "The removal of %s has started. It is complete when `ringlet ring list` on the remaining nodes does not list "
+        "it.\n",
         leaving.node.empty() ? "this node" : printable(leaving.node).c_str());
   };
   return print_answer(ask_admin(leaving.admin.address, "POST", "/api/v1/ring", wanted.dump()), leaving.admin.json,
@@ -114,26 +112,26 @@ int decommission(const Leaving& leaving) {
 void add_ring(CommandLine& line) {
   Verb* command = line.add_verb("ring", "list the ring's nodes, or rebalance, restart, update or finalize the ring");
   auto work = std::make_shared<RingWork>();
-  command
-      ->add_option(
-          "action", &work->action,
-          "rebalance: even out the nodes' shares of the rows; "
-          "restart: restart the nodes one at a time, into the binary now at their path; update: install a firmware "
-          "update on one gateway at a time; finalize: raise the ring's format version once every node is upgraded; "
-          "recover: continue without a permanently lost majority")
-      ->one_of({"restart", "update", "finalize", "rebalance", "recover"});
-  command->add_option("file", &work->file, "update: the firmware update");
-  command->add_flag("--cancel", work->cancel, "rebalance: stop it; completed moves are not undone");
+  command->add_option("file", &work->file, "the firmware update");
+  command->add_flag("--cancel", work->cancel, "stop the rebalance; completed moves are not undone");
   add_rolling_flags(*command, work->rolling);
   add_recover_flags(*command, work->recover);
   add_admin_options(*command, work->admin);
   command->add_examples(
-      {{"ringlet ring", "show each node's state, share of the data and version"},
+      {{"ringlet ring list", "show each node's state, share of the data and version"},
        {"ringlet ring restart --dry-run", "check every node and show the plan of a rolling restart"},
        {"ringlet ring recover --data mydata", "on a stopped survivor, show what a recovery would lose"},
        {"ringlet ring update ringlet-BOARD.update --host gateway.local --tls-ca ca.pem --user admin",
         "update a ring of gateways while it keeps serving"}});
-  command->runs([work] { return run(*work); });
+  command->add_actions(work, {{"list", "", "show each node's state, share of the data and version", list},
+                              {"rebalance", "[--cancel]", "even out the nodes' shares of the rows", rebalance},
+                              {"restart", "[--dry-run --nodes --allow-unavailable --command --pause --timeout]",
+                               "restart the nodes one at a time, into the binary now at their path", restart},
+                              {"update", "FILE [--dry-run --nodes --allow-unavailable --pause --timeout]",
+                               "install a firmware update on one gateway at a time", update},
+                              {"finalize", "", "raise the ring's format version once every node is upgraded", finalize},
+                              {"recover", "--data [--survivors --yes --accept-data-loss]",
+                               "on a stopped node: continue without a permanently lost majority", recover}});
 }
 
 void add_invite(CommandLine& line) {
@@ -168,7 +166,7 @@ void add_decommission(CommandLine& line) {
                     "remove a dead node even if it stores the last copy of some rows");
   add_admin_options(*command, leaving->admin);
   command->add_examples(
-      {{"ringlet decommission", "remove this node; stop it once `ringlet ring` on another node stops listing it"},
+      {{"ringlet decommission", "remove this node; stop it once `ringlet ring list` on another node stops listing it"},
        {"ringlet decommission 10.0.0.8", "remove a node that is permanently down; run this on any other node"}});
   command->runs([leaving] { return decommission(*leaving); });
 }

@@ -1,7 +1,8 @@
-// ringlet role: the first administrator, and the way back in for who has lost a password. All else about roles is CQL.
+// ringlet role: logins, the first administrator, and the recovery of a lost password. Permissions are granted with CQL.
 #include <cstdio>
 
 #include "cli/client/log_lines.h"
+#include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
@@ -17,7 +18,7 @@ namespace {
 
 struct RoleWork {
   AdminOptions admin;
-  std::string action, name = "admin", code, data, new_password_file;
+  std::string action, role, superuser, name = "admin", code, data, new_password_file;
 };
 
 Status claim(const RoleWork& work, const std::string& password) {
@@ -27,9 +28,6 @@ Status claim(const RoleWork& work, const std::string& password) {
 }
 
 Status recover(const RoleWork& work, std::string password) {
-  if (work.data.empty())
-    return fail(Errc::config,
-                "role recover works on the files of a stopped node: specify its directory with --data DIR");
   if (!holds_node(work.data)) return fail(Errc::config, work.data + " is not a node's data directory");
   TRY(const auto machine, Machine::open(work.data, 1, {.format = text_line}));
   TRY(const RoleRecovered when,
@@ -40,10 +38,7 @@ Status recover(const RoleWork& work, std::string password) {
   return {};
 }
 
-int run(const RoleWork& work) {
-  if (work.new_password_file.empty())
-    return wrong_usage("role " + work.action + " requires --new-password-file FILE, containing the password for " +
-                       work.name);
+int set_administrator(const RoleWork& work) {
   auto password = read_password_file(work.new_password_file);
   if (!password) return fail_with(password.error());
   const Status done = work.action == "claim" ? claim(work, *password) : recover(work, *std::move(password));
@@ -53,31 +48,83 @@ int run(const RoleWork& work) {
   return kDone;
 }
 
+std::string cql_string(std::string_view text) {
+  std::string literal = "'";
+  for (const char c : text) literal.append(c == '\'' ? 2 : 1, c);
+  return literal + "'";
+}
+
+int query(const RoleWork& work, const std::string& text, const std::function<void(const Json&)>& print) {
+  const std::string body = Json{{"text", text}}.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/query", body), work.admin.json, print);
+}
+
+int list(const RoleWork& work) {
+  return query(work, "LIST ROLES", [](const Json& json) {
+    std::vector<std::vector<std::string>> rows;
+    for (const Json& row : json.at("rows"))
+      rows.push_back({printable(row.at(0).get<std::string>()), row.at(1) == true ? "yes" : "no",
+                      row.at(2) == true ? "yes" : "no"});
+    std::fputs(rows.empty() ? "there are no roles\n" : text_table({"role", "superuser", "login"}, rows).c_str(),
+               stdout);
+  });
+}
+
+int change(const RoleWork& work, const std::string& verb, const char* done) {
+  std::vector<std::string> options;
+  if (!work.superuser.empty()) options.emplace_back(work.superuser == "on" ? "SUPERUSER = true" : "SUPERUSER = false");
+  if (!work.new_password_file.empty()) {
+    const auto password = read_password_file(work.new_password_file);
+    if (!password) return fail_with(password.error());
+    options.push_back("PASSWORD = " + cql_string(*password));
+  }
+  if (verb == "CREATE") options.emplace_back("LOGIN = true");
+  return query(
+      work, verb + " ROLE " + cql_string(work.role) + (options.empty() ? "" : " WITH ") + join_list(options, " AND "),
+      [&](const Json&) { std::printf("%s the role %s\n", done, printable(work.role).c_str()); });
+}
+
+int add(const RoleWork& work) { return change(work, "CREATE", "added"); }
+int remove(const RoleWork& work) { return change(work, "DROP", "removed"); }
+
+int set(const RoleWork& work) {
+  if (work.superuser.empty() && work.new_password_file.empty())
+    return wrong_usage("specify what to change: --new-password-file or --superuser");
+  return change(work, "ALTER", "changed");
+}
+
 }  // namespace
 
 void add_role(CommandLine& line) {
-  Verb* command = line.add_verb("role", "create a node's first administrator, or reset a lost password");
+  Verb* command = line.add_verb("role", "manage logins, create a node's first administrator, or reset a lost password");
   auto work = std::make_shared<RoleWork>();
-  command
-      ->add_option("action", &work->action,
-                   "claim: create the first administrator, using the code that the node printed at startup; recover: "
-                   "set a new password for a role on a stopped node")
-      ->one_of({"claim", "recover"})
-      ->required();
+  command->add_option("role", &work->role, "name of the role");
+  command->add_option("--superuser", &work->superuser, "whether the role has every permission (default: off)")
+      ->one_of({"on", "off"});
   command->add_option("--name", &work->name, "name of the administrator")->type_name("NAME");
-  command->add_option("--code", &work->code, "for claim: the code that the node printed at startup")->type_name("CODE");
+  command->add_option("--code", &work->code, "the code that the node printed at startup")->type_name("CODE");
   command
       ->add_option("--new-password-file", &work->new_password_file,
                    "file containing the new password, readable only by its owner")
       ->type_name("FILE");
-  command->add_option("--data", &work->data, "for recover: the node's data directory")->type_name("DIR");
+  command->add_option("--data", &work->data, "the node's data directory")->type_name("DIR");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet role claim --code ABCD-EFGH-JKLM-NPQR --new-password-file secret.txt",
         "create the first administrator"},
        {"ringlet role recover --data mydata --new-password-file secret.txt", "set a new password for admin"},
-       {"ringlet cql -e \"CREATE ROLE app WITH LOGIN = true AND PASSWORD = '...'\"", "create other roles with CQL"}});
-  command->runs([work] { return run(*work); });
+       {"ringlet role add app --new-password-file app.txt --user admin", "create a login for an application"}});
+  command->add_actions(
+      work, {{"list", "", "list the roles", list},
+             {"add", "ROLE [--new-password-file --superuser]",
+              "create a role that can log in; give it permissions with GRANT in CQL", add},
+             {"set", "ROLE [--new-password-file --superuser]", "change the given settings of a role", set},
+             {"remove", "ROLE", "drop a role", remove},
+             {"claim", "--new-password-file [--code --name]",
+              "create the first administrator, using the code that the node printed at startup", set_administrator},
+             {"recover", "--data --new-password-file [--name]", "set a new password for a role on a stopped node",
+              set_administrator}});
+  command->tolerate("--code --data");
 }
 
 }  // namespace ringlet::cli

@@ -68,44 +68,47 @@ Result<std::string> upload_to_hub(const RolloutWork& work) {
 
 Result<std::string> rollout_id(const RolloutWork& work) {
   TRY(const std::string text, ask_admin(work.admin.address, "GET", kRolloutsPath));
-  if (work.action == "offer") return upload_to_hub(work);
+  if (work.action == "add") return upload_to_hub(work);
   const Json rollouts = Json::parse(text).at("rollouts");
   if (work.what.empty() && rollouts.size() > 1)
     return invalid("the hub offers several updates; name the board: ringlet rollout " + work.action + " BOARD");
   for (const Json& rollout : rollouts)
     if (work.what.empty() || rollout.at("board") == work.what) return rollout_word(rollout, "id");
-  return fail(Errc::not_found, "the hub offers no such update; `ringlet rollout` lists its updates");
+  return fail(Errc::not_found, "the hub offers no such update; `ringlet rollout list` lists its updates");
 }
 
-Result<std::string> ask_for_rollout(const RolloutWork& work, const char* path) {
-  if (work.action == "list" || work.action == "status") return ask_admin(work.admin.address, "GET", path);
-  Json body;
-  if (work.action == "allow" || work.action == "forbid") {
-    body["allowed"] = work.action == "allow";
-  } else {
-    body["action"] = work.action;
-    TRY(body["id"], rollout_id(work));
-  }
+int list(const RolloutWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", kRolloutsPath), work.admin.json, print_rollouts);
+}
+
+int show_permission(const RolloutWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", kHubUpdatesPath), work.admin.json, print_hub_updates);
+}
+
+int set_permission(const RolloutWork& work) {
+  const Json body = {{"allowed", work.action == "allow"}};
+  return print_answer(ask_admin(work.admin.address, "POST", kHubUpdatesPath, body.dump()), work.admin.json,
+                      print_hub_updates);
+}
+
+int change(const RolloutWork& work) {
+  const auto id = rollout_id(work);
+  if (!id) return fail_with(id.error());
+  Json body = {{"action", work.action == "add" ? "offer" : work.action}, {"id", *id}};
   if (work.share) body["share"] = *work.share;
   if (work.max_failed) body["max_failed"] = *work.max_failed;
   if (!work.silent.empty()) body["silent_s"] = parse_seconds(work.silent).value_or(0);
   for (const std::string& site : split_list(work.sites)) body["sites"].push_back(printable(site));
-  return ask_admin(work.admin.address, "POST", path, body.dump());
+  return print_answer(ask_admin(work.admin.address, "POST", kRolloutsPath, body.dump()), work.admin.json,
+                      print_rollouts);
 }
 
-int run(const RolloutWork& work) {
-  const bool has_target = work.share || !work.sites.empty();
-  const bool is_at_site = work.action == "allow" || work.action == "forbid" || work.action == "status";
-  if (work.action == "offer" && (work.what.empty() || !has_target))
-    return wrong_usage("offer requires a file, and --share or --sites: ringlet rollout offer FILE --share 10");
-  if (work.action != "offer" && (has_target || work.max_failed || !work.silent.empty()))
-    return wrong_usage("only offer takes --share, --sites, --max-failed and --silent");
-  if ((is_at_site || work.action == "list") && !work.what.empty())
-    return wrong_usage(work.action + " takes no argument");
+int add(const RolloutWork& work) {
+  if (!work.share && work.sites.empty())
+    return wrong_usage("rollout add requires --share or --sites: ringlet rollout add FILE --share 10");
   if (!work.silent.empty() && !parse_seconds(work.silent))
     return wrong_usage("--silent must be a time such as 30m or 2h");
-  return print_answer(ask_for_rollout(work, is_at_site ? kHubUpdatesPath : kRolloutsPath), work.admin.json,
-                      is_at_site ? print_hub_updates : print_rollouts);
+  return change(work);
 }
 
 }  // namespace
@@ -113,13 +116,7 @@ int run(const RolloutWork& work) {
 void add_rollout(CommandLine& line) {
   Verb* command = line.add_verb("rollout", "update the firmware of a hub's sites");
   auto work = std::make_shared<RolloutWork>();
-  command
-      ->add_option("action", &work->action,
-                   "on a hub: list the updates and their sites, or offer, stop, resume or remove one; on a site: allow "
-                   "or forbid the hub's updates, or show their status")
-      ->one_of({"list", "offer", "stop", "resume", "remove", "allow", "forbid", "status"});
-  command->add_option("file", &work->what,
-                      "for offer, the update file; otherwise the board, if the hub offers several");
+  command->add_option("file", &work->what, "for add, the update file; otherwise the board, if the hub offers several");
   command->add_option("--share", &work->share, "offer it to this share of the sites")
       ->type_name("PERCENT")
       ->between(1, 100);
@@ -132,9 +129,18 @@ void add_rollout(CommandLine& line) {
       ->type_name("TIME")
       ->preset("1h");
   add_admin_options(*command, work->admin);
-  command->add_examples({{"ringlet rollout offer ringlet-x86-64.update --share 10", "update a tenth of the sites"},
+  command->add_examples({{"ringlet rollout add ringlet-x86-64.update --share 10", "update a tenth of the sites"},
                          {"ringlet rollout allow", "let the hub update and reboot this site's gateways"}});
-  command->runs([work] { return run(*work); });
+  command->add_actions(
+      work, {{"list", "", "on a hub: list the updates and their sites", list},
+             {"add", "FILE [--share --sites --max-failed --silent]", "on a hub: offer an update, or change who gets it",
+              add, "offer"},
+             {"remove", "[BOARD]", "on a hub: delete an update", change},
+             {"stop", "[BOARD]", "on a hub: stop offering an update", change},
+             {"resume", "[BOARD]", "on a hub: offer a stopped update again", change},
+             {"allow", "", "on a site: install the hub's updates", set_permission},
+             {"forbid", "", "on a site: do not install the hub's updates", set_permission},
+             {"status", "", "on a site: show the permission and an update's progress", show_permission}});
 }
 
 }  // namespace ringlet::cli

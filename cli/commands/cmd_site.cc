@@ -44,8 +44,7 @@ std::string list_of(const Json& json, const char* name) {
   return text;
 }
 
-Result<std::string> ask(const AdminOptions& admin, const char* path, bool only_reads, const Json& body) {
-  if (only_reads) return ask_admin(admin.address, "GET", path);
+Result<std::string> post(const AdminOptions& admin, const char* path, const Json& body) {
   return ask_admin(admin.address, "POST", path, body.dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
@@ -70,13 +69,12 @@ void print_sites(const Json& json) {
   const std::string table = text_table(
       {"site", "state", "contact (UTC)", "newest reading", "backlog", "lost", "disk free", "version", "this month"},
       rows);
-  std::printf("%s%s", rows.empty() ? "there are no sites: `ringlet site invite` adds one\n" : table.c_str(),
+  std::printf("%s%s", rows.empty() ? "there are no sites: `ringlet site add` adds one\n" : table.c_str(),
               notes.c_str());
 }
 
 void print_site_answer(const SiteWork& work, const Json& json) {
-  if (work.action == "list") return print_sites(json);
-  if (work.action == "invite") {  // the token is alone on standard output, for scripts
+  if (work.action == "add") {  // the token is alone on standard output, for scripts
     std::puts(text_of(json, "token").c_str());
     std::fflush(stdout);
     std::fprintf(stderr, "run `ringlet hub join TOKEN` on the site by %s UTC; it will connect to %s\n",
@@ -89,18 +87,19 @@ void print_site_answer(const SiteWork& work, const Json& json) {
   }
 }
 
+int list(const SiteWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/sites"), work.admin.json, print_sites);
+}
+
+int change_site(const SiteWork& work) {
+  return print_answer(post(work.admin, "/api/v1/sites", work.body), work.admin.json,
+                      [&work](const Json& json) { print_site_answer(work, json); });
+}
+
 Status prepare(SiteWork& work) {
-  const bool invites = work.action == "invite", has_limits = work.connections || !work.daily_limit.empty();
-  if (work.name.empty() != (work.action == "list" || work.action == "reviewed"))
-    return fail(Errc::config, work.action + (work.name.empty() ? " needs the site's name" : " takes no name"));
-  if (invites && work.keyspaces.empty())
-    return fail(Errc::config, "--keyspace is required: it names what the site sends");
-  if (!invites &&
-      (!work.keyspaces.empty() || !work.addresses.empty() || !work.ca_file.empty() || work.hours || work.replaces))
-    return fail(Errc::config, "--keyspace, --address, --hub-ca, --hours and --replace apply only to invite");
-  if (!invites && has_limits != (work.action == "set"))
-    return fail(Errc::config, "set needs --daily-limit or --connections, which apply only to it and to invite");
-  work.body["action"] = work.action;
+  if (work.action == "set" && !work.connections && work.daily_limit.empty())
+    return fail(Errc::config, "set needs --daily-limit or --connections");
+  work.body["action"] = work.action == "add" ? "invite" : work.action;
   work.body["name"] = work.name;
   work.body["replace"] = work.replaces;
   for (const auto& [field, lists] : {std::pair("keyspaces", &work.keyspaces), std::pair("addresses", &work.addresses)})
@@ -123,7 +122,7 @@ void print_hub(const Json& json) {
     text = text_of(json, "state") + ": site " + text_of(json, "site") + " of the hub at " + list_of(json, "addresses") +
            ", for " + list_of(json, "keyspaces");
   if (!json.at("last_report_ms").is_null())
-    text += "\nlast report: " + time_of(json, "last_report_ms") + " UTC; `ringlet uplink` shows the rows";
+    text += "\nlast report: " + time_of(json, "last_report_ms") + " UTC; `ringlet uplink list` shows the rows";
   if (!json.at("unsent_tables").empty())
     text +=
         "\nnot sent, because uplinks skip counters, compact storage and data sets: " + list_of(json, "unsent_tables");
@@ -132,10 +131,6 @@ void print_hub(const Json& json) {
 }
 
 Status prepare(HubWork& work) {
-  if (work.action == "join" && work.token.empty())
-    return fail(Errc::config, "join needs the token that `ringlet site invite` prints on the hub");
-  if (work.action != "join" && (!(work.token + work.every + work.report_every).empty() || work.keeps_trying))
-    return fail(Errc::config, "a token, --every, --report-every and --keep-trying apply only to join");
   work.body["action"] = work.action;
   work.body["token"] = work.token;
   work.body["keep_trying"] = work.keeps_trying;
@@ -147,38 +142,36 @@ Status prepare(HubWork& work) {
   return {};
 }
 
-int run(const HubWork& work) {
-  if (work.action == "leave" && !work.admin.json &&
+int show_hub(const HubWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/hub"), work.admin.json, print_hub);
+}
+
+int change_hub(const HubWork& work) {
+  return print_answer(post(work.admin, "/api/v1/hub", work.body), work.admin.json, print_hub);
+}
+
+int leave_hub(const HubWork& work) {
+  if (!work.admin.json &&
       !operator_confirms("Waiting rows will not be sent, and joining again needs a new token. Leave the hub?"))
     return fail_with({Errc::cancelled, "nothing was changed", {}});
-  return print_answer(ask(work.admin, "/api/v1/hub", work.action == "status", work.body), work.admin.json, print_hub);
+  return change_hub(work);
 }
 
 }  // namespace
 
 void add_site(CommandLine& line) {
-  Verb* command = line.add_verb("site", "on a hub: invite, list and revoke the sites that send to it");
+  Verb* command = line.add_verb("site", "on a hub: list, add and remove the sites that send to it");
   auto work = std::make_shared<SiteWork>();
-  command
-      ->add_option("action", &work->action,
-                   "list: list the sites, worst first; invite: print a token for one use; set: change a site's limits; "
-                   "revoke: end "
-                   "its access; remove: also take it off the list; reviewed: confirm the list after a restore")
-      ->preset("list")
-      ->one_of({"list", "invite", "set", "revoke", "remove", "reviewed"});
   command->add_option("name", &work->name, "the site's name")->type_name("NAME");
-  command->add_option("--keyspace", &work->keyspaces, "for invite: the keyspaces that the site sends")->type_name("KS");
+  command->add_option("--keyspace", &work->keyspaces, "the keyspaces that the site sends")->type_name("KS");
   command
       ->add_option("--address", &work->addresses,
-                   "for invite: where the site reaches the hub's CQL port (default: the nodes' own addresses)")
+                   "where the site reaches the hub's CQL port (default: the nodes' own addresses)")
       ->type_name("HOST[:PORT]");
-  command
-      ->add_option("--hub-ca", &work->ca_file,
-                   "for invite: the issuer of the hub's --tls-cert, unless it is a public CA")
+  command->add_option("--hub-ca", &work->ca_file, "the issuer of the hub's --tls-cert, unless it is a public CA")
       ->type_name("FILE");
-  command->add_option("--hours", &work->hours, "for invite: how long the token is valid (default: 168)");
-  command->add_flag("--replace", work->replaces,
-                    "for invite: the box that joins takes the name over from the present one");
+  command->add_option("--hours", &work->hours, "how long the token is valid (default: 168)");
+  command->add_flag("--replace", work->replaces, "the box that joins takes the name over from the present one");
   command
       ->add_option("--daily-limit", &work->daily_limit,
                    "uncompressed bytes that the site may write to each node a day (default: 256M)")
@@ -186,38 +179,35 @@ void add_site(CommandLine& line) {
   command->add_option("--connections", &work->connections,
                       "connections that the site may have to each node (default: 16)");
   add_admin_options(*command, work->admin);
-  command->add_examples(
-      {{"ringlet site invite north --keyspace plant --user admin", "print a token for the site north"}});
+  command->add_examples({{"ringlet site add north --keyspace plant --user admin", "print a token for the site north"}});
   command->checks([work] { return prepare(*work); });
-  command->runs([work] {
-    return print_answer(ask(work->admin, "/api/v1/sites", work->action == "list", work->body), work->admin.json,
-                        [&work](const Json& json) { print_site_answer(*work, json); });
-  });
+  command->add_actions(work,
+                       {{"list", "", "list the sites, worst first", list},
+                        {"add", "NAME --keyspace [--address --hub-ca --hours --replace --daily-limit --connections]",
+                         "invite a site: print a token for one use", change_site, "invite"},
+                        {"set", "NAME [--daily-limit --connections]", "change a site's limits", change_site},
+                        {"remove", "NAME", "end a site's access and take it off the list", change_site},
+                        {"revoke", "NAME", "end a site's access, but keep it on the list", change_site},
+                        {"reviewed", "", "confirm the list after a restore", change_site}});
 }
 
 void add_hub(CommandLine& line) {
   Verb* command = line.add_verb("hub", "on a site: join a hub, or show the link to it");
   auto work = std::make_shared<HubWork>();
-  command
-      ->add_option("action", &work->action,
-                   "status: show the link; join: send the invitation's keyspaces, including the stored rows; report: "
-                   "contact the "
-                   "hub now; leave: remove the link and its backlog")
-      ->preset("status")
-      ->one_of({"status", "join", "report", "leave"});
-  command->add_option("token", &work->token, "for join: from `ringlet site invite`")->type_name("TOKEN");
-  command->add_option("--every", &work->every, "for join: collect rows and send them this often (default: at once)")
+  command->add_option("token", &work->token, "from `ringlet site add`")->type_name("TOKEN");
+  command->add_option("--every", &work->every, "collect rows and send them this often (default: at once)")
       ->type_name("TIME");
-  command
-      ->add_option("--report-every", &work->report_every,
-                   "for join: how often the site reports its health (default: 15m)")
+  command->add_option("--report-every", &work->report_every, "how often the site reports its health (default: 15m)")
       ->type_name("TIME");
-  command->add_flag("--keep-trying", work->keeps_trying,
-                    "for join: if the hub is unreachable, succeed and join when it is back");
+  command->add_flag("--keep-trying", work->keeps_trying, "if the hub is unreachable, succeed and join when it is back");
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet hub join TOKEN --every 10m", "join, and send rows every ten minutes"}});
   command->checks([work] { return prepare(*work); });
-  command->runs([work] { return run(*work); });
+  command->add_actions(work, {{"status", "", "show the link to the hub", show_hub},
+                              {"join", "TOKEN [--every --report-every --keep-trying]",
+                               "send the invitation's keyspaces, including the stored rows", change_hub},
+                              {"report", "", "contact the hub now", change_hub},
+                              {"leave", "", "remove the link and its backlog", leave_hub}});
 }
 
 }  // namespace ringlet::cli

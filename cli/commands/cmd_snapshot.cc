@@ -15,7 +15,8 @@ namespace {
 struct SnapshotWork {
   AdminOptions admin;
   StoreOptions store;
-  std::string target, name;
+  const Verb* verb = nullptr;
+  std::string action = "add", target, name;
   std::optional<std::string> to;
   std::optional<std::string> doomed;
   bool list = false, names = false;
@@ -111,10 +112,11 @@ int list(const SnapshotWork& work) {
 }
 
 int remove(const SnapshotWork& work) {
-  const Json body = {{"name", *work.doomed}};
+  const std::string name = work.doomed.value_or(work.target);
+  const Json body = {{"name", name}};
   const auto answer = ask_admin(work.admin.address, "DELETE", "/api/v1/snapshots", body.dump());
   return print_answer(answer, work.admin.json, [&](const Json& json) {
-    std::printf("deleted the snapshot %s\n", printable(*work.doomed).c_str());
+    std::printf("deleted the snapshot %s\n", printable(name).c_str());
     for (const Json& address : json.value("left_on", Json::array()))
       std::fprintf(stderr, "%s did not respond and still has the snapshot; repeat the command when it is back\n",
                    printable(address.get<std::string>()).c_str());
@@ -122,14 +124,11 @@ int remove(const SnapshotWork& work) {
 }
 
 int take(const SnapshotWork& work) {
-  if (const Status whole = whole_name(work.target); !whole) return fail_with(whole.error());
-  const auto [keyspace, table] = split_name(work.target);
-  Json body = {{"name", work.name}, {"keyspace", keyspace}};
-  if (!table.empty()) body["table"] = table;
+  const auto request = snapshot_request(work.name, work.target);
+  if (!request) return fail_with(request.error());
+  const Json& body = *request;
   if (work.to) return call_remote_backups({work.admin, work.store, *work.to}, body, print_remote_outcome);
   auto answer = ask_watched(work.admin, "/api/v1/snapshots", body.dump());
-  if (!answer && work.target == "list" && (answer.error().code == Errc::not_found || work.name.empty()))
-    return wrong_usage("to list snapshots, use `ringlet snapshot --list`");
   if (!answer && answer.error().code == Errc::not_found && !work.target.empty())
     answer.error().detail += "; use --name " + work.target + " to take a snapshot of all tables under that name";
   bool has_gaps = false;
@@ -153,20 +152,45 @@ int set_hours(const SnapshotWork& work) {
   });
 }
 
-int run(const SnapshotWork& work) {
+// Without an action, flags say what to do.
+int run_by_flags(const SnapshotWork& work) {
   if (work.auto_hours) return set_hours(work);
   if (work.list || work.names) return list(work);
   return work.doomed ? remove(work) : take(work);
 }
 
+// `snapshot KEYSPACE` is older than the actions, so a keyspace with the name of an action takes precedence over it.
+int run_unless_keyspace(const SnapshotWork& work, int (*action)(const SnapshotWork&)) {
+  if (!work.verb->names_action() || (work.list && work.target.empty())) return run_by_flags(work);
+  const auto tables = work.target.empty() ? ask_admin(work.admin.address, "GET", "/api/v1/tables").value_or("") : "";
+  const Json json = Json::parse(tables, nullptr, false);
+  for (const Json& table : json.is_object() ? json.value("tables", Json::array()) : Json::array()) {
+    if (table.value("keyspace", "") != work.action) continue;
+    if (has_operator())
+      std::fprintf(stderr, "warning: '%s' is read as the keyspace of that name; see `ringlet help snapshot --all`\n",
+                   work.action.c_str());
+    SnapshotWork of_keyspace = work;
+    of_keyspace.target = work.action;
+    return run_by_flags(of_keyspace);
+  }
+  const Status valid = work.verb->check_action();
+  return valid ? action(work) : fail_with(valid.error());
+}
+
+template <int (*Run)(const SnapshotWork&)>
+int unless_keyspace(const SnapshotWork& work) {
+  return run_unless_keyspace(work, Run);
+}
+
 }  // namespace
 
 void add_snapshot(CommandLine& line) {
-  Verb* command = line.add_verb("snapshot",
-                                "take, list or delete snapshots on all nodes of the ring (hard links in snapshots/), "
-                                "or back up to a directory or S3 with --to");
+  Verb* command =
+      line.add_verb("snapshot", "take, list or delete snapshots on all nodes of the ring (hard links in snapshots/)");
   auto work = std::make_shared<SnapshotWork>();
-  command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE (default: all tables)")->type_name("TABLE");
+  command
+      ->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE (default: all tables); for remove, the snapshot")
+      ->type_name("TABLE");
   command->add_option("--name", &work->name, "name of the snapshot (default: the current time)");
   auto* list_flag = command->add_flag("--list", work->list, "list the snapshots");
   command->add_flag("--names", work->names, "print only the snapshot names, one per line");
@@ -183,17 +207,25 @@ void add_snapshot(CommandLine& line) {
   add_store_options(*command, work->store);
   add_key_option(*command, work->store);
   add_admin_options(*command, work->admin);
+  for (const std::string& flag : split_list(std::string("--list --delete --to --key-file ") + kStoreFlags, ' '))
+    command->find(flag)->group(kOlderFlags);
+  work->verb = command;
+  command->allow_ambiguity();
   command->checks([work]() -> Status {
     if (work->to == "") return fail(Errc::config, "--to requires a directory or s3://BUCKET/PREFIX");
     if (work->to && (work->list || work->names || work->doomed || work->auto_hours))
       return fail(Errc::config,
-                  "--to only takes a backup: use `ringlet backup list --from DEST` or `ringlet backup delete NAME "
+                  "--to only takes a backup: use `ringlet backup list --from DEST` or `ringlet backup remove NAME "
                   "--from DEST`");
     if (!work->to && work->store.is_used())
       return fail(Errc::config, "the flags for a store and --key-file require --to DEST");
     return {};
   });
-  command->runs([work] { return run(*work); });
+  command->add_actions(
+      work, {{"list", "[--names]", "list the snapshots", unless_keyspace<list>},
+             {"add", "[TABLE --name]", "take a snapshot", unless_keyspace<take>},
+             {"set", "--auto-hours", "change how long automatic snapshots are retained", unless_keyspace<set_hours>},
+             {"remove", "SNAPSHOT", "delete a snapshot", unless_keyspace<remove>}});
 }
 
 }  // namespace ringlet::cli

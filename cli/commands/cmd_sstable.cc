@@ -103,9 +103,7 @@ int export_live(const SstableWork& work, const std::string& table) {
   return gone || exit_code != kDone ? exit_code : fail_with(gone.error());
 }
 
-int run(const SstableWork& work) {
-  if (work.action == "import") return import_files(work);
-  if (work.out.empty()) return wrong_usage("sstable export requires --out DIR");
+int export_files(const SstableWork& work) {
   if (work.sources.size() != 1) return wrong_usage("sstable export takes one snapshot or table");
   const std::string& source = work.sources.front();
   const bool is_table = !source.contains('/') && source.contains('.');
@@ -118,12 +116,6 @@ void add_sstable(CommandLine& line) {
   Verb* command = line.add_verb("sstable", "import or export sstables in the format of Cassandra and ScyllaDB");
   auto work = std::make_shared<SstableWork>();
   command
-      ->add_option("action", &work->action,
-                   "import: load a table's snapshot files into an existing table, preserving timestamps, TTLs and "
-                   "tombstones; export: write a snapshot or a table as files for nodetool import")
-      ->one_of({"import", "export"})
-      ->required();
-  command
       ->add_option("source...", &work->sources,
                    "for import, directories with the Data.db files of one table, from one or more nodes; for export, "
                    "DATA/snapshots/NAME or KEYSPACE.TABLE")
@@ -132,14 +124,13 @@ void add_sstable(CommandLine& line) {
       ->add_option("--table", &work->table,
                    "KEYSPACE.TABLE, if the directory path does not identify it, or to export one table of a snapshot")
       ->type_name("TABLE");
-  command->add_option("--out", &work->out, "for export: output directory; files go into KEYSPACE/TABLE below it")
-      ->type_name("DIR");
+  command->add_option("--out", &work->out, "output directory; files go into KEYSPACE/TABLE below it")->type_name("DIR");
   command->add_option("--data", &work->data, "for export of KEYSPACE.TABLE: the node's data directory")
       ->type_name("DIR");
   command->add_option("--http-port", &work->http_port, "for export of KEYSPACE.TABLE: the node's HTTP port")
       ->type_name("PORT");
   command->add_flag("--incomplete", work->incomplete,
-                    "for import: go ahead although the table's retention removes the oldest rows");
+                    "go ahead although the table's retention removes the oldest rows");
   command->add_option("--connections", &work->connections, "number of connections to the node")->between(1, 64);
   command->add_flag("--json", work->json, "print the summary as JSON");
   add_cql_flags(*command, work->flags);
@@ -147,7 +138,13 @@ void add_sstable(CommandLine& line) {
       {{"ringlet sstable import data/shop/orders-5a1c.../snapshots/monday", "import into the table shop.orders"},
        {"ringlet sstable export mydata/snapshots/monday --out files", "export every table of a snapshot"},
        {"ringlet sstable export shop.orders --data mydata --out files", "export a table's current contents"}});
-  command->runs([work] { return run(*work); });
+  command->add_actions(
+      work, {{"import", "SOURCE... [--table --incomplete --connections]",
+              "load a table's snapshot files into an existing table, preserving timestamps, TTLs and tombstones",
+              import_files},
+             {"export", "SOURCE --out [--table --data --http-port]",
+              "write a snapshot or a table as files for nodetool import", export_files}});
+  command->tolerate(kEveryArgument);
 }
 
 }  // namespace ringlet::cli

@@ -17,17 +17,6 @@ struct TokenWork {
   bool is_device = false;
 };
 
-Result<std::string> ask(const TokenWork& work) {
-  constexpr const char* kPath = "/api/v1/tokens";
-  if (work.action == "list") return ask_admin(work.admin.address, "GET", kPath);
-  Json body = Json::object();
-  body["name"] = work.name;
-  body["role"] = work.role;
-  return ask_admin(work.admin.address, work.action == "create" ? "POST" : "DELETE",
-                   work.is_device ? "/api/v1/tokens/device" : kPath,
-                   body.dump(-1, ' ', false, Json::error_handler_t::replace));
-}
-
 void print_tokens(const Json& json) {
   if (json.contains("token")) {  // alone on standard output, for scripts
     std::puts(printable(json.at("token").get<std::string>()).c_str());
@@ -47,34 +36,37 @@ void print_tokens(const Json& json) {
              stdout);
 }
 
-Status check(const TokenWork& work) {
-  if (work.action != "list" && work.name.empty()) return fail(Errc::config, "a name for the token is required");
-  if (work.action == "create" && work.role.empty())
-    return fail(Errc::config, "--role is required: a token has the permissions of one role");
-  if (work.is_device && work.action != "create") return fail(Errc::config, "--device applies only to create");
-  return {};
+int list(const TokenWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/tokens"), work.admin.json, print_tokens);
 }
+
+int change(const TokenWork& work, const char* method) {
+  const Json body = {{"name", work.name}, {"role", work.role}};
+  return print_answer(ask_admin(work.admin.address, method, work.is_device ? "/api/v1/tokens/device" : "/api/v1/tokens",
+                                body.dump(-1, ' ', false, Json::error_handler_t::replace)),
+                      work.admin.json, print_tokens);
+}
+
+int add(const TokenWork& work) { return change(work, "POST"); }
+int remove(const TokenWork& work) { return change(work, "DELETE"); }
 
 }  // namespace
 
 void add_token(CommandLine& line) {
-  Verb* command = line.add_verb("token", "create, list and revoke API tokens for HTTP and MQTT clients");
+  Verb* command = line.add_verb("token", "list, add and remove API tokens for HTTP and MQTT clients");
   auto work = std::make_shared<TokenWork>();
-  command
-      ->add_option("action", &work->action,
-                   "list: list the tokens; create: create one for the whole ring and print its secret; revoke: make "
-                   "one invalid and close its MQTT connections")
-      ->preset("list")
-      ->one_of({"list", "create", "revoke"});
-  command->add_option("name", &work->name, "for create and revoke: the token's name")->type_name("NAME");
-  command->add_option("--role", &work->role, "for create: the role whose permissions the token has")->type_name("ROLE");
-  command->add_flag("--device", work->is_device, "for create: the token can only add points by MQTT and line protocol");
+  command->add_option("name", &work->name, "the token's name")->type_name("NAME");
+  command->add_option("--role", &work->role, "the role whose permissions the token has")->type_name("ROLE");
+  command->add_flag("--device", work->is_device, "the token can only add points by MQTT and line protocol");
   add_admin_options(*command, work->admin);
   command->add_examples(
-      {{"ringlet token create telegraf --role writer --user admin", "print a new token for the role writer"},
-       {"ringlet token revoke telegraf --user admin", "revoke it"}});
-  command->checks([work] { return check(*work); });
-  command->runs([work] { return print_answer(ask(*work), work->admin.json, print_tokens); });
+      {{"ringlet token add telegraf --role writer --user admin", "print a new token for the role writer"},
+       {"ringlet token remove telegraf --user admin", "revoke it"}});
+  command->add_actions(
+      work, {{"list", "", "list the tokens", list},
+             {"add", "NAME --role [--device]", "create a token for the whole ring and print its secret", add, "create"},
+             {"remove", "NAME", "revoke a token and close its MQTT connections", remove, "revoke"}});
+  command->tolerate("NAME --role");
 }
 
 }  // namespace ringlet::cli

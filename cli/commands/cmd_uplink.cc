@@ -26,7 +26,7 @@ using Given = std::optional<std::string>;  // for `set`, an empty value clears t
 
 struct UplinkWork {
   AdminOptions admin;
-  std::string action = "status", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
+  std::string action = "list", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
   Given every, monthly_bytes, site, columns, where, user, authority_file, certificate_file;
   bool tls = false, no_tls = false, creates_tables = false, copies = false;
   bool creates_no_tables = false, is_append_only = false, is_not_append_only = false;
@@ -191,16 +191,6 @@ Result<std::string> remove_uplink(const UplinkWork& work) {
   return after;
 }
 
-Result<std::string> ask(const UplinkWork& work) {
-  const auto& to = work.admin.address;
-  if (work.action == "status") return ask_admin(to, "GET", "/api/v1/uplinks");
-  if (work.action == "refused") return ask_admin(to, "GET", "/api/v1/uplinks/refused?name=" + work.name);
-  if (work.action == "remove") return remove_uplink(work);
-  if (work.action == "add" || work.action == "set" || work.action == "check") return set_up(work);
-  if (work.action == "pause" || work.action == "resume") return post(work, {{"paused", work.action == "pause"}});
-  return post(work, {{work.action, true}});
-}
-
 void add_check_sentences(const std::string& name, const Json& json, std::vector<std::string>& sentences) {
   if (json.value("settings_differ", false))
     sentences.push_back(name + " already exists, and keeps its own login and limits; `ringlet uplink set " + name +
@@ -304,18 +294,6 @@ void print_refused(const Json& json) {
 }
 
 Status check(const UplinkWork& work) {
-  const bool is_new = work.action == "add";
-  if (work.name.empty() && work.action != "status") return fail(Errc::config, "the uplink's name is required");
-  if (is_new && (work.to.empty() || work.tables.empty()))
-    return fail(Errc::config, "add requires --to HOST:PORT and --table KEYSPACE.TABLE");
-  const bool has_destination = !(work.to + work.tables).empty() || work.columns || work.where;
-  const bool has_new_setting = work.certificate_file || !work.consistency.empty() || work.no_tls ||
-                               work.is_append_only || work.is_not_append_only || work.creates_no_tables || work.every ||
-                               work.monthly_bytes || work.site;
-  if (!is_new && work.action != "set" && (has_destination || has_new_setting))
-    return fail(Errc::config, "an uplink's settings can only be given with add or set");
-  if ((work.creates_tables || work.copies) && !is_new && work.action != "set" && work.action != "check")
-    return fail(Errc::config, "--create-table and --copy can only be used with add, set or check");
   if (work.creates_tables && work.creates_no_tables)
     return fail(Errc::config, "--create-table cannot be combined with --no-create-table");
   if (work.is_append_only && work.is_not_append_only)
@@ -326,20 +304,47 @@ Status check(const UplinkWork& work) {
   return {};
 }
 
+int show(const UplinkWork& work, const Result<std::string>& answer) {
+  return print_answer(answer, work.admin.json, [&work](const Json& json) { print_uplinks(work, json); });
+}
+
+int list(const UplinkWork& work) { return show(work, ask_admin(work.admin.address, "GET", "/api/v1/uplinks")); }
+int store(const UplinkWork& work) { return show(work, set_up(work)); }
+int remove(const UplinkWork& work) { return show(work, remove_uplink(work)); }
+int set_paused(const UplinkWork& work) { return show(work, post(work, {{"paused", work.action == "pause"}})); }
+int post_action(const UplinkWork& work) { return show(work, post(work, {{work.action, true}})); }
+
+int list_refused(const UplinkWork& work) {
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/uplinks/refused?name=" + work.name),
+                      work.admin.json, print_refused);
+}
+
 // `check` is for scripts, too. `add` and `set` have stored their settings, whatever the target says.
-int run(const UplinkWork& work) {
-  const Result<std::string> answer = ask(work);
-  const auto print = [&work](const Json& json) {
-    work.action == "refused" ? print_refused(json) : print_uplinks(work, json);
-  };
-  const int code = print_answer(answer, work.admin.json, print);
-  if (code != kDone || work.action != "check") return code;
+int check_target(const UplinkWork& work) {
+  const Result<std::string> answer = set_up(work);
+  if (const int code = show(work, answer); code != kDone) return code;
   const Json json = Json::parse(*answer, nullptr, false);
   for (const char* result : {"missing", "different", "denied", "unreachable"})
     if (const std::string tables = tables_where(json, "result", result, "to_table"); !tables.empty())
-      return print_answer(fail(Errc::invalid, "the check of the target failed for " + tables + ": " + result), false,
-                          print);
+      return fail_with({Errc::invalid, "the check of the target failed for " + tables + ": " + result, {}});
   return kDone;
+}
+
+void add_uplink_actions(Verb* command, const std::shared_ptr<UplinkWork>& work) {
+  const std::string settings = command->flags_after("--table");
+  command->add_actions(
+      work, {{"list", "", "list the uplinks with their pending, sent and lost rows", list, "status"},
+             {"add", "NAME --to --table [" + settings + "]", "forward all future writes to the target", store},
+             {"set", "NAME [--to --table " + settings + "]", "change the given settings and keep the backlog", store},
+             {"remove", "NAME", "delete an uplink and its backlog", remove},
+             {"check", "NAME [--create-table --copy]", "connect to the target and compare its tables", check_target},
+             {"copy", "NAME", "also send the rows already stored", post_action},
+             {"pause", "NAME", "stop sending", set_paused},
+             {"resume", "NAME", "continue sending", set_paused},
+             {"refused", "NAME", "list rows that the target rejected or keeps failing", list_refused},
+             {"skip", "NAME", "give up the rows that keep failing", post_action},
+             {"noted", "NAME", "clear the record of rejected and lost rows", post_action}});
+  command->tolerate("NAME --to-user --to-password-file --to-tls --to-ca --keep-bytes --keep-days --rate");
 }
 
 }  // namespace
@@ -347,103 +352,77 @@ int run(const UplinkWork& work) {
 void add_uplink(CommandLine& line) {
   Verb* command = line.add_verb("uplink", "forward writes to another Cassandra, ScyllaDB or Ringlet cluster");
   auto work = std::make_shared<UplinkWork>();
-  command
-      ->add_option(
-          "action", &work->action,
-          "status: list the uplinks; add: forward all future writes to the target; set: change the given settings and "
-          "keep "
-          "the backlog; check: connect to the target and compare its tables; copy: also send the rows already "
-          "stored; pause, resume: stop or continue sending; remove: delete the uplink and its backlog; refused: list "
-          "rows that the target rejected or keeps failing; skip: give up the rows that keep failing; noted: clear the "
-          "record of rejected and lost rows")
-      ->preset("status")
-      ->one_of({"status", "add", "set", "check", "copy", "pause", "resume", "remove", "refused", "skip", "noted"});
   command->add_option("name", &work->name, "name of the uplink")->type_name("NAME");
-  command->add_option("--to", &work->to, "for add and set: comma-separated nodes of the target cluster")
-      ->type_name("HOST:PORT");
+  command->add_option("--to", &work->to, "comma-separated nodes of the target cluster")->type_name("HOST:PORT");
   command
       ->add_option("--table", &work->tables,
-                   "for add and set: comma-separated tables, or 'KS.*' for all present and future ones; use "
+                   "comma-separated tables, or 'KS.*' for all present and future ones; use "
                    "KS.T=KS2.T2 if the target table has a different name")
       ->type_name("KEYSPACE.TABLE");
   command
       ->add_option("--columns", &work->columns,
-                   "for add and set: comma-separated columns to send in addition to the primary key (default: all)")
+                   "comma-separated columns to send in addition to the primary key (default: all)")
       ->type_name("COLUMN");
   command
-      ->add_option(
-          "--where", &work->where,
-          "for add and set: send only partitions that match a condition on the partition key, such as \"site = 'x' "
-          "AND sensor IN (1, 2)\"")
+      ->add_option("--where", &work->where,
+                   "send only partitions that match a condition on the partition key, such as \"site = 'x' "
+                   "AND sensor IN (1, 2)\"")
       ->type_name("CONDITION");
-  command->add_option("--to-user", &work->user, "for add and set: role for the target cluster")->type_name("NAME");
-  command
-      ->add_option("--to-password-file", &work->password_file, "for add and set: file containing that role's password")
+  command->add_option("--to-user", &work->user, "role for the target cluster")->type_name("NAME");
+  command->add_option("--to-password-file", &work->password_file, "file containing that role's password")
       ->type_name("FILE");
-  command->add_flag("--to-tls", work->tls,
-                    "for add and set: use TLS and verify the target with the node's system CA certificates");
-  command
-      ->add_option("--to-ca", &work->authority_file,
-                   "for add and set: use TLS and trust only the CA certificate in this PEM file")
+  command->add_flag("--to-tls", work->tls, "use TLS and verify the target with the node's system CA certificates");
+  command->add_option("--to-ca", &work->authority_file, "use TLS and trust only the CA certificate in this PEM file")
       ->type_name("FILE");
-  command->add_flag("--to-no-tls", work->no_tls, "for set: stop using TLS");
+  command->add_flag("--to-no-tls", work->no_tls, "stop using TLS");
   command
-      ->add_option("--to-cert", &work->certificate_file,
-                   "for add and set: use TLS and present the client certificate in this PEM file")
+      ->add_option("--to-cert", &work->certificate_file, "use TLS and present the client certificate in this PEM file")
       ->type_name("FILE");
-  command->add_option("--to-key", &work->key_file, "for add and set: its private key (default: the certificate's file)")
+  command->add_option("--to-key", &work->key_file, "its private key (default: the certificate's file)")
       ->type_name("FILE");
-  command
-      ->add_option("--to-consistency", &work->consistency,
-                   "for add and set: consistency level of the writes to the target")
+  command->add_option("--to-consistency", &work->consistency, "consistency level of the writes to the target")
       ->type_name("LEVEL")
       ->preset("LOCAL_QUORUM");
   command->add_flag("--create-table", work->creates_tables,
-                    "for add, set and check: create the tables and columns that the target lacks; after add or set, "
+                    "create the tables and columns that the target lacks; after add or set, "
                     "the uplink adds later columns too");
-  command->add_flag("--no-create-table", work->creates_no_tables, "for set: stop adding columns on the target");
-  command->add_flag("--copy", work->copies, "for add, set and check: also send the rows already stored");
+  command->add_flag("--no-create-table", work->creates_no_tables, "stop adding columns on the target");
+  command->add_flag("--copy", work->copies, "also send the rows already stored");
   command
       ->add_option("--keep-bytes", &work->keep_bytes,
-                   "for add and set: size limit of each node's backlog, without the files that the tables use anyway; "
+                   "size limit of each node's backlog, without the files that the tables use anyway; "
                    "older rows are sent from "
                    "the tables (default: 1G, or a quarter of the disk if that is less)")
       ->type_name("SIZE");
   command
       ->add_option("--keep-days", &work->keep_days,
-                   "for add and set: age limit of the backlog, counted while the node runs; older rows are dropped and "
+                   "age limit of the backlog, counted while the node runs; older rows are dropped and "
                    "counted as lost")
       ->type_name("DAYS")
       ->preset("10");
   command->add_flag("--append-only", work->is_append_only,
-                    "for add and set: declare that nobody deletes these rows, which lifts the age limit");
-  command->add_flag("--no-append-only", work->is_not_append_only, "for set: apply the age limit again");
-  command
-      ->add_option("--rate", &work->rate,
-                   "for add and set: limit on the bytes that each node sends per second; 0 for none")
+                    "declare that nobody deletes these rows, which lifts the age limit");
+  command->add_flag("--no-append-only", work->is_not_append_only, "apply the age limit again");
+  command->add_option("--rate", &work->rate, "limit on the bytes that each node sends per second; 0 for none")
       ->type_name("SIZE");
   command
-      ->add_option("--every", &work->every,
-                   "for add and set: collect rows and send them at this interval, such as 10m; 0 sends at once")
+      ->add_option("--every", &work->every, "collect rows and send them at this interval, such as 10m; 0 sends at once")
       ->type_name("DURATION");
   command
-      ->add_option(
-          "--monthly-bytes", &work->monthly_bytes,
-          "for add and set: limit on the ring's traffic with the target per month, after which rows wait; 0 for none")
+      ->add_option("--monthly-bytes", &work->monthly_bytes,
+                   "limit on the ring's traffic with the target per month, after which rows wait; 0 for none")
       ->type_name("SIZE");
-  command
-      ->add_option("--site", &work->site,
-                   "for add and set: put a column `site` with this value first in the target's partition keys")
+  command->add_option("--site", &work->site, "put a column `site` with this value first in the target's partition keys")
       ->type_name("NAME");
+  add_uplink_actions(command, work);
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet uplink add cloud --to db.example.com --to-tls --to-user gateway7 --to-password-file pw --table "
         "telemetry.readings",
         "forward every reading to the cluster whenever the network is up"},
        {"ringlet uplink set cloud --to-ca cloud-ca.pem", "correct a setting without losing the backlog"},
-       {"ringlet uplink", "show pending, sent and lost rows"}});
+       {"ringlet uplink list", "show pending, sent and lost rows"}});
   command->checks([work] { return check(*work); });
-  command->runs([work] { return run(*work); });
 }
 
 }  // namespace ringlet::cli

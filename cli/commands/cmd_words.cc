@@ -32,7 +32,11 @@ Json verb_json(const VerbUsage& verb) {
                          {"group", argument.group},
                          {"positional", argument.positional},
                          {"required", argument.required}});
+  Json actions = Json::array();
+  for (const VerbUsage& action : verb.actions) actions.push_back(verb_json(action));
   return {{"name", verb.name},
+          {"actions", std::move(actions)},
+          {"aliases", verb.aliases},
           {"group", verb.group},
           {"help", verb.help},
           {"synopsis", synopsis(verb)},
@@ -40,17 +44,30 @@ Json verb_json(const VerbUsage& verb) {
           {"examples", examples_json(verb.examples)}};
 }
 
-int help_as_json(const CommandLine& line, const std::string& name) {
+struct HelpWork {
+  std::string verb;
+  std::vector<std::string> action;
+  bool json = false, all = false;
+};
+
+int help_as_json(const std::vector<VerbUsage>& verbs) {
   Json commands = Json::array();
-  for (const auto& verb : line.verbs())
-    if (name.empty() || verb->name() == name) commands.push_back(verb_json(verb->usage()));
-  return commands.empty() ? no_such_command(line, name) : print(Json{{"commands", std::move(commands)}}.dump(2) + "\n");
+  for (const VerbUsage& verb : verbs) commands.push_back(verb_json(verb));
+  return print(Json{{"commands", std::move(commands)}}.dump(2) + "\n");
 }
 
-int help(const CommandLine& line, const std::string& name) {
-  if (name.empty()) return print(help_text(usage_of(line), help_width()));
-  const Verb* verb = line.find(name);
-  return verb == nullptr ? no_such_command(line, name) : print(help_text(verb->usage(), help_width()));
+int help(const CommandLine& line, const HelpWork& work) {
+  const auto show = [&work](const auto& usage) {
+    return print(work.all ? help_text(usage, help_width()) : short_help(usage, help_width()));
+  };
+  if (work.verb.empty()) return work.json ? help_as_json(usage_of(line).verbs) : show(usage_of(line));
+  Verb* verb = line.find(work.verb);
+  if (verb == nullptr) return no_such_command(line, work.verb);
+  const std::vector<std::string> action = work.action;  // `help help WORD` parses into `work` again
+  std::vector<std::string_view> words(action.begin(), action.end());
+  words.emplace_back("--help");
+  if (const Status parsed = verb->parse(words); !parsed) return fail_with(parsed.error());
+  return work.json ? help_as_json({verb->topic_usage()}) : show(verb->topic_usage());
 }
 
 }  // namespace
@@ -63,12 +80,15 @@ std::string version_text() {
 }
 
 void add_words(CommandLine& line) {
-  auto verb = std::make_shared<std::string>(), shell = std::make_shared<std::string>();
+  auto work = std::make_shared<HelpWork>();
+  auto shell = std::make_shared<std::string>();
   Verb* command = line.add_verb("help", "show a command's description, flags and examples");
-  command->add_option("command", verb.get(), "command to describe (default: list all commands)")->type_name("COMMAND");
-  auto as_json = std::make_shared<bool>();
-  command->add_flag("--json", *as_json, "print the descriptions as JSON");
-  command->runs([&line, verb, as_json] { return *as_json ? help_as_json(line, *verb) : help(line, *verb); });
+  command->add_option("command", &work->verb, "command to describe (default: list the everyday commands)")
+      ->type_name("COMMAND");
+  command->add_option("action", &work->action, "one of its actions, such as add");
+  command->add_flag("--all", work->all, "list every command, or the flags of all of a command's actions");
+  command->add_flag("--json", work->json, "print the descriptions as JSON");
+  command->runs([&line, work] { return help(line, *work); });
 
   command = line.add_verb("version", "print the version, commit, target and compiler");
   command->runs([] { return print(version_text() + "\n"); });

@@ -55,6 +55,14 @@ int call_remote_backups(const RemoteBackupCall& call, Json body, const std::func
   return print_answer(ask(), call.admin.json, print);
 }
 
+Result<Json> snapshot_request(const std::string& name, const std::string& target) {
+  TRY_STATUS(whole_name(target));
+  const auto [keyspace, table] = split_name(target);
+  Json body = {{"name", name}, {"keyspace", keyspace}};
+  if (!table.empty()) body["table"] = table;
+  return body;
+}
+
 void print_remote_notes(const Json& outcome) {
   for (const Json& note : outcome.value("notes", Json::array()))
     std::printf("%s\n", printable(note.get<std::string>()).c_str());
@@ -90,7 +98,7 @@ void print_remote_list(const Json& response) {
   }
   std::fputs(text_table({"backup", "taken at", "nodes", "files", "bytes", "content"}, rows).c_str(), stdout);
   for (const Json& name : response.value("unfinished", Json::array()))
-    std::printf("the backup %s did not finish: the next one reuses its files, and `ringlet backup delete` frees them\n",
+    std::printf("the backup %s did not finish: the next one reuses its files, and `ringlet backup remove` frees them\n",
                 printable(name.get<std::string>()).c_str());
 }
 

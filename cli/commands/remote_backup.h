@@ -16,6 +16,9 @@ struct RemoteBackupCall {
 // Adds the destination to `body`, shows the job's progress on a terminal, prints the response and returns the exit code.
 int call_remote_backups(const RemoteBackupCall& call, Json body, const std::function<void(const Json&)>& print);
 
+// The body that asks for a snapshot or backup of `target`: KEYSPACE.TABLE, KEYSPACE, or "" for all tables.
+Result<Json> snapshot_request(const std::string& name, const std::string& target);
+
 void print_remote_notes(const Json& outcome);
 void print_remote_outcome(const Json& outcome);
 void print_remote_list(const Json& response);

@@ -102,21 +102,16 @@ void print_recovery_text(const RecoveryPlan& plan, bool is_done) {
 }  // namespace
 
 void add_recover_flags(Verb& verb, RecoverFlags& flags) {
-  flags.all = {
-      verb.add_option("--data", &flags.data, "recover: the data directory of a stopped survivor")->type_name("DIR"),
-      verb.add_option(
-              "--survivors", &flags.survivors,
-              "recover: nodes to keep although they do not respond now: addresses or host IDs, separated by commas")
-          ->type_name("LIST"),
-      verb.add_flag("--yes", flags.yes, "recover: do it, instead of showing what may be lost"),
-      verb.add_flag(
-          "--accept-data-loss", flags.accept_data_loss,
-          "recover: proceed although a lost node may have had the only current copy, in a ring with a witness")};
+  verb.add_option("--data", &flags.data, "the data directory of a stopped survivor")->type_name("DIR");
+  verb.add_option("--survivors", &flags.survivors,
+                  "nodes to keep although they do not respond now: addresses or host IDs, separated by commas")
+      ->type_name("LIST");
+  verb.add_flag("--yes", flags.yes, "do it, instead of showing what may be lost");
+  verb.add_flag("--accept-data-loss", flags.accept_data_loss,
+                "proceed although a lost node may have had the only current copy, in a ring with a witness");
 }
 
 int run_recover(const RecoverFlags& flags, bool as_json) {
-  if (flags.data.empty())
-    return wrong_usage("ring recover works on the files of a stopped node: specify its directory with --data DIR");
   if (!holds_node(flags.data)) return fail_with({Errc::config, flags.data + " is not a node's data directory", {}});
   std::signal(SIGPIPE, SIG_IGN);
   const auto opened = Machine::open(flags.data, 1, {.format = text_line, .least = LogLevel::warning});

@@ -11,7 +11,6 @@ namespace ringlet::cli {
 struct RecoverFlags {
   std::string data, survivors;
   bool yes = false, accept_data_loss = false;
-  std::vector<const Argument*> all;  // to tell which were given
 };
 void add_recover_flags(Verb& verb, RecoverFlags& flags);
 

@@ -9,6 +9,9 @@
 
 namespace ringlet::cli {
 
+// The flags of add_store_options(), for the declaration of an action.
+inline constexpr const char* kStoreFlags = "--s3-endpoint --s3-region --credentials-file --store-ca";
+
 struct StoreOptions {
   std::string endpoint, region, credentials_file, ca_file, key_file;
 

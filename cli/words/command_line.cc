@@ -80,11 +80,7 @@ Argument::Argument(std::string_view names, Target target, std::string help) : ta
   usage_.help = std::move(help);
   usage_.positional = !names.starts_with('-');
   usage_.group = usage_.positional ? "Arguments" : "Flags";
-  for (size_t at = 0; at <= names.size();) {
-    const size_t end = std::min(names.find(',', at), names.size());
-    usage_.names.emplace_back(names.substr(at, end - at));
-    at = end + 1;
-  }
+  usage_.names = split_list(names, ',');
   if (usage_.positional)
     usage_.names = {upper_name(names)};
   else
@@ -97,8 +93,7 @@ Argument* Argument::type_name(std::string name) {
   return this;
 }
 Argument* Argument::one_of(const std::vector<std::string>& words) {
-  usage_.value.clear();
-  for (const std::string& word : words) usage_.value += (usage_.value.empty() ? "" : "|") + word;
+  usage_.value = join_list(words, "|");
   return this;
 }
 Argument* Argument::between(uint64_t least, uint64_t most) {
@@ -128,6 +123,11 @@ Argument* Argument::needs(const Argument* other) {
 
 std::string Argument::text() const {
   return std::visit([](const auto* value) { return text_of(value); }, target_);
+}
+
+bool Argument::is_set() const {
+  if (const auto* on = std::get_if<bool*>(&target_)) return **on;
+  return std::holds_alternative<std::string*>(target_) ? !text().empty() : given_;
 }
 
 Status Argument::take(std::string_view text) {
@@ -189,18 +189,26 @@ Argument* Verb::find(std::string_view name) { return const_cast<Argument*>(std::
 
 Status Verb::parse(std::span<const std::string_view> words) {
   bool flags_end = false;
-  while (!words.empty() && !help_wanted_) {
+  std::vector<std::string_view> positional;
+  Status flags;
+  while (!words.empty() && !help_wanted_ && flags) {
     if (words.front() == "--" && !flags_end) {
       flags_end = true;
       words = words.subspan(1);
     } else if (!flags_end && words.front().size() > 1 && words.front().starts_with('-')) {
-      TRY_STATUS(take_flag(words));
+      flags = take_flag(words);
     } else {
-      TRY_STATUS(take_positional(words.front()));
+      positional.push_back(words.front());
       words = words.subspan(1);
     }
   }
+  words = positional;
+  Status action = actions_.empty() ? Status{} : take_action(words);  // an error in a flag points to its help
+  if (!flags) return flags;
+  if (!action) return action;
+  for (const std::string_view word : words) TRY_STATUS(take_positional(word));
   if (help_wanted_) return {};
+  if (action_ != nullptr && !is_ambiguous_) TRY_STATUS(check_action());
   for (const auto& argument : arguments_) TRY_STATUS(argument->check());
   for (const auto& check : checks_) TRY_STATUS(check());
   return {};
@@ -238,7 +246,7 @@ Status Verb::take_flag(std::span<const std::string_view>& words) {
 Status Verb::take_positional(std::string_view word) {
   for (const auto& argument : arguments_)
     if (argument->usage().positional && (!argument->is_given() || argument->takes_many())) return argument->take(word);
-  return fail(Errc::config, "too many arguments for " + synopsis(usage()));
+  return fail(Errc::config, "too many arguments for " + synopsis(topic_usage()));
 }
 
 VerbUsage Verb::usage() const {
@@ -247,6 +255,7 @@ VerbUsage Verb::usage() const {
     for (const auto& argument : arguments_)
       if (argument->usage().positional == positional) usage.arguments.push_back(argument->usage());
   usage.arguments.push_back({{"-h", "--help"}, "", "show this help", "", "Flags"});
+  if (!actions_.empty()) describe_actions(usage);
   return usage;
 }
 

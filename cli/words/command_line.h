@@ -39,6 +39,8 @@ class Argument {
   Argument* needs(const Argument* other);
 
   bool is_given() const { return given_; }
+  bool is_set() const;  // a text is not empty, a switch is on, or anything else was given
+  bool is_synonym(const Argument& other) const { return target_ == other.target_; }
   bool takes_many() const { return std::holds_alternative<std::vector<std::string>*>(target_); }  // all that is left
   bool has_value() const { return !std::holds_alternative<bool*>(target_) || !usage_.value.empty(); }
   const ArgumentUsage& usage() const { return usage_; }
@@ -57,6 +59,21 @@ class Argument {
   bool given_ = false;
 };
 
+// One thing that a verb does, such as the `add` of `ringlet token add`.
+template <class Run>
+struct BasicAction {
+  std::string name;  // "add", or "destination add"
+  // "NAME --role [--device]": a label for each of the verb's positional arguments that it takes, and its flags. Everything from the
+  // bracket on is optional. A flag that no action names applies to all of them.
+  std::string takes;
+  std::string help;
+  Run run;
+  std::string aliases{};  // separated by commas
+};
+using Action = BasicAction<std::function<int()>>;
+
+inline constexpr const char* kEveryArgument = "*";
+
 class Verb {
  public:
   Verb(std::string name, std::string help);
@@ -68,8 +85,25 @@ class Verb {
   void runs(std::function<int()> run) { run_ = std::move(run); }                       // gives the exit code
   void group(std::string heading) { group_ = std::move(heading); }
 
+  // Instead of runs(). `work->action` holds the default, if there is one, and gets the chosen action's name before the checks run.
+  template <class Work>
+  void add_actions(const std::shared_ptr<Work>& work,
+                   std::initializer_list<BasicAction<int (*)(const std::type_identity_t<Work>&)>> actions) {
+    action_name_ = &work->action;
+    default_action_ = work->action;
+    for (const auto& one : actions)
+      actions_.push_back({one.name, one.takes, one.help, [work, run = one.run] { return run(*work); }, one.aliases});
+  }
+  std::string flags_after(std::string_view flag) const;  // those added since, as `takes` names them
+  // An argument of another action is an error, except for these ("NAME --role"), which a release has accepted with any action.
+  void tolerate(std::string names) { tolerated_ = std::move(names); }
+  // The first word may also be an argument of the default action. The verb must then call check_action() itself.
+  void allow_ambiguity() { is_ambiguous_ = true; }
+  Status check_action() const;
+  bool names_action() const { return names_action_; }  // false for the default
+
   Status parse(std::span<const std::string_view> words);  // those behind the verb
-  int run() const { return run_(); }
+  int run() const { return action_ != nullptr ? action_->run() : run_(); }
   const std::vector<std::string>& warnings() const { return warnings_; }  // of parse()
   bool wants_help() const { return help_wanted_; }
   const Argument* find(std::string_view name) const;  // "--user"; null: there is none
@@ -77,8 +111,18 @@ class Verb {
 
   const std::string& name() const { return name_; }
   VerbUsage usage() const;
+  std::string topic() const;  // after parse(): the verb, and the action if one was named
+  VerbUsage topic_usage() const;
 
  private:
+  struct Taken {
+    const Argument* argument;
+    ArgumentUsage usage;
+  };
+  std::vector<Taken> taken_by(const Action& action) const;
+  std::vector<const Argument*> common_flags() const;
+  void describe_actions(VerbUsage& verb) const;
+  Status take_action(std::span<const std::string_view>& words);
   Status take_flag(std::span<const std::string_view>& words);
   Status take_positional(std::string_view word);
 
@@ -87,7 +131,11 @@ class Verb {
   std::vector<Example> examples_;
   std::vector<std::function<Status()>> checks_;
   std::function<int()> run_;
-  bool help_wanted_ = false;
+  std::vector<Action> actions_;
+  const Action* action_ = nullptr;
+  std::string* action_name_ = nullptr;
+  std::string default_action_, tolerated_;
+  bool help_wanted_ = false, names_action_ = false, is_ambiguous_ = false;
   std::vector<std::string> warnings_;
 };
 

@@ -1,6 +1,8 @@
 // Words that go into a script are letters of our own table, quoted all the same.
 #include "cli/words/completion.h"
 
+#include <algorithm>
+
 namespace ringlet::cli {
 namespace {
 
@@ -23,16 +25,42 @@ Kind kind_of(const ArgumentUsage& argument) {
   return argument.value == "TABLE" ? Kind::table : Kind::other;
 }
 
-std::string joined(const std::vector<std::string>& words, const char* between) {
-  std::string out;
-  for (const std::string& word : words) out += (out.empty() ? "" : between) + word;
-  return out;
+// Adds the place that the words of `path` lead to, and those behind it. Where an action must follow, it is the only argument.
+void add_places(const VerbUsage& verb, const std::string& path, std::vector<VerbUsage>& places) {
+  VerbUsage place{join_list(split_list(path, ' '), "/"), verb.help, "", verb.arguments, {}};
+  std::vector<std::string> next;
+  for (const VerbUsage& action : verb.actions) {
+    if (action.name == path) place.arguments = action.arguments;
+    if (!action.name.starts_with(path + " ")) continue;
+    std::string word = split_list(action.name.substr(path.size() + 1), ' ').front();
+    if (std::ranges::count(next, word) == 0) next.push_back(std::move(word));
+  }
+  if (!next.empty()) {
+    std::erase_if(place.arguments, [](const ArgumentUsage& argument) { return argument.positional; });
+    place.arguments.push_back({{"ACTION"}, join_list(next, "|"), "", "", "", true});
+  }
+  places.push_back(std::move(place));
+  for (const std::string& word : next) add_places(verb, join_list({path, word}, " "), places);
+}
+
+// "alert", "alert/add", "alert/destination", "alert/destination/add" and so on, each with what may follow it.
+std::vector<VerbUsage> places_of(const Usage& usage) {
+  std::vector<VerbUsage> places;
+  for (const VerbUsage& verb : usage.verbs) add_places(verb, verb.name, places);
+  return places;
+}
+
+std::string action_pattern(const Usage& usage) {
+  std::string pattern = "-";
+  for (const VerbUsage& place : places_of(usage))
+    if (place.name.contains('/')) pattern += "|" + place.name;
+  return pattern;
 }
 
 std::string verbs_of(const Usage& usage) {
   std::vector<std::string> names;
   for (const VerbUsage& verb : usage.verbs) names.push_back(verb.name);
-  return joined(names, " ");
+  return join_list(names, " ");
 }
 
 std::string single_quoted(std::string_view text) {
@@ -46,7 +74,7 @@ std::string single_quoted(std::string_view text) {
 std::string bash_answer(const ArgumentUsage& argument, const std::string& verbs) {
   switch (kind_of(argument)) {
     case Kind::choices:
-      return "words=\"" + joined(argument.choices(), " ") + "\"";
+      return "words=\"" + join_list(argument.choices(), " ") + "\"";
     case Kind::command:
       return "words=\"" + verbs + "\"";
     case Kind::folder:
@@ -66,7 +94,7 @@ std::string bash_answer(const ArgumentUsage& argument, const std::string& verbs)
 std::string bash_script(const Usage& usage) {
   const std::string verbs = verbs_of(usage);
   std::string by_flag, by_verb, valued = "-";
-  for (const VerbUsage& verb : usage.verbs) {
+  for (const VerbUsage& verb : places_of(usage)) {
     std::string flags, positional;
     size_t place = 0;
     for (const ArgumentUsage& argument : verb.arguments) {
@@ -74,7 +102,7 @@ std::string bash_script(const Usage& usage) {
         positional += " " + std::to_string(place++) + ") " + bash_answer(argument, verbs) + " ;;";
         continue;
       }
-      flags += " " + joined(argument.names, " ");
+      flags += " " + join_list(argument.names, " ");
       if (argument.value.empty()) continue;
       std::string here;
       for (const std::string& name : argument.names) here += (here.empty() ? "" : "|") + verb.name + ":" + name;
@@ -99,7 +127,9 @@ std::string bash_script(const Usage& usage) {
          ") i=$((i + 1)); if [ \"${COMP_WORDS[i]}\" = = ]; then i=$((i + 1)); fi ;;\n"
          "    *:=|*::) i=$((i + 1)) ;;  # bash cuts words there\n"
          "    *:-*) ;;\n"
-         "    *) place=$((place + 1)) ;;\n"
+         "    *) case $verb/${COMP_WORDS[i]} in " +
+         action_pattern(usage) +
+         ") verb=$verb/${COMP_WORDS[i]} ;; *) place=$((place + 1)) ;; esac ;;\n"
          "    esac\n"
          "  done\n"
          "  case $verb:$before in\n" +
@@ -126,7 +156,7 @@ std::string zsh_action(const ArgumentUsage& argument, const std::string& verbs) 
   const std::string label = ":" + zsh_text(argument.positional ? argument.names.front() : argument.value) + ":";
   switch (kind_of(argument)) {
     case Kind::choices:
-      return label + "(" + joined(argument.choices(), " ") + ")";
+      return label + "(" + join_list(argument.choices(), " ") + ")";
     case Kind::folder:
       return label + "_files -/";
     case Kind::file:
@@ -145,8 +175,8 @@ std::string zsh_action(const ArgumentUsage& argument, const std::string& verbs) 
 
 std::string zsh_script(const Usage& usage) {
   std::string verbs, cases;
-  for (const VerbUsage& verb : usage.verbs) {
-    verbs += "    " + single_quoted(zsh_text(verb.name) + ":" + verb.help) + "\n";
+  for (const VerbUsage& verb : places_of(usage)) {
+    if (!verb.name.contains('/')) verbs += "    " + single_quoted(zsh_text(verb.name) + ":" + verb.help) + "\n";
     cases += "    " + verb.name + ") _arguments";
     for (const ArgumentUsage& argument : verb.arguments) {
       if (argument.positional) {
@@ -167,7 +197,13 @@ std::string zsh_script(const Usage& usage) {
          "  )\n"
          "  if (( CURRENT == 2 )); then _describe command verbs; return; fi\n"
          "  shift words; (( CURRENT-- ))\n"
-         "  case $words[1] in\n" +
+         "  local verb=$words[1]\n"
+         "  while (( CURRENT > 2 )); do\n"
+         "    case $verb/$words[2] in " +
+         action_pattern(usage) +
+         ") verb=$verb/$words[2]; shift words; (( CURRENT-- )) ;; *) break ;; esac\n"
+         "  done\n"
+         "  case $verb in\n" +
          cases +
          "  esac\n"
          "}\n"
@@ -179,14 +215,25 @@ std::string zsh_script(const Usage& usage) {
 std::string fish_script(const Usage& usage) {
   std::string out =
       "# fish completion of ringlet: put it into ~/.config/fish/completions/ringlet.fish\n"
+      "function __ringlet_at\n"
+      "  set -l words (commandline -opc)\n"
+      "  set -l place \"$words[2]\"\n"
+      "  for word in $words\n"
+      "    contains -- $place/$word " +
+      join_list(split_list(action_pattern(usage), '|'), " ") +
+      "; and set place $place/$word\n"
+      "  end\n"
+      "  test \"$place\" = $argv[1]\n"
+      "end\n"
       "complete -c ringlet -f\n";
-  for (const VerbUsage& verb : usage.verbs) {
+  for (const VerbUsage& verb : usage.verbs)
     out += "complete -c ringlet -n __fish_use_subcommand -a " + verb.name + " -d " + single_quoted(verb.help) + "\n";
-    const std::string here = "complete -c ringlet -n '__fish_seen_subcommand_from " + verb.name + "'";
+  for (const VerbUsage& verb : places_of(usage)) {
+    const std::string here = "complete -c ringlet -n '__ringlet_at " + verb.name + "'";
     for (const ArgumentUsage& argument : verb.arguments) {
       const Kind kind = kind_of(argument);
       std::string values;
-      if (kind == Kind::choices) values = " -a " + single_quoted(joined(argument.choices(), " "));
+      if (kind == Kind::choices) values = " -a " + single_quoted(join_list(argument.choices(), " "));
       if (kind == Kind::command) values = " -a " + single_quoted(verbs_of(usage));
       if (kind == Kind::table || kind == Kind::snapshot)
         values = std::string(" -a '(ringlet ") + (kind == Kind::table ? "tables" : "snapshot") +

@@ -30,6 +30,18 @@ void append_argument(const ArgumentUsage& argument, std::string& out) {
   out += "\n";
 }
 
+void append_action(const VerbUsage& action, std::string& out) {
+  out += ".TP\n\\fB" + escaped(synopsis(action)) + "\\fR\n" + escaped(action.help) + "\n";
+  std::vector<std::string> flags;
+  for (const ArgumentUsage& argument : action.arguments) {
+    if (argument.positional)
+      out += ".br\n" + escaped(argument.value + ": " + argument.help) + "\n";
+    else if (argument.group != kCommonFlags)
+      flags.push_back(argument.names.back());
+  }
+  if (!flags.empty()) out += ".br\nIts own flags: " + escaped(join_list(flags, ", ")) + "\n";
+}
+
 void append_examples(const std::vector<Example>& examples, std::string& out) {
   for (const Example& example : examples)
     out += ".PP\n.nf\n.RS\n" + escaped(example.command) + "\n.RE\n.fi\n" + escaped(example.meaning) + "\n";
@@ -56,8 +68,11 @@ std::string man_page(const Usage& usage) {
   append_examples(usage.examples, out);
   out += ".SH COMMANDS\n";
   for (const VerbUsage& verb : usage.verbs) {
-    out += ".SS " + escaped(synopsis(verb)) + "\n" + escaped(verb.help) + "\n";
-    for (const ArgumentUsage& argument : verb.arguments) append_argument(argument, out);
+    const std::string heading = verb.actions.empty() ? synopsis(verb) : "ringlet " + verb.name + " ACTION";
+    out += ".SS " + escaped(heading) + "\n" + escaped(verb.help) + "\n";
+    for (const VerbUsage& action : verb.actions) append_action(action, out);
+    for (const ArgumentUsage& argument : verb.arguments)
+      if (verb.actions.empty() || !argument.positional) append_argument(argument, out);
     append_examples(verb.examples, out);
   }
   return out + kEnd;

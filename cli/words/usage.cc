@@ -49,17 +49,39 @@ std::vector<std::string> groups_of(const std::vector<T>& list) {
   return groups;
 }
 
+void append_actions(const VerbUsage& verb, size_t width, std::string& out) {
+  if (verb.actions.empty()) return;
+  const size_t prefix = verb.name.size() + 1;
+  size_t names_width = 0;
+  for (const VerbUsage& action : verb.actions) names_width = std::max(names_width, action.name.size() - prefix);
+  out += "\nActions:\n";
+  for (const VerbUsage& action : verb.actions) {
+    const bool is_default = std::ranges::count(action.aliases, verb.name) > 0;
+    append_entry(action.name.substr(prefix), action.help + (is_default ? " (the default)" : ""), names_width, width,
+                 out);
+  }
+}
+
 }  // namespace
 
-std::vector<std::string> ArgumentUsage::choices() const {
-  std::vector<std::string> list;
-  if (!value.contains('|')) return list;
-  for (size_t at = 0; at <= value.size();) {
-    const size_t end = std::min(value.find('|', at), value.size());
-    list.push_back(value.substr(at, end - at));
+std::vector<std::string> split_list(std::string_view text, char between) {
+  std::vector<std::string> parts;
+  for (size_t at = 0; at < text.size();) {
+    const size_t end = std::min(text.find(between, at), text.size());
+    parts.emplace_back(text.substr(at, end - at));
     at = end + 1;
   }
-  return list;
+  return parts;
+}
+
+std::string join_list(const std::vector<std::string>& words, const char* between) {
+  std::string out;
+  for (const std::string& word : words) out += (out.empty() ? "" : between) + word;
+  return out;
+}
+
+std::vector<std::string> ArgumentUsage::choices() const {
+  return value.contains('|') ? split_list(value, '|') : std::vector<std::string>{};
 }
 
 std::string synopsis(const VerbUsage& verb) {
@@ -96,6 +118,7 @@ std::string wrapped(std::string_view text, size_t width, size_t indent, size_t c
 std::string help_text(const VerbUsage& verb, size_t width) {
   std::string out =
       wrapped("ringlet " + verb.name + ": " + verb.help, width, 0, 0) + "\n\nUsage: " + synopsis(verb) + "\n";
+  append_actions(verb, width, out);
   size_t names_width = 0;
   for (const ArgumentUsage& argument : verb.arguments)
     names_width = std::max(names_width, std::min(names_of(argument).size(), kNamesWidthMax));
@@ -105,7 +128,27 @@ std::string help_text(const VerbUsage& verb, size_t width) {
       if (argument.group == group) append_entry(names_of(argument), help_of(argument), names_width, width, out);
   }
   append_examples(verb.examples, width, out);
+  if (!verb.aliases.empty()) out += "\nAlso accepted: ringlet " + join_list(verb.aliases, ", ringlet ") + "\n";
   return out;
+}
+
+std::string short_help(const VerbUsage& verb, size_t width) {
+  if (verb.actions.empty()) return help_text(verb, width);
+  std::string out = wrapped("ringlet " + verb.name + ": " + verb.help, width, 0, 0) + "\n\nUsage: ringlet " +
+                    verb.name + " ACTION [ARGUMENTS] [FLAGS]\n";
+  append_actions(verb, width, out);
+  append_examples(verb.examples, width, out);
+  return out + "\nRun `ringlet help " + verb.name + " ACTION` to see an action's arguments and flags.\n";
+}
+
+std::string short_help(const Usage& usage, size_t width) {
+  std::string out = wrapped(usage.help, width, 0, 0) + "\n\nUsage: ringlet COMMAND [ACTION] [ARGUMENTS] [FLAGS]\n\n";
+  size_t names_width = 0;
+  for (const Example& verb : usage.everyday) names_width = std::max(names_width, verb.command.size());
+  for (const Example& verb : usage.everyday) append_entry(verb.command, verb.meaning, names_width, width, out);
+  return out +
+         "\nThe usual actions are list, add, set and remove: try `ringlet help alert add`.\n"
+         "Run `ringlet help --all` to see every command.\n";
 }
 
 std::string help_text(const Usage& usage, size_t width) {

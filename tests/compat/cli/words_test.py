@@ -26,7 +26,7 @@ def words_that_help():
                             ("[guardrails]\ntables_warn_threshold = 5\ntables_fail_threshold = 2", "x.toml, line 2: tables_warn_threshold is 5")):
             (folder / "x.toml").write_text(text + "\n")
             meant(words, "serve", "--data", folder / "d", "--config", folder / "x.toml")
-    helped = done(ringlet("help")).out
+    helped = done(ringlet("help", "--all")).out
     verbs = [line.split()[0] for line in helped.splitlines() if line[:2] == "  " and line[2:3].islower() and line[2:9] != "ringlet"]
     assert {"serve", "cql", "status"} <= set(verbs), verbs
     scripts = [done(ringlet("man")).out] + [done(ringlet("completion", shell)).out for shell in ("bash", "zsh", "fish")]

@@ -120,10 +120,11 @@ class Recorder:
 
     def read_help(self):
         """Understands the help of 49c4b78, which a library printed, and that of later releases."""
-        for command in sorted(set(re.findall(r"^  ([a-z]+)  +\S", self.run("--help").stdout, re.MULTILINE))):
+        whole = ["help", "--all"] if "help --all" in self.run("--help").stdout else []
+        for command in sorted(set(re.findall(r"^  ([a-z]+)  +\S", self.run(*whole or ["--help"]).stdout, re.MULTILINE))):
             self.entries.add(f"command {command}")
             self.flags[command] = set()
-            text = self.run(command, "--help").stdout.partition("\nExamples:")[0]
+            text = self.run(*[*whole, command] if whole else [command, "--help"]).stdout.partition("\nExamples:")[0]
             for names, value in re.findall(r"^  (-[\w-]+(?:, ?-[\w-]+)*)( (?!Excludes|Needs)\S+)?", text, re.MULTILINE):
                 for name in re.split(", ?", names):
                     self.flags[command].add(name)

@@ -29,7 +29,44 @@ struct Loader {
   }
 };
 
+struct KeyWork {
+  std::string action = "list", name, role, note, host;
+};
+
+// The number that the chosen action returns, followed by its argument, or what is wrong with the words.
+std::string run_key(const std::vector<std::string_view>& words) {
+  const auto work = std::make_shared<KeyWork>();
+  Verb verb("key", "manage keys");
+  verb.add_option("name", &work->name);
+  verb.add_option("--role", &work->role)->type_name("ROLE");
+  verb.add_option("--note", &work->note);
+  verb.add_option("--host", &work->host);
+  verb.add_actions(work, {{"list", "", "", [](const KeyWork&) { return 1; }},
+                          {"add", "NAME --role [--note]", "", [](const KeyWork&) { return 2; }, "create"},
+                          {"ring list", "", "", [](const KeyWork&) { return 3; }, "ring"},
+                          {"ring remove", "NAME", "", [](const KeyWork&) { return 4; }}});
+  verb.tolerate("--note");
+  if (const Status parsed = verb.parse(words); !parsed) return parsed.error().detail;
+  return verb.wants_help() ? synopsis(verb.topic_usage()) : std::to_string(verb.run()) + work->name;
+}
+
 TEST_SUITE("the command line") {
+  TEST_CASE("an action is found by default, by its name and by an alias, wherever the flags are") {
+    CHECK_EQ(run_key({"--host", "add"}), "1");
+    CHECK_EQ(run_key({"--role", "r", "add", "list"}), "2list");
+    CHECK_EQ(run_key({"create", "k", "--role=r"}), "2k");
+    CHECK_EQ(run_key({"ring"}), "3");
+    CHECK_EQ(run_key({"ring", "--host", "h", "remove", "k"}), "4k");
+    CHECK_EQ(run_key({"ad"}), "ACTION is 'ad': expected list, add, ring list or ring remove");
+  }
+  TEST_CASE("an action's declaration checks its arguments and gives its help") {
+    CHECK_EQ(run_key({"add", "", "--role", "r"}), "key add requires NAME");
+    CHECK_EQ(run_key({"add", "k"}), "key add requires --role ROLE");
+    CHECK_EQ(run_key({"list", "k"}), "too many arguments for key list");
+    CHECK_EQ(run_key({"list", "--role", "r"}), "--role does not apply to key list");
+    CHECK_EQ(run_key({"list", "--note", "n"}), "1");
+    CHECK_EQ(run_key({"create", "--help"}), "ringlet key add --role ROLE NAME [FLAGS]");
+  }
   TEST_CASE("values are given behind a flag, behind its =, and right behind a short one") {
     Loader loader;
     CHECK_EQ(loader.parse({"a.b", "--port", "1", "--mode=periodic", "-uada", "--json", "x.csv", "--hours", "0"}), "");
