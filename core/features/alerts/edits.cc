@@ -23,9 +23,26 @@ Status check_new(const CatalogEntries& entries, std::string_view prefix, const s
   const CatalogEntries existing = entries_under(entries, prefix);
   if (existing.contains(name))
     return fail(Errc::already_exists,
-                "the " + what + ' ' + name + " already exists: replace it, or choose another name");
+                "the " + what + ' ' + name + " already exists with other settings: change it with `ringlet alert " +
+                    (prefix == kRulePrefix ? "" : "destination ") + "set`, or choose another name");
   if (existing.size() < count_max) return {};
   return invalid("there can be at most " + std::to_string(count_max) + ' ' + what + "s: remove one first");
+}
+
+// These ignore what the service sets, so that adding an entry again neither resumes nor unmutes it.
+bool has_same_settings(const Destination& stored, Destination added) {
+  added.id = stored.id;
+  added.is_paused = stored.is_paused;
+  return encode(added) == encode(stored);
+}
+
+bool has_same_settings(Rule stored, Rule added) {
+  for (Rule* rule : {&stored, &added}) {
+    rule->id = 0;
+    rule->created_ms = rule->muted_from_ms = rule->muted_until_ms = 0;
+    std::ranges::sort(rule->to);
+  }
+  return encode(added) == encode(stored);
 }
 
 }  // namespace
@@ -33,13 +50,15 @@ Status check_new(const CatalogEntries& entries, std::string_view prefix, const s
 Result<Destination> find_destination(const CatalogEntries& entries, const std::string& name) {
   const auto found = entries.find(destination_entry(name));
   if (found != entries.end()) return decode_destination(found->second);
-  return fail(Errc::not_found, "there is no destination " + one_line(name, 64) + ": see `ringlet alert`");
+  return fail(Errc::not_found, "there is no destination " + one_line(name, 64) + ": see `ringlet alert list`");
 }
 
 Result<SetEntry> plan_destination(const CatalogEntries& entries, Destination destination, bool replaces) {
   TRY_STATUS(check(destination));
   if (const auto former = find_destination(entries, destination.name); former && replaces) {
     destination.id = former->id;
+  } else if (former && has_same_settings(*former, destination)) {
+    destination = *former;
   } else {
     TRY_STATUS(check_new(entries, kDestinationPrefix, destination.name, "destination", kDestinationsMax));
   }
@@ -62,7 +81,7 @@ Result<SetEntry> plan_pause(const CatalogEntries& entries, const std::string& na
 Result<Rule> find_rule(const CatalogEntries& entries, const std::string& name) {
   const auto found = entries.find(rule_entry(name));
   if (found != entries.end()) return decode_rule(found->second);
-  return fail(Errc::not_found, "there is no alert rule " + one_line(name, 64) + ": see `ringlet alert`");
+  return fail(Errc::not_found, "there is no alert rule " + one_line(name, 64) + ": see `ringlet alert list`");
 }
 
 Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces) {
@@ -77,6 +96,8 @@ Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replac
     if (subject(*former) == subject(rule)) rule.id = former->id;
     rule.muted_from_ms = former->muted_from_ms;
     rule.muted_until_ms = former->muted_until_ms;
+  } else if (former && has_same_settings(*former, rule)) {
+    rule = *former;
   } else {
     TRY_STATUS(check_new(entries, kRulePrefix, rule.name, "rule", kRulesMax));
   }

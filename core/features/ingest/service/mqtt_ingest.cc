@@ -131,6 +131,12 @@ Task<Result<bool>> MqttIngest::add_rule(MqttRule rule, std::optional<UnknownName
                                         const Writer& administrator) {
   Catalog& catalog = node_.catalog();
   const TableRef table = catalog.schema()->table(rule.keyspace, rule.table);
+  // Two defaults depend on the table, which the first addition or its messages may have changed since.
+  if (const auto stored = find_rule(*catalog.entries(), rule.filter)) {
+    if (rule.column.empty()) rule.column = stored->column;
+    rule.unknown = unknown.value_or(stored->unknown);
+    if (rule == *stored) co_return co_await prepare_table(rule, administrator);
+  }
   if (rule.column.empty()) rule.column = default_column(table);
   rule.unknown = unknown.value_or(table && !rule.flatten ? UnknownNames::reject : UnknownNames::add);
   CO_TRY_STATUS(require_format(catalog.format(), kCatalogEntriesFormat, kFeature));
