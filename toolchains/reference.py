@@ -105,11 +105,21 @@ def argument_table(arguments: list[Json]) -> str:
     return table(["Argument", "Default", "Meaning"], map(row, arguments)) if arguments else ""
 
 
+def action_table(actions: list[Json]) -> str:
+    def row(action: Json) -> list[str]:
+        flags = [code(a["names"][-1]) for a in action["arguments"] if a["group"] == "Flags" and not a["required"]]
+        aliases = f" Also accepted: {', '.join(map(code, action['aliases']))}." if action["aliases"] else ""
+        return [code(action["synopsis"].removesuffix(" [FLAGS]")), sentence(action["help"]) + aliases, ", ".join(flags)]
+
+    return table(["Action", "Purpose", "Its own flags"], map(row, actions))
+
+
 def commands_page(commands: list[Json]) -> Iterator[str]:
     # Flags that many commands have with the same description are explained once.
     counts = collections.Counter(json.dumps(a) for command in commands for a in command["arguments"] if not a["positional"])
     shared = [json.loads(argument) for argument, count in counts.items() if count >= 5]
-    yield ("Run a command as `ringlet COMMAND [ARGUMENTS] [FLAGS]`. `ringlet help COMMAND` prints the same information as this page. "
+    yield ("Run a command as `ringlet COMMAND [ACTION] [ARGUMENTS] [FLAGS]`. "
+           "`ringlet help COMMAND [ACTION]` prints the same information as this page. "
            "Write a flag's value as `--name VALUE` or `--name=VALUE`. Sizes take the suffixes K, M and G, which are powers of 1024.")
     yield table(["Exit code", "Meaning"], [["0", "Success."], ["1", "Failure. One line on standard error gives the cause."],
                                           ["2", "Invalid usage or an invalid setting."]])
@@ -126,9 +136,12 @@ def commands_page(commands: list[Json]) -> Iterator[str]:
             for argument in command["arguments"]:
                 if argument["positional"] and "|" in argument["value"]:  # the table lists the choices
                     synopsis = synopsis.replace(argument["value"], argument["names"][0])
-            yield block("text", synopsis)
-            yield argument_table([a for a in command["arguments"] if a not in shared and a["group"] in ("Arguments", "Flags")])
-            if any(a["group"] not in ("Arguments", "Flags") for a in command["arguments"]):
+            yield action_table(command["actions"]) if command["actions"] else block("text", synopsis)
+            arguments = command["arguments"][1:] if command["actions"] else command["arguments"]
+            yield argument_table([a for a in arguments if a not in shared and a["group"] in ("Arguments", "Flags")])
+            if older := [code(a["names"][-1]) for a in arguments if a["group"] == "Older flags"]:
+                yield f"Without an action, these older flags still work: {', '.join(older)}."
+            if any(a["group"] not in ("Arguments", "Flags", "Older flags") for a in arguments):
                 yield "Every setting in [Configuration](configuration.md) is also a flag of this command."
             if names := [code(a["names"][-1]) for a in command["arguments"] if a in shared and a["names"][-1] != "--help"]:
                 yield f"{link('Shared flags', 'Shared flags')}: {', '.join(names)}."

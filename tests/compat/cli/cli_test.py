@@ -18,6 +18,7 @@ import crash_test  # noqa: E402, F401
 import create_test  # noqa: E402, F401
 import defaults_test  # noqa: E402, F401
 import files_test  # noqa: E402, F401
+import grammar_test  # noqa: E402, F401
 import hints_test  # noqa: E402, F401
 import log_test  # noqa: E402, F401
 import retention_test  # noqa: E402, F401

@@ -39,7 +39,7 @@ def words_that_help():
         words = typed.replace("=", " = ").split() + ([] if typed == "help sn" else [""])
         line = " ".join(f"'{word}'" for word in ["ringlet", *words])
         asked = 'ringlet() { if [ "$1" = snapshot ]; then echo one; echo two; else echo k.t; fi; }; cd "$(mktemp -d)"; '
-        bash = subprocess.run(["bash", "-c", f"{scripts[1]}{asked}COMP_WORDS=({line}); COMP_CWORD={len(words)}; _ringlet; echo \"${{COMPREPLY[@]}}\""],
+        bash = subprocess.run(["bash"], input=f"{scripts[1]}{asked}COMP_WORDS=({line}); COMP_CWORD={len(words)}; _ringlet; echo \"${{COMPREPLY[@]}}\"",
                               capture_output=True, text=True)
         assert bash.stdout == offered + "\n" and not bash.stderr, (typed, bash)
 
