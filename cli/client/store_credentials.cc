@@ -4,16 +4,9 @@
 #include <algorithm>
 
 #include "core/base/ascii.h"
+#include "core/base/blanks.h"
 
 namespace ringlet::cli {
-namespace {
-
-std::string_view without_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  return text.substr(0, text.find_last_not_of(" \t") + 1);
-}
-
-}  // namespace
 
 Status read_credentials(std::string_view text, std::string_view profile, StoreAddress& address) {
   bool applies = true;

@@ -33,13 +33,6 @@ CqlWord quoted(std::string_view text, size_t at) {
 
 }  // namespace
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n\v\f";
-  const size_t begin = text.find_first_not_of(kBlanks);
-  if (begin == text.npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
-}
-
 std::vector<CqlWord> cql_words(std::string_view text) {
   std::vector<CqlWord> words;
   for (size_t at = 0; at < text.size();) {

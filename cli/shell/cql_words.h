@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "core/base/ascii.h"
+#include "core/base/blanks.h"
 
 namespace ringlet::cli {
 
-std::string_view without_blanks(std::string_view text);  // at both ends, line ends among them
-std::string first_word(std::string_view statement);      // in upper case; comments before it do not count
+std::string first_word(std::string_view statement);  // in upper case; comments before it do not count
 
 // Words, 'strings' and "names" (without their quotes, a doubled one is one), and marks of one letter each.
 struct CqlWord {

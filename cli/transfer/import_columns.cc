@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/blanks.h"
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
@@ -10,25 +11,21 @@
 namespace ringlet::cli {
 namespace {
 
-std::string_view trimmed(std::string_view name) {
-  const size_t begin = name.find_first_not_of(' ');
-  return begin == name.npos ? std::string_view() : name.substr(begin, name.find_last_not_of(' ') + 1 - begin);
-}
-
 char folded(char c) {
   if (c >= 'A' && c <= 'Z') return static_cast<char>(c - 'A' + 'a');
   return c == ' ' || c == '-' ? '_' : c;
 }
 
 std::string folded(std::string_view name) {
-  std::string text(trimmed(name));
+  std::string text(without_blanks(name, " "));
   for (char& c : text) c = folded(c);
   return text;
 }
 
 // It allocates nothing, because a wide header compares millions of pairs.
 bool is_same_name(std::string_view one, std::string_view other) {
-  return std::ranges::equal(trimmed(one), trimmed(other), [](char a, char b) { return folded(a) == folded(b); });
+  return std::ranges::equal(without_blanks(one, " "), without_blanks(other, " "),
+                            [](char a, char b) { return folded(a) == folded(b); });
 }
 
 std::string names_of(std::span<const TableColumn> columns) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/blanks.h"
 #include "core/base/numbers.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/point_source.h"
@@ -14,11 +15,6 @@ namespace {
 
 constexpr std::string_view kDatabaseComment = "# CONTEXT-DATABASE:", kPolicyComment = "# CONTEXT-RETENTION-POLICY:";
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";  // files that were joined have one each
-
-std::string_view trimmed(std::string_view text) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\r")));
-  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
-}
 
 const char* unit_name(int64_t unit_ns) { return unit_ns == 1000 ? "us" : unit_ns == 1'000'000 ? "ms" : "s"; }
 
@@ -53,9 +49,9 @@ Result<bool> LineProtocolReader::take_remark(std::string_view line) {
     return std::string(policy.empty() ? ingest::kDefaultPolicy : policy);
   };
   if (line.starts_with(kDatabaseComment)) {
-    origin_ = {std::string(trimmed(line.substr(kDatabaseComment.size()))), policy_or_default({})};
+    origin_ = {std::string(without_blanks(line.substr(kDatabaseComment.size()), " \t\r")), policy_or_default({})};
   } else if (line.starts_with(kPolicyComment)) {
-    origin_.policy = policy_or_default(trimmed(line.substr(kPolicyComment.size())));
+    origin_.policy = policy_or_default(without_blanks(line.substr(kPolicyComment.size()), " \t\r"));
     TRY_STATUS(add_origin(origin_));
   }
   if (line.empty() || line.starts_with('#')) return true;
@@ -118,7 +114,7 @@ Result<LineProtocolReader::Next> LineProtocolReader::next() {
     line_ = next_line_;
     if (end <= ingest::kLineBytesMax) {
       if (end == size && !is_finished_) return Next::more_bytes;
-      TRY(const bool is_remark, take_remark(trimmed(rest.substr(0, end))));
+      TRY(const bool is_remark, take_remark(without_blanks(rest.substr(0, end), " \t\r")));
       if (is_remark) {
         consume(with_end);
         continue;

@@ -5,13 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/nearest.h"
+
 namespace ringlet::cli {
-
-// Inserted, left out, changed and swapped letters that make one word of the other; case does not count.
-size_t typing_distance(std::string_view a, std::string_view b);
-
-// The nearest of `known`, "" where none is near enough to be meant. A beginning of a known word means that word.
-std::string nearest(std::string_view word, const std::vector<std::string>& known);
 
 // ": did you mean status?", or "".
 std::string did_you_mean(std::string_view word, const std::vector<std::string>& known);

@@ -20,8 +20,6 @@ Civil civil_from_days(int64_t days);
 // '2024-1-2', '2024-01-02 03:04[:05[.678]]' with ' ' or 'T', then perhaps Z, +01, +0100 or +01:00, or after a space the name
 // of a zone; digits below the millisecond are cut, and 24:00 is the next day's beginning. Also plain milliseconds.
 std::optional<int64_t> parse_timestamp_ms(std::string_view text);
-// East of UTC, at a time of local clocks (as milliseconds since their 1970-01-01). None: the zone is not known for that time.
-std::optional<int64_t> zone_minutes(std::string_view name, int64_t local_ms);
 std::optional<uint32_t> parse_date(std::string_view text);    // '2024-01-02', or the raw number; 2^31 is 1970-01-01
 std::optional<int64_t> parse_time_ns(std::string_view text);  // '03:04:05.678901234', or nanoseconds
 

@@ -7,6 +7,7 @@
 #include "core/base/json.h"
 #include "core/catalog/catalog.h"
 #include "core/catalog/logins/api_tokens.h"
+#include "core/catalog/logins/base64.h"
 #include "core/catalog/logins/logins.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/node.h"
@@ -67,22 +68,6 @@ bool catalog_may_lag(Node& node) {
   if (node.is_alone() || node.catalog().members().voters == std::set{self}) return false;
   const std::optional<NodeId> leader = node.catalog().leader();
   return !leader || (*leader != self && !node.ring_keeper().sight_of(*leader).answers);
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-  static constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  while (text.ends_with('=')) text.remove_suffix(1);
-  std::string out;
-  uint32_t bits = 0;
-  int count = 0;
-  for (const char c : text) {
-    const size_t digit = kDigits.find(c);
-    if (digit == kDigits.npos) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(digit);
-    count += 6;
-    if (count >= 8) out += static_cast<char>(bits >> (count -= 8) & 0xFF);
-  }
-  return out;
 }
 
 }  // namespace

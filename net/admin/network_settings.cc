@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "core/base/ascii.h"
+#include "core/base/blanks.h"
 #include "core/base/json.h"
 
 namespace ringlet::http {
@@ -15,28 +16,23 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct Field {
+struct NetworkField {
   std::string_view name;
   std::string NetworkSettings::* value;
 };
-constexpr Field kFields[] = {{"name", &NetworkSettings::name},
-                             {"address", &NetworkSettings::address},
-                             {"router", &NetworkSettings::router},
-                             {"dns", &NetworkSettings::dns},
-                             {"time", &NetworkSettings::time},
-                             {"port", &NetworkSettings::port},
-                             {"uplink", &NetworkSettings::uplink},
-                             {"uplink_address", &NetworkSettings::uplink_address},
-                             {"uplink_router", &NetworkSettings::uplink_router},
-                             {"wifi_name", &NetworkSettings::wifi_name},
-                             {"wifi_password", &NetworkSettings::wifi_password},
-                             {"wifi_country", &NetworkSettings::wifi_country}};
+constexpr NetworkField kFields[] = {{"name", &NetworkSettings::name},
+                                    {"address", &NetworkSettings::address},
+                                    {"router", &NetworkSettings::router},
+                                    {"dns", &NetworkSettings::dns},
+                                    {"time", &NetworkSettings::time},
+                                    {"port", &NetworkSettings::port},
+                                    {"uplink", &NetworkSettings::uplink},
+                                    {"uplink_address", &NetworkSettings::uplink_address},
+                                    {"uplink_router", &NetworkSettings::uplink_router},
+                                    {"wifi_name", &NetworkSettings::wifi_name},
+                                    {"wifi_password", &NetworkSettings::wifi_password},
+                                    {"wifi_country", &NetworkSettings::wifi_country}};
 constexpr size_t kLabelBytesMax = 63, kValueBytesMax = 255;
-
-std::string_view trimmed(std::string_view text) {
-  const size_t from = std::min(text.find_first_not_of(" \t\r"), text.size());
-  return text.substr(from, text.find_last_not_of(" \t\r") + 1 - from);
-}
 
 // Word processors replace straight quotes by typographic ones.
 std::string_view unquoted(std::string_view text) {
@@ -165,7 +161,7 @@ Result<NetworkSettings> with_wifi_password(NetworkSettings settings, const Netwo
 
 std::string network_text(const NetworkSettings& settings) {
   std::string text;
-  for (const Field& field : kFields)
+  for (const NetworkField& field : kFields)
     if (const std::string& value = settings.*field.value; !value.empty())
       text += std::string(field.name) + " = " + value + "\n";
   return text;
@@ -178,31 +174,32 @@ NetworkSettings read_network_text(std::string_view text) {
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     const size_t equals = line.find('=');
     if (equals == std::string_view::npos) continue;
-    std::string name(trimmed(line.substr(0, equals)));
+    std::string name(without_blanks(line.substr(0, equals), " \t\r"));
     for (char& c : name) c = c == '-' ? '_' : to_lower(c);
-    const auto field = std::ranges::find(kFields, std::string_view(name), &Field::name);
-    if (field != std::end(kFields)) settings.*field->value = trimmed(line.substr(equals + 1));
+    const auto field = std::ranges::find(kFields, std::string_view(name), &NetworkField::name);
+    if (field != std::end(kFields)) settings.*field->value = without_blanks(line.substr(equals + 1), " \t\r");
   }
   return settings;
 }
 
 NetworkSettings read_typed_network_text(std::string_view text) {
   NetworkSettings settings = read_network_text(text);
-  for (const Field& field : kFields) settings.*field.value = std::string(trimmed(unquoted(settings.*field.value)));
+  for (const NetworkField& field : kFields)
+    settings.*field.value = std::string(without_blanks(unquoted(settings.*field.value), " \t\r"));
   settings.wifi_country = upper_case(settings.wifi_country);
   return settings;
 }
 
 Json network_json(const NetworkSettings& settings) {
   Json json = Json::object();
-  for (const Field& field : kFields) json[std::string(field.name)] = settings.*field.value;
+  for (const NetworkField& field : kFields) json[std::string(field.name)] = settings.*field.value;
   json["wifi_password"] = "";
   return json;
 }
 
 Json network_request_json(const NetworkSettings& settings) {
   Json json = Json::object();
-  for (const Field& field : kFields)
+  for (const NetworkField& field : kFields)
     if (const std::string& value = settings.*field.value; !value.empty()) json[std::string(field.name)] = value;
   return json;
 }
@@ -211,10 +208,10 @@ Result<NetworkSettings> read_network_json(const Json& json) {
   NetworkSettings settings;
   if (!json.is_object()) return fail(Errc::invalid, "\"network\" must be an object with the network settings");
   for (const auto& [name, value] : json.items()) {
-    const auto field = std::ranges::find(kFields, std::string_view(name), &Field::name);
+    const auto field = std::ranges::find(kFields, std::string_view(name), &NetworkField::name);
     if (field == std::end(kFields) || !value.is_string())
       return fail(Errc::invalid, "the network setting '" + name + "' is unknown or is not a string");
-    settings.*field->value = trimmed(value.get_ref<const std::string&>());
+    settings.*field->value = without_blanks(value.get_ref<const std::string&>(), " \t\r");
   }
   settings.wifi_country = upper_case(settings.wifi_country);
   TRY_STATUS(check_network(settings));

@@ -1,13 +1,13 @@
 // S3's responses are flat and have no attributes below the root, so elements are found by their tags.
 #include "net/client/s3_protocol.h"
 
-#include <mbedtls/base64.h>
 #include <mbedtls/md5.h>
 
 #include <algorithm>
 #include <charconv>
 
 #include "core/base/must.h"
+#include "core/catalog/logins/base64.h"
 #include "core/catalog/logins/password_hash.h"
 #include "core/catalog/logins/sha256.h"
 #include "core/data/time_text.h"
@@ -109,11 +109,9 @@ Result<std::string> content_md5(const ObjectStore::Pieces& pieces) {
     MUST(mbedtls_md5_update(&hash, reinterpret_cast<const unsigned char*>(piece.data()), piece.size()) == 0);
     offset += piece.size();
   }
-  unsigned char digest[16], text[25];
-  size_t length = 0;
+  unsigned char digest[16];
   MUST(mbedtls_md5_finish(&hash, digest) == 0);
-  MUST(mbedtls_base64_encode(text, sizeof text, &length, digest, sizeof digest) == 0);
-  return std::string(text, text + length);
+  return to_base64({reinterpret_cast<const char*>(digest), sizeof digest});
 }
 
 std::string xml_text(std::string_view xml, std::string_view element) {

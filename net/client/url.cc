@@ -1,13 +1,13 @@
 // Errors never repeat the URL, whose query may be a secret.
 #include "net/client/url.h"
 
-#include <mbedtls/base64.h>
-
 #include <algorithm>
 
 #include "core/base/ascii.h"
 #include "core/base/bytes.h"
 #include "core/base/must.h"
+#include "core/base/percent.h"
+#include "core/catalog/logins/base64.h"
 #include "net/client/node_address.h"
 
 namespace ringlet::client {
@@ -44,17 +44,6 @@ Result<Url> parse_url(std::string_view text) {
   return url;
 }
 
-static std::string percent_decoded(std::string_view text) {
-  std::string plain;
-  while (!text.empty()) {
-    Bytes byte;
-    const bool is_escape = text.front() == '%' && from_hex(text.substr(1, 2), byte) && byte.size() == 1;
-    plain += is_escape ? byte.front() : text.front();
-    text.remove_prefix(is_escape ? 3 : 1);
-  }
-  return plain;
-}
-
 Result<SecretUrl> parse_secret_url(std::string_view text) {
   const size_t begin = text.contains("://") ? text.find("://") + 3 : 0;
   const size_t at = text.substr(0, text.find_first_of("/?#", begin)).rfind('@');
@@ -71,12 +60,7 @@ Result<SecretUrl> parse_secret_url(std::string_view text) {
 }
 
 std::string basic_authorization(const std::string& user, const std::string& password) {
-  const std::string both = user + ":" + password;
-  std::string encoded(both.size() / 3 * 4 + 5, '\0');
-  size_t bytes = 0;
-  MUST(mbedtls_base64_encode(reinterpret_cast<unsigned char*>(encoded.data()), encoded.size(), &bytes,
-                             reinterpret_cast<const unsigned char*>(both.data()), both.size()) == 0);
-  return "Basic " + encoded.substr(0, bytes);
+  return "Basic " + to_base64(user + ":" + password);
 }
 
 Result<Url> redirected_url(const Url& from, std::string_view location) {

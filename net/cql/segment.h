@@ -20,7 +20,6 @@ namespace ringlet::wire {
 
 inline constexpr size_t kSegmentPayloadMax = (1u << 17) - 1;  // on the wire and uncompressed
 inline constexpr size_t kSegmentTrailerBytes = 4;
-inline constexpr size_t kSegmentHeaderBytesMax = 8;
 inline constexpr size_t segment_header_bytes(Compression compression) {
   return compression == Compression::lz4 ? 8 : 6;
 }

@@ -2,26 +2,12 @@
 #include "net/http/http.h"
 
 #include <algorithm>
+#include "core/base/percent.h"
 
 namespace ringlet::http {
 namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
-
-// "a%20b+c" is "a b c"; a percent sign before anything but two hex digits stands for itself.
-std::string decoded(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    Bytes byte;
-    if (text[i] == '%' && from_hex(text.substr(i + 1, 2), byte) && byte.size() == 1) {
-      out += byte;
-      i += 2;
-    } else {
-      out += text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -35,7 +21,8 @@ std::optional<std::string> form_value(std::string_view form, std::string_view na
   for (std::string_view left = form; !left.empty();) {
     const std::string_view pair = left.substr(0, left.find('&'));
     left.remove_prefix(std::min(left.size(), pair.size() + 1));
-    if (pair.substr(0, pair.find('=')) == name) return decoded(pair.substr(std::min(pair.size(), name.size() + 1)));
+    if (pair.substr(0, pair.find('=')) == name)
+      return percent_decoded(pair.substr(std::min(pair.size(), name.size() + 1)), ' ');
   }
   return std::nullopt;
 }

@@ -11,8 +11,6 @@
 
 namespace ringlet {
 
-inline constexpr uint32_t kPeerFrameVersion = 1;
-
 struct PeerFrame {
   enum class Kind : uint8_t { request = 1, answer = 2 };
   Kind kind = Kind::request;

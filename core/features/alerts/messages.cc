@@ -6,7 +6,7 @@
 #include <ranges>
 
 #include "core/base/numbers.h"
-#include "core/data/json.h"
+#include "core/data/json_object.h"
 #include "core/data/text_value.h"
 
 namespace ringlet::alerts {
@@ -15,26 +15,13 @@ namespace {
 constexpr size_t kLinesMax = 15, kTextBytesMax = 3900;
 constexpr int64_t kSpikeShownMillis = 60'000;  // longer than Alertmanager's default group_wait
 
-class Object {
- public:
-  Object& raw(std::string_view name, std::string_view json) {
-    text_.append(text_.size() > 1 ? "," : "").append(json_quoted(name)).append(":").append(json);
-    return *this;
-  }
-  Object& text(std::string_view name, std::string_view value) { return raw(name, json_quoted(value)); }
-  Object& time(std::string_view name, int64_t ms) { return text(name, timestamp_text(ms, 'T')); }
-  Object& tags(std::string_view name, const Tags& tags) {
-    Object inner;
-    for (const auto& [tag, value] : tags) inner.text(tag, value);
-    return raw(name, inner.done());
-  }
-  std::string done() { return std::move(text_ += '}'); }
+std::string tags_object(const Tags& tags) {
+  JsonObject object;
+  for (const auto& [tag, value] : tags) object.text(tag, value);
+  return object.done();
+}
 
- private:
-  std::string text_ = "{";
-};
-
-void add_item(std::string& list, Object& item) { list.append(list.size() > 1 ? "," : "").append(item.done()); }
+void add_item(std::string& list, JsonObject& item) { list.append(list.size() > 1 ? "," : "").append(item.done()); }
 
 // If not all lines fit, the newest change of each alert is shown.
 std::string text_of(const Message& message) {
@@ -72,21 +59,22 @@ std::string without_markup(std::string_view text) {
   return plain;
 }
 
-Object object_of(const Change& change) {
-  Object object;
+JsonObject object_of(const Change& change) {
+  JsonObject object;
   object.text("rule", change.rule).text("series", change.series).text("state", name_of(change.state));
   object.raw("value", change.value && std::isfinite(*change.value) ? floating_text(*change.value) : "null");
-  object.time("time", change.time_ms);
+  object.text("time", timestamp_text(change.time_ms, 'T'));
   return object;
 }
 
 std::string json_body(const Message& message, const std::string& key) {
   std::string changes = "[";
   for (const ChangeRef& change : message.changes)
-    add_item(
-        changes,
-        object_of(*change).text("key", change->key).tags("tags", tags_of(change->series)).text("text", change->text));
-  Object body = object_of(*message.changes.back());
+    add_item(changes, object_of(*change)
+                          .text("key", change->key)
+                          .raw("tags", tags_object(tags_of(change->series)))
+                          .text("text", change->text));
+  JsonObject body = object_of(*message.changes.back());
   body.text("key", key).text("text", without_markup(text_of(message))).text("node", message.node);
   return body.raw("dropped", std::to_string(message.dropped)).raw("changes", changes += ']').done();
 }
@@ -121,11 +109,12 @@ std::string alertmanager_body(const Message& message) {
     Tags annotations{{"summary", shown.text}, {"key", last->key}, {"node", message.node}};
     if (shown.value) annotations["value"] = floating_text(*shown.value);
     const int64_t end = std::min(last->time_ms, message.now_ms);
-    Object alert;
-    alert.tags("labels", labels_of(*last))
-        .tags("annotations", annotations)
-        .time("startsAt", std::min(last->since_ms, end));
-    if (last != fired) alert.time("endsAt", fired != nullptr ? message.now_ms + kSpikeShownMillis : end);
+    JsonObject alert;
+    alert.raw("labels", tags_object(labels_of(*last)))
+        .raw("annotations", tags_object(annotations))
+        .text("startsAt", timestamp_text(std::min(last->since_ms, end), 'T'));
+    if (last != fired)
+      alert.text("endsAt", timestamp_text(fired != nullptr ? message.now_ms + kSpikeShownMillis : end, 'T'));
     add_item(body, alert);
   }
   return body + ']';

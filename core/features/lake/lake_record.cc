@@ -5,25 +5,11 @@
 #include <charconv>
 
 #include "core/base/checksum.h"
-#include "core/data/json.h"
+#include "core/data/json_object.h"
 #include "core/data/time_text.h"
 
 namespace ringlet {
 namespace {
-
-// An object, a member a line.
-class Lines {
- public:
-  void add(const char* name, const std::string& value) {
-    text_ += (text_.empty() ? "{\n  " : ",\n  ") + json_quoted(name) + ": " + value;
-  }
-  void add_text(const char* name, const std::string& value) { add(name, json_quoted(value)); }
-  void add_number(const char* name, uint64_t value) { add(name, std::to_string(value)); }
-  std::string finish() { return text_ + "\n}\n"; }
-
- private:
-  std::string text_;
-};
 
 const JsonValue* member(const JsonValue& object, std::string_view name) {
   const auto found = std::ranges::find(object.names, name);
@@ -80,29 +66,30 @@ LakeRecord record_of(const Table& table, const std::vector<LakeSnapshot>& snapsh
 }
 
 std::string encode_record(const LakeRecord& record) {
-  Lines lines;
-  lines.add_number("version", 1);
-  lines.add_text("table", record.table);
-  lines.add_text("table_id", record.table_id);
-  lines.add_text("format", record.format);
-  lines.add_text("codec", record.codec);
-  lines.add_number("full", record.full);
-  lines.add_number("export", record.number);
-  lines.add_text("why_full", record.why_full);
-  std::string snapshots, columns;
+  JsonObject lines(JsonObject::kLines);
+  lines.number("version", 1);
+  lines.text("table", record.table);
+  lines.text("table_id", record.table_id);
+  lines.text("format", record.format);
+  lines.text("codec", record.codec);
+  lines.number("full", record.full);
+  lines.number("export", record.number);
+  lines.text("why_full", record.why_full);
+  std::string snapshots;
+  JsonObject columns(JsonObject::kSpaced);
   for (const auto& [folder, id, taken_at] : record.snapshots)
-    snapshots += (snapshots.empty() ? "" : ", ") + std::string("{\"folder\": ") + json_quoted(folder) +
-                 ", \"id\": " + json_quoted(id) + ", \"taken_at\": " + json_quoted(taken_at) + "}";
-  for (const auto& [name, type] : record.columns)
-    columns += (columns.empty() ? "" : ", ") + json_quoted(name) + ": " + json_quoted(type);
-  lines.add("snapshots", "[" + snapshots + "]");
-  lines.add("columns", "{" + columns + "}");
-  lines.add_text("layout", record.layout);
-  lines.add_number("tasks", record.tasks);
-  lines.add_number("rows", record.counts.rows);
-  lines.add_number("deleted_rows", record.counts.deleted);
-  if (!record.plan.empty()) lines.add_text("plan", record.plan);
-  return lines.finish();
+    snapshots +=
+        (snapshots.empty() ? "" : ", ") +
+        JsonObject(JsonObject::kSpaced).text("folder", folder).text("id", id).text("taken_at", taken_at).done();
+  for (const auto& [name, type] : record.columns) columns.text(name, type);
+  lines.raw("snapshots", "[" + snapshots + "]");
+  lines.raw("columns", columns.done());
+  lines.text("layout", record.layout);
+  lines.number("tasks", record.tasks);
+  lines.number("rows", record.counts.rows);
+  lines.number("deleted_rows", record.counts.deleted);
+  if (!record.plan.empty()) lines.text("plan", record.plan);
+  return lines.done();
 }
 
 Result<LakeRecord> decode_record(std::string_view text, const std::string& path) {
@@ -131,10 +118,10 @@ Result<LakeRecord> decode_record(std::string_view text, const std::string& path)
 }
 
 std::string encode_counts(const LakeCounts& counts) {
-  Lines lines;
-  lines.add_number("rows", counts.rows);
-  lines.add_number("deleted_rows", counts.deleted);
-  return lines.finish();
+  JsonObject lines(JsonObject::kLines);
+  lines.number("rows", counts.rows);
+  lines.number("deleted_rows", counts.deleted);
+  return lines.done();
 }
 
 Result<LakeCounts> decode_counts(std::string_view text, const std::string& path) {

@@ -36,7 +36,6 @@ inline constexpr uint32_t kBlockRowsMax = 2048, kBlockColumnsMax = 64, kKeyField
 inline constexpr uint32_t kBlockCellsMax = 16384;  // rows times columns
 inline constexpr uint32_t kValueBytesMax = 255, kKeyBytesMax = 1024;
 inline constexpr size_t kBlockBytesMax = 120u << 10;
-inline constexpr uint32_t kSequencesMax = 1 + kKeyFieldsMax + 4 + 6 * (1 + kBlockColumnsMax);
 
 enum class CellState : uint8_t { live = 0, absent = 1, expiring = 2, tombstone = 3 };
 

@@ -1,12 +1,11 @@
 // A token is a prefix and the Base64 of its record and of a checksum. It holds whole CAs, so the first connection is verified like any other.
 #include "core/features/fleet/sites/records.h"
 
-#include <mbedtls/base64.h>
-
 #include <algorithm>
 
 #include "core/base/checksum.h"
 #include "core/base/utf8.h"
+#include "core/catalog/logins/base64.h"
 
 namespace ringlet::fleet {
 namespace {
@@ -15,20 +14,9 @@ constexpr std::string_view kTokenPrefix = "site-", kPemBegin = "-----BEGIN CERTI
 constexpr size_t kFindingsMax = 5, kCodeBytesMax = 32, kTitleBytesMax = 100, kPeersMax = 16, kPemLineBytes = 48;
 constexpr size_t kAuthorityBytesMax = 8192, kSerialsMax = 32;
 
-// Empty if the input is invalid.
-std::string recode(decltype(mbedtls_base64_encode)* convert, std::string_view from) {
-  std::string to(from.size() * 2 + 8, '\0');
-  size_t size = 0;
-  const int error = convert(reinterpret_cast<unsigned char*>(to.data()), to.size(), &size,
-                            reinterpret_cast<const unsigned char*>(from.data()), from.size());
-  to.resize(error == 0 ? size : 0);
-  return to;
-}
-
 std::string pem_of(BytesView der) {
   std::string pem(kPemBegin);
-  for (size_t at = 0; at < der.size(); at += kPemLineBytes)
-    pem += recode(mbedtls_base64_encode, der.substr(at, kPemLineBytes)) + "\n";
+  for (size_t at = 0; at < der.size(); at += kPemLineBytes) pem += to_base64(der.substr(at, kPemLineBytes)) + "\n";
   return pem + "-----END CERTIFICATE-----\n";
 }
 
@@ -36,7 +24,7 @@ std::string pem_of(BytesView der) {
 void authority_fields(Fields& f, std::vector<std::string>& authorities) {
   f.list(authorities, [&f](std::string& pem) {
     const std::string_view body = std::string_view(pem).substr(std::min(pem.size(), kPemBegin.size()));
-    Bytes der = recode(mbedtls_base64_decode, body.substr(0, body.find('-')));
+    Bytes der = from_base64(body.substr(0, body.find('-'))).value_or("");
     bool is_der = pem_of(der) == pem;
     f(is_der);
     f(is_der ? der : pem);
@@ -65,7 +53,7 @@ uint32_t short_hash(BytesView bytes) { return checksum32(bytes, 0); }
 std::string token_text(const SiteToken& token) {
   Bytes bytes = to_bytes(token);
   ByteWriter(bytes).big(short_hash(bytes));
-  return std::string(kTokenPrefix) + recode(mbedtls_base64_encode, bytes);
+  return std::string(kTokenPrefix) + to_base64(bytes);
 }
 
 Result<SiteToken> parse_site_token(std::string_view text) {
@@ -73,7 +61,7 @@ Result<SiteToken> parse_site_token(std::string_view text) {
   std::erase_if(compact, [](unsigned char c) { return c <= ' '; });
   if (!compact.starts_with(kTokenPrefix))
     return fail(Errc::invalid, "this is not a site's token: get one with `ringlet site invite` on the hub");
-  const Bytes bytes = recode(mbedtls_base64_decode, compact.substr(kTokenPrefix.size()));
+  const Bytes bytes = from_base64(compact.substr(kTokenPrefix.size())).value_or("");
   const BytesView record = BytesView(bytes).substr(0, bytes.size() - std::min(bytes.size(), sizeof(uint32_t)));
   if (record.empty() || load_big<uint32_t>(bytes.data() + record.size()) != short_hash(record))
     return fail(Errc::invalid, "the token is incomplete or was changed: copy the whole line again");

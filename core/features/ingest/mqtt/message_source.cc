@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/blanks.h"
 #include "core/base/error_payload.h"
 #include "core/base/numbers.h"
 #include "core/data/json.h"
@@ -20,8 +21,7 @@ constexpr size_t kMessageOverheadBytes = 128;
 std::string_view trimmed_payload(std::string_view text) {
   constexpr std::string_view kBlanks(" \t\r\n\0", 5), kMark = "\xEF\xBB\xBF";
   if (text.starts_with(kMark)) text.remove_prefix(kMark.size());
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(kBlanks)));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+  return without_blanks(text, kBlanks);
 }
 
 bool is_text(const Column* column) {
