@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""reference.py [--check] [BINARY]: writes the manual's reference pages from the program's own tables.
+"""reference.py [--check] [BINARY]: writes the manual's reference pages and the console's types from the program's own tables.
 
-The sources are `ringlet help --json`, `ringlet config` and GET /api/v1/reference of a temporary node on loopback. None of them depends
-on the machine or the commit. BINARY defaults to build/release/ringlet. With --check nothing is written, and stale pages exit with 1.
+The sources are `ringlet help --json`, `ringlet config`, and /api/v1/reference and openapi.json of a temporary node on loopback.
+None of them depends on the machine or the commit. BINARY defaults to build/release/ringlet.
+With --check nothing is written, and stale pages exit with 1.
 """
 
 import argparse
@@ -40,7 +41,8 @@ def node_reference(binary: str) -> Json:
                         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
                         with direct.open(ready[1] + "api/v1/reference", timeout=60) as response:
                             reference: Json = json.load(response)
-                            return reference
+                        with direct.open(ready[1] + "api/v1/openapi.json", timeout=60) as response:
+                            return {**reference, "openapi": json.load(response)}
                 sys.exit("the temporary node did not start:\n" + "".join(lines))
             finally:
                 node.kill()
@@ -197,6 +199,8 @@ curl http://127.0.0.1:8080/api/v1/query -d @- <<'EOF'
 EOF
 ```
 
+`GET /api/v1/openapi.json` describes the same routes in OpenAPI 3.1, for client generators and other tools.
+
 ## Authentication
 
 While passwords are off, every caller has full access. Once they are on, send a role and its password with HTTP Basic authentication, \
@@ -238,6 +242,17 @@ A failed request returns `{"error": "..."}`. The text is for people and can chan
 | 503 | The node is overloaded, out of disk space or stopping, or the work was cancelled. |"""
 
 
+UNKNOWN_MEMBERS = """## Unknown members
+
+Most routes ignore a member of the body that they do not know, and name it in the response header `X-Ringlet-Warning`. \
+Send the header `Prefer: handling=strict` to get status 400 instead, as the `ringlet` command does. Neither header applies to \
+InfluxDB's queries and writes, or to a request that is relayed to another node.
+
+The routes below reject an unknown member even without that header, and suggest the nearest name. On these routes, a misspelled member \
+could remove or replace more than you meant, or change the wrong setting. For example, a restore that ignored `"tables"` in place of \
+`"table"` would replace the whole keyspace."""
+
+
 def http_page(routes: list[Json]) -> Iterator[str]:
     def path(route: Json) -> str:
         return str(route["path"]) + ("ID" if route["path"].endswith("/") else "")
@@ -252,6 +267,8 @@ def http_page(routes: list[Json]) -> Iterator[str]:
 
     remote = {"monitoring": "yes", "maintenance": "migrated", "everything": ""}
     yield HTTP_INTRODUCTION
+    yield UNKNOWN_MEMBERS
+    yield table(["Route", "Rejects unknown members"], ([link(heading(r), heading(r)), r["strict"]] for r in routes if r["strict"]))
     yield "## Routes"
     yield table(["Route", "Access", "Remote", "Purpose"],
                 ([link(heading(r), heading(r)), r["access"], remote[r["exposure"]], re.split(r"(?<=\.) ", r["help"])[0]] for r in routes))
@@ -280,6 +297,37 @@ def metrics_page(metrics: list[Json]) -> Iterator[str]:
                     ([code(m["name"]), m["type"], ", ".join(map(code, m["labels"])), prose(m["help"])] for m in members))
 
 
+def typescript(schema: Json) -> str:
+    if "$ref" in schema:
+        return str(schema["$ref"].rpartition("/")[2])
+    if "anyOf" in schema:
+        return " | ".join(map(typescript, schema["anyOf"]))
+    if "items" in schema:
+        return typescript(schema["items"]) + "[]"
+    if "properties" in schema:
+        return "{\n" + "".join(f"  {name}{'' if name in schema.get('required', []) else '?'}: {typescript(member)};\n"
+                               for name, member in schema["properties"].items()) + "}"
+    if "additionalProperties" in schema:
+        return f"Record<string, {typescript(schema['additionalProperties'])}>"
+    return str(schema.get("type", "unknown")).replace("integer", "number")
+
+
+def console_types(document: Json) -> str:
+    schemas = dict(document["components"]["schemas"])
+    bodies = collections.defaultdict(list)
+    for path, operations in document["paths"].items():
+        for operation in operations.values():
+            body = operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("schema", {})
+            if path.startswith("/api/v1/") and "properties" in body:
+                name = operation["operationId"].title().replace("_", "")
+                schemas[name] = body
+                bodies[json.dumps(path)].append({"$ref": name})
+    schemas["Bodies"] = {"properties": {path: {"anyOf": names} for path, names in bodies.items()}, "required": list(bodies)}
+    return ("// The admin API's requests and responses. Generated by toolchains/reference.py from the routes. Do not edit.\n"
+            "export type Tags = Record<string, string>;\n"
+            + "".join(f"\nexport interface {name} {typescript(schema)}\n" for name, schema in schemas.items()))
+
+
 def pages(binary: str) -> dict[str, str]:
     commands = json.loads(output(binary, "help", "--json"))["commands"]
     serve = next(command for command in commands if command["name"] == "serve")
@@ -287,6 +335,7 @@ def pages(binary: str) -> dict[str, str]:
     return {"commands.md": page("Commands", commands_page(commands)),
             "configuration.md": page("Configuration", configuration_page(serve, output(binary, "config"))),
             "http-api.md": page("HTTP API", http_page(reference["routes"])),
+            "../responses.d.ts": console_types(reference["openapi"]),
             "metrics.md": page("Metrics", metrics_page(reference["metrics"]))}
 
 
@@ -303,7 +352,7 @@ def main() -> int:
             continue
         stale += 1
         if given.check:
-            print(f"web/docs/{name} is stale; regenerate it with: {REGENERATE}")
+            print(f"{(DOCS / name).resolve().relative_to(ROOT)} is stale; regenerate it with: {REGENERATE}")
         else:
             path.write_text(text, encoding="utf-8")
             print(f"wrote {name}")

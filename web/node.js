@@ -77,6 +77,10 @@ async function jsonOf(answer) {
   }
 }
 
+/**
+ * @import { Bodies } from "./responses.js"
+ * @type {<Path extends string>(path: Path, body?: Path extends keyof Bodies ? Bodies[Path] : unknown, method?: string) => ReturnType<typeof jsonOf>}
+ */
 export const ask = async (path, body, method) => jsonOf(await send(path, body, method));
 
 // So many points there are between the end of what is known and that of the news; all, where the node's clock was set back.

@@ -41,6 +41,8 @@ Result<AdminResponse> AdminResponse::open(const AdminAddress& address, const std
   bool is_sent = false;
   client::HttpRequest request{
       .method = method, .url = {.host = named.host, .port = port, .path = path}, .body_bytes = body.size()};
+  // The node then checks every member against the route's declaration, so a flag is never silently ignored.
+  request.headers.emplace_back("Prefer", "handling=strict");
   request.body = [&]() -> Result<Bytes> { return std::exchange(is_sent, true) ? Bytes() : body; };
   if (!address.user.empty()) request.authorization = client::basic_authorization(address.user, address.password);
   auto response = client::HttpResponse::exchange(std::move(socket), request, {address.timeout_s});

@@ -97,7 +97,8 @@ int list_rejected(const MqttWork& work) {
 }
 
 int send_rule(const MqttWork& work, const char* method, const char* path) {
-  const std::string body = settings_of(work).dump(-1, ' ', false, Json::error_handler_t::replace);
+  const Json rule = method == std::string_view("DELETE") ? Json{{"filter", work.filter}} : settings_of(work);
+  const std::string body = rule.dump(-1, ' ', false, Json::error_handler_t::replace);
   return print_answer(ask_admin(work.admin.address, method, path, body), work.admin.json, print_rules);
 }
 

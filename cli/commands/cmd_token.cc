@@ -41,7 +41,8 @@ int list(const TokenWork& work) {
 }
 
 int change(const TokenWork& work, const char* method) {
-  const Json body = {{"name", work.name}, {"role", work.role}};
+  Json body = {{"name", work.name}};
+  if (method == std::string_view("POST")) body["role"] = work.role;
   return print_answer(ask_admin(work.admin.address, method, work.is_device ? "/api/v1/tokens/device" : "/api/v1/tokens",
                                 body.dump(-1, ' ', false, Json::error_handler_t::replace)),
                       work.admin.json, print_tokens);

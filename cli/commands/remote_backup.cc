@@ -45,6 +45,7 @@ int call_remote_backups(const RemoteBackupCall& call, Json body, const std::func
   if (!call.destination.empty())
     if (const Status added = add_store(body, "destination", call.destination, call.store); !added)
       return wrong_usage(added.error().detail);
+  if (call.route == "/cancel") body.clear();  // the ring has one job, whatever its destination
   const auto ask = [&] {
     const SnapshotWatch watch(call.admin.address,
                               isatty(STDERR_FILENO) == 1 && !call.admin.json && body.contains("name"),

@@ -12,7 +12,8 @@
 namespace ringlet::cli {
 namespace {
 
-using http::Request;
+using http::Call;
+namespace field = http::field;
 using Json = http::JsonBody;
 
 constexpr const char* kFolder = "upload";
@@ -40,17 +41,11 @@ Status take_rejected(Disk& disk, std::string& text) {
   return disk.remove(path_of(kRejectedFile));
 }
 
-Result<ImportWish> wish_of(const Request& request) {
-  TRY(const Json body, http::parse_body(request.body));
+ImportWish wish_of(const Json& body) {
   ImportWish wish;
-  TRY(wish.into, http::string_of(body, "into"));
-  TRY(const auto is_dry_run, http::flag_of(body, "dry_run"));
-  wish.is_dry_run = is_dry_run.value_or(false);
-  const Json flags = body.value("flags", Json::array());
-  for (const Json& flag : flags) {
-    if (!flags.is_array() || !flag.is_string()) return fail(Errc::invalid, "\"flags\" must be an array of strings");
-    wish.flags.push_back(flag.get<std::string>());
-  }
+  wish.into = http::string_of(body, "into");
+  wish.is_dry_run = http::is_set(body, "dry_run");
+  wish.flags = http::strings_of(body, "flags");
   return wish;
 }
 
@@ -70,15 +65,15 @@ Task<Status> Uploads::clear() {
   });
 }
 
-Status Uploads::check_own(const Request& request, const Identity& who) const {
-  if (upload_ && upload_->owner == who.role && request.parameter("id") == upload_->id) return {};
+Status Uploads::check_own(const Call& call, const Identity& who) const {
+  if (upload_ && upload_->owner == who.role && http::string_of(call.query, "id") == upload_->id) return {};
   return fail(Errc::not_found, "the node no longer has this upload: send the file again");
 }
 
-Task<Status> Uploads::begin(const Request& request, const Identity& who) {
+Task<Status> Uploads::begin(const Call& call, const Identity& who) {
   if (!http::may_create_tables(*node_.catalog().schema(), who.role))
     co_return fail(Errc::unauthorized, who.name + " may not create tables, which an upload requires");
-  CO_TRY(const uint64_t bytes, http::number_of(request, "bytes", 0));
+  const uint64_t bytes = http::count_of(call.query, "bytes").value_or(0);
   if (bytes == 0) co_return fail(Errc::invalid, "the file is empty");
   const bool is_of_other = upload_ && upload_->owner != who.role;
   if ((child_ && !upload_->is_dry_run) || (is_of_other && node_.env().clock.now() < upload_->used + kReserved))
@@ -97,27 +92,27 @@ Task<Status> Uploads::begin(const Request& request, const Identity& who) {
   co_return Status{};
 }
 
-Task<Status> Uploads::append(const Request& request, const Identity& who) {
-  CO_TRY_STATUS(check_own(request, who));
-  CO_TRY(const uint64_t at, http::number_of(request, "at", 0));
-  if (at != upload_->received || request.body.empty() || request.body.size() > upload_->bytes - at)
+Task<Status> Uploads::append(const Call& call, const Identity& who) {
+  CO_TRY_STATUS(check_own(call, who));
+  const uint64_t at = http::count_of(call.query, "at").value_or(0);
+  if (at != upload_->received || call.request.body.empty() || call.request.body.size() > upload_->bytes - at)
     co_return fail(Errc::invalid, "this is not the next part: the node has " + grouped(upload_->received) + " of " +
                                       counted(upload_->bytes, "byte"));
   const auto write = [&](Disk& disk) -> Status {
     TRY(const auto file, disk.open(path_of(kUploadedFile), OpenMode::create_or_open));
-    return file->write_now(at, request.body);
+    return file->write_now(at, call.request.body);
   };
   CO_TRY_STATUS(co_await on_disk(write));
-  upload_->received += request.body.size();
+  upload_->received += call.request.body.size();
   co_return Status{};
 }
 
-Task<Status> Uploads::start_import(const Request& request, const Identity& who) {
-  CO_TRY_STATUS(check_own(request, who));
+Task<Status> Uploads::start_import(const Call& call, const Identity& who) {
+  CO_TRY_STATUS(check_own(call, who));
   if (upload_->received < upload_->bytes) co_return fail(Errc::invalid, "the file is incomplete: send all its parts");
   if (!upload_->is_dry_run && (child_ || upload_->state == std::string_view("done")))
     co_return fail(Errc::busy, "the import of this file has already been started");
-  CO_TRY(const ImportWish wish, wish_of(request));
+  const ImportWish wish = wish_of(call.body);
   CO_TRY(ChildCommand command, import_command(wish, ports_));
   command.directory = data_directory_ + '/' + kFolder;
   command.environment.push_back("RINGLET_CLI_PASSWORD=" + ticket_.issue(who, node_.env().rng));
@@ -141,8 +136,8 @@ Task<Status> Uploads::start_import(const Request& request, const Identity& who) 
   co_return Status{};
 }
 
-Task<Status> Uploads::discard(const Request& request, const Identity& who) {
-  CO_TRY_STATUS(check_own(request, who));
+Task<Status> Uploads::discard(const Call& call, const Identity& who) {
+  CO_TRY_STATUS(check_own(call, who));
   co_return co_await clear();
 }
 
@@ -203,10 +198,10 @@ Task<http::Response> Uploads::report(const Identity& who) {
   co_return http::Response{.body = http::dump(json)};
 }
 
-Task<http::Response> Uploads::change(Step step, const Request& request, const Identity& who) {
+Task<http::Response> Uploads::change(Step step, const Call& call, const Identity& who) {
   co_await one_change_.acquire();
   Status done = fail(Errc::cancelled, "the node is stopping");
-  if (!is_stopping_) done = co_await (this->*step)(request, who);
+  if (!is_stopping_) done = co_await (this->*step)(call, who);
   if (done && upload_) upload_->used = node_.env().clock.now();
   one_change_.release();
   changed_.notify_all();
@@ -218,29 +213,31 @@ void Uploads::add_to(http::Routes& routes) {
   using http::Need;
   using http::RouteSpec;
   const auto add = [&](RouteSpec spec, Step step) {
-    if (step != &Uploads::begin) spec.parameter("id", "string", "Of the upload. Required.");
-    routes.add_for_caller(
-        spec.returns("The same as GET `/api/v1/upload`."),
-        [this, step](const Request& request, const Identity& who) { return change(step, request, who); });
+    if (step != &Uploads::begin) spec.parameter("id", field::string.required(), "Of the upload.");
+    routes.add_for_caller(spec.responds(field::any.map().or_null()).returns("The same as GET `/api/v1/upload`."),
+                          [this, step](const Call& call, const Identity& who) { return change(step, call, who); });
   };
   routes.begin_section("Uploads");
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/upload", Need::login, "Reports on the caller's upload.")
+          .responds(field::any.map().or_null())
           .returns(
               "null, or `id`, `state` (`receiving`, `running`, `done` or `failed`), `dry_run`, the command's "
               "`progress`, `messages`, `result` and `error`, the first `rejected` lines, and `has_more_rejected`."),
-      [this](const Request&, const Identity& who) { return report(who); });
+      [this](const Call&, const Identity& who) { return report(who); });
   add(RouteSpec("POST", "/api/v1/upload", Need::login,
                 "Begins an upload, and discards the previous one. The caller must be allowed to create tables.")
-          .parameter("bytes", "integer", "Size of the file. Required."),
+          .parameter("bytes", field::integer.required(), "Size of the file."),
       &Uploads::begin);
   add(RouteSpec("POST", "/api/v1/upload/part", Need::login, "Appends the body, at most 1 MiB, to the file.")
-          .parameter("at", "integer", "Offset of this part. Default: 0."),
+          .raw_body("application/octet-stream")
+          .parameter("at", field::integer, "Offset of this part. Default: 0."),
       &Uploads::append);
   add(RouteSpec("POST", "/api/v1/upload/import", Need::login, "Starts `ringlet import --create` on the file.")
-          .field("into", "string", "KEYSPACE.TABLE, or KEYSPACE for line protocol. Required.")
-          .field("flags", "array", "Flags that describe the file or the table, each as `--NAME` or `--NAME=VALUE`.")
-          .field("dry_run", "boolean", "Add `--dry-run --json`.")
+          .field("into", field::string.required(), "KEYSPACE.TABLE, or KEYSPACE for line protocol.")
+          .field("flags", field::string.list().or_null(),
+                 "Flags that describe the file or the table, each as `--NAME` or `--NAME=VALUE`.")
+          .field("dry_run", field::boolean, "Add `--dry-run --json`.")
           .example(R"({"into": "plant.readings", "flags": ["--max-errors=10"]})"),
       &Uploads::start_import);
   add(RouteSpec("DELETE", "/api/v1/upload", Need::login, "Stops the import and deletes the file. Stored rows stay."),

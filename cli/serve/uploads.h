@@ -36,15 +36,15 @@ class Uploads {
     ImportOutput output = {};
     std::string rejected = {};
   };
-  using Step = Task<Status> (Uploads::*)(const http::Request&, const Identity&);
+  using Step = Task<Status> (Uploads::*)(const http::Call&, const Identity&);
 
-  Task<http::Response> change(Step step, const http::Request& request, const Identity& who);
+  Task<http::Response> change(Step step, const http::Call& call, const Identity& who);
   Task<http::Response> report(const Identity& who);
-  Status check_own(const http::Request& request, const Identity& who) const;
-  Task<Status> begin(const http::Request& request, const Identity& who);
-  Task<Status> append(const http::Request& request, const Identity& who);
-  Task<Status> start_import(const http::Request& request, const Identity& who);
-  Task<Status> discard(const http::Request& request, const Identity& who);
+  Status check_own(const http::Call& call, const Identity& who) const;
+  Task<Status> begin(const http::Call& call, const Identity& who);
+  Task<Status> append(const http::Call& call, const Identity& who);
+  Task<Status> start_import(const http::Call& call, const Identity& who);
+  Task<Status> discard(const http::Call& call, const Identity& who);
   Task<Status> clear();
   Task<Status> on_disk(std::function<Status(Disk&)> work);
   Task<void> follow_child();

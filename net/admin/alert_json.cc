@@ -7,37 +7,12 @@
 namespace ringlet::http {
 namespace {
 
-constexpr uint64_t kAlertSecondsMax = uint64_t{3650} * 86400;
-
 std::unexpected<Error> member_must(const char* name, const char* what) {
   return fail(Errc::invalid, std::string("\"") + name + "\" must " + what);
 }
 
-JsonBody member_or_null(const JsonBody& body, const char* name) { return body.value(name, JsonBody()); }
 JsonBody null_if_zero(int64_t number) { return number == 0 ? JsonBody() : JsonBody(number); }
 JsonBody null_if_none(std::optional<double> number) { return number ? JsonBody(*number) : JsonBody(); }
-
-Status read_lists(const JsonBody& body, alerts::Rule& rule) {
-  const JsonBody to = member_or_null(body, "to"), tags = member_or_null(body, "tags");
-  for (const JsonBody& name : to) {
-    if (!to.is_array() || !name.is_string()) return member_must("to", "be a list of destinations' names");
-    rule.to.push_back(name.get<std::string>());
-  }
-  for (const auto& [name, value] : tags.items()) {
-    if (!tags.is_object() || !value.is_string()) return member_must("tags", "be an object with strings as values");
-    rule.tags[name] = value.get<std::string>();
-  }
-  return {};
-}
-
-Status read_limits(const JsonBody& body, alerts::Rule& rule) {
-  const JsonBody limit = member_or_null(body, "limit"), clear = member_or_null(body, "clear");
-  if (!limit.is_number()) return member_must("limit", "be a number");
-  if (!clear.is_number() && !clear.is_null()) return member_must("clear", "be a number");
-  rule.limit = limit.get<double>();
-  if (clear.is_number()) rule.clear = clear.get<double>();
-  return {};
-}
 
 JsonBody alert_tags_json(const alerts::Tags& tags) {
   JsonBody json = JsonBody::object();
@@ -85,11 +60,8 @@ JsonBody alert_destination_json(const alerts::DestinationStatus& destination) {
 
 }  // namespace
 
-Status read_seconds(const JsonBody& body, const char* name, int64_t& into_ms) {
-  TRY(const auto count, count_of(body, name));
-  if (count > kAlertSecondsMax) return member_must(name, "be less than ten years");
-  if (count) into_ms = static_cast<int64_t>(*count) * 1000;
-  return {};
+void read_seconds(const JsonBody& body, const char* name, int64_t& into_ms) {
+  if (const auto count = count_of(body, name)) into_ms = static_cast<int64_t>(*count) * 1000;
 }
 
 Result<alerts::Rule> read_alert_rule(const JsonBody& body) {
@@ -102,17 +74,21 @@ Result<alerts::Rule> read_alert_rule(const JsonBody& body) {
                                    {"table", &rule.table},
                                    {"column", &rule.column},
                                    {"level", &rule.level}}) {
-    TRY(std::string text, string_of(body, name));
+    std::string text = string_of(body, name);
     if (!text.empty()) *into = std::move(text);
   }
   for (const alerts::RuleKind each : {above, below, silent, health})
     if (kind == name_of(each)) rule.kind = each;
-  if (kind != name_of(rule.kind)) return member_must("kind", "be above, below, silent or health");
   for (const auto& [name, into] :
        {std::pair{"for_seconds", &rule.for_ms}, {"every_seconds", &rule.every_ms}, {"late_seconds", &rule.late_ms}})
-    TRY_STATUS(read_seconds(body, name, *into));
-  TRY_STATUS(read_lists(body, rule));
-  if (rule.has_limit()) TRY_STATUS(read_limits(body, rule));
+    read_seconds(body, name, *into);
+  rule.to = strings_of(body, "to");
+  for (const auto& [name, value] : member_of(body, "tags").items()) rule.tags[name] = value.get<std::string>();
+  if (rule.has_limit()) {
+    if (!body.contains("limit")) return member_must("limit", "be a number");
+    rule.limit = body["limit"].get<double>();
+    if (body.contains("clear")) rule.clear = body["clear"].get<double>();
+  }
   const JsonBody used = alert_rule_json(rule);
   for (const auto& [name, value] : body.items())
     if (name != "replace" && !used.contains(name) && !value.empty() && value != "")
@@ -129,13 +105,11 @@ Result<alerts::Destination> read_alert_destination(const JsonBody& body) {
                                    {"format", &format},
                                    {"authorization", &destination.authorization},
                                    {"ca", &destination.ca_pem}}) {
-    TRY(*into, string_of(body, name));
+    *into = string_of(body, name);
   }
   for (const alerts::Format each : {json, text, alertmanager, heartbeat})
     if (format == name_of(each)) destination.format = each;
-  if (!format.empty() && format != name_of(destination.format))
-    return member_must("format", "be json, text, alertmanager or heartbeat");
-  TRY_STATUS(read_seconds(body, "every_seconds", destination.every_ms));
+  read_seconds(body, "every_seconds", destination.every_ms);
   TRY_STATUS(client::prepare_destination(destination));
   return destination;
 }

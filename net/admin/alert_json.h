@@ -8,7 +8,7 @@ namespace ringlet::http {
 
 Result<alerts::Rule> read_alert_rule(const JsonBody& body);
 Result<alerts::Destination> read_alert_destination(const JsonBody& body);
-Status read_seconds(const JsonBody& body, const char* name, int64_t& into_ms);  // a missing member changes nothing
+void read_seconds(const JsonBody& body, const char* name, int64_t& into_ms);  // a missing member changes nothing
 
 JsonBody alert_json(const alerts::Overview& overview);
 JsonBody alert_json(const std::vector<alerts::Change>& changes);

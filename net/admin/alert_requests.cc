@@ -11,11 +11,14 @@
 #include "core/query/authorization.h"
 #include "net/admin/alert_json.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 
 namespace ringlet::http {
 namespace {
 
 constexpr size_t kAlertHistoryDefault = 100, kAlertHistoryMax = 1000;
+constexpr FieldType kAlertSeconds = field::integer.between(0, uint64_t{3650} * 86400);
 
 enum class AlertAction : uint8_t {
   list,
@@ -29,22 +32,6 @@ enum class AlertAction : uint8_t {
   remove_destination,
   pause
 };
-
-struct AlertRoute {
-  AlertAction action;
-  std::vector<RouteSpec::Input> fields;
-};
-
-Result<JsonBody> documented_body(const Request& request, const AlertRoute& route) {
-  TRY(JsonBody body, parse_body(request.body));
-  for (const auto& member : body.items())
-    if (std::ranges::count(route.fields, std::string_view(member.key()), &RouteSpec::Input::name) == 0)
-      return fail(Errc::invalid, "the member \"" + printable(member.key().substr(0, 20)) +
-                                     "\" is unknown: `ringlet manual http-api` lists the members");
-  if (!route.fields.empty() && string_of(body, "name").value_or("").empty())
-    return fail(Errc::invalid, "\"name\" is required, as a string");
-  return body;
-}
 
 // Removes what the caller may not see, also from `changes`. A rule's history may be of another table from before it was replaced.
 void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& overview,
@@ -68,7 +55,7 @@ void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& ov
 
 Result<Task<Status>> alert_change(alerts::Alerts& service, AlertAction action, const std::string& name,
                                   const JsonBody& body) {
-  TRY(const auto replaces, flag_of(body, "replace"));
+  const auto replaces = flag_of(body, "replace");
   if (action == AlertAction::add) {
     TRY(alerts::Rule rule, read_alert_rule(body));
     return service.add_rule(std::move(rule), replaces.value_or(false));
@@ -78,23 +65,21 @@ Result<Task<Status>> alert_change(alerts::Alerts& service, AlertAction action, c
     return service.add_destination(std::move(destination), replaces.value_or(false));
   }
   if (action == AlertAction::mute) {
-    int64_t for_ms = -1;
-    TRY_STATUS(read_seconds(body, "seconds", for_ms));
-    if (for_ms < 0) return fail(Errc::invalid, "\"seconds\" is required; 0 ends the muting");
+    int64_t for_ms = 0;
+    read_seconds(body, "seconds", for_ms);
     return service.mute(name, for_ms);
   }
   if (action == AlertAction::pause) {
-    TRY(const auto is_paused, flag_of(body, "paused"));
+    const auto is_paused = flag_of(body, "paused");
     return service.pause_destination(name, is_paused.value_or(true));
   }
   return action == AlertAction::remove ? service.remove_rule(name) : service.remove_destination(name);
 }
 
-Task<Result<std::string>> alert_history(Node& node, const Request& request, const Identity& who) {
+Task<Result<std::string>> alert_history(Node& node, const Call& call, const Identity& who) {
   auto& service = node.service<alerts::Alerts>();
-  CO_TRY(const size_t limit, number_of(request, "limit", kAlertHistoryDefault));
-  if (limit == 0 || limit > kAlertHistoryMax) co_return fail(Errc::invalid, "limit must be from 1 to 1000");
-  CO_TRY(auto changes, co_await service.history(request.parameter("rule").value_or(""), static_cast<uint32_t>(limit)));
+  const size_t limit = count_of(call.query, "limit").value_or(kAlertHistoryDefault);
+  CO_TRY(auto changes, co_await service.history(string_of(call.query, "rule"), static_cast<uint32_t>(limit)));
   alerts::Overview overview = service.local_overview();
   hide_alerts(*node.catalog().schema(), who, overview, changes);
   JsonBody json;
@@ -102,22 +87,22 @@ Task<Result<std::string>> alert_history(Node& node, const Request& request, cons
   co_return dump(json);
 }
 
-Task<Result<std::string>> act_on_alerts(Node& node, const AlertRoute& route, const Request& request,
-                                        const Identity& who) {
+Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Call& call, const Identity& who) {
   auto& service = node.service<alerts::Alerts>();
-  CO_TRY(const JsonBody body, documented_body(request, route));
-  const std::string name = string_of(body, "name").value_or("");
-  if (route.action == AlertAction::test) {
+  const JsonBody& body = call.body;
+  const std::string name = string_of(body, "name");
+  if (name.empty() && action != AlertAction::list) co_return fail(Errc::invalid, "\"name\" is required");
+  if (action == AlertAction::test) {
     CO_TRY(const alerts::Attempt attempt, co_await service.test(name));
     co_return dump(alert_json(attempt));
   }
   std::optional<uint64_t> dismissed;
-  if (route.action == AlertAction::dismiss) {
-    CO_TRY(std::optional<std::string> series, string_of(body, "series"));
+  if (action == AlertAction::dismiss) {
+    std::optional<std::string> series = string_of(body, "series");
     if (!body.contains("series")) series.reset();
     CO_TRY(dismissed, co_await service.dismiss(name, std::move(series)));
-  } else if (route.action != AlertAction::list) {
-    CO_TRY(Task<Status> change, alert_change(service, route.action, name, body));
+  } else if (action != AlertAction::list) {
+    CO_TRY(Task<Status> change, alert_change(service, action, name, body));
     CO_TRY_STATUS(co_await std::move(change));
   }
   alerts::Overview overview = co_await service.overview();
@@ -127,24 +112,24 @@ Task<Result<std::string>> act_on_alerts(Node& node, const AlertRoute& route, con
   co_return dump(json);
 }
 
-Task<Response> answer_alerts(Node& node, const AlertRoute& route, const Request& request, const Identity& who) {
+Task<Response> answer_alerts(Node& node, AlertAction action, const Call& call, const Identity& who) {
   if (node.find_service<alerts::Alerts>() == nullptr)
     co_return refuse(409, "this node runs no alerts: ask a data node");
-  if (route.action == AlertAction::history) co_return answer(co_await alert_history(node, request, who));
-  co_return answer(co_await act_on_alerts(node, route, request, who));
+  if (action == AlertAction::history) co_return answer(co_await alert_history(node, call, who));
+  co_return answer(co_await act_on_alerts(node, action, call, who));
 }
 
 void add_alert_route(Routes& routes, Node& node, AlertAction action, const RouteSpec& spec) {
-  routes.add_for_caller(spec,
-                        [&node, route = AlertRoute{action, spec.fields}](const Request& request, const Identity& who) {
-                          return answer_alerts(node, route, request, who);
-                        });
+  routes.add_for_caller(
+      spec, [&node, action](const Call& call, const Identity& who) { return answer_alerts(node, action, call, who); });
 }
 
 RouteSpec alert_change_spec(std::string_view method, std::string_view path, std::string_view help,
                             std::string_view example) {
   return RouteSpec(method, path, Need::administrator, help)
-      .field("name", "string", path.contains("destinations") ? "The destination. Required." : "The rule. Required.")
+      .field("name", field::string.required(), path.contains("destinations") ? "The destination." : "The rule.")
+      .strict()
+      .responds(field::object(kAlertsShape))
       .example(example)
       .returns("The same as `GET /api/v1/alerts`.");
 }
@@ -154,17 +139,19 @@ void add_alert_destination_routes(Routes& routes, Node& node) {
   add(AlertAction::add_destination,
       alert_change_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
                         R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
-          .field("url", "string", "An HTTP or HTTPS URL, which may contain a login. Required.")
-          .field("format", "string", "`json` (the default), `text`, `alertmanager` or `heartbeat`.")
-          .field("authorization", "string", "The value of the `Authorization` header.")
-          .field("ca", "string", "The CA to trust, in PEM. Default: the system's.")
-          .field("every_seconds", "integer", "A heartbeat's interval. Default: 60.")
-          .field("replace", "boolean", "Replace a destination of this name, and keep its queue."));
+          .field("url", field::string.required(), "An HTTP or HTTPS URL, which may contain a login.")
+          .field("format", field::string.one_of("json|text|alertmanager|heartbeat"),
+                 "`json` (the default), `text`, `alertmanager` or `heartbeat`.")
+          .field("authorization", field::string, "The value of the `Authorization` header.")
+          .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
+          .field("every_seconds", kAlertSeconds, "A heartbeat's interval. Default: 60.")
+          .field("replace", field::boolean, "Replace a destination of this name, and keep its queue."));
   add(AlertAction::pause, alert_change_spec("POST", "/api/v1/alerts/destinations/pause",
                                             "Pauses or resumes a destination.", R"({"name": "ops", "paused": false})")
-                              .field("paused", "boolean", "Default: true."));
+                              .field("paused", field::boolean, "Default: true."));
   add(AlertAction::test, alert_change_spec("POST", "/api/v1/alerts/destinations/test",
                                            "Sends a test message from this node.", R"({"name": "ops"})")
+                             .responds(field::object(kAttemptShape))
                              .returns("The attempt, even if it failed: `time_ms`, `took_ms`, `key`, `changes`, "
                                       "`status`, `delivered` and `error`."));
   add(AlertAction::remove_destination,
@@ -179,37 +166,41 @@ void add_alert_requests(Routes& routes, Node& node) {
   add(AlertAction::list,
       RouteSpec("GET", "/api/v1/alerts", Need::login,
                 "Lists the ring's alerts, except those on tables that the caller may not read.")
+          .responds(field::object(kAlertsShape))
           .returns("`evaluator`, a node's address; `rules`, each with its settings, `muted_until_ms`, `evaluated_ms`, "
                    "`error` and the counts `series`, `pending` and `firing`; `firing`, the newest 1,000 alerts in the "
                    "form of the history; and `destinations`, each with `name`, `format`, `paused`, the counts "
                    "`waiting`, `delivered` and `dropped`, and for a superuser a masked `url` and `attempts`."));
   add(AlertAction::history,
       RouteSpec("GET", "/api/v1/alerts/history", Need::login, "Lists changes of state, newest first.")
-          .parameter("rule", "string", "Default: all rules.")
-          .parameter("limit", "integer", "At most 1,000. Default: 100.")
+          .parameter("rule", field::string, "Default: all rules.")
+          .parameter("limit", field::integer.between(1, kAlertHistoryMax), "At most 1,000. Default: 100.")
+          .responds(field::object(kAlertHistoryShape))
           .returns("`history`, each with `key`, `rule`, `series`, `tags`, `state`, `value`, `time_ms`, `text` and "
                    "`muted`."));
-  add(AlertAction::add, alert_change_spec("POST", "/api/v1/alerts", "Adds a rule.",
-                                          R"({"name": "health", "kind": "health", "level": "warn"})")
-                            .field("kind", "string", "`above`, `below`, `silent` or `health`. Required.")
-                            .field("to", "list of strings", "Destinations.")
-                            .field("keyspace", "string", "Required except for `health`.")
-                            .field("table", "string", "Required except for `health`.")
-                            .field("tags", "object", "Tags and the values that a series must have.")
-                            .field("column", "string", "Required for `above` and `below`.")
-                            .field("limit", "number", "Required for `above` and `below`.")
-                            .field("clear", "number", "The value at which an alert ends. Default: the limit.")
-                            .field("level", "string", "For `health`: `note`, `warn` (the default) or `bad`.")
-                            .field("for_seconds", "integer", "How long the value, silence or finding must last.")
-                            .field("every_seconds", "integer", "The interval of evaluations. Default: 30.")
-                            .field("late_seconds", "integer", "Older rows are ignored. Default: 3600.")
-                            .field("replace", "boolean", "Replace a rule of this name."));
+  add(AlertAction::add,
+      alert_change_spec("POST", "/api/v1/alerts", "Adds a rule.",
+                        R"({"name": "health", "kind": "health", "level": "warn"})")
+          .field("kind", field::string.required().one_of("above|below|silent|health"),
+                 "`above`, `below`, `silent` or `health`.")
+          .field("to", field::string.list().or_null(), "Destinations.")
+          .field("keyspace", field::string, "Required except for `health`.")
+          .field("table", field::string, "Required except for `health`.")
+          .field("tags", field::string.map().or_null(), "Tags and the values that a series must have.")
+          .field("column", field::string, "Required for `above` and `below`.")
+          .field("limit", field::number.or_null(), "Required for `above` and `below`.")
+          .field("clear", field::number.or_null(), "The value at which an alert ends. Default: the limit.")
+          .field("level", field::string, "For `health`: `note`, `warn` (the default) or `bad`.")
+          .field("for_seconds", kAlertSeconds, "How long the value, silence or finding must last.")
+          .field("every_seconds", kAlertSeconds, "The interval of evaluations. Default: 30.")
+          .field("late_seconds", kAlertSeconds, "Older rows are ignored. Default: 3600.")
+          .field("replace", field::boolean, "Replace a rule of this name."));
   add(AlertAction::mute, alert_change_spec("POST", "/api/v1/alerts/mute", "Stops a rule's messages for a time.",
                                            R"({"name": "health", "seconds": 3600})")
-                             .field("seconds", "integer", "0 ends the muting. Required."));
+                             .field("seconds", kAlertSeconds.required(), "0 ends the muting."));
   add(AlertAction::dismiss, alert_change_spec("POST", "/api/v1/alerts/dismiss",
                                               "Forgets series until they report again.", R"({"name": "health"})")
-                                .field("series", "string", "Default: all that are firing.")
+                                .field("series", field::string, "Default: all that are firing.")
                                 .returns("The same as `GET /api/v1/alerts`, and the count `dismissed`."));
   add(AlertAction::remove, alert_change_spec("DELETE", "/api/v1/alerts", "Removes a rule.", R"({"name": "health"})"));
   add_alert_destination_routes(routes, node);

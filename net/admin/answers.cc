@@ -1,8 +1,6 @@
 // Judges JSON before the library sees it, and says which status an error of the node has.
 #include "net/admin/answers.h"
 
-#include <charconv>
-
 #include "core/base/json.h"
 #include "core/base/limits.h"
 
@@ -67,16 +65,6 @@ nlohmann::ordered_json parse_json(std::string_view text) {
 
 std::string dump(const nlohmann::ordered_json& json) {
   return json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
-}
-
-Result<size_t> number_of(const Request& request, const char* name, size_t otherwise) {
-  const auto text = request.parameter(name);
-  if (!text) return otherwise;
-  size_t number = 0;
-  const char* end = text->data() + text->size();
-  if (const auto read = std::from_chars(text->data(), end, number); read.ec != std::errc{} || read.ptr != end)
-    return fail(Errc::invalid, std::string(name) + " must be a number");
-  return number;
 }
 
 Response refuse(int status, std::string error) {

@@ -16,8 +16,6 @@ nlohmann::ordered_json parse_json(std::string_view text);
 // Names and paths may hold any bytes: what is no UTF-8 is shown as a replacement character.
 std::string dump(const nlohmann::ordered_json& json);
 
-// A number of the query; Errc::invalid where it is none.
-Result<size_t> number_of(const Request& request, const char* name, size_t otherwise);
 Response refuse(int status, std::string error);
 Response refuse(const Error& error);                 // 4xx where the caller is at fault, else 503 or 500
 Response answer(Result<std::string> text_or_error);  // JSON text, ready to be sent

@@ -6,6 +6,7 @@
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 
 namespace ringlet::http {
 namespace {
@@ -62,13 +63,10 @@ Task<Response> answer_show(CertificateParts parts) {
   co_return show(parts, parts.health.exposed_secrets());
 }
 
-Task<Response> act(const Request& request, CertificateParts parts) {
-  const Json json = parse_json(request.body);
-  const Json action = json.is_object() ? json.value("action", Json()) : Json();
-  if (action != "renew" && action != "reload" && action != "prepare-ca" && action != "rotate-ca")
-    co_return refuse(400, R"(the body must be {"action": ACTION} with "renew", "reload", "prepare-ca" or "rotate-ca")");
+Task<Response> act(const Call& call, CertificateParts parts) {
+  const std::string action = string_of(call.body, "action");
   const std::vector<std::string> exposed = parts.health.exposed_secrets();  // a rotation clears the list
-  if (action == "rotate-ca" && parts.hub != nullptr && json.value("strand_sites", Json()) != true)
+  if (action == "rotate-ca" && parts.hub != nullptr && !is_set(call.body, "strand_sites"))
     if (const Status ready = co_await parts.hub->prepare_rotation(); !ready) co_return refuse(ready.error());
   Task<Status> work = action == "renew"        ? parts.keeper.renew()
                       : action == "reload"     ? parts.keeper.reload()
@@ -102,13 +100,13 @@ void add_certificate_requests(Routes& routes, CertificateKeeper& keeper, Node& n
   routes.add(
       RouteSpec("POST", "/api/v1/certificates", Need::administrator,
                 "Renews or reloads the node's certificate, or changes the CA.")
-          .field("action", "string",
+          .field("action", field::string.required().one_of("renew|reload|prepare-ca|rotate-ca"),
                  "`renew` issues a new certificate; `reload` reads the certificate files again; `prepare-ca` creates "
-                 "the ring's next CA; `rotate-ca` switches to it, and creates it first if necessary. Required.")
-          .field("strand_sites", "boolean", "Rotates although sites that are online lack the next CA.")
+                 "the ring's next CA; `rotate-ca` switches to it, and creates it first if necessary.")
+          .field("strand_sites", field::boolean.lenient(), "Rotates although sites that are online lack the next CA.")
           .example(R"({"action": "reload"})")
           .returns("The same as GET."),
-      [parts](const Request& request) { return act(request, parts); });
+      [parts](const Call& call) { return act(call, parts); });
 }
 
 }  // namespace ringlet::http

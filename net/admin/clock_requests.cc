@@ -8,6 +8,7 @@
 #include "core/node/startup/clock_mark.h"
 #include "core/storage/table_store.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 
 namespace ringlet::http {
 
@@ -28,14 +29,6 @@ std::string clock_text(const NodeReport& report, const Node& node) {
 }
 
 namespace {
-
-Task<Status> vouch_for_clock(std::string body, Node& node) {
-  const Json json = parse_json(body);
-  if (!json.is_object() || json.size() != 1 || !json.value("trusted", Json()).is_boolean())
-    co_return fail(Errc::invalid, "the body must be {\"trusted\": true} or {\"trusted\": false}");
-  node.env().clock.vouch(json["trusted"].get<bool>());
-  co_return co_await node.clock_mark().settle();
-}
 
 // Uses the same margin as EngineCounts::future_sstables.
 Task<Result<bool>> has_future_data(Node& node, TableId table) {
@@ -111,8 +104,9 @@ Task<Response> show_clock(Reporter& reporter, bool lists_uplinks = false) {
   co_return Response{.body = json.dump(2) + "\n"};
 }
 
-Task<Response> change_clock(const Request& request, Reporter& reporter) {
-  const Status vouched = co_await vouch_for_clock(request.body, reporter.node());
+Task<Response> change_clock(const Call& call, Reporter& reporter) {
+  reporter.node().env().clock.vouch(is_set(call.body, "trusted"));
+  const Status vouched = co_await reporter.node().clock_mark().settle();
   if (!vouched) co_return refuse(vouched.error());
   co_return co_await show_clock(reporter);
 }
@@ -127,19 +121,20 @@ Task<Result<std::string>> uplink_warning_for_repair(Node& node, std::vector<Tabl
 void add_clock_requests(Routes& routes, Reporter& reporter) {
   routes.add(
       RouteSpec("GET", "/api/v1/clock", Need::login, "Reports the node's time and whether it is trusted.")
-          .parameter("uplinks", "boolean",
+          .parameter("uplinks", field::boolean.lenient(),
                      "Add `future_uplinks`: the `name` of each uplink that forwards tables with future timestamps, and "
                      "those `tables`. If there are any, also add the `uplink_warning` that a repair would return.")
           .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
                    "writes are later than the clock), `newest_write_ms` and `future_sstables`. With "
                    "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`."),
-      [&reporter](const Request& request) { return show_clock(reporter, request.parameter("uplinks") == "true"); });
+      [&reporter](const Call& call) { return show_clock(reporter, is_set(call.query, "uplinks")); });
   routes.add(RouteSpec("POST", "/api/v1/clock", Need::administrator,
                        "Confirms that the clock is correct, until the node stops, or revokes that.")
-                 .field("trusted", "boolean", "Whether the clock is correct. Required.")
+                 .field("trusted", field::boolean.required(), "Whether the clock is correct.")
                  .example(R"({"trusted": true})")
+                 .strict()
                  .returns("The same as GET."),
-             [&reporter](const Request& request) { return change_clock(request, reporter); });
+             [&reporter](const Call& call) { return change_clock(call, reporter); });
 }
 
 }  // namespace ringlet::http

@@ -3,7 +3,7 @@
 
 #include "core/base/json.h"
 #include "core/node/upkeep/flash_meter.h"
-#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 
 namespace ringlet::http {
 namespace {
@@ -41,14 +41,9 @@ std::string compaction_text(const NodeReport& report, Node& node) {
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-Status set_compaction_bounds(const std::string& body, Node& node) {
-  const Json json = parse_json(body);
-  const auto bound = [&json](const char* name) {
-    const Json* found = json.is_object() && json.contains(name) ? &json[name] : nullptr;
-    return found != nullptr && found->is_number_unsigned() ? std::optional(found->get<uint64_t>()) : std::nullopt;
-  };
-  const auto rate = bound("bytes_per_second"), budget = bound("flash_write_budget");
-  if (!json.is_object() || json.empty() || json.size() != size_t{rate.has_value()} + size_t{budget.has_value()})
+Status set_compaction_bounds(const JsonBody& body, Node& node) {
+  const auto rate = count_of(body, "bytes_per_second"), budget = count_of(body, "flash_write_budget");
+  if (!rate && !budget)
     return fail(
         Errc::invalid,
         "the body must be {\"bytes_per_second\": N, \"flash_write_budget\": N} or one of the two; 0 means no limit");

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "net/admin/field.h"
 #include "net/admin/node_report.h"
 
 namespace ringlet::http {
@@ -12,6 +13,6 @@ std::string compaction_text(const NodeReport& report, Node& node);
 
 // {"bytes_per_second": N} or {"flash_write_budget": N}, or both: changes the bounds until the node stops. Errc::invalid for
 // anything else, and nothing is changed then.
-Status set_compaction_bounds(const std::string& body, Node& node);
+Status set_compaction_bounds(const JsonBody& body, Node& node);
 
 }  // namespace ringlet::http

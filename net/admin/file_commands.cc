@@ -17,6 +17,7 @@
 #include "net/admin/clock_requests.h"
 #include "net/admin/compaction_report.h"
 #include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 
 namespace ringlet::http {
 namespace {
@@ -34,19 +35,21 @@ Json file_work_json(const FileWorkReport& report) {
           {"damage", report.damage}};
 }
 
-bool asks_for(const std::string& body, const char* what) {
-  const Json json = parse_json(body);
-  return json.is_object() && json.value(what, Json()) == Json(true);
-}
+constexpr BodyCondition kSetsLimits{"without `cancel`", [](const Json& body) { return !is_set(body, "cancel"); }};
 
 }  // namespace
 
 void FileCommands::add_to(Routes& routes) {
   const auto add_work = [&](RouteSpec spec, Work work) {
-    spec.field("keyspace", "string", "Default: all keyspaces.")
-        .field("table", "string", "Requires `keyspace`. Default: all tables.")
+    spec.field("keyspace", field::string, "Default: all keyspaces.")
+        .field("table", field::string, "Requires `keyspace`. Default: all tables.")
+        .field("goes_on_with", field::object(kScopeShape).lenient(),
+               work != Work::repair
+                   ? "Only `repair` uses it."
+                   : "For a client that repairs one table per request: the `keyspace` that it will cover, or an empty "
+                     "object for all. The node finishes those tables if it restarts.")
         .example(R"({"keyspace": "plant", "table": "readings"})");
-    routes.add(std::move(spec), [this, work](const Request& request) { return carry_out(request, work); });
+    routes.add(std::move(spec), [this, work](const Call& call) { return carry_out(call, work); });
   };
   constexpr const char* kTablesDone = "`done`, with `keyspace` and `table` for each table, and `seconds`.";
   constexpr const char* kFilesDone =
@@ -64,16 +67,18 @@ void FileCommands::add_to(Routes& routes) {
   add_work(RouteSpec("POST", "/api/v1/cleanup", Need::administrator,
                      "Rewrites sstables without the data that this node does not own.")
                .exposed_for(Exposure::maintenance)
+               .strict()
                .returns(kFilesDone),
            Work::cleanup);
   add_work(RouteSpec("POST", "/api/v1/scrub", Need::administrator,
                      "Rewrites sstables with the data that is still readable, and quarantines corrupt files.")
                .exposed_for(Exposure::maintenance)
+               .strict()
                .returns(kFilesDone),
            Work::scrub);
   add_work(RouteSpec("POST", "/api/v1/upgrade", Need::administrator,
                      "Rewrites sstables of an older format in the current format.")
-               .field("all", "boolean", "Also rewrite sstables that are in the current format.")
+               .field("all", field::boolean.lenient(), "Also rewrite sstables that are in the current format.")
                .exposed_for(Exposure::maintenance)
                .returns(kFilesDone),
            Work::upgrade);
@@ -84,15 +89,14 @@ void FileCommands::add_to(Routes& routes) {
            Work::verify);
   add_work(RouteSpec("POST", "/api/v1/timestamps", Need::administrator,
                      "Resets timestamps in the future to the current time. The clock must be trusted.")
+               .strict()
                .returns("The same as for `scrub`. `uplink_warning` says what to do if an uplink has forwarded such "
                         "timestamps, because its target keeps them."),
            Work::timestamps);
   add_work(RouteSpec("POST", "/api/v1/repair", Need::administrator,
                      "Compares this node's data with the other replicas and synchronizes any differences.")
-               .field("goes_on_with", "object",
-                      "For a client that repairs one table per request: the `keyspace` that it will cover, or an empty "
-                      "object for all. The node finishes those tables if it restarts.")
-               .field("allow_incomplete", "boolean", "Respond with 200 instead of 503 if replicas were unreachable.")
+               .field("allow_incomplete", field::boolean.lenient(),
+                      "Respond with 200 instead of 503 if replicas were unreachable.")
                .returns("`done`: for each table, `keyspace`, `table`, `parts` (ranges compared), `differed` and "
                         "`writes`; and `seconds`. If replicas were unreachable, the others are still synchronized: the "
                         "table then has "
@@ -106,16 +110,19 @@ void FileCommands::add_to(Routes& routes) {
               "`bytes_per_second`, `flash_write_budget` and `tasks`, each with `id`, `keyspace`, `table`, `kind`, "
               "`sstables`, `bytes_total`, `bytes_done`, `bytes_written`, `percent`, `seconds` and `seconds_left`."),
       [this](const Request&) { return show_work(); });
-  routes.add(RouteSpec("POST", "/api/v1/compaction", Need::administrator,
-                       "Changes the compaction limits until the node restarts, or cancels the maintenance requests "
-                       "that are running.")
-                 .field("bytes_per_second", "integer", "Limit on compaction I/O; 0 means no limit.")
-                 .field("flash_write_budget", "integer", "Daily write budget in bytes; 0 means no limit.")
-                 .field("cancel", "boolean", "Cancel running maintenance instead. Completed work is not undone.")
-                 .example(R"({"bytes_per_second": 8388608})")
-                 .exposed_for(Exposure::maintenance)
-                 .returns("The same as GET; after `cancel`, the list `cancelled`."),
-             [this](const Request& request) { return change_work(request); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/compaction", Need::administrator,
+                "Changes the compaction limits until the node restarts, or cancels the maintenance requests "
+                "that are running.")
+          .field("bytes_per_second", field::integer.used(kSetsLimits), "Limit on compaction I/O; 0 means no limit.")
+          .field("flash_write_budget", field::integer.used(kSetsLimits),
+                 "Daily write budget in bytes; 0 means no limit.")
+          .field("cancel", field::boolean, "Cancel running maintenance instead. Completed work is not undone.")
+          .example(R"({"bytes_per_second": 8388608})")
+          .exposed_for(Exposure::maintenance)
+          .strict(kSetsLimits)
+          .returns("The same as GET; after `cancel`, the list `cancelled`."),
+      [this](const Call& call) { return change_work(call); });
 }
 
 Task<Response> FileCommands::show_work() {
@@ -124,9 +131,9 @@ Task<Response> FileCommands::show_work() {
   co_return Response{.body = compaction_text(*found, node_)};
 }
 
-Task<Response> FileCommands::change_work(const Request& request) {
-  if (asks_for(request.body, "cancel")) co_return co_await cancel();
-  const Status set = set_compaction_bounds(request.body, node_);
+Task<Response> FileCommands::change_work(const Call& call) {
+  if (is_set(call.body, "cancel")) co_return co_await cancel();
+  const Status set = set_compaction_bounds(call.body, node_);
   if (!set) co_return refuse(set.error());
   co_return co_await show_work();
 }
@@ -137,12 +144,9 @@ Json FileCommands::oldest() const {
   return {{"what", found->what()}, {"tables_done", found->done}, {"tables", found->tables.size()}};
 }
 
-Result<std::vector<TableRef>> FileCommands::tables_of(const std::string& body) const {
-  const Json json = body.empty() ? Json::object() : parse_json(body);
-  if (!json.is_object())
-    return fail(Errc::invalid, "the body must be a JSON object: {\"keyspace\": ..., \"table\": ...}");
-  TRY(const std::string keyspace, string_of(json, "keyspace"));
-  TRY(const std::string table, string_of(json, "table"));
+Result<std::vector<TableRef>> FileCommands::tables_of(const Json& json) const {
+  const std::string keyspace = string_of(json, "keyspace");
+  const std::string table = string_of(json, "table");
   if (keyspace.empty() && !table.empty()) return fail(Errc::invalid, "\"table\" requires \"keyspace\"");
   std::vector<TableRef> tables;
   const SchemaRef schema = node_.catalog().schema();
@@ -173,8 +177,8 @@ std::string FileCommands::in_the_way_of(const std::vector<TableRef>& tables) con
   return {};
 }
 
-Task<Response> FileCommands::carry_out(const Request& request, Work work) {
-  auto tables = tables_of(request.body);
+Task<Response> FileCommands::carry_out(const Call& call, Work work) {
+  auto tables = tables_of(call.body);
   if (!tables) co_return refuse(tables.error());
   if (work == Work::timestamps && !node_.time().is_trusted())
     co_return refuse(409, "the clock is not trusted; if it is correct, run `ringlet clock trust` first");
@@ -183,17 +187,15 @@ Task<Response> FileCommands::carry_out(const Request& request, Work work) {
     if (const Status settled = co_await node_.clock_mark().forget_future(); !settled) co_return refuse(settled.error());
   if (const std::string other = in_the_way_of(work == Work::flush ? std::vector<TableRef>{} : *tables); !other.empty())
     co_return refuse(409, other + " already running; retry later, or cancel with `ringlet compact --cancel`");
-  if (work == Work::upgrade && asks_for(request.body, "all")) work = Work::upgrade_all;
+  if (work == Work::upgrade && is_set(call.body, "all")) work = Work::upgrade_all;
   const auto mine = working_.insert(working_.end(), Progress{work, *std::move(tables)});
   if (work == Work::repair && node_.repairs() != nullptr) {
     // A client that asks table by table names all of them in its first request: the node finishes them after a kill.
-    const Json json = parse_json(request.body);
-    const auto further =
-        json.is_object() && json.contains("goes_on_with") ? tables_of(json["goes_on_with"].dump()) : mine->tables;
+    const auto further = call.body.contains("goes_on_with") ? tables_of(call.body["goes_on_with"]) : mine->tables;
     co_await node_.repairs()->expect(further.value_or(mine->tables));
   }
   Response response = co_await work_on(*mine);
-  if (work == Work::repair && mine->done == mine->tables.size() && asks_for(request.body, "allow_incomplete"))
+  if (work == Work::repair && mine->done == mine->tables.size() && is_set(call.body, "allow_incomplete"))
     response.status = 200;
   working_.erase(mine);
   co_return response;

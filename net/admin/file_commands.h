@@ -1,16 +1,5 @@
 // FileCommands: work on a table's files that an operator asks for, and how far it is.
 //
-//   POST /api/v1/flush     memtables to sstables          POST /api/v1/compact   all files of a table into one
-//   POST /api/v1/cleanup   what this node does not own    POST /api/v1/scrub     what can be read of damaged files; of a data set they are fetched again
-//   POST /api/v1/upgrade   files of older versions        POST /api/v1/verify    is every file whole?
-//   POST /api/v1/timestamps   those from the future are brought down to now
-//   POST /api/v1/repair       what other replicas have of this node's ranges, and it lacks; and the other way round
-//        body of all: {"keyspace": K, "table": T}, {"keyspace": K}, or nothing for everything; answers when done.
-//        upgrade takes "all": true beside it: files of this version, too
-//   GET  /api/v1/compaction   the bound on work on files, and what runs
-//   POST /api/v1/compaction   {"bytes_per_second": N} changes the bound; {"cancel": true} ends what was asked for of the above, and
-//                             what is done stays done
-//
 // Always holds
 //   - of one table one of these runs at a time, but for flush: 409; those of several tables take turns on their shards
 //   - at most kAdminWorksMax run at all
@@ -44,14 +33,14 @@ class FileCommands {
     bool cancelled = false;
     std::string what() const;  // "compact of ks.table"
   };
-  Task<Response> carry_out(const Request& request, Work work);
+  Task<Response> carry_out(const Call& call, Work work);
   Task<Response> work_on(Progress& progress);
   Task<Status> work_on_table(TableRef table, Work work, nlohmann::ordered_json& told);
   Task<Status> repair(TableRef table, nlohmann::ordered_json& told);
   std::string in_the_way_of(const std::vector<TableRef>& tables) const;  // empty: nothing
-  Result<std::vector<TableRef>> tables_of(const std::string& body) const;
+  Result<std::vector<TableRef>> tables_of(const JsonBody& json) const;
   Task<Response> show_work();
-  Task<Response> change_work(const Request& request);
+  Task<Response> change_work(const Call& call);
   Task<Response> cancel();
 
   Node& node_;

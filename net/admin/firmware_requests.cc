@@ -6,6 +6,7 @@
 #include "core/base/json.h"
 #include "core/env/run_on.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 #include "net/admin/network_settings.h"
 
 namespace ringlet::http {
@@ -14,6 +15,9 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr const char* kRecoveryKeyFile = "firmware/recovery-key";
+
+constexpr BodyCondition kSetsNetwork{"for `network`",
+                                     [](const Json& body) { return member_of(body, "action") == "network"; }};
 
 Result<std::string> firmware_text(Disk& disk) {
   TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
@@ -59,17 +63,11 @@ Result<std::string> clear_quarantine(Disk& disk) {
   return firmware_text(disk);
 }
 
-Result<std::string> leave_order(Disk& disk, const std::string& body) {
+Result<std::string> leave_order(Disk& disk, const Json& json) {
   TRY_STATUS(expect_gateway(disk));
-  const Json json = parse_json(body);
-  const Json action = json.is_object() ? json.value("action", Json()) : Json();
+  const std::string action = string_of(json, "action");
   if (action == "clear-quarantine") return clear_quarantine(disk);
-  const auto known = std::ranges::find_if(kFirmwareActions, [&action](const char* word) { return action == word; });
-  if (known == std::end(kFirmwareActions))
-    return fail(
-        Errc::invalid,
-        R"(the body must be {"action": "install"}, "rollback", "reset", "network", "keep" or "clear-quarantine")");
-  std::string order = *known;
+  std::string order = action;
   if (action == "network") {
     TRY(const NetworkSettings settings, read_network_json(json.value("network", Json())));
     order += "\n" + network_text(settings);
@@ -85,10 +83,10 @@ Task<Response> on_disk(Env& env, std::function<Result<std::string>(Disk&)> work)
   co_return answer(std::move(done));
 }
 
-Task<Response> take_piece(const Request& request, Env& env) {
-  const auto at = number_of(request, "at", 0);
-  if (!at) co_return refuse(at.error());
-  const auto keep = [&request, &at](Disk& disk) { return keep_piece(disk, *at, request.body); };
+Task<Response> take_piece(const Call& call, Env& env) {
+  const auto keep = [&call](Disk& disk) {
+    return keep_piece(disk, count_of(call.query, "at").value_or(0), call.request.body);
+  };
   co_return co_await on_disk(env, keep);
 }
 
@@ -96,6 +94,7 @@ Task<Response> take_piece(const Request& request, Env& env) {
 
 void add_firmware_requests(Routes& routes, Env& env) {
   routes.add(RouteSpec("GET", "/api/v1/firmware", Need::login, "Reports the state of a gateway's firmware.")
+                 .responds(field::any.map().or_null())
                  .returns("null if the node is not a gateway. Otherwise `version`, `board`, `built_s`, `slot`, `next`, "
                           "`kept` (the running slot passed its self-test), "
                           "`spare` (the other slot: `none`, `whole` or `failed`), `doing` (the running task, or "
@@ -108,9 +107,10 @@ void add_firmware_requests(Routes& routes, Env& env) {
   routes.add(RouteSpec("POST", "/api/v1/firmware/update", Need::administrator,
                        "Uploads part of an update file. The body is the raw bytes, at most 1 MiB. Send the parts in "
                        "order; repeating one is safe.")
-                 .parameter("at", "integer", "Offset of this part in the file. Default: 0.")
+                 .parameter("at", field::integer, "Offset of this part in the file. Default: 0.")
+                 .raw_body("application/octet-stream")
                  .returns("`bytes` received so far."),
-             [&env](const Request& request) { return take_piece(request, env); });
+             [&env](const Call& call) { return take_piece(call, env); });
   routes.add(RouteSpec("POST", "/api/v1/firmware/recovery-key", Need::administrator,
                        "Returns the recovery key of an encrypted gateway, and records that in the audit log.")
                  .returns("`recovery_key`."),
@@ -118,18 +118,16 @@ void add_firmware_requests(Routes& routes, Env& env) {
   routes.add(
       RouteSpec("POST", "/api/v1/firmware", Need::administrator,
                 "Starts a firmware task in the background. Poll GET for the outcome.")
-          .field("action", "string",
+          .field("action", field::string.required().one_of("install|rollback|reset|network|keep|clear-quarantine"),
                  "`install` the uploaded update, `rollback` to the other slot, `reset` (erases all data), test new "
                  "`network` settings, `keep` the settings being tested, or `clear-quarantine` (deletes quarantined "
-                 "files). Required.")
-          .field("network", "object",
+                 "files).")
+          .field("network", field::string.map().used(kSetsNetwork),
                  "For `network`: the strings `name`, `address`, `router`, `dns`, `time`, `port`, `uplink`, "
                  "`uplink_address`, `uplink_router`, `wifi_name`, `wifi_password` and `wifi_country`.")
           .example(R"({"action": "install"})")
           .returns("The same as GET."),
-      [&env](const Request& request) {
-        return on_disk(env, [&request](Disk& disk) { return leave_order(disk, request.body); });
-      });
+      [&env](const Call& call) { return on_disk(env, [&call](Disk& disk) { return leave_order(disk, call.body); }); });
 }
 
 }  // namespace ringlet::http

@@ -11,6 +11,7 @@
 #include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
+#include "net/admin/json_body.h"
 
 namespace ringlet::http {
 namespace {
@@ -48,10 +49,9 @@ Json flash_days_json(const FlashDays& all) {
   return json;
 }
 
-Task<Response> show_history(const Request& request, Node& node, HealthMonitor& monitor) {
-  const auto asked = number_of(request, "step", 1), last = number_of(request, "last", History::kPoints);
-  if (!last) co_return refuse(last.error());
-  const auto step = std::ranges::find(History::kSteps, asked.value_or(0));
+Task<Response> show_history(const Call& call, Node& node, HealthMonitor& monitor) {
+  const size_t last = std::min<uint64_t>(count_of(call.query, "last").value_or(UINT64_MAX), History::kPoints);
+  const auto step = std::ranges::find(History::kSteps, count_of(call.query, "step").value_or(1));
   if (step == History::kSteps.end()) co_return refuse(400, "step must be 1, 12, 288 or 2016");
   const History& history = monitor.history();
   const int64_t ended_ms = (node.env().clock.now() - monitor.history_ends()).nanos / 1000000;
@@ -62,7 +62,7 @@ Task<Response> show_history(const Request& request, Node& node, HealthMonitor& m
   for (const Finding& finding : monitor.latest().findings) json["findings"].push_back(finding.code);
   for (size_t i = 0; i < kSeries; ++i) {
     const auto series = static_cast<Series>(i);
-    json["series"][kSeriesNames[i]] = points_json(history.points(series, *step, *last), series);
+    json["series"][kSeriesNames[i]] = points_json(history.points(series, *step, last), series);
   }
   json["flash_days"] = flash_days_json(node.flash().days());
   co_return Response{.body = json.dump() + "\n"};
@@ -118,13 +118,13 @@ void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& moni
       [&](const Request&) { return show_health(reporter); });
   routes.add(
       RouteSpec("GET", "/api/v1/history", Need::login, "Returns the data of the web console's charts.")
-          .parameter("step", "integer", "Seconds per point: 1 (the default), 12, 288 or 2016.")
-          .parameter("last", "integer", "Number of most recent points. Default: all.")
+          .parameter("step", field::integer, "Seconds per point: 1 (the default), 12, 288 or 2016.")
+          .parameter("last", field::integer, "Number of most recent points. Default: all.")
           .exposed_for(Exposure::monitoring)
           .returns(
               "`until_ms`, `step_seconds`, `findings` (codes), `flash_days` and `series`: lists for `requests`, `p50`, "
               "`p99`, `errors`, `timeouts`, `refusals`, `memory` and `disk`, with null for unknown points."),
-      [&](const Request& request) { return show_history(request, node, monitor); });
+      [&](const Call& call) { return show_history(call, node, monitor); });
   routes.add(RouteSpec("GET", "/healthz", Need::nothing,
                        "Health probe for this node alone; it ignores findings about the ring.")
                  .returns("Status 200 with `healthy` true, or 503 with `why` and `todo` of the most serious finding."),

@@ -139,38 +139,43 @@ Response bucket(const Schema& schema, const Request& request, const Identity& wh
 
 // In seconds. 0: forever.
 Result<uint64_t> expiry_of(const JsonBody& body) {
-  const auto rules = body.find("retentionRules");
-  if (rules == body.end() || rules->empty()) return 0;
-  if (!rules->is_array() || rules->size() > 1 || !rules->front().is_object())
-    return fail(Errc::invalid, "retentionRules must be a list of at most one rule");
-  TRY(const auto seconds, count_of(rules->front(), "everySeconds"));
-  return seconds.value_or(0);
+  const JsonBody& rules = member_of(body, "retentionRules");
+  if (rules.size() > 1) return fail(Errc::invalid, "retentionRules must be a list of at most one rule");
+  return rules.empty() ? 0 : count_of(rules.front(), "everySeconds").value_or(0);
 }
 
-Task<Response> change_bucket(Node& node, const Request& request, const Identity& who) {
-  const auto body = parse_body(request.body);
-  const auto expiry = body ? expiry_of(*body) : fail(body.error());
+constexpr Field kRetentionMembers[] = {{"everySeconds", field::integer}, {"type", field::any}};
+constexpr Shape kRetentionShape{"RetentionRule", kRetentionMembers};
+
+RouteSpec bucket_spec(std::string_view method, std::string_view path, std::string_view help) {
+  return RouteSpec(method, path, Need::login, help)
+      .field("retentionRules", field::object(kRetentionShape).list_or_single(), "`everySeconds` sets `max_age`.")
+      .adapted_by(as_version_2);
+}
+
+Task<Response> change_bucket(Node& node, const Call& call, const Identity& who) {
+  const Request& request = call.request;
+  const auto expiry = expiry_of(call.body);
   if (!expiry) co_return refuse(expiry.error());
   if (const KeyspaceRef keyspace = bucket_of_path(*node.catalog().schema(), request, who);
-      keyspace && body->contains("retentionRules"))
+      keyspace && call.body.contains("retentionRules"))
     if (auto refusal = co_await create(node, request, who, keyspace->name, {.duration_seconds = *expiry}))
       co_return *std::move(refusal);
   co_return bucket(*node.catalog().schema(), request, who);
 }
 
 // An existing bucket is no conflict, and keeps its retention unless the request has one.
-Task<Response> create_bucket(Node& node, const Request& request, const Identity& who) {
-  const auto body = parse_body(request.body);
-  const auto name = body ? string_of(*body, "name") : fail(body.error());
-  if (!name) co_return refuse(name.error());
-  const auto expiry = expiry_of(*body);
-  const auto database = expiry ? database_of_bucket(*node.catalog().schema(), *name) : fail(expiry.error());
+Task<Response> create_bucket(Node& node, const Call& call, const Identity& who) {
+  const Request& request = call.request;
+  const std::string name = string_of(call.body, "name");
+  const auto expiry = expiry_of(call.body);
+  const auto database = expiry ? database_of_bucket(*node.catalog().schema(), name) : fail(expiry.error());
   if (!database) co_return refuse(database.error());
   ingest::InfluxOptions options;
   if (*expiry != 0) options.duration_seconds = *expiry;
   if (auto refusal = co_await create(node, request, who, *database, options)) co_return *std::move(refusal);
   co_return Response{.status = 201,
-                     .body = bucket_json(*node.catalog().schema(), ingest::keyspace_name(*database), *name) + '\n'};
+                     .body = bucket_json(*node.catalog().schema(), ingest::keyspace_name(*database), name) + '\n'};
 }
 
 // The bucket in `import "influxdata/influxdb/schema" schema.FUNCTION(bucket: "NAME")`.
@@ -187,8 +192,8 @@ std::optional<std::string> bucket_of_call(std::string_view flux, std::string_vie
 }
 
 std::string flux_text(const Request& request) {
-  const auto body = parse_body(request.body);
-  return body ? string_of(*body, "query").value_or("") : request.body;
+  const JsonBody body = parse_json(request.body);
+  return member_of(body, "query").is_string() ? string_of(body, "query") : request.body;
 }
 
 // ioBroker finishes its start only when it has the names of the tags and the fields.
@@ -219,8 +224,8 @@ Response flux(const Schema& schema, const Request& request, const Identity& who)
 
 bool is_bucket_probe(const Request& request) {
   if (request.body.size() > kProbeBytesMax) return false;
-  const auto body = parse_body(request.body);
-  return body && expiry_of(*body).value_or(1) == 0;
+  const auto input = check_input(bucket_spec("POST", request.path, {}), {.body = request.body});
+  return input && expiry_of(input->body).value_or(1) == 0;
 }
 
 bool is_flux_probe(const Request& request) {
@@ -255,13 +260,14 @@ Task<std::optional<Response>> change_database(Node& node, const Request& request
 
 void add_influx_startup_requests(Routes& routes, Node& node) {
   const auto add = [&](RouteSpec spec, Reader reader) {
-    spec.adapted_by(spec.path.starts_with("/api/v2/") ? as_version_2 : as_version_1);
+    spec.parses_own_input().adapted_by(spec.path.starts_with("/api/v2/") ? as_version_2 : as_version_1);
     routes.add_for_caller(std::move(spec), [&node, reader](const Request& request, const Identity& who) {
       return read_schema(node, reader, request, who);
     });
   };
   add(RouteSpec("GET", "/ping", Need::nothing, "Tells a client of InfluxDB that the node is up.")
-          .parameter("verbose", "boolean", "Asks for status 200 and `version`.")
+          .parameter("verbose", field::boolean, "Asks for status 200 and `version`.")
+          .succeeds_with({{204, ""}, {200}})
           .returns("Status 204.")
           .for_devices(),
       ping);
@@ -271,40 +277,36 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
       health);
   add(RouteSpec("GET", "/ready", Need::nothing, "Like `/ping`.").returns("`status`: `ready`.").for_devices(), ready);
   add(RouteSpec("GET", "/api/v2/orgs", Need::login, "Confirms any organization.")
-          .parameter("org", "string", "Its name.")
+          .parameter("org", field::string, "Its name.")
           .returns("`orgs`, with one entry.")
           .for_devices(),
       organizations);
   add(RouteSpec("GET", "/api/v2/buckets", Need::login, "Lists keyspaces for a client of InfluxDB 2.")
-          .parameter("name", "string", "Only this one.")
-          .parameter("offset", "integer",
+          .parameter("name", field::string, "Only this one.")
+          .parameter("offset", field::integer,
                      "Unless it is 0, the list is empty: there is one page. So it is with `after`.")
           .returns("`buckets`.")
           .for_devices(),
       buckets);
-  routes.add_for_caller(
-      RouteSpec("POST", "/api/v2/buckets", Need::login, "Creates a keyspace unless it exists.")
-          .field("name", "string", "Required.")
-          .field("retentionRules", "array", "`everySeconds` sets `max_age`.")
-          .example(R"({"name": "plant"})")
-          .returns("Status 201 and the bucket.")
-          .adapted_by(as_version_2)
-          .for_devices(is_bucket_probe),
-      [&node](const Request& request, const Identity& who) { return create_bucket(node, request, who); });
+  routes.add_for_caller(bucket_spec("POST", "/api/v2/buckets", "Creates a keyspace unless it exists.")
+                            .field("name", field::string.required(), "")
+                            .example(R"({"name": "plant"})")
+                            .succeeds_with({{201}})
+                            .returns("Status 201 and the bucket.")
+                            .for_devices(is_bucket_probe),
+                        [&node](const Call& call, const Identity& who) { return create_bucket(node, call, who); });
   add(RouteSpec("GET", kBucketPath, Need::login, "Finds the bucket whose ID follows.")
           .returns("The bucket.")
           .for_devices(),
       bucket);
-  routes.add_for_caller(
-      RouteSpec("PATCH", kBucketPath, Need::login, "Sets that bucket's retention.")
-          .field("retentionRules", "array", "`everySeconds` sets `max_age`.")
-          .example(R"({"retentionRules": []})")
-          .returns("The bucket.")
-          .adapted_by(as_version_2),
-      [&node](const Request& request, const Identity& who) { return change_bucket(node, request, who); });
+  routes.add_for_caller(bucket_spec("PATCH", kBucketPath, "Sets that bucket's retention.")
+                            .example(R"({"retentionRules": []})")
+                            .returns("The bucket."),
+                        [&node](const Call& call, const Identity& who) { return change_bucket(node, call, who); });
   add(RouteSpec("POST", "/api/v2/query", Need::login, "Runs only Flux's `schema.tagKeys` and `schema.fieldKeys`.")
-          .field("query", "string", "The Flux text, which may also be the whole body.")
+          .field("query", field::string, "The Flux text, which may also be the whole body.")
           .example(R"json({"query": "import \"influxdata/influxdb/schema\" schema.tagKeys(bucket: \"plant\")"})json")
+          .succeeds_with({{200, "text/csv"}})
           .returns("Annotated CSV.")
           .for_devices(is_flux_probe),
       flux);

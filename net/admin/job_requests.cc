@@ -41,18 +41,18 @@ Task<Response> list_jobs(Node& node) {
   co_return Response{.body = dump(Json{{"jobs", std::move(jobs)}, {"ended", std::move(ended)}})};
 }
 
-Task<Result<std::string>> cancel_job(const Request& request, Node& node) {
-  CO_TRY(const Json body, parse_body(request.body));
-  CO_TRY(std::string id, string_of(body, "id"));
+Task<Result<std::string>> cancel_job(const Call& call, Node& node) {
+  const Json& body = call.body;
+  std::string id = string_of(body, "id");
   if (id.empty()) co_return fail(Errc::invalid, "'id' must name a job that GET /api/v1/jobs lists");
   CO_TRY(const RingJob job, co_await node.service<RingJobs>().cancel(std::move(id)));
   co_return dump(Json{{"cancelled", job_json(job)}});
 }
 
-Task<Result<std::string>> change_lock(const Request& request, Node& node) {
-  CO_TRY(const Json body, parse_body(request.body));
-  CO_TRY(const std::string holder, string_of(body, "holder"));
-  CO_TRY(const std::optional<bool> releases, flag_of(body, "release"));
+Task<Result<std::string>> change_lock(const Call& call, Node& node) {
+  const Json& body = call.body;
+  const std::string holder = string_of(body, "holder");
+  const std::optional<bool> releases = flag_of(body, "release");
   if (holder.empty() || holder.size() > kHolderBytesMax)
     co_return fail(Errc::invalid, "'holder' must be a text of 1 to 64 bytes that no other client uses");
   auto& jobs = node.service<RingJobs>();
@@ -69,10 +69,10 @@ Task<Result<std::string>> change_lock(const Request& request, Node& node) {
 Task<Response> respond(Task<Result<std::string>> work) { co_return answer(co_await std::move(work)); }
 
 // A witness runs no jobs, and data nodes of earlier releases lack the route.
-Task<Response> cancel_from_witness(const Request& request, Node& node, Relay& relay) {
+Task<Response> cancel_from_witness(const Call& call, Node& node, Relay& relay) {
   if (node.catalog().format() < kRingJobFormat)
     co_return refuse(409, "this node is a witness, and the ring is not finalized: send the request to a data node");
-  co_return co_await relay.forward_to_data_node(request);
+  co_return co_await relay.forward_to_data_node(call);
 }
 
 }  // namespace
@@ -87,13 +87,13 @@ void add_job_requests(Routes& routes, Node& node, Relay& relay) {
               "and the last restore of a snapshot, each with `id`, `description` and `problem`."),
       [&node](const Request&) { return list_jobs(node); });
   const RouteSpec cancel = RouteSpec("POST", kCancelJobPath, Need::administrator, "Cancels a job.")
-                               .field("id", "string", "The job. Required.")
+                               .field("id", field::string.required(), "The job.")
                                .example(R"({"id": "3fa4c1d09b27"})")
                                .returns("`cancelled`: the job, as in the list.");
-  routes.add(cancel, [&node, &relay](const Request& request) {
-    return node.info().is_witness ? cancel_from_witness(request, node, relay) : respond(cancel_job(request, node));
+  routes.add(cancel, [&node, &relay](const Call& call) {
+    return node.info().is_witness ? cancel_from_witness(call, node, relay) : respond(cancel_job(call, node));
   });
-  relay.routes().add(cancel, [&node](const Request& request) { return respond(cancel_job(request, node)); });
+  relay.routes().add(cancel, [&node](const Call& call) { return respond(cancel_job(call, node)); });
 }
 
 void add_restart_lock(Routes& routes, Node& node) {
@@ -101,11 +101,11 @@ void add_restart_lock(Routes& routes, Node& node) {
       RouteSpec("POST", kRestartLockPath, Need::administrator,
                 "Takes or renews this node's lock for a rolling restart, which expires after 15 seconds. It keeps "
                 "out other holders, backups, restores and `/api/v1/ring/finalize`, and can be relayed.")
-          .field("holder", "string", "A random text that identifies the client. Required.")
-          .field("release", "boolean", "Give the lock up instead.")
+          .field("holder", field::string.required(), "A random text that identifies the client.")
+          .field("release", field::boolean, "Give the lock up instead.")
           .example(R"({"holder": "4f1c9a", "release": true})")
           .returns("`held`: whether this client now has the lock. If it was refused, `reason` says why."),
-      [&node](const Request& request) { return respond(change_lock(request, node)); });
+      [&node](const Call& call) { return respond(change_lock(call, node)); });
 }
 
 }  // namespace ringlet::http

@@ -1,19 +1,41 @@
-// Members of a request's body. What is there and of another type is refused, not passed over.
+// Checks a request against its route's declaration, and reads the checked values. Pure.
+//
+// Always holds
+//   - a checked object has only declared members, each of its declared type, and all the required ones
+//   - errors and warnings quote no value, and only the beginning of an unknown name, because either may be a secret
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "core/base/json.h"
 #include "core/base/result.h"
+#include "net/admin/route_spec.h"
 
 namespace ringlet::http {
 
-using JsonBody = nlohmann::ordered_json;
+inline constexpr const char* kWarningHeader = "X-Ringlet-Warning";
+inline constexpr size_t kWarningsMax = 5;
 
-Result<JsonBody> parse_body(const std::string& body);                   // an object; nothing at all is an empty one
-Result<std::string> string_of(const JsonBody& json, const char* name);  // "" where it is missing
-Result<std::optional<bool>> flag_of(const JsonBody& json, const char* name);
-Result<std::optional<uint64_t>> count_of(const JsonBody& json, const char* name);
+struct CheckedInput {
+  JsonBody body = JsonBody::object(), query = JsonBody::object();
+  std::vector<std::string> warnings;  // printable ASCII
+};
+Result<CheckedInput> check_input(const RouteSpec& spec, const Request& request);
+
+// For a route that parses its own body: the warning about a member, or the error if the caller asked for strict handling.
+Status note_unknown_member(const RouteSpec& spec, const Request& request, std::string_view name,
+                           std::vector<std::string>& warnings);
+std::vector<std::string> choices_of(const FieldType& type);
+
+// Members of a checked object. An absent one is empty. Reading one as another type than its declared one is a bug.
+std::string string_of(const JsonBody& json, const char* name);
+std::vector<std::string> strings_of(const JsonBody& json, const char* name);
+std::optional<bool> flag_of(const JsonBody& json, const char* name);
+std::optional<uint64_t> count_of(const JsonBody& json, const char* name);
+// These also work on an object that has not been checked.
+const JsonBody& member_of(const JsonBody& json, const char* name);  // null if it is absent
+bool is_set(const JsonBody& json, const char* name);                // whether it is `true`
 
 }  // namespace ringlet::http

@@ -8,19 +8,10 @@
 namespace ringlet::http {
 namespace {
 
-Result<uint16_t> listener_port_in(const std::string& body) {
-  TRY(const JsonBody json, parse_body(body));
-  TRY(const auto port, count_of(json, "port"));
-  if (!port || *port > UINT16_MAX)
-    return fail(Errc::invalid, "\"port\" must be from 1 to 65535, or 0 to turn the listener off");
-  return static_cast<uint16_t>(*port);
-}
-
-Task<Response> switch_listener(const Request& request, MqttSwitch& listener) {
-  if (request.method == "POST") {
-    const auto port = listener_port_in(request.body);
-    if (!port) co_return refuse(port.error());
-    if (const Status set = co_await listener.set_port(*port); !set) co_return refuse(set.error());
+Task<Response> switch_listener(const Call& call, MqttSwitch& listener) {
+  if (call.request.method == "POST") {
+    const auto port = call.body["port"].get<uint16_t>();
+    if (const Status set = co_await listener.set_port(port); !set) co_return refuse(set.error());
   }
   const MqttSwitch::State state = listener.state();
   JsonBody json = JsonBody::object();
@@ -36,18 +27,19 @@ Task<Response> switch_listener(const Request& request, MqttSwitch& listener) {
 }  // namespace
 
 void add_mqtt_listener_requests(Routes& routes, MqttSwitch& listener) {
-  const auto handler = [&listener](const Request& request) { return switch_listener(request, listener); };
+  const auto handler = [&listener](const Call& call) { return switch_listener(call, listener); };
   routes.add(
       RouteSpec("GET", "/api/v1/mqtt/listener", Need::login, "Shows how devices reach this node.")
           .returns("`port` (0: off), `address`, `requires_tls`, and three texts that may be empty: `device_subnet`, "
                    "`fixed` (why the port cannot be changed) and `trouble` (why it is not open)."),
       handler);
-  routes.add(RouteSpec("POST", "/api/v1/mqtt/listener", Need::administrator,
-                       "Sets this node's MQTT port, now and for later starts. `--mqtt-port` overrides it.")
-                 .field("port", "integer", "Usually 1883; 0 turns the listener off. Required.")
-                 .example(R"({"port": 1883})")
-                 .returns("The same as GET."),
-             handler);
+  routes.add(
+      RouteSpec("POST", "/api/v1/mqtt/listener", Need::administrator,
+                "Sets this node's MQTT port, now and for later starts. `--mqtt-port` overrides it.")
+          .field("port", field::integer.required().between(0, UINT16_MAX), "Usually 1883; 0 turns the listener off.")
+          .example(R"({"port": 1883})")
+          .returns("The same as GET."),
+      handler);
 }
 
 }  // namespace ringlet::http

@@ -12,12 +12,11 @@
 namespace ringlet::http {
 namespace {
 
-Result<std::string> preview_json(Node& node, const std::string& body, const Identity& who) {
-  TRY(const ingest::RuleChange change, parse_rule_change(body));
-  TRY(const JsonBody sample, parse_body(body));
+Result<std::string> preview_json(Node& node, const JsonBody& sample, const Identity& who) {
+  const ingest::RuleChange change = read_rule_change(sample);
   ingest::Message message;
-  TRY(message.topic, string_of(sample, "topic"));
-  TRY(message.payload, string_of(sample, "payload"));
+  message.topic = string_of(sample, "topic");
+  message.payload = string_of(sample, "payload");
   message.arrival_ns = node.service<ingest::Ingest>().arrival_ns();
   TRY(const ingest::Preview preview,
       ingest::preview_message(node.catalog().schema(), *node.catalog().entries(), who, change, std::move(message)));
@@ -40,24 +39,24 @@ Result<std::string> preview_json(Node& node, const std::string& body, const Iden
   return dump(json);
 }
 
-Task<Response> show_preview(Node& node, const Request& request, const Identity& who) {
-  co_return answer(preview_json(node, request.body, who));
+Task<Response> show_preview(Node& node, const Call& call, const Identity& who) {
+  co_return answer(preview_json(node, call.body, who));
 }
 
 }  // namespace
 
 void add_mqtt_preview_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
-      RouteSpec("POST", "/api/v1/mqtt/preview", Need::administrator,
-                "Shows what an MQTT rule would store, and changes nothing. It also takes the fields of a rule.")
-          .field("filter", "string", "Of an existing rule or a new one. Required.")
-          .field("keyspace", "string", "Required for a new rule.")
-          .field("topic", "string", "Of the sample message. Required.")
-          .field("payload", "string", "Up to 16 KiB.")
+      with_rule_settings(RouteSpec("POST", "/api/v1/mqtt/preview", Need::administrator,
+                                   "Shows what an MQTT rule would store, and changes nothing.")
+                             .field("filter", field::string.required(), "Of an existing rule or a new one.")
+                             .field("keyspace", field::string, "Required for a new rule.")
+                             .field("topic", field::string.required(), "Of the sample message.")
+                             .field("payload", field::string, "Up to 16 KiB."))
           .example(R"({"filter": "lines/#", "keyspace": "plant", "topic": "lines/a", "payload": "boiler temp=71.5"})")
           .returns("`points`, `rejection` (empty if there is none), the reasons for `skipped` members, and the first "
                    "20 `rows`. Each has `table` and `columns`, with `name`, `type`, `new` and `value` (JSON text)."),
-      [&node](const Request& request, const Identity& who) { return show_preview(node, request, who); });
+      [&node](const Call& call, const Identity& who) { return show_preview(node, call, who); });
 }
 
 }  // namespace ringlet::http

@@ -32,35 +32,28 @@ std::string_view name_of(Choices choices, int64_t value) {
   return found == choices.end() ? "unknown" : found->name;
 }
 
-Result<std::optional<int64_t>> choice_of(const Json& json, const char* member, Choices choices) {
-  TRY(const std::string name, string_of(json, member));
-  if (name.empty()) return std::nullopt;
-  std::string names;
-  for (const Choice& choice : choices) {
-    if (choice.name == name) return choice.value;
-    names.append(names.empty() ? "" : ", ").append(choice.name);
-  }
-  return fail(Errc::invalid, std::string("\"") + member + "\" must be one of " + names);
+std::optional<int64_t> choice_of(const Json& json, const char* member, Choices choices) {
+  const auto found = std::ranges::find(choices, std::string_view(string_of(json, member)), &Choice::name);
+  return found == choices.end() ? std::nullopt : std::optional(found->value);
 }
 
 constexpr const char* kChangePath = "/api/v1/mqtt/change";
 
 }  // namespace
 
-Result<ingest::RuleChange> parse_rule_change(const std::string& body) {
-  TRY(const Json json, parse_body(body));
+ingest::RuleChange read_rule_change(const JsonBody& json) {
   ingest::RuleChange change;
   using Text = std::pair<const char*, std::string*>;
   for (const auto& [member, text] : {Text{"filter", &change.filter}, Text{"keyspace", &change.keyspace},
                                      Text{"table", &change.table}, Text{"column", &change.column},
                                      Text{"time_member", &change.time_member}, Text{"time_zone", &change.time_zone}}) {
-    TRY(*text, string_of(json, member));
+    *text = string_of(json, member);
   }
-  TRY(const auto format, choice_of(json, "format", kFormats));
-  TRY(const auto unknown, choice_of(json, "unknown_members", kUnknownMembers));
-  TRY(change.time_unit_ns, choice_of(json, "time_unit", kTimeUnits));
-  TRY(const auto level, choice_of(json, "consistency", kLevels));
-  TRY(change.flatten, flag_of(json, "flatten"));
+  const auto format = choice_of(json, "format", kFormats);
+  const auto unknown = choice_of(json, "unknown_members", kUnknownMembers);
+  change.time_unit_ns = choice_of(json, "time_unit", kTimeUnits);
+  const auto level = choice_of(json, "consistency", kLevels);
+  change.flatten = flag_of(json, "flatten");
   if (format) change.format = static_cast<ingest::PayloadFormat>(*format);
   if (unknown) change.unknown = static_cast<ingest::UnknownNames>(*unknown);
   if (level) change.level = static_cast<Consistency>(*level);
@@ -103,45 +96,43 @@ std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
   return dump(json);
 }
 
-Task<Response> change_rules(const Request& request, const Identity& who, ingest::MqttIngest& mqtt) {
-  auto wanted = parse_rule_change(request.body);
-  if (!wanted) co_return refuse(wanted.error());
+Task<Response> change_rules(const Call& call, const Identity& who, ingest::MqttIngest& mqtt) {
+  const ingest::RuleChange wanted = read_rule_change(call.body);
   std::optional<bool> created;
-  if (request.method == "POST") {
-    const ingest::Writer administrator{who, host_of(request.peer)};
+  if (call.request.method == "POST") {
+    const ingest::Writer administrator{who, host_of(call.request.peer)};
     Result<bool> done;
-    if (request.path == kChangePath)
-      done = co_await mqtt.change_rule(*wanted, administrator);
+    if (call.request.path == kChangePath)
+      done = co_await mqtt.change_rule(wanted, administrator);
     else
-      done = co_await mqtt.add_rule(wanted->applied_to({}), wanted->unknown, administrator);
+      done = co_await mqtt.add_rule(wanted.applied_to({}), wanted.unknown, administrator);
     if (!done) co_return refuse(done.error());
     created = *done;
-  } else if (request.method == "DELETE") {
-    if (const Status removed = co_await mqtt.remove_rule(wanted->filter); !removed) co_return refuse(removed.error());
+  } else if (call.request.method == "DELETE") {
+    if (const Status removed = co_await mqtt.remove_rule(wanted.filter); !removed) co_return refuse(removed.error());
   }
   co_return Response{.body = rules_json(mqtt, created)};
 }
 
-RouteSpec with_settings(RouteSpec spec) {
-  return spec.field("table", "string", "Without it, payloads are line protocol and each measurement is a table.")
-      .field("format", "string", "Of payloads: `auto` (the default), `value`, `json` or `line`.")
-      .field("column", "string", "Column for a bare value. Default: the only regular column, or `value`.")
-      .field("flatten", "boolean", "Each leaf of nested JSON gets a column, named by its path joined with `_`.")
-      .field("time_member", "string", "JSON member that holds the time. Default: `time`.")
-      .field("time_unit", "string", "`auto` (the default), `s`, `ms`, `us` or `ns`.")
-      .field("time_zone", "string", "Of times that name none, such as `Europe/Berlin`. Default: `UTC`.")
-      .field("unknown_members", "string",
-             "JSON members without a column: `reject`, `ignore` or `add`. Default: `add` for a new table or with "
-             "`flatten`, else `reject`.")
-      .field("consistency", "string", "`one` (the default), `quorum` or `all`.");
-}
-
 }  // namespace
 
+RouteSpec with_rule_settings(RouteSpec spec) {
+  return spec.field("table", field::string, "Without it, payloads are line protocol and each measurement is a table.")
+      .field("format", field::string.one_of("auto|value|json|line"),
+             "Of payloads: `auto` (the default), `value`, `json` or `line`.")
+      .field("column", field::string, "Column for a bare value. Default: the only regular column, or `value`.")
+      .field("flatten", field::boolean, "Each leaf of nested JSON gets a column, named by its path joined with `_`.")
+      .field("time_member", field::string, "JSON member that holds the time. Default: `time`.")
+      .field("time_unit", field::string.one_of("auto|s|ms|us|ns"), "`auto` (the default), `s`, `ms`, `us` or `ns`.")
+      .field("time_zone", field::string, "Of times that name none, such as `Europe/Berlin`. Default: `UTC`.")
+      .field("unknown_members", field::string.one_of("reject|ignore|add"),
+             "JSON members without a column: `reject`, `ignore` or `add`. Default: `add` for a new table or with "
+             "`flatten`, else `reject`.")
+      .field("consistency", field::string.one_of("one|quorum|all"), "`one` (the default), `quorum` or `all`.");
+}
+
 void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
-  const auto handler = [&mqtt](const Request& request, const Identity& who) {
-    return change_rules(request, who, mqtt);
-  };
+  const auto handler = [&mqtt](const Call& call, const Identity& who) { return change_rules(call, who, mqtt); };
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/mqtt", Need::login, "Lists the MQTT rules, in the order in which they are tried.")
           .returns("`port` (null without a listener), `connections`, and `rules`, each with the fields of POST and "
@@ -149,25 +140,27 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
                    "`stored` and `rejected`, `skipped_members`, and `repeats` of retained messages."),
       handler);
   routes.add_for_caller(
-      with_settings(
+      with_rule_settings(
           RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
                     "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
-              .field("filter", "string", "The topics. A level is literal, `{column}`, `+` or a final `#`. Required.")
-              .field("keyspace", "string", "Required."))
+              .field("filter", field::string.required(),
+                     "The topics. A level is literal, `{column}`, `+` or a final `#`.")
+              .field("keyspace", field::string.required(), ""))
           .example(R"({"filter": "plant/{site}/{sensor}", "keyspace": "plant", "table": "readings"})")
           .returns("The same as GET, and `created`: whether the table is new."),
       handler);
-  routes.add_for_caller(with_settings(RouteSpec("POST", kChangePath, Need::administrator,
-                                                "Changes an MQTT rule in place. Fields that are left out keep their "
-                                                "values, instead of taking the defaults.")
-                                          .field("filter", "string", "The rule's filter. Required.")
-                                          .field("keyspace", "string", "Replaces the rule's keyspace and table."))
-                            .example(R"({"filter": "plant/{site}/{sensor}", "flatten": true})")
-                            .returns("The same as GET, and `created`: whether the table is new."),
-                        handler);
+  routes.add_for_caller(
+      with_rule_settings(RouteSpec("POST", kChangePath, Need::administrator,
+                                   "Changes an MQTT rule in place. Fields that are left out keep their "
+                                   "values, instead of taking the defaults.")
+                             .field("filter", field::string.required(), "The rule's filter.")
+                             .field("keyspace", field::string, "Replaces the rule's keyspace and table."))
+          .example(R"({"filter": "plant/{site}/{sensor}", "flatten": true})")
+          .returns("The same as GET, and `created`: whether the table is new."),
+      handler);
   routes.add_for_caller(
       RouteSpec("DELETE", "/api/v1/mqtt", Need::administrator, "Removes an MQTT rule. Its table remains.")
-          .field("filter", "string", "The rule's filter. Required.")
+          .field("filter", field::string.required(), "The rule's filter.")
           .example(R"({"filter": "plant/{site}/{sensor}"})")
           .returns("The same as GET."),
       handler);

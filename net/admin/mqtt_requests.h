@@ -6,7 +6,8 @@
 
 namespace ringlet::http {
 
-Result<ingest::RuleChange> parse_rule_change(const std::string& body);
+RouteSpec with_rule_settings(RouteSpec spec);
+ingest::RuleChange read_rule_change(const JsonBody& json);
 
 void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt);  // which outlives every request
 

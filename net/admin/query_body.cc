@@ -91,7 +91,7 @@ Checked read_field(const std::string& name, JsonValue& value, QueryBody& body) {
   if (name == "trace")
     body.trace = value.kind == Kind::boolean && value.text == "true";
   else if (body.warnings.size() < kUnknownFieldsShown)
-    body.warnings.push_back("the unknown field \"" + shortened(name) + "\" was ignored");
+    body.warnings.push_back("the unknown field \"" + body.unknown.emplace_back(shortened(name)) + "\" was ignored");
   return {};
 }
 

@@ -35,6 +35,7 @@ struct QueryBody {
   bool is_list = false;               // the value sets came from `values_list`
   std::vector<JsonValue> value_sets;  // one for each execution; none if the body has no values
   std::vector<std::string> warnings;
+  std::vector<std::string> unknown;  // the first names that are no fields
 
   std::string field_of(size_t value_set) const;  // "values" or "values_list[7]"
 };

@@ -5,6 +5,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/json.h"
 #include "core/data/json.h"
+#include "core/data/json_object.h"
 #include "core/data/json_value.h"
 #include "core/data/text_value.h"
 #include "core/data/value.h"
@@ -14,6 +15,7 @@
 #include "core/query/epoch_times.h"
 #include "core/query/processor.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 #include "net/admin/query_body.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
@@ -44,8 +46,8 @@ void append_rows(const RowsResult& rows, RowFormat format, std::string& out) {
   out += "\"columns\": [";
   const auto& columns = rows.metadata->columns;
   for (size_t i = 0; i < columns.size(); ++i)
-    out += (i > 0 ? ", " : "") + std::string("{\"name\": ") + json_quoted(columns[i].name) +
-           ", \"type\": " + json_quoted(to_cql(*columns[i].type)) + "}";
+    out += (i > 0 ? ", " : "") +
+           JsonObject(JsonObject::kSpaced).text("name", columns[i].name).text("type", to_cql(*columns[i].type)).done();
   out += "], \"rows\": [";
   ByteReader in(rows.cells);
   for (uint32_t row = 0; row < rows.row_count; ++row) {
@@ -84,8 +86,12 @@ std::string answer_text(const QueryResult& result, RowFormat format, const Trace
     out += ", \"keyspace\": " + json_quoted(use->keyspace);
   out += ", \"changed\": ";
   if (const auto* change = std::get_if<SchemaChange>(&result.body))
-    out += "{\"change\": " + json_quoted(change->change) + ", \"target\": " + json_quoted(change->target) +
-           ", \"keyspace\": " + json_quoted(change->keyspace) + ", \"name\": " + json_quoted(change->name) + "}";
+    out += JsonObject(JsonObject::kSpaced)
+               .text("change", change->change)
+               .text("target", change->target)
+               .text("keyspace", change->keyspace)
+               .text("name", change->name)
+               .done();
   else
     out += "null";
   out += ", \"warnings\": [";
@@ -221,17 +227,28 @@ class Query {
   std::vector<std::string> list_warnings_;
 };
 
+std::expected<QueryBody, FieldError> checked_body(const Call& call, std::vector<std::string>& warnings) {
+  auto body = read_query_body(call.request.body);
+  if (!body) return body;
+  for (const std::string& name : body->unknown)
+    if (const Status noted = note_unknown_member(call.spec, call.request, name, warnings); !noted)
+      return std::unexpected(FieldError{name, noted.error().detail});
+  return body;
+}
+
 class Queries {
  public:
   explicit Queries(Node& node) : node_(node) {}
 
   // The body is parsed after the wait, so that waiting requests hold no trees.
-  Task<Response> run(const Request& request, const Identity& who) {
+  Task<Response> run(const Call& call, const Identity& who) {
     co_await running_.acquire();
     Response response;
-    if (auto body = read_query_body(request.body)) {
-      Query query(node_, *std::move(body), request, who);
+    std::vector<std::string> warnings;
+    if (auto body = checked_body(call, warnings)) {
+      Query query(node_, *std::move(body), call.request, who);
       response = co_await query.run();
+      for (const std::string& warning : warnings) response.headers.emplace_back(kWarningHeader, warning);
     } else {
       response = refuse_field(body.error());
     }
@@ -251,24 +268,25 @@ void add_query_requests(Routes& routes, Node& node) {
       RouteSpec("POST", "/api/v1/query", Need::login,
                 "Runs one CQL statement with the permissions of the caller's role. It times out after 10 seconds. "
                 "[Connect an application](connect.md#curl) has examples.")
-          .field("text", "string", "The statement. Required.")
-          .field("values", "list or object",
+          .field("text", field::string.required(), "The statement.")
+          .field("values", field::any,
                  "A value for each `?`, or a member for each `:name`, written as in `INSERT JSON`. A number for a "
                  "timestamp means milliseconds since 1970.")
-          .field("values_list", "list",
+          .field("values_list", field::any.list(),
                  "Runs a write once for each element, which has the form of `values`. All types are checked first. "
                  "If a write then fails, earlier ones stay. A body holds at most 20,000 JSON values.")
-          .field("format", "string",
+          .field("format", field::string.one_of("text|typed|objects"),
                  "`text` (the default): a row is a list of strings. `typed`: a list of JSON values. `objects`: an "
                  "object of JSON values by column name.")
-          .field("keyspace", "string", "Keyspace for table names that have none.")
-          .field("consistency", "string", "Consistency level, such as `QUORUM`. Default: `ONE`.")
-          .field("page_size", "integer",
+          .field("keyspace", field::string, "Keyspace for table names that have none.")
+          .field("consistency", field::string, "Consistency level, such as `QUORUM`. Default: `ONE`.")
+          .field("page_size", field::integer.between(1, kQueryRowsMax),
                  "Rows per page, from 1 to 1000 (the default). A page of large rows can be shorter.")
-          .field("page_state", "string",
+          .field("page_state", field::string,
                  "`page_state` of the previous response, to get the next page of the same statement and values.")
-          .field("trace", "boolean", "Include a trace of the execution.")
+          .field("trace", field::boolean, "Include a trace of the execution.")
           .example(R"({"text": "SELECT cluster_name FROM system.local WHERE key = ?", "values": ["local"]})")
+          .parses_own_input()
           .returns("`columns` (each with `name` and `type`) and `rows`. In the format `text`, a value is null or a "
                    "string as `ringlet export` writes it, so that no number loses precision. The other formats have "
                    "the values of `SELECT JSON`, in which NaN and the infinities are null, with timestamp columns in "
@@ -276,8 +294,8 @@ void add_query_requests(Routes& routes, Node& node) {
                    "`trace`, `changed` (the schema change, if any) and, after USE, `keyspace`. A syntax error has "
                    "status 400 and adds `line` (from 1) and `column` (from 0) to `error`. An error in a field of the "
                    "body adds `field`, such as `values[2]`."),
-      [queries = std::make_shared<Queries>(node)](const Request& request, const Identity& who) {
-        return queries->run(request, who);
+      [queries = std::make_shared<Queries>(node)](const Call& call, const Identity& who) {
+        return queries->run(call, who);
       });
 }
 

@@ -11,6 +11,8 @@
 #include "core/snapshot/auto_snapshots.h"
 #include "core/snapshot/restore_until.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 #include "net/admin/store_field.h"
 
 namespace ringlet::http {
@@ -30,7 +32,7 @@ Result<BackupTarget> target_of(const Json& body) {
     return fail(Errc::invalid,
                 "'" + target.store.url +
                     "' is neither a directory nor s3://BUCKET/PREFIX; the URL of an S3 server goes into --s3-endpoint");
-  TRY(const std::string key, string_of(body.value("store", Json::object()), "key"));
+  const std::string key = string_of(member_of(body, "store"), "key");
   if (!from_hex(key, target.key) || (!key.empty() && target.key.size() != kBackupKeyBytes))
     return fail(Errc::invalid, "\"key\" must be 64 hexadecimal digits");
   return target;
@@ -39,7 +41,7 @@ Result<BackupTarget> target_of(const Json& body) {
 // For reading, a schedule can supply its account and key.
 Result<BackupTarget> source_of(const Json& body, Node& node) {
   TRY(BackupTarget target, target_of(body));
-  TRY(const auto is_scheduled, flag_of(body, "scheduled"));
+  const auto is_scheduled = flag_of(body, "scheduled");
   if (is_scheduled != true) return target;
   for (BackupSchedule& schedule : schedules_in(*node.catalog().entries()))
     if (schedule.target.store.url == target.store.url) return std::move(schedule.target);
@@ -50,27 +52,25 @@ Result<BackupJob> job_of(const Json& body, BackupKind kind, Node& node) {
   BackupJob job{.kind = kind};
   RestoreRequest& request = job.request;
   TRY(job.target, kind == BackupKind::restore ? source_of(body, node) : target_of(body));
-  TRY(request.snapshot, string_of(body, "name"));
-  TRY(request.keyspace, string_of(body, "keyspace"));
-  TRY(request.table, string_of(body, "table"));
+  request.snapshot = string_of(body, "name");
+  request.keyspace = string_of(body, "keyspace");
+  request.table = string_of(body, "table");
   if (request.keyspace.empty() && !request.table.empty()) return fail(Errc::invalid, R"("table" requires "keyspace")");
   if (kind != BackupKind::restore) return job;
   for (const auto& [name, flag] : {std::pair{"replace", &request.replace},
                                    {"incomplete", &request.incomplete},
                                    {"roles", &job.with_roles},
                                    {"uplinks", &job.with_uplinks}}) {
-    TRY(const auto given, flag_of(body, name));
+    const auto given = flag_of(body, name);
     *flag = given.value_or(*flag);
   }
   if (body.contains("until")) {
-    TRY(const std::string until, string_of(body, "until"));
+    const std::string until = string_of(body, "until");
     TRY(request.until, parse_until(until));
   }
   if (!body.contains("as")) return job;
-  if (body["as"].is_object()) {
-    TRY(request.as_keyspace, string_of(body["as"], "keyspace"));
-    TRY(request.as_table, string_of(body["as"], "table"));
-  }
+  request.as_keyspace = string_of(body["as"], "keyspace");
+  request.as_table = string_of(body["as"], "table");
   if (request.as_keyspace.empty() || request.as_table.empty() || request.table.empty())
     return fail(Errc::invalid, R"("as" requires a keyspace and a table, and applies only to a single table)");
   return job;
@@ -137,9 +137,9 @@ Json status_json(Node& node) {
               {"schedules", std::move(schedules)}};
 }
 
-Task<Result<std::string>> show_status(Json, Node& node) { co_return dump(status_json(node)); }
+Task<Result<std::string>> show_status(const Json&, Node& node) { co_return dump(status_json(node)); }
 
-Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
+Task<Result<std::string>> run_job(const Json& body, Node& node, BackupKind kind) {
   const Instant began = node.env().clock.now();
   CO_TRY(BackupJob job, job_of(body, kind, node));
   if (std::string& name = job.request.snapshot; name.empty() && kind == BackupKind::backup) {
@@ -155,7 +155,7 @@ Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
   co_return dump(json);
 }
 
-Task<Result<std::string>> list_remote(Json body, Node& node) {
+Task<Result<std::string>> list_remote(const Json& body, Node& node) {
   CO_TRY(BackupTarget target, source_of(body, node));
   CO_TRY(const BackupListing listing, co_await node.service<RemoteBackups>().list(std::move(target)));
   Json lines = Json::array();
@@ -172,15 +172,15 @@ Task<Result<std::string>> list_remote(Json body, Node& node) {
   co_return dump(Json{{"backups", std::move(lines)}, {"unfinished", listing.unfinished}});
 }
 
-Task<Result<std::string>> cancel_job(Json body, Node& node) {
+Task<Result<std::string>> cancel_job(const Json& body, Node& node) {
   CO_TRY_STATUS(co_await node.service<RemoteBackups>().cancel());
-  co_return co_await show_status(std::move(body), node);
+  co_return co_await show_status(body, node);
 }
 
-Task<Result<std::string>> set_schedule(Json body, Node& node) {
+Task<Result<std::string>> set_schedule(const Json& body, Node& node) {
   CO_TRY(BackupTarget target, target_of(body));
-  CO_TRY(const auto every, count_of(body, "every_seconds"));
-  CO_TRY(const auto keep, count_of(body, "keep"));
+  const auto every = count_of(body, "every_seconds");
+  const auto keep = count_of(body, "keep");
   std::vector<std::string> warnings;
   CO_TRY_STATUS(co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0), keep.value_or(0),
                                                                 &warnings));
@@ -189,32 +189,30 @@ Task<Result<std::string>> set_schedule(Json body, Node& node) {
   co_return dump(status);
 }
 
-Task<Result<std::string>> remove_schedule(Json body, Node& node) {
+Task<Result<std::string>> remove_schedule(const Json& body, Node& node) {
   CO_TRY(const BackupTarget target, target_of(body));
   CO_TRY_STATUS(co_await node.service<RemoteBackups>().unschedule(target.store.url));
-  co_return co_await show_status(std::move(body), node);
+  co_return co_await show_status(body, node);
 }
 
-using RemoteHandler = std::function<Task<Result<std::string>>(Json, Node&)>;
+using RemoteHandler = std::function<Task<Result<std::string>>(const Json&, Node&)>;
 
-Task<Response> respond(RemoteHandler handler, std::string text, Node& node) {
-  auto body = parse_body(text);
-  if (!body) co_return refuse(body.error());
+Task<Response> respond(RemoteHandler handler, const Json& body, Node& node) {
   if (node.find_service<RemoteBackups>() == nullptr) co_return refuse(503, "this node has no remote backups");
-  auto done = co_await handler(*std::move(body), node);
+  auto done = co_await handler(body, node);
   co_return answer(std::move(done));
 }
 
 RouteSpec at_destination(std::string_view method, std::string_view path, std::string_view help) {
   return RouteSpec(method, path, Need::administrator, help)
-      .field("destination", "string", "An absolute path on the nodes, or `s3://BUCKET/PREFIX`. Required.")
-      .field("store", "object", kStoreFieldHelp)
+      .field("destination", field::string.required(), "An absolute path on the nodes, or `s3://BUCKET/PREFIX`.")
+      .field("store", field::object(kStoreShape), kStoreFieldHelp)
       .example(R"({"destination": "/mnt/usb/backups"})");
 }
 
 RouteSpec of_backup(std::string_view method, std::string_view path, std::string_view help) {
   return at_destination(method, path, help)
-      .field("name", "string", "The backup. Required, except that a new one defaults to the current time.")
+      .field("name", field::string, "The backup. Required, except that a new one defaults to the current time.")
       .example(R"({"destination": "/mnt/usb/backups", "name": "monday"})")
       .returns(
           "When the job has ended: `kind`, `name`, `destination`, `files`, `bytes`, `transferred_bytes`, `notes` and "
@@ -225,10 +223,10 @@ RouteSpec of_backup(std::string_view method, std::string_view path, std::string_
 
 void add_remote_backup_requests(Routes& routes, Node& node) {
   const auto add = [&](const RouteSpec& spec, const RemoteHandler& handler) {
-    routes.add(spec, [handler, &node](const Request& request) { return respond(handler, request.body, node); });
+    routes.add(spec, [handler, &node](const Call& call) { return respond(handler, call.body, node); });
   };
   const auto job = [](BackupKind kind) -> RemoteHandler {
-    return [kind](Json body, Node& at) { return run_job(std::move(body), at, kind); };
+    return [kind](const Json& body, Node& at) { return run_job(body, at, kind); };
   };
   add(RouteSpec("GET", "/api/v1/remote-backups", Need::login, "Reports the ring's backup job and schedules.")
           .returns(
@@ -238,28 +236,30 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
               "`encrypted`, `last_backup`, `seconds_since_success`, `seconds_until_due`, `overdue` and `problem`."),
       show_status);
   add(of_backup("POST", "/api/v1/remote-backups", "Backs up the ring to a directory or an S3 bucket.")
-          .field("keyspace", "string", "Default: all keyspaces, with roles, grants and uplinks.")
-          .field("table", "string", "Requires `keyspace`. Default: all tables."),
+          .field("keyspace", field::string, "Default: all keyspaces, with roles, grants and uplinks.")
+          .field("table", field::string, "Requires `keyspace`. Default: all tables."),
       job(BackupKind::backup));
-  add(of_backup("DELETE", "/api/v1/remote-backups", "Deletes a backup at a destination."), job(BackupKind::remove));
+  add(of_backup("DELETE", "/api/v1/remote-backups", "Deletes a backup at a destination.").strict(),
+      job(BackupKind::remove));
   add(of_backup("POST", "/api/v1/remote-backups/verify", "Reads and checks every byte of a backup."),
       job(BackupKind::verify));
   add(of_backup("POST", "/api/v1/remote-backups/restore",
                 "Restores a backup on this ring, merging it with the current data.")
-          .field("scheduled", "boolean", kScheduledHelp)
-          .field("keyspace", "string", "Default: all keyspaces, with roles, grants and uplinks.")
-          .field("table", "string", "Requires `keyspace`. Default: all tables.")
-          .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
-          .field("replace", "boolean", "Replace the current data instead of merging.")
-          .field("until", "string",
+          .strict()
+          .field("scheduled", field::boolean, kScheduledHelp)
+          .field("keyspace", field::string, "Default: all keyspaces, with roles, grants and uplinks.")
+          .field("table", field::string, "Requires `keyspace`. Default: all tables.")
+          .field("as", field::object(kScopeShape), "`keyspace` and `table` to restore the one named table into.")
+          .field("replace", field::boolean, "Replace the current data instead of merging.")
+          .field("until", field::string,
                  "Ignore writes and deletions with later timestamps: a CQL timestamp, or microseconds. Requires `as` "
                  "or `replace`.")
-          .field("incomplete", "boolean", "Restore what is readable even if files are corrupt or missing.")
-          .field("roles", "boolean", "If false, restore no roles or grants.")
-          .field("uplinks", "boolean", "If false, restore no uplinks."),
+          .field("incomplete", field::boolean, "Restore what is readable even if files are corrupt or missing.")
+          .field("roles", field::boolean, "If false, restore no roles or grants.")
+          .field("uplinks", field::boolean, "If false, restore no uplinks."),
       job(BackupKind::restore));
   add(at_destination("POST", "/api/v1/remote-backups/list", "Lists the backups at a destination.")
-          .field("scheduled", "boolean", kScheduledHelp)
+          .field("scheduled", field::boolean, kScheduledHelp)
           .returns(
               "`backups`, each with `name`, `taken_ms`, `nodes`, `files`, `bytes`, `full`, `complete`, `encrypted` and "
               "`problem`; and `unfinished`, the names of failed backups whose files are still there."),
@@ -268,8 +268,8 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .returns("The same as GET `/api/v1/remote-backups`."),
       cancel_job);
   add(at_destination("POST", "/api/v1/remote-backups/schedule", "Creates or changes the schedule of a destination.")
-          .field("every_seconds", "integer", "Time between backups. Required.")
-          .field("keep", "integer", "Number of complete backups to keep. Required.")
+          .field("every_seconds", field::integer.required(), "Time between backups.")
+          .field("keep", field::integer.required(), "Number of complete backups to keep.")
           .example(R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})")
           .returns("The same as GET `/api/v1/remote-backups`, and `notes` with warnings about the destination."),
       set_schedule);

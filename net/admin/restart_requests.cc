@@ -41,11 +41,10 @@ Task<Response> report(Node& node, HealthMonitor& health, const ProcessControl& p
                                        {"leader", leader ? Json(to_string(*leader)) : Json()}})};
 }
 
-Task<Result<std::string>> restart(const Request& request, Node& node, const ProcessControl& process) {
-  CO_TRY(const JsonBody body, parse_body(request.body));
-  CO_TRY(const std::string run, string_of(body, "run"));
-  CO_TRY(const std::optional<bool> flag, flag_of(body, "dry_run"));
-  const bool dry_run = flag.value_or(false);
+Task<Result<std::string>> restart(const Call& call, Node& node, const ProcessControl& process) {
+  const JsonBody& body = call.body;
+  const std::string run = string_of(body, "run");
+  const bool dry_run = is_set(body, "dry_run");
   if (run.empty() && !dry_run)
     co_return fail(Errc::invalid,
                    R"(the body must be {"run": the value from GET /api/v1/restart} or {"dry_run": true})");
@@ -55,8 +54,8 @@ Task<Result<std::string>> restart(const Request& request, Node& node, const Proc
   co_return dump(Json{{"program", program}, {"restarting", !dry_run}});
 }
 
-Task<Response> answer_restart(const Request& request, Node& node, const ProcessControl& process) {
-  co_return answer(co_await restart(request, node, process));
+Task<Response> answer_restart(const Call& call, Node& node, const ProcessControl& process) {
+  co_return answer(co_await restart(call, node, process));
 }
 
 }  // namespace
@@ -73,12 +72,12 @@ void add_restart_requests(Routes& routes, Node& node, HealthMonitor& health, con
       RouteSpec("POST", "/api/v1/restart", Need::administrator,
                 "Checks the binary at the node's path, responds, drains the node and runs that binary. Does not check "
                 "quorums; `ringlet ring restart` does.")
-          .field("run", "string",
+          .field("run", field::string,
                  "The run to end, from GET. A request for another run changes nothing. Required without `dry_run`.")
-          .field("dry_run", "boolean", "Only check the binary.")
+          .field("dry_run", field::boolean, "Only check the binary.")
           .example(R"({"dry_run": true})")
           .returns("`program` (version and commit of the binary) and `restarting`."),
-      [&](const Request& request) { return answer_restart(request, node, process); });
+      [&](const Call& call) { return answer_restart(call, node, process); });
 }
 
 }  // namespace ringlet::http

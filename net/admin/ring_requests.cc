@@ -18,6 +18,7 @@
 #include "core/replication/rules/token_allocator.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
+#include "net/admin/json_body.h"
 #include "net/admin/version_report.h"
 
 namespace ringlet::http {
@@ -25,6 +26,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 constexpr uint32_t kHoursMax = 24 * 30, kUsesMax = 256;
+constexpr BodyCondition kReplacesNode{"with `replaces`",
+                                      [](const Json& body) { return member_of(body, "replaces").is_string(); }};
 
 Task<Json> own_facts(Node& node) {
   const NodeInfo& info = node.info();
@@ -118,17 +121,12 @@ Task<Response> show_ring(Node& node) {
   co_return Response{.body = dump(body)};
 }
 
-Task<Response> rebalance(const Request& request, Node& node) {
-  const Json json = request.body.empty() ? Json::object() : parse_json(request.body);
-  const Json cancels = json.is_object() ? json.value("cancel", Json(false)) : Json();
-  if (!cancels.is_boolean() || json.size() > json.count("cancel"))
-    co_return refuse(400, R"(the body must be {} or {"cancel": true})");
-  if (const Status free = check_can_start(node, JobKind::topology); !free && cancels == false)
-    co_return refuse(free.error());
+Task<Response> rebalance(const Call& call, Node& node) {
+  const bool cancels = is_set(call.body, "cancel");
+  if (const Status free = check_can_start(node, JobKind::topology); !free && !cancels) co_return refuse(free.error());
   if (const RingRef ring = co_await node.catalog().ring()) {
-    const Status done =
-        co_await (cancels == true ? cancel_rebalance(node.catalog())
-                                  : start_rebalance(node.catalog(), node.ring_keeper().state_of(ring, {})));
+    const Status done = co_await (cancels ? cancel_rebalance(node.catalog())
+                                          : start_rebalance(node.catalog(), node.ring_keeper().state_of(ring, {})));
     if (!done) co_return refuse(done.error());
   }
   co_return co_await show_ring(node);
@@ -144,28 +142,16 @@ Replications unrepaired_of(Node& node) {
   return node.repairs() != nullptr ? node.repairs()->unrepaired_replications() : Replications{};
 }
 
-Task<Response> invite(const Request& request, Node& node) {
-  const Json json = parse_json(request.body);
-  const auto number = [&json](const char* name, uint32_t otherwise) -> uint32_t {
-    if (!json.is_object() || !json.contains(name)) return otherwise;
-    return json[name].is_number_unsigned()
-               ? static_cast<uint32_t>(std::min<uint64_t>(json[name].get<uint64_t>(), UINT32_MAX))
-               : 0;
-  };
-  const uint32_t uses = number("uses", 1), hours = number("hours", 24);
-  if (uses == 0 || uses > kUsesMax || hours == 0 || hours > kHoursMax)
-    co_return refuse(
-        400,
-        R"(the body must be {"uses": 1 to 256, "hours": 1 to 720, "replaces": an address or ID}; all are optional)");
-  const bool replaces = json.is_object() && json.contains("replaces") && json["replaces"].is_string();
-  const std::string replaced = replaces ? json["replaces"].get<std::string>() : "";
-  const Json accepts = replaces ? json.value("accept_data_loss", Json(false)) : Json(false);
-  if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
-  if (!replaced.empty() && accepts == false)
+Task<Response> invite(const Call& call, Node& node) {
+  const auto uses = static_cast<uint32_t>(count_of(call.body, "uses").value_or(1));
+  const auto hours = static_cast<uint32_t>(count_of(call.body, "hours").value_or(24));
+  const std::string replaced = string_of(call.body, "replaces");
+  const bool accepts = is_set(call.body, "accept_data_loss");
+  if (!replaced.empty() && !accepts)
     if (const Status safe = co_await node.ring_keeper().check_replacement_is_lossless(replaced, unrepaired_of(node));
         !safe)
       co_return refuse(safe.error());
-  if (!replaced.empty() && accepts == true)
+  if (!replaced.empty() && accepts)
     if (const Status given_up = co_await node.ring_keeper().accept_loss_of(replaced); !given_up)
       co_return refuse(given_up.error());
   const auto token = co_await node.invitations().invite(uses, hours, replaced);
@@ -173,21 +159,16 @@ Task<Response> invite(const Request& request, Node& node) {
   co_return Response{.body = dump(Json{{"token", *token}, {"port", node.info().peer_port}})};
 }
 
-Task<Response> let_go(const Request& request, Node& node) {
-  const Json json = parse_json(request.body);
-  if (!json.is_object() || !json.contains("leaves") || !json["leaves"].is_string())
-    co_return refuse(400, R"(the body must be {"leaves": an address or ID, or "" for this node})");
-  const Json accepts = json.value("accept_data_loss", Json(false));
-  if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
+Task<Response> let_go(const Call& call, Node& node) {
+  const bool accepts = is_set(call.body, "accept_data_loss");
   // A dead node can always be removed, because a job may be waiting for it.
-  const auto& leaves = json["leaves"].get_ref<const std::string&>();
+  const std::string leaves = string_of(call.body, "leaves");
   if (leaves.empty() || leaves == node.info().address || leaves == to_string(node.info().host_id))
     if (const Status free = check_can_start(node, JobKind::topology); !free) co_return refuse(free.error());
-  if (accepts == false && !node.is_alone())
-    if (const Status sent = co_await node.service<Uplinks>().check_can_leave(json["leaves"].get<std::string>()); !sent)
+  if (!accepts && !node.is_alone())
+    if (const Status sent = co_await node.service<Uplinks>().check_can_leave(leaves); !sent)
       co_return refuse(sent.error());
-  const Status begun =
-      co_await node.ring_keeper().let_go(json["leaves"].get<std::string>(), accepts.get<bool>(), unrepaired_of(node));
+  const Status begun = co_await node.ring_keeper().let_go(leaves, accepts, unrepaired_of(node));
   if (!begun) co_return refuse(begun.error());
   co_return co_await show_ring(node);
 }
@@ -213,20 +194,21 @@ void add_ring_requests(Routes& routes, Node& node) {
               "`target` and `blockers` of a `pending` upgrade, `automatic_in_seconds` and a `summary`."),
       [&node](const Request&) { return show_ring(node); });
   routes.add(RouteSpec("POST", "/api/v1/ring", Need::administrator, "Starts removing a node from the ring.")
-                 .field("leaves", "string",
-                        "Address or ID of a dead node, or an empty string to decommission this node. Required.")
-                 .field("accept_data_loss", "boolean",
+                 .field("leaves", field::string.required(),
+                        "Address or ID of a dead node, or an empty string to decommission this node.")
+                 .field("accept_data_loss", field::boolean,
                         "Remove a dead node even if it stores the last copy of some rows. Without it, the request is "
                         "rejected and names the tables.")
                  .example(R"({"leaves": "10.0.0.8"})")
                  .returns("The same as GET."),
-             [&node](const Request& request) { return let_go(request, node); });
+             [&node](const Call& call) { return let_go(call, node); });
   routes.add(RouteSpec("POST", "/api/v1/ring/rebalance", Need::administrator,
                        "Starts to [even out](cluster.md#rebalance-a-ring) the nodes' shares of the rows.")
-                 .field("cancel", "boolean", "Stop the rebalance instead. Completed moves are not undone.")
+                 .field("cancel", field::boolean, "Stop the rebalance instead. Completed moves are not undone.")
                  .example(R"({"cancel": true})")
+                 .strict()
                  .returns("The same as `GET /api/v1/ring`."),
-             [&node](const Request& request) { return rebalance(request, node); });
+             [&node](const Call& call) { return rebalance(call, node); });
   routes.add(RouteSpec("POST", "/api/v1/ring/finalize", Need::administrator,
                        "Finalizes an [upgrade](upgrade.md) once every node supports the new format version. After "
                        "that, no node can return to the previous release.")
@@ -234,13 +216,16 @@ void add_ring_requests(Routes& routes, Node& node) {
              [&node](const Request&) { return finalize(node); });
   routes.add(
       RouteSpec("POST", "/api/v1/invitations", Need::administrator, "Creates a join token for `ringlet serve --join`.")
-          .field("uses", "integer", "Nodes that can join with it, from 1 (the default) to 256.")
-          .field("hours", "integer", "Hours until it expires, from 1 to 720. Default: 24.")
-          .field("replaces", "string", "Address or ID of a node that the joining node replaces.")
-          .field("accept_data_loss", "boolean", "Replace that node even if it stores the last copy of some rows.")
+          .field("uses", field::integer.between(1, kUsesMax),
+                 "Nodes that can join with it, from 1 (the default) to 256.")
+          .field("hours", field::integer.between(1, kHoursMax), "Hours until it expires, from 1 to 720. Default: 24.")
+          .field("replaces", field::string.lenient(), "Address or ID of a node that the joining node replaces.")
+          .field("accept_data_loss", field::boolean.used(kReplacesNode),
+                 "Replace that node even if it stores the last copy of some rows.")
           .example(R"({"uses": 2})")
+          .ignores_invalid_body()
           .returns("`token` and the peer `port`."),
-      [&node](const Request& request) { return invite(request, node); });
+      [&node](const Call& call) { return invite(call, node); });
 }
 
 }  // namespace ringlet::http

@@ -7,6 +7,7 @@
 #include "core/features/fleet/updates/site_updates.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 
 namespace ringlet::http {
 namespace {
@@ -43,29 +44,28 @@ Json rollout_json(const ListedRollout& rollout, const std::vector<RolloutSite>& 
   return json;
 }
 
-Result<Rollouts::Edit> offer_edit(const Json& body) {
-  TRY(const auto share, count_of(body, "share"));
-  TRY(const auto max_failed, count_of(body, "max_failed"));
-  TRY(const auto silent_s, count_of(body, "silent_s"));
-  const Json names = body.value("sites", Json::array());
-  if (!names.is_array() || !std::ranges::all_of(names, &Json::is_string))
-    return invalid("'sites' must be an array of names");
+constexpr BodyCondition kOffers{"for `offer`", [](const Json& body) { return member_of(body, "action") == "offer"; }};
+
+Rollouts::Edit offer_edit(const Json& body) {
+  const auto share = count_of(body, "share");
+  const auto max_failed = count_of(body, "max_failed");
+  const auto silent_s = count_of(body, "silent_s");
+  const std::vector<std::string> names = strings_of(body, "sites");
   return [=](Rollout& rollout) {
     if (share || !names.empty()) {
       rollout.share = share.value_or(0);
-      rollout.listed.clear();
-      for (const Json& name : names) rollout.listed.insert(name.get<std::string>());
+      rollout.listed = {names.begin(), names.end()};
     }
     rollout.max_failed = max_failed.value_or(rollout.max_failed);
     rollout.silent_s = silent_s.value_or(rollout.silent_s);
   };
 }
 
-Result<Task<Status>> rollout_change(const Request& request, Rollouts* rollouts) {
+Result<Task<Status>> rollout_change(const Call& call, Rollouts* rollouts) {
   if (rollouts == nullptr) return invalid(kTakesNoUpdates);
-  TRY(const Json body, parse_body(request.body));
-  TRY(const std::string action, string_of(body, "action"));
-  TRY(const std::string id, string_of(body, "id"));
+  const Json& body = call.body;
+  const std::string action = string_of(body, "action");
+  const std::string id = string_of(body, "id");
   if (action == "remove") return rollouts->change(id, {});
   if (action == "stop")
     return rollouts->change(id, [](Rollout& rollout) {
@@ -75,15 +75,13 @@ Result<Task<Status>> rollout_change(const Request& request, Rollouts* rollouts) 
     return rollouts->change(id, [](Rollout& rollout) {
       if (!std::exchange(rollout.stopped, "").empty()) ++rollout.round;
     });
-  if (action != "offer") return invalid("'action' must be offer, stop, resume or remove");
-  TRY(Rollouts::Edit edit, offer_edit(body));
-  return rollouts->offer(id, std::move(edit));
+  return rollouts->offer(id, offer_edit(body));
 }
 
-Task<Result<std::string>> serve_rollouts(const Request& request, Node& node) {
+Task<Result<std::string>> serve_rollouts(const Call& call, Node& node) {
   auto* const rollouts = node.find_service<Rollouts>();
-  if (request.method == "POST") {
-    CO_TRY(Task<Status> change, rollout_change(request, rollouts));
+  if (call.request.method == "POST") {
+    CO_TRY(Task<Status> change, rollout_change(call, rollouts));
     CO_TRY_STATUS(co_await std::move(change));
   }
   Json all = Json::array();
@@ -97,22 +95,19 @@ Task<Result<std::string>> serve_rollouts(const Request& request, Node& node) {
   co_return dump(Json{{"rollouts", std::move(all)}});
 }
 
-Task<Result<std::string>> store_rollout_file(const Request& request, Node& node) {
+Task<Result<std::string>> store_rollout_file(const Call& call, Node& node) {
   auto* const rollouts = node.find_service<Rollouts>();
   if (rollouts == nullptr) co_return invalid(kTakesNoUpdates);
-  CO_TRY(const size_t at, number_of(request, "at", 0));
-  CO_TRY(const std::string id, co_await rollouts->store(request.parameter("id").value_or(""), at, request.body));
-  co_return dump(Json{{"id", id}, {"bytes", at + request.body.size()}});
+  const size_t at = count_of(call.query, "at").value_or(0);
+  CO_TRY(const std::string id, co_await rollouts->store(string_of(call.query, "id"), at, call.request.body));
+  co_return dump(Json{{"id", id}, {"bytes", at + call.request.body.size()}});
 }
 
-Task<Result<std::string>> serve_hub_updates(const Request& request, Node& node) {
+Task<Result<std::string>> serve_hub_updates(const Call& call, Node& node) {
   const auto* const updates = node.find_service<SiteUpdates>();
-  if (request.method == "POST") {
+  if (call.request.method == "POST") {
     if (updates == nullptr) co_return invalid(kTakesNoUpdates);
-    CO_TRY(const Json body, parse_body(request.body));
-    CO_TRY(const auto allowed, flag_of(body, "allowed"));
-    if (!allowed) co_return invalid("'allowed' must be true or false");
-    CO_TRY_STATUS(co_await allow_hub_updates(node.catalog(), *allowed));
+    CO_TRY_STATUS(co_await allow_hub_updates(node.catalog(), is_set(call.body, "allowed")));
   }
   const UpdateStatus status = updates != nullptr ? updates->status() : UpdateStatus{};
   co_return dump(Json{{"allowed", allows_hub_updates(node.catalog())},
@@ -127,11 +122,12 @@ Task<Response> rollout_response(Task<Result<std::string>> work) { co_return answ
 }  // namespace
 
 void add_rollout_requests(Routes& routes, Node& node) {
-  const auto add = [&](const RouteSpec& spec, Task<Result<std::string>> (*work)(const Request&, Node&)) {
-    routes.add(spec, [&node, work](const Request& request) { return rollout_response(work(request, node)); });
+  const auto add = [&](const RouteSpec& spec, Task<Result<std::string>> (*work)(const Call&, Node&)) {
+    routes.add(spec, [&node, work](const Call& call) { return rollout_response(work(call, node)); });
   };
   add(RouteSpec("GET", "/api/v1/rollouts", Need::login,
                 "Lists the [updates](gateway.md#update-from-a-hub) that this hub offers.")
+          .responds(field::object(kRolloutsShape))
           .returns("`rollouts`, each with `board`, `version`, `id`, `bytes`, `share`, `listed`, `max_failed`, "
                    "`silent_s`, `stopped` (why, or empty), `counts` by state, and `sites`, worst first. A site has "
                    "`site`, `state` (`failed`, `rejected`, `installing`, `waiting`, `downloading`, `offered` or "
@@ -139,18 +135,22 @@ void add_rollout_requests(Routes& routes, Node& node) {
       serve_rollouts);
   add(RouteSpec("POST", "/api/v1/rollouts/file", Need::administrator,
                 "Uploads part of an update to the hub, as at most 1 MiB of raw bytes.")
-          .parameter("at", "integer", "Offset of this part, a multiple of 65,536. Default: 0.")
-          .parameter("id", "string", "From the response to the first part.")
+          .parameter("at", field::integer, "Offset of this part, a multiple of 65,536. Default: 0.")
+          .parameter("id", field::string, "From the response to the first part.")
+          .raw_body("application/octet-stream")
           .returns("`id`, and `bytes` received so far."),
       store_rollout_file);
   add(RouteSpec("POST", "/api/v1/rollouts", Need::administrator, "Starts or changes a rollout.")
-          .field("action", "string", "`offer`, `stop`, `resume` or `remove`. Required.")
-          .field("id", "string", "The uploaded update. Required.")
-          .field("share", "integer", "Percent of the sites that get the offer.")
-          .field("sites", "array", "Names of sites that get it.")
-          .field("max_failed", "integer", "Percent of the begun sites that may fail. Default: 10.")
-          .field("silent_s", "integer", "Seconds within which a site must finish. Default: 3600.")
+          .field("action", field::string.required().one_of("offer|stop|resume|remove"),
+                 "`offer`, `stop`, `resume` or `remove`.")
+          .field("id", field::string.required(), "The uploaded update.")
+          .field("share", field::integer.used(kOffers), "Percent of the sites that get the offer.")
+          .field("sites", field::string.list().used(kOffers), "Names of sites that get it.")
+          .field("max_failed", field::integer.used(kOffers), "Percent of the begun sites that may fail. Default: 10.")
+          .field("silent_s", field::integer.used(kOffers), "Seconds within which a site must finish. Default: 3600.")
           .example(R"({"action": "offer", "id": "3fa4c1d09b27e655", "share": 10})")
+          .strict(kOffers)
+          .responds(field::object(kRolloutsShape))
           .returns("The same as GET."),
       serve_rollouts);
   add(RouteSpec("GET", "/api/v1/hub/updates", Need::login, "Reports whether this site installs its hub's updates.")
@@ -158,7 +158,7 @@ void add_rollout_requests(Routes& routes, Node& node) {
                    "`percent` and `detail`."),
       serve_hub_updates);
   add(RouteSpec("POST", "/api/v1/hub/updates", Need::administrator, "Allows or forbids updates from the hub.")
-          .field("allowed", "boolean", "Applies to all nodes of this site. Required.")
+          .field("allowed", field::boolean.required(), "Applies to all nodes of this site.")
           .example(R"({"allowed": false})")
           .returns("The same as GET."),
       serve_hub_updates);

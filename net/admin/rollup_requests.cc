@@ -35,50 +35,36 @@ std::string rollups_json(const Rollups& rollups) {
   return dump(Json{{"rollups", std::move(all)}});
 }
 
-Result<std::vector<std::string>> words_of(const Json& json, const char* name) {
-  std::vector<std::string> words;
-  for (const Json& word : json.value(name, Json::array())) {
-    if (!word.is_string()) return fail(Errc::invalid, "\"" + std::string(name) + "\" must be a list of strings");
-    words.push_back(word.get<std::string>());
-  }
-  return words;
-}
-
-Result<RollupWish> wish_of(const std::string& body) {
-  TRY(const Json json, parse_body(body));
+RollupWish wish_of(const JsonBody& json) {
   RollupWish wish;
-  TRY(wish.keyspace, string_of(json, "keyspace"));
-  TRY(wish.table, string_of(json, "table"));
-  TRY(const auto every, count_of(json, "every_seconds"));
+  wish.keyspace = string_of(json, "keyspace");
+  wish.table = string_of(json, "table");
+  const auto every = count_of(json, "every_seconds");
   wish.every_seconds = every.value_or(wish.every_seconds);
-  TRY(wish.keep, words_of(json, "keep"));
-  TRY(wish.columns, words_of(json, "columns"));
-  if (json.contains("time")) {
-    TRY(wish.time, string_of(json, "time"));
-  }
-  if (json.contains("time_unit")) {
-    TRY(wish.time_unit, string_of(json, "time_unit"));
-  }
+  wish.keep = strings_of(json, "keep");
+  wish.columns = strings_of(json, "columns");
+  if (json.contains("time")) wish.time = string_of(json, "time");
+  if (json.contains("time_unit")) wish.time_unit = string_of(json, "time_unit");
   return wish;
 }
 
-Task<Result<std::string>> change_rollups(const Request& request, Rollups& rollups) {
-  if (request.method == "POST" || request.method == "DELETE") {
-    CO_TRY(RollupWish wish, wish_of(request.body));
-    CO_TRY_STATUS(request.method == "POST" ? co_await rollups.add(std::move(wish))
-                                           : co_await rollups.remove(wish.keyspace, wish.table));
+Task<Result<std::string>> change_rollups(const Call& call, Rollups& rollups) {
+  if (call.request.method == "POST" || call.request.method == "DELETE") {
+    RollupWish wish = wish_of(call.body);
+    CO_TRY_STATUS(call.request.method == "POST" ? co_await rollups.add(std::move(wish))
+                                                : co_await rollups.remove(wish.keyspace, wish.table));
   }
   co_return rollups_json(rollups);
 }
 
-Task<Response> answered(Request request, Rollups& rollups) {
-  co_return answer(co_await change_rollups(request, rollups));
+Task<Response> answered(const Call& call, Rollups& rollups) {
+  co_return answer(co_await change_rollups(call, rollups));
 }
 
 }  // namespace
 
 void add_rollup_requests(Routes& routes, Rollups& rollups) {
-  const auto handler = [&rollups](const Request& request) { return answered(request, rollups); };
+  const auto handler = [&rollups](const Call& call) { return answered(call, rollups); };
   routes.add(RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
                  .returns("`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
                           "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
@@ -88,21 +74,21 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
              handler);
   routes.add(
       RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
-          .field("keyspace", "string", "Keyspace of the table. Required.")
-          .field("table", "string", "The source table. Required.")
-          .field("every_seconds", "integer", "Window length. Default: 60.")
-          .field("keep", "list of strings", "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
-          .field("columns", "list of strings",
+          .field("keyspace", field::string.required(), "Keyspace of the table.")
+          .field("table", field::string.required(), "The source table.")
+          .field("every_seconds", field::integer, "Window length. Default: 60.")
+          .field("keep", field::string.list_or_single(), "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
+          .field("columns", field::string.list_or_single(),
                  "Columns to aggregate, and tags to carry. Default: all, including later ones.")
-          .field("time", "string",
+          .field("time", field::string,
                  "The time column. Default: the first `timestamp` or `timeuuid`, or the only `bigint`.")
-          .field("time_unit", "string", "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
+          .field("time_unit", field::string, "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
           .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
           .returns("The same as GET."),
       handler);
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
-                 .field("keyspace", "string", "Keyspace of the table. Required.")
-                 .field("table", "string", "The roll-up table. Required.")
+                 .field("keyspace", field::string.required(), "Keyspace of the table.")
+                 .field("table", field::string.required(), "The roll-up table.")
                  .example(R"({"keyspace": "plant", "table": "readings_60s"})")
                  .returns("The same as GET."),
              handler);

@@ -1,11 +1,13 @@
-// RouteSpec: what a route is, who may call it and what it accepts. A route cannot be registered without one, and the HTTP page of the
-// manual is generated from them (toolchains/reference.py). Texts are Markdown sentences in string literals, which outlive the spec.
+// RouteSpec: what a route is, who may call it and what it accepts. A route cannot be registered without one. Requests are checked
+// against it (json_body.h), and the OpenAPI document, the manual's HTTP page and the console's types are generated from it
+// (toolchains/reference.py). Texts are Markdown sentences in string literals, which outlive the spec.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
+#include "net/admin/field.h"
 #include "net/admin/gate.h"
 
 namespace ringlet::http {
@@ -18,21 +20,44 @@ enum class Exposure : uint8_t {
   everything,
 };
 
+inline constexpr BodyCondition kAlways{"always", [](const JsonBody&) { return true; }};
+
 struct RouteSpec {
-  struct Input {
-    std::string_view name, type, help;
+  struct Success {
+    int status = 200;
+    std::string_view media_type = "application/json";  // empty without a body
   };
 
   // A path that ends with a slash, other than "/", matches everything below it.
   RouteSpec(std::string_view its_method, std::string_view its_path, Need its_need, std::string_view description)
       : method(its_method), path(its_path), need(its_need), help(description) {}
 
-  RouteSpec& parameter(std::string_view name, std::string_view type, std::string_view description) {
-    parameters.push_back({name, type, description});
+  RouteSpec& parameter(std::string_view name, const FieldType& type, std::string_view description);
+  RouteSpec& field(std::string_view name, const FieldType& type, std::string_view description);
+  // Rejects unknown members. For a route on which ignoring one could widen a removal or a replacement.
+  RouteSpec& strict(const BodyCondition& when = kAlways) {
+    strict_if = &when;
     return *this;
   }
-  RouteSpec& field(std::string_view name, std::string_view type, std::string_view description) {
-    fields.push_back({name, type, description});
+  RouteSpec& raw_body(std::string_view media_type) {  // the handler reads the body's bytes
+    body_type = media_type;
+    return *this;
+  }
+  RouteSpec& ignores_invalid_body() {
+    takes_any_body = true;
+    return *this;
+  }
+  // For input that follows InfluxDB's rules, or whose numbers must keep all their digits. The handler gets no checked values.
+  RouteSpec& parses_own_input() {
+    has_own_parser = true;
+    return *this;
+  }
+  RouteSpec& responds(const FieldType& type) {
+    response_type = type;
+    return *this;
+  }
+  RouteSpec& succeeds_with(std::vector<Success> all) {
+    successes = std::move(all);
     return *this;
   }
   RouteSpec& returns(std::string_view description) {  // required
@@ -70,10 +95,14 @@ struct RouteSpec {
   std::string_view method, path;
   Need need;
   std::string_view help, response, example_body;
-  std::vector<Input> parameters;  // of the query string
-  std::vector<Input> fields;      // of the JSON body
+  std::vector<Field> parameters;  // of the query string
+  std::vector<Field> fields;      // of the JSON body
   Exposure exposure = Exposure::everything;
-  bool is_streamed = false;
+  std::vector<Success> successes{Success{}};
+  FieldType response_type = field::any.map();
+  std::string_view body_type;
+  const BodyCondition* strict_if = nullptr;
+  bool is_streamed = false, takes_any_body = false, has_own_parser = false;
   void (*adapt)(Response&) = nullptr;
   bool (*device_filter)(const Request&) = nullptr;
 };

@@ -7,8 +7,19 @@
 #include "core/base/ascii.h"
 #include "core/base/must.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 
 namespace ringlet::http {
+
+RouteSpec& RouteSpec::parameter(std::string_view name, const FieldType& type, std::string_view description) {
+  parameters.push_back({name, type, description});
+  return *this;
+}
+
+RouteSpec& RouteSpec::field(std::string_view name, const FieldType& type, std::string_view description) {
+  fields.push_back({name, type, description});
+  return *this;
+}
 
 bool is_own_host(std::string_view host, const std::vector<std::string>& names) {
   if (host.starts_with('[')) return host.find(']') != std::string_view::npos;
@@ -20,11 +31,11 @@ bool is_own_host(std::string_view host, const std::vector<std::string>& names) {
          std::ranges::any_of(names, is_host);
 }
 
-static Routes::CallersHandler for_any_caller(Handler handler) {
-  return [answers = std::move(handler)](const Request& request, const Identity&) { return answers(request); };
+static Routes::CallersHandler for_any_caller(Routes::CallHandler handler) {
+  return [answers = std::move(handler)](const Call& call, const Identity&) { return answers(call); };
 }
 
-void Routes::add(RouteSpec spec, Handler handler) {
+void Routes::add(RouteSpec spec, CallHandler handler) {
   add_for_caller(std::move(spec), for_any_caller(std::move(handler)));
 }
 
@@ -112,7 +123,15 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
   const auto is_prefix = [&route](const std::string& prefix) { return route.path.starts_with(prefix); };
   if (spec.method != "GET" && !changeable_.empty() && std::ranges::none_of(changeable_, is_prefix))
     co_return refuse(409, limit_reason_);
-  Response response = co_await route.handler(request, *who);
+  const Result<CheckedInput> input = check_input(spec, request);
+  Response response;
+  if (input) {
+    const Call checked{request, spec, input->body, input->query};
+    response = co_await route.handler(checked, *who);
+    for (const std::string& warning : input->warnings) response.headers.emplace_back(kWarningHeader, warning);
+  } else {
+    response = refuse(input.error());
+  }
   if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(request, *who, response);
   co_return response;
 }

@@ -5,6 +5,7 @@
 //   - a Host that is no name of this node is refused: no page can reach in by pointing its name here (DNS rebinding)
 //   - nobody gets to a handler whom the gate has not let in (gate.h)
 //   - every route but the web console's files has a RouteSpec, which states who may call it and documents it
+//   - a request that does not fit its RouteSpec gets 400, and reaches no handler
 //   - a device token is accepted only where the RouteSpec says so
 //   - a path that ends with a slash, but for "/" itself, stands for all below it
 //   - GET answers HEAD, too; another method of a known path is 405 and names what is allowed, an unknown path 404
@@ -22,14 +23,24 @@
 
 namespace ringlet::http {
 
+// A request, with the values that passed its route's declaration. json_body.h reads them.
+struct Call {
+  const Request& request;
+  const RouteSpec& spec;
+  const JsonBody &body, &query;
+
+  operator const Request&() const { return request; }  // for handlers that read no values
+};
+
 class Routes {
  public:
+  using CallHandler = std::function<Task<Response>(const Call&)>;
   using LetIn = std::function<Task<std::expected<Identity, Response>>(const Request&, Need)>;
-  using CallersHandler = std::function<Task<Response>(const Request&, const Identity&)>;  // both outlive the task
+  using CallersHandler = std::function<Task<Response>(const Call&, const Identity&)>;  // both outlive the task
   explicit Routes(LetIn let_in) : let_in_(std::move(let_in)) {}
 
   // Before the first request. The handler, and what it refers to, outlive every request.
-  void add(RouteSpec spec, Handler handler);
+  void add(RouteSpec spec, CallHandler handler);
   void add_for_caller(RouteSpec spec, CallersHandler handler);
   // A file of the web console or the manual: public, GET only, and not part of the API. The path is copied.
   void add_file(std::string_view path, Handler handler);

@@ -18,17 +18,17 @@ void add_session_requests(Routes& routes, Gate& gate) {
   routes.add(RouteSpec("POST", kPath, Need::nothing,
                        "Logs in and sets a session cookie. Requests other than GET that use the cookie must send the "
                        "session's `token` in the header `X-Ringlet-Token`.")
-                 .field("name", "string", "The role. Required.")
-                 .field("password", "string", "Its password. Required.")
+                 .field("name", field::string.required(), "The role.")
+                 .field("password", field::string.required(), "Its password.")
                  .example(R"({"name": "admin", "password": "PASSWORD"})")
                  .returns("The same as GET."),
              [&gate](const Request& request) { return gate.log_in(request); });
   routes.add(RouteSpec("DELETE", kPath, Need::nothing, "Logs out.").returns("`state`."),
              [&gate](const Request& request) { return now(gate.log_out(request)); });
   routes.add(RouteSpec("POST", "/api/v1/claim", Need::nothing, "Creates the first administrator and logs in.")
-                 .field("code", "string", "The code that the node printed at startup.")
-                 .field("name", "string", "The role. Required.")
-                 .field("password", "string", "Its password. Required.")
+                 .field("code", field::string.lenient(), "The code that the node printed at startup.")
+                 .field("name", field::string.required(), "The role.")
+                 .field("password", field::string.required(), "Its password.")
                  .example(R"({"code": "ABCD-EFGH-JKLM-NPQR", "name": "admin", "password": "PASSWORD"})")
                  .returns("The same as `GET /api/v1/session`."),
              [&gate](const Request& request) { return gate.claim(request); });

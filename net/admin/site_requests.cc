@@ -10,6 +10,7 @@
 #include "core/membership/ring_keys.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 #include "net/client/node_address.h"
 
 namespace ringlet::http {
@@ -28,14 +29,7 @@ Json addresses_json(const std::vector<UplinkHost>& hosts) {
   return json;
 }
 
-Result<std::vector<std::string>> strings_of(const Json& json, const char* name) {
-  const Json list = json.value(name, Json::array());
-  std::vector<std::string> strings;
-  for (const Json& item : list)
-    if (item.is_string()) strings.push_back(item.get<std::string>());
-  if (list.is_array() && list.size() == strings.size()) return strings;
-  return fail(Errc::invalid, "\"" + std::string(name) + "\" must be a list of strings");
-}
+constexpr BodyCondition kJoinsHub{"for `join`", [](const Json& body) { return member_of(body, "action") == "join"; }};
 
 Json site_json(const SiteLine& line) {
   constexpr const char* kLevels[] = {"bad", "bad", "warn", "warn", "quiet", "good", "quiet"};  // by SiteState
@@ -69,10 +63,9 @@ Json site_json(const SiteLine& line) {
 }
 
 // Each site becomes text at once, because the tree of thousands would take megabytes.
-Result<std::string> sites_json(const Request& request, const std::vector<SiteLine>& lines,
-                               const HubRestores& restores) {
-  TRY(size_t left, number_of(request, "count", SIZE_MAX));
-  const std::string wanted = request.parameter("find").value_or("");
+Result<std::string> sites_json(const Call& call, const std::vector<SiteLine>& lines, const HubRestores& restores) {
+  uint64_t left = count_of(call.query, "count").value_or(SIZE_MAX);
+  const std::string wanted = string_of(call.query, "find");
   std::string sites;
   Json json;
   Json& states = json["states"] = Json::object();
@@ -88,10 +81,10 @@ Result<std::string> sites_json(const Request& request, const std::vector<SiteLin
   return "{\"sites\":[" + sites + "]," + dump(json).substr(1);
 }
 
-Task<Response> list_sites(const Request& request, Hub* hub) {
-  if (hub == nullptr) co_return answer(sites_json(request, {}, {}));
+Task<Response> list_sites(const Call& call, Hub* hub) {
+  if (hub == nullptr) co_return answer(sites_json(call, {}, {}));
   const auto lines = co_await hub->list();
-  co_return lines ? answer(sites_json(request, *lines, hub->restores())) : refuse(lines.error());
+  co_return lines ? answer(sites_json(call, *lines, hub->restores())) : refuse(lines.error());
 }
 
 // A token with an address that the certificate lacks would fail only at the site, far from the administrator.
@@ -100,7 +93,7 @@ Result<std::vector<UplinkHost>> hosts_in(const Json& json, const Node& node, con
   for (const RingNode& member : node.membership().keys().list().members())
     if (member.state == RingNode::State::normal) members.push_back({member.address, member.cql_port});
   if (members.size() < 2) members = {{node.info().address, node.info().cql_port}};
-  TRY(const std::vector<std::string> addresses, strings_of(json, "addresses"));
+  const std::vector<std::string> addresses = strings_of(json, "addresses");
   for (const std::string& address : addresses) {
     TRY(const cli::HostPort parsed, cli::parse_host_port(address));
     if (own_certificate != nullptr && std::ranges::count(own_certificate->node.hosts, parsed.host) == 0 &&
@@ -112,18 +105,18 @@ Result<std::vector<UplinkHost>> hosts_in(const Json& json, const Node& node, con
   return hosts.empty() ? members : hosts;
 }
 
-Status read_invitation(const Request& request, const Node& node, const CertificateState& certificate,
-                       std::string& action, Invitation& invitation) {
+Status read_invitation(const Call& call, const Node& node, const CertificateState& certificate, std::string& action,
+                       Invitation& invitation) {
   SiteToken& token = invitation.token;
-  TRY(const Json json, parse_body(request.body));
-  TRY(action, string_of(json, "action"));
-  TRY(token.site, string_of(json, "name"));
-  TRY(token.keyspaces, strings_of(json, "keyspaces"));
-  TRY(invitation.limits.bytes_per_day, count_of(json, "daily_limit_bytes"));
-  TRY(invitation.limits.connections, count_of(json, "connections"));
-  TRY(const auto hours, count_of(json, "hours"));
-  TRY(const auto replaces, flag_of(json, "replace"));
-  TRY(const std::string ca, string_of(json, "ca"));
+  const Json& json = call.body;
+  action = string_of(json, "action");
+  token.site = string_of(json, "name");
+  token.keyspaces = strings_of(json, "keyspaces");
+  invitation.limits.bytes_per_day = count_of(json, "daily_limit_bytes");
+  invitation.limits.connections = count_of(json, "connections");
+  const auto hours = count_of(json, "hours");
+  const auto replaces = flag_of(json, "replace");
+  const std::string ca = string_of(json, "ca");
   invitation.hours = hours.value_or(kInvitationHours);
   invitation.replaces = replaces.value_or(false);
   if (ca.contains("PRIVATE KEY"))
@@ -149,19 +142,17 @@ Response invited(const Node& node, const SiteToken& token, const std::string& te
   return {.body = dump(json)};
 }
 
-Task<Response> change_sites(const Request& request, Node& node, const CertificateKeeper& keeper) {
+Task<Response> change_sites(const Call& call, Node& node, const CertificateKeeper& keeper) {
   Hub* const hub = node.find_service<Hub>();
   if (hub == nullptr) co_return refuse(400, kNoDataNode);
   std::string action;
   Invitation invitation;
-  if (const Status read = read_invitation(request, node, keeper.state(), action, invitation); !read)
+  if (const Status read = read_invitation(call, node, keeper.state(), action, invitation); !read)
     co_return refuse(read.error());
   if (action == "invite") {
     const auto token = co_await hub->invite(invitation);
     co_return token ? invited(node, invitation.token, *token) : refuse(token.error());
   }
-  if (action != "set" && action != "revoke" && action != "remove" && action != "reviewed")
-    co_return refuse(400, R"("action" must be "invite", "set", "revoke", "remove" or "reviewed")");
   const std::string& site = invitation.token.site;
   Task<Status> work = action == "set"      ? hub->set_limits(site, invitation.limits)
                       : action == "revoke" ? hub->revoke(site)
@@ -171,17 +162,16 @@ Task<Response> change_sites(const Request& request, Node& node, const Certificat
   co_return done ? Response{.body = "{}"} : refuse(done.error());
 }
 
-Result<Task<Status>> plan_hub_action(const Request& request, HubClient* client) {
+Result<Task<Status>> plan_hub_action(const Call& call, HubClient* client) {
   if (client == nullptr) return fail(Errc::invalid, kNoDataNode);
-  TRY(const Json json, parse_body(request.body));
-  TRY(const std::string action, string_of(json, "action"));
+  const Json& json = call.body;
+  const std::string action = string_of(json, "action");
   if (action == "report") return client->report_now();
   if (action == "leave") return client->leave();
-  if (action != "join") return fail(Errc::invalid, R"("action" must be "join", "report" or "leave")");
-  TRY(std::string token, string_of(json, "token"));
-  TRY(const auto every, count_of(json, "every_seconds"));
-  TRY(const auto report, count_of(json, "report_seconds"));
-  TRY(const auto keeps_trying, flag_of(json, "keep_trying"));
+  std::string token = string_of(json, "token");
+  const auto every = count_of(json, "every_seconds");
+  const auto report = count_of(json, "report_seconds");
+  const auto keeps_trying = flag_of(json, "keep_trying");
   return client->join_hub({std::move(token), every, report.value_or(kReportSeconds), keeps_trying.value_or(false)});
 }
 
@@ -197,9 +187,9 @@ Response hub_status(const HubStatus& status) {
   return {.body = dump(json)};
 }
 
-Task<Response> answer_hub(const Request& request, HubClient* client) {
-  if (request.method == "POST") {
-    auto work = plan_hub_action(request, client);
+Task<Response> answer_hub(const Call& call, HubClient* client) {
+  if (call.request.method == "POST") {
+    auto work = plan_hub_action(call, client);
     if (!work) co_return refuse(work.error());
     // With 403, a client would take the hub's rejection for one of its own login.
     if (const Status done = co_await *std::move(work); !done)
@@ -212,8 +202,9 @@ Task<Response> answer_hub(const Request& request, HubClient* client) {
 
 void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keeper) {
   routes.add(RouteSpec("GET", "/api/v1/sites", Need::administrator, "Lists a hub's [sites](fleet.md), worst first.")
-                 .parameter("find", "string", "Part of the name.")
-                 .parameter("count", "integer", "The most sites to return.")
+                 .parameter("find", field::string, "Part of the name.")
+                 .parameter("count", field::integer, "The most sites to return.")
+                 .responds(field::object(kSitesShape))
                  .returns("`total`, `states` (a count for each), `needs_review`, `restored_to_ms` and `sites`. Each "
                           "has `name`, `state`, "
                           "`level`, `keyspaces`, `last_contact_ms`, `invitation_expires_ms`, `month_bytes`, "
@@ -221,32 +212,33 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
                           "`connections`, and from its untrusted reports `nodes`, `newest_reading_ms`, `backlog_rows`, "
                           "`lost_rows`, "
                           "`findings`, `disk_free_bytes`, `disk_total_bytes`, `version` and `lacks_ca`."),
-             [&node](const Request& request) { return list_sites(request, node.find_service<Hub>()); });
+             [&node](const Call& call) { return list_sites(call, node.find_service<Hub>()); });
   routes.add(
       RouteSpec("POST", "/api/v1/sites", Need::administrator, "Invites or changes a site, as `ringlet site` does.")
-          .field("action", "string", "`invite`, `set`, `revoke`, `remove` or `reviewed`. Required.")
-          .field("name", "string", "The site's name.")
-          .field("keyspaces", "list of strings", "The keyspaces that it sends.")
-          .field("addresses", "list of strings", "`HOST:PORT` at which it reaches the hub. Default: the nodes' own.")
-          .field("ca", "string", "The issuer of `--tls-cert`, in PEM.")
-          .field("hours", "integer", "How long the token is valid. Default: 168.")
-          .field("replace", "boolean", "Lets another box take the name over.")
-          .field("daily_limit_bytes", "integer", "What it may write each day.")
-          .field("connections", "integer", "How many it may have open.")
+          .field("action", field::string.required().one_of("invite|set|revoke|remove|reviewed"),
+                 "`invite`, `set`, `revoke`, `remove` or `reviewed`.")
+          .field("name", field::string, "The site's name.")
+          .field("keyspaces", field::string.list(), "The keyspaces that it sends.")
+          .field("addresses", field::string.list(), "`HOST:PORT` at which it reaches the hub. Default: the nodes' own.")
+          .field("ca", field::string, "The issuer of `--tls-cert`, in PEM.")
+          .field("hours", field::integer, "How long the token is valid. Default: 168.")
+          .field("replace", field::boolean, "Lets another box take the name over.")
+          .field("daily_limit_bytes", field::integer, "What it may write each day.")
+          .field("connections", field::integer, "How many it may have open.")
           .example(R"({"action": "invite", "name": "north", "keyspaces": ["plant"]})")
           .returns("For `invite`: `name`, `token`, `expires_ms` and `addresses`."),
-      [&node, &keeper](const Request& request) { return change_sites(request, node, keeper); });
-  const auto hub = [&node](const Request& request) { return answer_hub(request, node.find_service<HubClient>()); };
+      [&node, &keeper](const Call& call) { return change_sites(call, node, keeper); });
+  const auto hub = [&node](const Call& call) { return answer_hub(call, node.find_service<HubClient>()); };
   routes.add(RouteSpec("GET", "/api/v1/hub", Need::login, "Describes a site's link to its hub.")
                  .returns("`state` (`none`, `joining`, `joined` or `rejected`), `site`, `addresses`, `keyspaces`, "
                           "`unsent_tables`, `last_report_ms` and `trouble`."),
              hub);
   routes.add(RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")
-                 .field("action", "string", "`join`, `report` or `leave`. Required.")
-                 .field("token", "string", "The invitation.")
-                 .field("every_seconds", "integer", "How often rows are sent. Default: at once.")
-                 .field("report_seconds", "integer", "How often the site reports. Default: 900.")
-                 .field("keep_trying", "boolean", "Joins later if the hub is unreachable.")
+                 .field("action", field::string.required().one_of("join|report|leave"), "`join`, `report` or `leave`.")
+                 .field("token", field::string.used(kJoinsHub), "The invitation.")
+                 .field("every_seconds", field::integer.used(kJoinsHub), "How often rows are sent. Default: at once.")
+                 .field("report_seconds", field::integer.used(kJoinsHub), "How often the site reports. Default: 900.")
+                 .field("keep_trying", field::boolean.used(kJoinsHub), "Joins later if the hub is unreachable.")
                  .example(R"({"action": "report"})")
                  .returns("The same as GET."),
              hub);

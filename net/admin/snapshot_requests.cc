@@ -13,6 +13,7 @@
 #include "core/snapshot/snapshot_folder.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 
 namespace ringlet::http {
 namespace {
@@ -21,8 +22,8 @@ using Json = JsonBody;
 
 Result<TableScope> scope_of(const Json& json) {
   TableScope scope;
-  TRY(scope.keyspace, string_of(json, "keyspace"));
-  TRY(scope.table, string_of(json, "table"));
+  scope.keyspace = string_of(json, "keyspace");
+  scope.table = string_of(json, "table");
   if (scope.keyspace.empty() && !scope.table.empty()) return fail(Errc::invalid, "\"table\" requires \"keyspace\"");
   return scope;
 }
@@ -130,7 +131,7 @@ double seconds_since(Instant began, Node& node) {
   return static_cast<double>((node.env().clock.now() - began).nanos) / 1e9;
 }
 
-Task<Result<std::string>> list_snapshots(std::string, Node& node) {
+Task<Result<std::string>> list_snapshots(const Json&, Node& node) {
   CO_TRY(const auto found, co_await node.ring_snapshots().list());
   Json lines = Json::array();
   for (const SnapshotOfRing& snapshot : found) lines.push_back(ring_json(snapshot));
@@ -141,17 +142,16 @@ Task<Result<std::string>> list_snapshots(std::string, Node& node) {
                       {"running", running_json(node)}});
 }
 
-Task<Result<std::string>> take_snapshot(std::string body, Node& node) {
+Task<Result<std::string>> take_snapshot(const Json& json, Node& node) {
   const Instant began = node.env().clock.now();
-  CO_TRY(const Json json, parse_body(body));
   if (const auto hours = json.find("auto_hours"); hours != json.end()) {
-    if (!hours->is_number_unsigned() || hours->get<uint64_t>() > UINT32_MAX || json.size() != 1)
+    if (json.size() != 1)
       co_return fail(Errc::invalid, "\"auto_hours\" must be a number of hours and the only field in the body");
     node.auto_snapshots().set_hours(hours->get<uint32_t>());
     co_return dump(Json{{"auto_hours", node.auto_snapshots().hours()}});
   }
   CO_TRY(const TableScope scope, scope_of(json));
-  CO_TRY(std::string name, string_of(json, "name"));
+  std::string name = string_of(json, "name");
   if (name.empty()) {  // 2026-01-02T03-04-05.678
     name = timestamp_text(node.env().clock.wall().raw / 1000, 'T');
     name.pop_back();
@@ -161,39 +161,32 @@ Task<Result<std::string>> take_snapshot(std::string body, Node& node) {
   co_return dump(Json{{"snapshot", ring_json(taken)}, {"seconds", seconds_since(began, node)}});
 }
 
-Task<Result<std::string>> delete_snapshot(std::string body, Node& node) {
-  CO_TRY(const Json json, parse_body(body));
-  CO_TRY(const std::string name, string_of(json, "name"));
+Task<Result<std::string>> delete_snapshot(const Json& json, Node& node) {
+  const std::string name = string_of(json, "name");
   CO_TRY(const auto left_on, co_await node.ring_snapshots().remove(name));
   Json answer = {{"deleted", name}};
   if (!left_on.empty()) answer["left_on"] = left_on;
   co_return dump(answer);
 }
 
-Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
+Task<Result<std::string>> restore_snapshot(const Json& json, Node& node) {
   const Instant began = node.env().clock.now();
-  CO_TRY(const Json json, parse_body(body));
   CO_TRY(const TableScope scope, scope_of(json));
   RestoreRequest request{.keyspace = scope.keyspace, .table = scope.table};
-  CO_TRY(const auto backups, flag_of(json, "backups"));
-  CO_TRY(const auto incomplete, flag_of(json, "incomplete"));
-  CO_TRY(const auto undo_losses, flag_of(json, "undo_losses"));
-  CO_TRY(const auto replace, flag_of(json, "replace"));
-  request.backups = backups.value_or(false);
-  request.incomplete = incomplete.value_or(false);
-  request.undo_losses = undo_losses.value_or(false);
-  request.replace = replace.value_or(false);
+  request.backups = is_set(json, "backups");
+  request.incomplete = is_set(json, "incomplete");
+  request.undo_losses = is_set(json, "undo_losses");
+  request.replace = is_set(json, "replace");
   if (!request.backups && request.undo_losses)
     co_return fail(Errc::invalid, "\"undo_losses\" requires \"backups\": true");
-  CO_TRY(request.snapshot, string_of(json, "name"));
+  request.snapshot = string_of(json, "name");
   if (json.contains("until")) {
-    CO_TRY(const std::string until, string_of(json, "until"));
+    const std::string until = string_of(json, "until");
     CO_TRY(request.until, parse_until(until));
   }
   if (const auto as = json.find("as"); as != json.end()) {
-    if (!as->is_object()) co_return fail(Errc::invalid, "\"as\" must be {\"keyspace\": ..., \"table\": ...}");
-    CO_TRY(request.as_keyspace, string_of(*as, "keyspace"));
-    CO_TRY(request.as_table, string_of(*as, "table"));
+    request.as_keyspace = string_of(*as, "keyspace");
+    request.as_table = string_of(*as, "table");
     if (request.as_keyspace.empty() || request.as_table.empty())
       co_return fail(Errc::invalid, "\"as\" requires a keyspace and a table");
   }
@@ -221,62 +214,56 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
   co_return dump(answer);
 }
 
-Task<Result<std::string>> list_backups(std::string, Node& node) {
+Task<Result<std::string>> list_backups(const Json&, Node& node) {
   CO_TRY(const BackupReport report, co_await node.snapshots().backups());
   co_return dump(backups_json(report));
 }
 
-Task<Result<std::string>> switch_backups(std::string body, Node& node) {
-  CO_TRY(const Json json, parse_body(body));
-  CO_TRY(const auto on, flag_of(json, "on"));
-  if (!on || json.size() != 1) co_return fail(Errc::invalid, "the body must be {\"on\": true} or {\"on\": false}");
-  CO_TRY_STATUS(co_await node.backups().switch_to(*on));
-  co_return co_await list_backups({}, node);
+Task<Result<std::string>> switch_backups(const Json& json, Node& node) {
+  CO_TRY_STATUS(co_await node.backups().switch_to(is_set(json, "on")));
+  co_return co_await list_backups(json, node);
 }
 
-Task<Result<std::string>> clear_backups(std::string body, Node& node) {
-  CO_TRY(const Json json, parse_body(body));
-  CO_TRY(const std::string before, string_of(json, "before"));
+Task<Result<std::string>> clear_backups(const Json& json, Node& node) {
+  const std::string before = string_of(json, "before");
   CO_TRY(const uint64_t cleared, co_await node.snapshots().clear_backups(before));
   co_return dump(Json{{"cleared_runs", cleared}});
 }
 
-std::string name_in(const Json& told) {
-  return told["name"].is_string() ? told["name"].get<std::string>() : std::string("(unnamed)");
-}
+constexpr BodyCondition kSetsAutoHours{"with `auto_hours`",
+                                       [](const Json& body) { return body.contains("auto_hours"); }};
 
-using Asked = Task<Result<std::string>> (*)(std::string body, Node& node);
+using Asked = Task<Result<std::string>> (*)(const Json& body, Node& node);
 
-Task<Response> carry_out(Asked asked, std::string body, Node& node) {
-  auto done = co_await asked(std::move(body), node);
+Task<Response> carry_out(Asked asked, const Json& body, Node& node) {
+  auto done = co_await asked(body, node);
   co_return answer(std::move(done));
 }
 
 }  // namespace
 
-Task<Response> SnapshotRequests::restore(const Request& request) {
-  const Json json = parse_json(request.body);
-  if (!json.is_object() || json.value("wait", Json()) != Json(false))
-    co_return co_await carry_out(restore_snapshot, request.body, node_);
-  const bool is_incomplete = json.value("incomplete", Json()) == Json(true);  // it may run without a majority
+Task<Response> SnapshotRequests::restore(const Call& call) {
+  if (flag_of(call.body, "wait") != false) co_return co_await carry_out(restore_snapshot, call.body, node_);
+  const bool is_incomplete = is_set(call.body, "incomplete");  // it may run without a majority
   if (const Status free = check_can_start(node_, JobKind::restore); !free && !is_incomplete)
     co_return refuse(free.error());
   if (node_.snapshots().progress() || behind_.running() > 0)
     co_return refuse(409, "another snapshot operation is in progress; retry when it has finished");
   last_ = "null";
-  behind_.spawn(restore_behind(request.body));
+  behind_.spawn(restore_behind(call.body));
   co_return co_await show_restore();
 }
 
-Task<void> SnapshotRequests::restore_behind(std::string body) {
-  Json told = {{"name", parse_json(body).value("name", Json())}};
-  const auto done = co_await restore_snapshot(std::move(body), node_);
+Task<void> SnapshotRequests::restore_behind(Json body) {
+  const std::string name = string_of(body, "name");
+  Json told = {{"name", name}};
+  const auto done = co_await restore_snapshot(body, node_);
   if (done) {
     told.update(Json::parse(*done));
-    node_.env().log.info("backup", "restored the snapshot " + name_in(told));
+    node_.env().log.info("backup", "restored the snapshot " + name);
   } else {
     told["error"] = done.error().detail;
-    node_.env().log.error("backup", "failed to restore the snapshot " + name_in(told) + ": " + done.error().detail);
+    node_.env().log.error("backup", "failed to restore the snapshot " + name + ": " + done.error().detail);
   }
   last_ = dump(told);
 }
@@ -290,7 +277,7 @@ Task<Response> SnapshotRequests::show_restore() const {
 
 void SnapshotRequests::add_to(Routes& routes) {
   const auto with_body = [this](Asked asked) {
-    return [asked, this](const Request& request) { return carry_out(asked, request.body, node_); };
+    return [asked, this](const Call& call) { return carry_out(asked, call.body, node_); };
   };
   routes.add(RouteSpec("GET", "/api/v1/snapshots", Need::login, "Lists the ring's snapshots.")
                  .exposed_for(Exposure::monitoring)
@@ -300,20 +287,22 @@ void SnapshotRequests::add_to(Routes& routes) {
              with_body(list_snapshots));
   routes.add(RouteSpec("POST", "/api/v1/snapshots", Need::administrator,
                        "Takes a snapshot on all nodes, or sets how long automatic snapshots are retained.")
-                 .field("name", "string", "Default: the current time.")
-                 .field("keyspace", "string", "Default: all keyspaces.")
-                 .field("table", "string", "Requires `keyspace`. Default: all tables.")
-                 .field("auto_hours", "integer",
+                 .field("name", field::string, "Default: the current time.")
+                 .field("keyspace", field::string, "Default: all keyspaces.")
+                 .field("table", field::string, "Requires `keyspace`. Default: all tables.")
+                 .field("auto_hours", field::integer.between(0, UINT32_MAX),
                         "Instead of taking a snapshot: hours to retain the snapshots of DROP and TRUNCATE, until the "
                         "node restarts. Must be the only field.")
                  .example(R"({"name": "monday"})")
                  .exposed_for(Exposure::maintenance)
+                 .strict(kSetsAutoHours)
                  .returns("`snapshot`, as in the list, and `seconds`; or `auto_hours`."),
              with_body(take_snapshot));
   routes.add(RouteSpec("DELETE", "/api/v1/snapshots", Need::administrator, "Deletes a snapshot on all nodes.")
-                 .field("name", "string", "The snapshot. Required.")
+                 .field("name", field::string.required(), "The snapshot.")
                  .example(R"({"name": "monday"})")
                  .exposed_for(Exposure::maintenance)
+                 .strict()
                  .returns("`deleted` and, if some nodes did not respond, their addresses in `left_on`."),
              with_body(delete_snapshot));
   routes.add(
@@ -324,15 +313,17 @@ void SnapshotRequests::add_to(Routes& routes) {
       with_body(list_backups));
   routes.add(
       RouteSpec("POST", "/api/v1/backups", Need::administrator, "Enables or disables incremental backups on this node.")
-          .field("on", "boolean", "Required.")
+          .field("on", field::boolean.required(), "")
           .example(R"({"on": true})")
           .exposed_for(Exposure::maintenance)
+          .strict()
           .returns("The same as GET."),
       with_body(switch_backups));
   routes.add(RouteSpec("DELETE", "/api/v1/backups", Need::administrator, "Deletes this node's incremental backups.")
-                 .field("before", "string", "Delete only the backups made before this snapshot. Default: all.")
+                 .field("before", field::string, "Delete only the backups made before this snapshot. Default: all.")
                  .example(R"({"before": "monday"})")
                  .exposed_for(Exposure::maintenance)
+                 .strict()
                  .returns("`cleared_runs`."),
              with_body(clear_backups));
   routes.add(RouteSpec("GET", "/api/v1/restore", Need::login, "Reports the progress of a snapshot or restore.")
@@ -340,26 +331,28 @@ void SnapshotRequests::add_to(Routes& routes) {
                  .returns("`running` (null, or `kind`, `name`, `step`, `percent` and counts of files and bytes) and "
                           "`last`, the outcome of the last restore started with `wait` false."),
              [this](const Request&) { return show_restore(); });
-  routes.add(RouteSpec("POST", "/api/v1/restore", Need::administrator,
-                       "Restores a snapshot on all nodes, merging it with the current data.")
-                 .field("name", "string", "The snapshot. Required.")
-                 .field("keyspace", "string", "Default: all keyspaces.")
-                 .field("table", "string", "Requires `keyspace`. Default: all tables.")
-                 .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
-                 .field("replace", "boolean", "Replace the current data instead of merging.")
-                 .field("until", "string",
-                        "Ignore writes and deletions with later timestamps: a CQL timestamp, or microseconds. Requires "
-                        "`as` or `replace`.")
-                 .field("backups", "boolean", "Also restore later incremental backups.")
-                 .field("undo_losses", "boolean", "With `backups`: also restore what TRUNCATE or DROP removed later.")
-                 .field("incomplete", "boolean", "Restore what is readable even if files are corrupt or missing.")
-                 .field("wait", "boolean", "If false, respond immediately and report the outcome through GET.")
-                 .example(R"({"name": "monday", "keyspace": "plant"})")
-                 .exposed_for(Exposure::maintenance)
-                 .returns("`restored` (the tables) and `seconds`. Where they apply: `kept` (the snapshot of the "
-                          "replaced data), `waits_for` (nodes that restore their part when they are back), `missing`, "
-                          "`left_out`, `through_ms` and `notes`."),
-             [this](const Request& request) { return restore(request); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/restore", Need::administrator,
+                "Restores a snapshot on all nodes, merging it with the current data.")
+          .field("name", field::string.required(), "The snapshot.")
+          .field("keyspace", field::string, "Default: all keyspaces.")
+          .field("table", field::string, "Requires `keyspace`. Default: all tables.")
+          .field("as", field::object(kScopeShape), "`keyspace` and `table` to restore the one named table into.")
+          .field("replace", field::boolean, "Replace the current data instead of merging.")
+          .field("until", field::string,
+                 "Ignore writes and deletions with later timestamps: a CQL timestamp, or microseconds. Requires "
+                 "`as` or `replace`.")
+          .field("backups", field::boolean, "Also restore later incremental backups.")
+          .field("undo_losses", field::boolean, "With `backups`: also restore what TRUNCATE or DROP removed later.")
+          .field("incomplete", field::boolean, "Restore what is readable even if files are corrupt or missing.")
+          .field("wait", field::boolean.lenient(), "If false, respond immediately and report the outcome through GET.")
+          .example(R"({"name": "monday", "keyspace": "plant"})")
+          .exposed_for(Exposure::maintenance)
+          .strict()
+          .returns("`restored` (the tables) and `seconds`. Where they apply: `kept` (the snapshot of the "
+                   "replaced data), `waits_for` (nodes that restore their part when they are back), `missing`, "
+                   "`left_out`, `through_ms` and `notes`."),
+      [this](const Call& call) { return restore(call); });
 }
 
 }  // namespace ringlet::http

@@ -179,6 +179,7 @@ void add_status_requests(Routes& routes, Reporter& reporter, const FileCommands&
              shows(Page::status));
   routes.add(RouteSpec("GET", "/metrics", Need::login, "Exports the node's [metrics](metrics.md).")
                  .exposed_for(Exposure::monitoring)
+                 .succeeds_with({{200, "text/plain"}})
                  .returns("Prometheus text format 0.0.4."),
              shows(Page::metrics));
 }

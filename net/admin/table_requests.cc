@@ -10,6 +10,7 @@
 #include "core/data/original_names.h"
 #include "core/data/retention_limits.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
 
 namespace ringlet::http {
 namespace {
@@ -60,7 +61,7 @@ Json disk_outlook_json(const NodeReport& report) {
 struct Wish {
   std::string find, sort = "name";
   bool backwards = false;
-  size_t from = 0, count = SIZE_MAX;
+  uint64_t from = 0, count = SIZE_MAX;
 };
 
 using Measure = uint64_t (*)(const TableCounts&);
@@ -73,16 +74,13 @@ constexpr std::pair<std::string_view, Measure> kMeasures[] = {
     {"memory", [](const TableCounts& c) { return c.memtable_bytes; }},
     {"age", [](const TableCounts& c) { return uint64_t{INT64_MAX} - static_cast<uint64_t>(c.oldest_write.raw); }}};
 
-Result<Wish> wish_of(const Request& request) {
+Wish wish_of(const Call& call) {
   Wish wish;
-  wish.find = lower_case(request.parameter("find").value_or(""));
-  wish.sort = request.parameter("sort").value_or("name");
-  if (wish.sort != "name" &&
-      std::ranges::none_of(kMeasures, [&](const auto& known) { return known.first == wish.sort; }))
-    return fail(Errc::invalid, "'sort' must be name, size, rows, estimate, tombstones, files, memory or age");
-  wish.backwards = request.parameter("backwards") == "1";
-  TRY(wish.from, number_of(request, "from", 0));
-  TRY(wish.count, number_of(request, "count", SIZE_MAX));
+  wish.find = lower_case(string_of(call.query, "find"));
+  wish.sort = string_of(call.query, "sort");
+  wish.backwards = count_of(call.query, "backwards") == 1u;
+  wish.from = count_of(call.query, "from").value_or(0);
+  wish.count = count_of(call.query, "count").value_or(SIZE_MAX);
   return wish;
 }
 
@@ -109,7 +107,8 @@ std::string tables_text(const NodeReport& report, const Wish& wish) {
   if (wish.backwards) std::ranges::reverse(found);
   // The tables are printed one by one, because a tree of thousands would take several times the memory.
   std::string text = "{\n  \"tables\": [";
-  const size_t from = std::min(wish.from, found.size()), count = std::min(wish.count, found.size() - from);
+  const size_t from = std::min<uint64_t>(wish.from, found.size()),
+               count = std::min<uint64_t>(wish.count, found.size() - from);
   for (const TableReport* t : std::span(found).subspan(from, count)) {
     Json json = {{"keyspace", t->table->keyspace}, {"table", t->table->name}, {"id", to_string(t->table->id)}};
     const OriginalNames names = original_names(*t->table);
@@ -127,12 +126,10 @@ std::string tables_text(const NodeReport& report, const Wish& wish) {
   return text;
 }
 
-Task<Response> show_tables(const Request& request, Reporter& reporter) {
-  const auto wish = wish_of(request);
-  if (!wish) co_return refuse(wish.error());
+Task<Response> show_tables(const Call& call, Reporter& reporter) {
   const auto report = co_await reporter.report();
   if (!report) co_return refuse(report.error());
-  co_return Response{.body = tables_text(*report, *wish)};
+  co_return Response{.body = tables_text(*report, wish_of(call))};
 }
 
 }  // namespace
@@ -140,14 +137,14 @@ Task<Response> show_tables(const Request& request, Reporter& reporter) {
 void add_table_requests(Routes& routes, Reporter& reporter) {
   routes.add(
       RouteSpec("GET", "/api/v1/tables", Need::login, "Lists the tables with this node's statistics for each.")
-          .parameter("find", "string",
+          .parameter("find", field::string,
                      "Only tables whose KEYSPACE.TABLE or original name contains this text, ignoring case.")
-          .parameter("sort", "string",
+          .parameter("sort", field::string.one_of("name|size|rows|estimate|tombstones|files|memory|age"),
                      "`name` (the default), or largest first by `size`, `rows`, `estimate`, `tombstones`, `files`, "
                      "`memory` or `age`.")
-          .parameter("backwards", "integer", "1 reverses the order.")
-          .parameter("from", "integer", "Number of tables to skip.")
-          .parameter("count", "integer", "Maximum number of tables.")
+          .parameter("backwards", field::integer.lenient(), "1 reverses the order.")
+          .parameter("from", field::integer, "Number of tables to skip.")
+          .parameter("count", field::integer, "Maximum number of tables.")
           .exposed_for(Exposure::monitoring)
           .returns("`tables`, each with `keyspace`, `table`, `id`, `original_keyspace` and `original_name` "
                    "(null unless line protocol changed the name), `memtable_bytes`, `sstables`, `sstable_bytes`, "
@@ -156,7 +153,7 @@ void add_table_requests(Routes& routes, Reporter& reporter) {
                    "counters; `found` and `found_bytes` "
                    "cover all matching tables; `disk` has `free_bytes` and `days_until_full`, which is null if the "
                    "tables stop growing before."),
-      [&reporter](const Request& request) { return show_tables(request, reporter); });
+      [&reporter](const Call& call) { return show_tables(call, reporter); });
 }
 
 }  // namespace ringlet::http

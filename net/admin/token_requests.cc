@@ -32,53 +32,46 @@ std::string tokens_json(const Catalog& catalog, const std::string& secret) {
   return dump(json);
 }
 
-Result<NewToken> token_in(const std::string& body) {
-  TRY(const Json json, parse_body(body));
+Task<Response> change_tokens(const Call& call, Node& node) {
+  const bool creates = call.request.method == "POST";
   NewToken token;
-  TRY(token.name, string_of(json, "name"));
-  TRY(token.role, string_of(json, "role"));
-  return token;
-}
-
-Task<Response> change_tokens(const Request& request, Node& node) {
-  const bool creates = request.method == "POST";
-  auto token = token_in(request.body);
-  if (!token) co_return refuse(token.error());
-  if (creates) token->secret = token_secret(node.env().rng.secret(kTokenRandomBytes));
-  token->now = node.env().clock.wall();
-  token->is_device = request.path == kDeviceTokensPath;
-  token->active = node.catalog().format();
+  token.name = string_of(call.body, "name");
+  token.role = string_of(call.body, "role");
+  if (creates) token.secret = token_secret(node.env().rng.secret(kTokenRandomBytes));
+  token.now = node.env().clock.wall();
+  token.is_device = call.request.path == kDeviceTokensPath;
+  token.active = node.catalog().format();
   EntryPlan plan = [&](const Schema& schema, const CatalogEntries& entries) {
-    return creates ? plan_new_token(schema, entries, *token) : plan_revocation(entries, token->name);
+    return creates ? plan_new_token(schema, entries, token) : plan_revocation(entries, token.name);
   };
-  if (creates || request.method == "DELETE")
+  if (creates || call.request.method == "DELETE")
     if (const Status changed = co_await change_entry(node.catalog(), "an API token", std::move(plan)); !changed)
       co_return refuse(changed.error());
-  co_return Response{.body = tokens_json(node.catalog(), token->secret)};
+  co_return Response{.body = tokens_json(node.catalog(), token.secret)};
 }
 
 }  // namespace
 
 void add_token_requests(Routes& routes, Node& node) {
-  const auto handler = [&node](const Request& request) { return change_tokens(request, node); };
+  const auto handler = [&node](const Call& call) { return change_tokens(call, node); };
   routes.add(RouteSpec("GET", "/api/v1/tokens", Need::administrator, "Lists the API tokens.")
                  .returns("`passwords` (whether logins are on) and `tokens`, each with `name`, `role` (null if it was "
                           "dropped), `device` and `created` (milliseconds since 1970)."),
              handler);
   routes.add(RouteSpec("POST", "/api/v1/tokens", Need::administrator, "Creates an API token for the whole ring.")
-                 .field("name", "string", "Up to 64 letters, digits, underscores, hyphens and dots. Required.")
-                 .field("role", "string", "The role whose permissions the token has. Required.")
+                 .field("name", field::string.required(), "Up to 64 letters, digits, underscores, hyphens and dots.")
+                 .field("role", field::string.required(), "The role whose permissions the token has.")
                  .example(R"({"name": "telegraf", "role": "writer"})")
                  .returns("The same as GET, and `token`: the secret, which cannot be shown again."),
              handler);
   routes.add(RouteSpec("POST", kDeviceTokensPath, Need::administrator, "Creates a token that can only add points.")
-                 .field("name", "string", "As for any token. Required.")
-                 .field("role", "string", "The role whose permissions decide where it may write. Required.")
+                 .field("name", field::string.required(), "As for any token.")
+                 .field("role", field::string.required(), "The role whose permissions decide where it may write.")
                  .example(R"({"name": "pump-7", "role": "writer"})")
                  .returns("The same as POST /api/v1/tokens."),
              handler);
   routes.add(RouteSpec("DELETE", "/api/v1/tokens", Need::administrator, "Revokes an API token.")
-                 .field("name", "string", "The token's name. Required.")
+                 .field("name", field::string.required(), "The token's name.")
                  .example(R"({"name": "telegraf"})")
                  .returns("The same as GET."),
              handler);

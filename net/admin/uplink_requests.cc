@@ -12,6 +12,7 @@
 #include "core/features/uplink/uplinks.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
 #include "net/transport/tls_context.h"
 
 namespace ringlet::http {
@@ -27,6 +28,22 @@ struct Level {
 constexpr Level kLevels[] = {{"ONE", 1}, {"TWO", 2},          {"THREE", 3},       {"QUORUM", 4},
                              {"ALL", 5}, {"LOCAL_QUORUM", 6}, {"EACH_QUORUM", 7}, {"LOCAL_ONE", 10}};
 constexpr const char* kFindings[] = {"ok", "created", "missing", "different", "unreachable", "denied"};
+
+constexpr Field kTargetMembers[] = {{"host", field::string.required()},
+                                    {"port", field::integer.between(1, UINT16_MAX)}};
+constexpr Field kForwardedMembers[] = {{"keyspace", field::string},
+                                       {"table", field::string},
+                                       {"to_keyspace", field::string},
+                                       {"to_table", field::string},
+                                       {"columns", field::string.list_or_single()},
+                                       {"where", field::string}};
+constexpr Shape kTargetShape{"UplinkTarget", kTargetMembers}, kForwardedShape{"UplinkTable", kForwardedMembers};
+
+bool has_settings(const Json& body) {
+  if (body.contains("paused") || is_set(body, "copy")) return false;
+  return is_set(body, "change") || (!is_set(body, "check") && !is_set(body, "skip") && !is_set(body, "noted"));
+}
+constexpr BodyCondition kSetsUp{"to create or change an uplink", has_settings};
 
 void add_counts(const UplinkReport& report, Json& json) {
   json["waiting_rows"] = report.waiting_rows;
@@ -117,43 +134,33 @@ Task<Result<std::string>> list_uplinks(Node& node, Json json = Json::object(), b
 
 Result<UplinkHost> host_of(const Json& json) {
   UplinkHost host;
-  if (!json.is_object()) return fail(Errc::invalid, "each entry of \"to\" must be {\"host\": ..., \"port\": ...}");
-  TRY(host.host, string_of(json, "host"));
-  TRY(const auto port, count_of(json, "port"));
-  if (host.host.empty() || port.value_or(1) == 0 || port.value_or(1) > UINT16_MAX)
-    return fail(Errc::invalid, "an entry of \"to\" has no host or an invalid port");
+  host.host = string_of(json, "host");
+  const auto port = count_of(json, "port");
+  if (host.host.empty()) return fail(Errc::invalid, "an entry of \"to\" has no host");
   if (port) host.port = static_cast<uint16_t>(*port);
   return host;
 }
 
-Status read_filters(const Json& json, UplinkRoute& route) {
+void read_filters(const Json& json, UplinkRoute& route) {
   if (json.contains("where")) {
-    TRY(route.where, string_of(json, "where"));
+    route.where = string_of(json, "where");
     route.key_names.clear();
   }
-  if (!json.contains("columns")) return {};
-  route.columns.clear();
-  for (const Json& column : json["columns"]) {
-    if (!column.is_string()) return fail(Errc::invalid, "\"columns\" must be a list of column names");
-    route.columns.push_back(column.get<std::string>());
-  }
-  return {};
+  if (json.contains("columns")) route.columns = strings_of(json, "columns");
 }
 
 // A table that is among `before` keeps the filters that the request does not mention.
-Result<UplinkTable> table_of(const Json& json, const std::vector<UplinkTable>& before) {
+UplinkTable table_of(const Json& json, const std::vector<UplinkTable>& before) {
   UplinkTable table;
-  if (!json.is_object())
-    return fail(Errc::invalid, "each entry of \"tables\" must be {\"keyspace\": ..., \"table\": ...}");
-  TRY(table.keyspace, string_of(json, "keyspace"));
-  TRY(table.table, string_of(json, "table"));
+  table.keyspace = string_of(json, "keyspace");
+  table.table = string_of(json, "table");
   if (const auto known = std::ranges::find(before, table.name(), &UplinkTable::name); known != before.end())
     table.route = known->route;
-  TRY(table.route.keyspace, string_of(json, "to_keyspace"));
-  TRY(table.route.table, string_of(json, "to_table"));
+  table.route.keyspace = string_of(json, "to_keyspace");
+  table.route.table = string_of(json, "to_table");
   if (table.route.keyspace.empty()) table.route.keyspace = table.keyspace;
   if (table.route.table.empty()) table.route.table = table.table;
-  TRY_STATUS(read_filters(json, table.route));
+  read_filters(json, table.route);
   return table;
 }
 
@@ -170,13 +177,13 @@ Status read_connection(const Json& json, UplinkSettings& settings) {
                                                         {"key", &settings.key}};
   for (const auto& [name, text] : texts) {
     if (!json.contains(name)) continue;
-    TRY(*text, string_of(json, name));
+    *text = string_of(json, name);
   }
   if (settings.certificate.empty() != settings.key.empty())
     return fail(Errc::invalid, "a client certificate needs both \"certificate\" and \"key\"");
-  TRY(const auto tls, flag_of(json, "tls"));
+  const auto tls = flag_of(json, "tls");
   settings.tls = tls.value_or(settings.tls) || !settings.authority.empty() || !settings.certificate.empty();
-  TRY(const std::string consistency, string_of(json, "consistency"));
+  const std::string consistency = string_of(json, "consistency");
   if (consistency.empty()) return {};
   for (const Level& level : kLevels) {
     if (upper_case(consistency) != level.name) continue;
@@ -192,38 +199,27 @@ Status read_settings(const Json& json, UplinkSettings& settings) {
   TRY_STATUS(read_connection(json, settings));
   if (json.contains("tables")) {
     const std::vector<UplinkTable> before = std::exchange(settings.tables, {});
-    for (const Json& table : json["tables"]) {
-      TRY(UplinkTable one, table_of(table, before));
-      settings.tables.push_back(std::move(one));
-    }
+    for (const Json& table : json["tables"]) settings.tables.push_back(table_of(table, before));
   }
-  for (UplinkTable& table : settings.tables) TRY_STATUS(read_filters(json, table.route));
-  TRY(const auto keep_bytes, count_of(json, "keep_bytes"));
-  TRY(const auto keep_seconds, count_of(json, "keep_seconds"));
-  TRY(const auto is_append_only, flag_of(json, "append_only"));
-  TRY(const auto creates, flag_of(json, "create_tables"));
-  settings.is_append_only = is_append_only.value_or(settings.is_append_only);
-  settings.adds_columns = creates.value_or(settings.adds_columns);
-  TRY(const auto rate, count_of(json, "bytes_per_second"));
-  settings.keep_bytes = keep_bytes.value_or(settings.keep_bytes);
-  settings.is_keep_bytes_explicit |= keep_bytes.has_value();
-  settings.bytes_per_second = rate.value_or(settings.bytes_per_second);
-  TRY(const auto every, count_of(json, "every_seconds"));
-  TRY(const auto budget, count_of(json, "bytes_per_month"));
-  settings.every_seconds = every.value_or(settings.every_seconds);
-  settings.bytes_per_month = budget.value_or(settings.bytes_per_month);
-  if (json.contains("site")) {
-    TRY(settings.site, string_of(json, "site"));
-  }
-  if (keep_seconds) settings.keep_seconds = static_cast<int64_t>(std::min<uint64_t>(*keep_seconds, INT32_MAX));
+  for (UplinkTable& table : settings.tables) read_filters(json, table.route);
+  settings.is_keep_bytes_explicit |= json.contains("keep_bytes");
+  settings.is_append_only = flag_of(json, "append_only").value_or(settings.is_append_only);
+  settings.adds_columns = flag_of(json, "create_tables").value_or(settings.adds_columns);
+  settings.keep_bytes = count_of(json, "keep_bytes").value_or(settings.keep_bytes);
+  settings.bytes_per_second = count_of(json, "bytes_per_second").value_or(settings.bytes_per_second);
+  settings.every_seconds = count_of(json, "every_seconds").value_or(settings.every_seconds);
+  settings.bytes_per_month = count_of(json, "bytes_per_month").value_or(settings.bytes_per_month);
+  if (json.contains("site")) settings.site = string_of(json, "site");
+  if (const auto keep_seconds = count_of(json, "keep_seconds"))
+    settings.keep_seconds = static_cast<int64_t>(std::min<uint64_t>(*keep_seconds, INT32_MAX));
   return {};
 }
 
 // Blocks for some milliseconds.
 Status check_client_certificate(const Json& json) {
   TlsContext::Client client;
-  TRY(client.own.certificate, string_of(json, "certificate"));
-  TRY(client.own.key, string_of(json, "key"));
+  client.own.certificate = string_of(json, "certificate");
+  client.own.key = string_of(json, "key");
   if (client.own.certificate.empty() && client.own.key.empty()) return {};
   const auto context = TlsContext::make(client);
   if (context) return {};
@@ -278,13 +274,9 @@ Task<Status> change_settings(Uplinks& uplinks, std::string name, const Json& jso
   co_return Status{};
 }
 
-Task<Result<std::string>> change_uplink(std::string body, Node& node) {
-  CO_TRY(const Json json, parse_body(body));
-  CO_TRY(const std::string name, string_of(json, "name"));
-  CO_TRY(const auto paused, flag_of(json, "paused"));
-  for (const char* flag : {"copy", "change", "check", "skip", "noted", "create_tables"})
-    CO_TRY_STATUS(flag_of(json, flag));
-  const auto wants = [&json](const char* flag) { return flag_of(json, flag)->value_or(false); };
+Task<Result<std::string>> change_uplink(const JsonBody& json, Node& node) {
+  const std::string name = string_of(json, "name");
+  const auto paused = flag_of(json, "paused");
   const auto check_certificate = [&json] { return check_client_certificate(json); };
   if (json.contains("certificate") || json.contains("key"))
     CO_TRY_STATUS(co_await run_on(node.env().asked, check_certificate));
@@ -294,16 +286,16 @@ Task<Result<std::string>> change_uplink(std::string body, Node& node) {
   bool checks = false;
   if (paused) {
     CO_TRY_STATUS(co_await uplinks.pause(name, *paused));
-  } else if (wants("copy")) {
+  } else if (is_set(json, "copy")) {
     CO_TRY_STATUS(co_await uplinks.copy(name));
-  } else if (wants("change")) {
+  } else if (is_set(json, "change")) {
     CO_TRY_STATUS(co_await change_settings(uplinks, name, json, more));
     checks = true;
-  } else if (wants("check")) {
+  } else if (is_set(json, "check")) {
     checks = true;
-  } else if (wants("skip")) {
+  } else if (is_set(json, "skip")) {
     CO_TRY_STATUS(co_await uplinks.skip(name));
-  } else if (wants("noted")) {
+  } else if (is_set(json, "noted")) {
     CO_TRY_STATUS(co_await uplinks.forget_losses(name));
   } else {
     UplinkSettings settings{.name = name};
@@ -314,15 +306,14 @@ Task<Result<std::string>> change_uplink(std::string body, Node& node) {
     checks = true;
   }
   if (checks) {
-    CO_TRY(Json found, co_await check_target(uplinks, name, wants("create_tables")));
+    CO_TRY(Json found, co_await check_target(uplinks, name, is_set(json, "create_tables")));
     more["checks"] = std::move(found);
   }
   co_return co_await list_uplinks(node, std::move(more));
 }
 
-Task<Result<std::string>> remove_uplink(std::string body, Node& node) {
-  CO_TRY(const Json json, parse_body(body));
-  CO_TRY(std::string name, string_of(json, "name"));
+Task<Result<std::string>> remove_uplink(const JsonBody& json, Node& node) {
+  std::string name = string_of(json, "name");
   if (name == fleet::kHubUplink && node.service<fleet::HubClient>().is_joined())
     co_return fail(Errc::invalid,
                    "the uplink hub holds this site's login: `ringlet uplink pause hub` stops sending, and `ringlet hub "
@@ -343,6 +334,7 @@ Task<Response> answered(Task<Result<std::string>> work) { co_return answer(co_aw
 void add_uplink_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
+          .responds(field::object(kUplinksShape))
           .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
                    "date`, `sending`, `collecting`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, "
                    "`failing_rows`, `rows_may_be_invalid`, "
@@ -360,56 +352,63 @@ void add_uplink_requests(Routes& routes, Node& node) {
       RouteSpec("POST", "/api/v1/uplinks", Need::administrator,
                 "Creates an uplink and checks its target; repeating that succeeds. With `paused`, `copy`, `change`, "
                 "`check`, `skip` or `noted`, acts on an existing one instead; only the first of these applies.")
-          .field("name", "string", "Name of the uplink. Required.")
-          .field("to", "list of objects", "Nodes of the target, each with `host` and `port` (default: 9042).")
-          .field("tables", "list of objects",
+          .field("name", field::string.required(), "Name of the uplink.")
+          .field("to", field::object(kTargetShape).list_or_single().used(kSetsUp),
+                 "Nodes of the target, each with `host` and `port` (default: 9042).")
+          .field("tables", field::object(kForwardedShape).list_or_single().used(kSetsUp),
                  "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`. "
                  "The table `*` means all present and future ones.")
-          .field("user", "string", "Role for the target.")
-          .field("password", "string", "Its password.")
-          .field("tls", "boolean", "Use TLS.")
-          .field("authority", "string", "CA certificate to trust, in PEM. Implies `tls`.")
-          .field("certificate", "string", "Client certificate, in PEM. Implies `tls`.")
-          .field("key", "string", "Its private key, in PEM.")
-          .field("consistency", "string", "Consistency level of the writes to the target. Default: `LOCAL_QUORUM`.")
-          .field("columns", "list of strings", "Replaces `columns` of every table.")
-          .field("where", "string", "Replaces `where` of every table.")
-          .field("create_tables", "boolean",
+          .field("user", field::string.used(kSetsUp), "Role for the target.")
+          .field("password", field::string.used(kSetsUp), "Its password.")
+          .field("tls", field::boolean.used(kSetsUp), "Use TLS.")
+          .field("authority", field::string.used(kSetsUp), "CA certificate to trust, in PEM. Implies `tls`.")
+          .field("certificate", field::string, "Client certificate, in PEM. Implies `tls`.")
+          .field("key", field::string, "Its private key, in PEM.")
+          .field("consistency", field::string.used(kSetsUp),
+                 "Consistency level of the writes to the target. Default: `LOCAL_QUORUM`.")
+          .field("columns", field::string.list_or_single().used(kSetsUp), "Replaces `columns` of every table.")
+          .field("where", field::string.used(kSetsUp), "Replaces `where` of every table.")
+          .field("create_tables", field::boolean,
                  "When the target is checked, create the tables and columns that it lacks. A new or changed uplink "
                  "stores this as `adds_columns`, and adds later columns too.")
-          .field("append_only", "boolean", "Nobody deletes these rows, so `keep_seconds` does not apply.")
-          .field("keep_bytes", "integer",
+          .field("append_only", field::boolean.used(kSetsUp),
+                 "Nobody deletes these rows, so `keep_seconds` does not apply.")
+          .field("keep_bytes", field::integer.used(kSetsUp),
                  "Size limit of each node's backlog. Default: 1 GiB, or a quarter of the disk if that is less.")
-          .field("keep_seconds", "integer", "Age limit of the backlog. Default: 10 days.")
-          .field("bytes_per_second", "integer", "Limit on the send rate. Default: 0, no limit.")
-          .field("every_seconds", "integer", "Collect rows and send them at this interval. Default: 0, at once.")
-          .field("bytes_per_month", "integer", "Limit on the ring's traffic with the target. Default: 0, no limit.")
-          .field("site", "string", "Value of a column `site` that leads the target's partition keys.")
-          .field("paused", "boolean", "Pause or resume the uplink.")
-          .field("copy", "boolean", "Also send the rows that are already stored.")
-          .field("change", "boolean", "Change the settings that the request contains, and keep the backlog.")
-          .field("check", "boolean", "Connect to the target and compare its tables.")
-          .field("skip", "boolean", "Set aside the rows that keep failing, as rejected.")
-          .field("noted", "boolean", "Clear the record of rejected and lost rows.")
+          .field("keep_seconds", field::integer.used(kSetsUp), "Age limit of the backlog. Default: 10 days.")
+          .field("bytes_per_second", field::integer.used(kSetsUp), "Limit on the send rate. Default: 0, no limit.")
+          .field("every_seconds", field::integer.used(kSetsUp),
+                 "Collect rows and send them at this interval. Default: 0, at once.")
+          .field("bytes_per_month", field::integer.used(kSetsUp),
+                 "Limit on the ring's traffic with the target. Default: 0, no limit.")
+          .field("site", field::string.used(kSetsUp),
+                 "Value of a column `site` that leads the target's partition keys.")
+          .field("paused", field::boolean, "Pause or resume the uplink.")
+          .field("copy", field::boolean, "Also send the rows that are already stored.")
+          .field("change", field::boolean, "Change the settings that the request contains, and keep the backlog.")
+          .field("check", field::boolean, "Connect to the target and compare its tables.")
+          .field("skip", field::boolean, "Set aside the rows that keep failing, as rejected.")
+          .field("noted", field::boolean, "Clear the record of rejected and lost rows.")
           .example(
               R"({"name": "cloud", "to": [{"host": "db.example.com"}], "tables": [{"keyspace": "plant", "table": "readings"}]})")
+          .responds(field::object(kUplinksShape))
           .returns("The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
                    "`different`, `denied` or `unreachable`), `detail`, `added_columns` and `has_rows`. A request to "
                    "create an uplink adds "
                    "`existed` and `settings_differ`. A change that leaves out tables adds `omitted_tables`, and "
                    "`omitted_rows`: their waiting rows, which now count as lost."),
-      [&node](const Request& request) { return answered(change_uplink(request.body, node)); });
+      [&node](const Call& call) { return answered(change_uplink(call.body, node)); });
   routes.add(RouteSpec("DELETE", "/api/v1/uplinks", Need::administrator, "Removes an uplink and its backlog.")
-                 .field("name", "string", "Name of the uplink. Required.")
+                 .field("name", field::string.required(), "Name of the uplink.")
                  .example(R"({"name": "cloud"})")
+                 .responds(field::object(kUplinksShape))
                  .returns("The same as GET."),
-             [&node](const Request& request) { return answered(remove_uplink(request.body, node)); });
-  routes.add(
-      RouteSpec("GET", "/api/v1/uplinks/refused", Need::administrator,
-                "Returns the rows that the target rejected or keeps failing.")
-          .parameter("name", "string", "Name of the uplink. Required.")
-          .returns("`refused`: the rows as CQL statements, in one string."),
-      [&node](const Request& request) { return answered(show_refused(request.parameter("name").value_or(""), node)); });
+             [&node](const Call& call) { return answered(remove_uplink(call.body, node)); });
+  routes.add(RouteSpec("GET", "/api/v1/uplinks/refused", Need::administrator,
+                       "Returns the rows that the target rejected or keeps failing.")
+                 .parameter("name", field::string.required(), "Name of the uplink.")
+                 .returns("`refused`: the rows as CQL statements, in one string."),
+             [&node](const Call& call) { return answered(show_refused(string_of(call.query, "name"), node)); });
 }
 
 }  // namespace ringlet::http

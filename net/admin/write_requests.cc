@@ -11,6 +11,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/import_report.h"
 #include "net/admin/influx_answers.h"
+#include "net/admin/json_body.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
 
@@ -69,29 +70,29 @@ struct WriteParameters {
   std::optional<ingest::History> history;
 };
 
-Result<WriteParameters> parameters_of(const Schema& schema, const Request& request) {
-  const bool is_bucket = request.path == "/api/v2/write";
-  const std::string database = request.parameter(is_bucket ? "bucket" : "db").value_or("");
+Result<WriteParameters> parameters_of(const Schema& schema, const Call& call) {
+  const bool is_bucket = call.request.path == "/api/v2/write";
+  const std::string database = string_of(call.query, is_bucket ? "bucket" : "db");
   if (database.empty())
     return fail(Errc::invalid,
                 is_bucket ? "bucket is required: add ?bucket=KEYSPACE" : "database is required: add ?db=KEYSPACE");
   WriteParameters parameters;
   TRY(parameters.database, is_bucket ? database_of_bucket(schema, database)
-                                     : database_of_policy(schema, database, request.parameter("rp").value_or("")));
+                                     : database_of_policy(schema, database, string_of(call.query, "rp")));
   parameters.keyspace = ingest::keyspace_name(parameters.database);
-  if (request.path == kImportPath) {
-    TRY(const uint64_t first_repeat, number_of(request, "first_repeat", 0));
+  if (call.request.path == kImportPath) {
+    const uint64_t first_repeat = count_of(call.query, "first_repeat").value_or(0);
     parameters.history = {static_cast<int64_t>(std::min(first_repeat, kFirstRepeatMax))};
   }
 
-  std::string precision = request.parameter("precision").value_or("");
-  if (precision.empty()) precision = request.path == "/api/v3/write_lp" ? "auto" : "ns";
+  std::string precision = string_of(call.query, "precision");
+  if (precision.empty()) precision = call.request.path == "/api/v3/write_lp" ? "auto" : "ns";
   const auto unit_ns = precision == "auto" ? 0 : ingest::time_unit_ns(precision);
   if (!unit_ns)
     return fail(Errc::invalid, "invalid precision " + excerpt(precision) + ": use ns, us, ms, s, m, h or auto");
   parameters.unit_ns = *unit_ns;
 
-  const std::string level = upper_case(request.parameter("consistency").value_or(""));
+  const std::string level = upper_case(string_of(call.query, "consistency"));
   if (level.empty()) return parameters;
   for (const Consistency known :
        {Consistency::any, Consistency::one, Consistency::quorum, Consistency::local_quorum, Consistency::all})
@@ -117,20 +118,24 @@ Response broken_body(const Refusal& refusal, uint64_t stored) {
                                : refuse(refusal.status, why);
 }
 
-Task<Response> write(const Request& request, const Identity& who, Node& node, ReadPace& pace) {
-  MUST(request.streamed != nullptr);
+Task<Response> write(const Call& call, const Identity& who, Node& node, ReadPace& pace) {
+  MUST(call.request.streamed != nullptr);
   auto& ingest = node.service<ingest::Ingest>();
-  const auto parameters = parameters_of(*node.catalog().schema(), request);
+  const auto parameters = parameters_of(*node.catalog().schema(), call);
   if (!parameters) co_return refuse(parameters.error());
-  const std::string encoding = lower_case(request.header("content-encoding").value_or("identity"));
+  const std::string encoding = lower_case(call.request.header("content-encoding").value_or("identity"));
   if (encoding != "identity" && encoding != "gzip")
     co_return refuse(415, "the Content-Encoding " + excerpt(encoding) + " is not supported: use gzip or none");
-  const ingest::Writer writer{
-      who, host_of(request.peer), ingest::Protocol::http, parameters->level, parameters->history, parameters->database};
+  const ingest::Writer writer{who,
+                              host_of(call.request.peer),
+                              ingest::Protocol::http,
+                              parameters->level,
+                              parameters->history,
+                              parameters->database};
   ingest::LineSource lines(parameters->keyspace, parameters->unit_ns, ingest.arrival_ns());
   ImportReport report(lines);
   ingest::PointSource& source = writer.history ? static_cast<ingest::PointSource&>(report) : lines;
-  DecodedBody body(*request.streamed, encoding == "gzip");
+  DecodedBody body(*call.request.streamed, encoding == "gzip");
   MemoryShare memory(&ingest.buffers());
   Bytes text = std::exchange(ingest.spare_text(), {});
   const auto charge = [&text] {
@@ -170,10 +175,12 @@ Task<Response> write(const Request& request, const Identity& who, Node& node, Re
 RouteSpec write_spec(std::string_view path, std::string_view help, std::string_view database,
                      void (*adapt)(Response&)) {
   return RouteSpec("POST", path, Need::login, help)
-      .parameter(database, "string", "The keyspace. Required.")
-      .parameter("precision", "string", "Unit of the lines' times: `ns`, `us`, `ms`, `s`, `m`, `h` or `auto`.")
-      .parameter("consistency", "string", "`any`, `one` (the default), `quorum`, `local_quorum` or `all`.")
+      .parameter(database, field::string, "The keyspace. Required.")
+      .parameter("precision", field::string, "Unit of the lines' times: `ns`, `us`, `ms`, `s`, `m`, `h` or `auto`.")
+      .parameter("consistency", field::string, "`any`, `one` (the default), `quorum`, `local_quorum` or `all`.")
       .returns("Status 204 once every point is durable. See [Line protocol](line-protocol.md#responses).")
+      .raw_body("text/plain")
+      .succeeds_with({{204, ""}})
       .streams_body()
       .adapted_by(adapt);
 }
@@ -181,13 +188,11 @@ RouteSpec write_spec(std::string_view path, std::string_view help, std::string_v
 }  // namespace
 
 void add_write_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, Node& node) {
-  const auto writes = [&node, pace](const Request& request, const Identity& who) {
-    return write(request, who, node, *pace);
-  };
+  const auto writes = [&node, pace](const Call& call, const Identity& who) { return write(call, who, node, *pace); };
   routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
-                            .parameter("rp", "string", "A retention policy. It counts only if it was created.")
-                            .parameter("u", "string", "A role, instead of the `Authorization` header.")
-                            .parameter("p", "string", "Its password, or an API token.")
+                            .parameter("rp", field::string, "A retention policy. It counts only if it was created.")
+                            .parameter("u", field::string, "A role, instead of the `Authorization` header.")
+                            .parameter("p", field::string, "Its password, or an API token.")
                             .for_devices(),
                         writes);
   routes.add_for_caller(
@@ -199,9 +204,10 @@ void add_write_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, N
   routes.add_for_caller(
       write_spec(kImportPath, "Stores line protocol with each point's time as its write timestamp.", "db", nullptr)
           .parameter(
-              "first_repeat", "integer",
+              "first_repeat", field::integer,
               "For points that may replace earlier ones: the microseconds to add for the first line, and one more "
               "for each further line.")
+          .succeeds_with({{200}})
           .returns("`stored`, `rejected`, the first 10,000 `rejections`, the points that deletions hide in `deleted`, "
                    "and the retention horizons in `horizons` and `new_table_horizon`."),
       writes);

@@ -324,17 +324,19 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
                            const Request& request, const Identity& who) { return query(node, *queue, request, who); };
   routes.add_for_caller(
       RouteSpec("GET", "/query", Need::login, "Reads with [InfluxQL](influxql.md), as InfluxDB 1 does.")
-          .parameter("q", "string", "Statements, separated by `;`.")
-          .parameter("db", "string", "The keyspace.")
-          .parameter("rp", "string", "A retention policy.")
-          .parameter("params", "string", "A JSON object with a value for each `$name`.")
-          .parameter("epoch", "string", "Times as numbers: `ns`, `u`, `ms`, `s`, `m` or `h`.")
-          .parameter("pretty", "boolean", "Indents the JSON.")
-          .parameter("chunked", "boolean", "One JSON document for each series or chunk.")
-          .parameter("chunk_size", "integer", "Rows per chunk. Default: 10,000.")
-          .parameter("consistency", "string",
+          .parameter("q", field::string, "Statements, separated by `;`.")
+          .parameter("db", field::string, "The keyspace.")
+          .parameter("rp", field::string, "A retention policy.")
+          .parameter("params", field::string, "A JSON object with a value for each `$name`.")
+          .parameter("epoch", field::string, "Times as numbers: `ns`, `u`, `ms`, `s`, `m` or `h`.")
+          .parameter("pretty", field::boolean, "Indents the JSON.")
+          .parameter("chunked", field::boolean, "One JSON document for each series or chunk.")
+          .parameter("chunk_size", field::integer, "Rows per chunk. Default: 10,000.")
+          .parameter("consistency", field::string,
                      "Default: `all`. While replicas are down, `quorum` or `one`, with a warning in `messages`. CSV "
                      "has no warning, and fails below `quorum`.")
+          .parses_own_input()
+          .succeeds_with({{200}, {200, "text/csv"}})
           .returns("`results`, or CSV with `Accept: text/csv`. Check each result for `error`, which can follow rows. "
                    "Such a late error also breaks off a chunked or CSV transfer.")
           .adapted_by(as_version_1)
@@ -342,9 +344,11 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
       queries);
   routes.add_for_caller(
       RouteSpec("POST", "/query", Need::login, "The same, and creates keyspaces or sets their retention.")
-          .parameter("q", "string",
+          .parameter("q", field::string,
                      "Also `CREATE DATABASE`, and `CREATE` or `ALTER RETENTION POLICY`. Parameters may be fields of a "
                      "form in the body.")
+          .parses_own_input()
+          .succeeds_with({{200}, {200, "text/csv"}})
           .returns("`results`.")
           .adapted_by(as_version_1)
           .for_devices(is_device_probe),

@@ -88,7 +88,7 @@ def stale_reference_is_noticed():
 def inputs_are_documented():
     """Every query parameter and body field that a handler reads is named on the page of the HTTP API."""
     page = (ROOT / "web/docs/http-api.md").read_text()
-    reads = r'(?:\b(?:string_of|flag_of|count_of|number_of|text_of|words_of|asks_for)\([\w.*]+, |\bparameter\(|\bjson\.(?:value|find|contains)\(|\bname == )"(\w+)"'
+    reads = r'(?:\b(?:string_of|flag_of|count_of|strings_of|is_set|member_of)\([\w.*]+, |\bparameter\(|\bjson\.(?:value|find|contains)\(|\bname == )"(\w+)"'
     names = {name for source in (ROOT / "net/admin").glob("*.cc") for name in re.findall(reads, source.read_text())}
     assert {"page_size", "undo_losses", "after"} <= names, "the pattern finds no inputs"
     assert not (undocumented := sorted(name for name in names if f"`{name}`" not in page)), undocumented

@@ -1,0 +1,11 @@
+// The objects that several routes take, and the responses for which the console has types (web/responses.d.ts).
+#pragma once
+
+#include "net/admin/field.h"
+
+namespace ringlet::http {
+
+extern const Shape kScopeShape, kStoreShape;
+extern const Shape kAlertsShape, kAlertHistoryShape, kAttemptShape, kSitesShape, kRolloutsShape, kUplinksShape;
+
+}  // namespace ringlet::http
