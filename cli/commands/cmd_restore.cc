@@ -22,7 +22,7 @@ struct RestoreWork {
   StoreOptions store;
   std::string name, target, as;
   std::optional<std::string> from, until;
-  bool without_roles = false, without_uplinks = false;
+  bool without_roles = false, without_uplinks = false, accepts_loss = false, takes_over = false;
   bool backups = false, incomplete = false, undo_losses = false, replace = false;
 };
 
@@ -103,6 +103,8 @@ int run(const RestoreWork& work) {
   if (work.incomplete) body["incomplete"] = true;
   if (work.undo_losses) body["undo_losses"] = true;
   if (work.replace) body["replace"] = true;
+  if (work.accepts_loss) body["accept_data_loss"] = true;
+  if (work.takes_over) body["take_over"] = true;
   if (work.until) body["until"] = *work.until;
   if (work.without_roles) body["roles"] = false;
   if (work.without_uplinks) body["uplinks"] = false;
@@ -143,6 +145,13 @@ void add_restore(CommandLine& line) {
                                 "restore a backup from this directory on the nodes or from s3://BUCKET/PREFIX")
                    ->type_name("DEST")
                    ->excludes(backups);
+  command->add_flag("--accept-data-loss", work->accepts_loss,
+                    "with --replace: go ahead although the part of a node is missing");
+  command
+      ->add_flag(
+          "--take-over", work->takes_over,
+          "with --from: replace the dead box that wrote the backup, with its MQTT port, alerts, backup schedule and CA")
+      ->needs(from);
   command->add_flag("--without-roles", work->without_roles, "with --from: restore no roles or grants")->needs(from);
   command->add_flag("--without-uplinks", work->without_uplinks, "with --from: restore no uplinks")->needs(from);
   add_store_options(*command, work->store);

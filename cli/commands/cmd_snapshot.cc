@@ -43,7 +43,10 @@ std::vector<std::string> row_of(const Json& line, bool of_ring) {
 
 // Which nodes lack it, and why.
 bool tell_of_gaps(const Json& line) {
-  bool any = false;
+  bool any = line.contains("missing");
+  for (const Json& gap : line.value("missing", Json::array()))
+    std::fprintf(stderr, "the snapshot %s lacks %s\n", printable(line.at("name").get<std::string>()).c_str(),
+                 printable(gap.get<std::string>()).c_str());
   if (!line.contains("nodes")) return any;
   for (const Json& node : line["nodes"]) {
     const std::string state = node.at("state"), address = node.at("address");

@@ -154,7 +154,15 @@ void add_status(CommandLine& line) {
   auto options = std::make_shared<AdminOptions>();
   command->add_option("node", &options->address.host, "node to query (same as --host)")->type_name("HOST");
   add_admin_options(*command, *options);
-  command->runs([options] { return run_status(*options); });
+  auto dismissed = std::make_shared<std::string>();
+  command->add_option("--dismiss", dismissed.get(), "dismiss a finding that asks for it, such as restore_unfinished")
+      ->type_name("CODE");
+  command->runs([options, dismissed] {
+    if (dismissed->empty()) return run_status(*options);
+    const std::string body = Json{{"code", printable(*dismissed)}}.dump();
+    return print_answer(ask_admin(options->address, "POST", "/api/v1/health/dismiss", body), options->json,
+                        print_health);
+  });
 }
 
 }  // namespace ringlet::cli

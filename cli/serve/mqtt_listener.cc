@@ -36,6 +36,8 @@ Task<Status> MqttListener::bind_stored() {
 }
 
 Task<void> MqttListener::run() {
+  co_await changing_.join();
+  if (server_ && why_fixed().empty()) co_return;  // a restore has opened it already
   Status bound;
   if (why_fixed().empty()) bound = co_await bind_stored();
   if (!bound) {
@@ -57,6 +59,7 @@ Task<void> MqttListener::stop() {
 }
 
 Task<void> MqttListener::join() {
+  co_await changing_.join();
   if (server_) co_await server_->join();
 }
 
@@ -73,12 +76,12 @@ Task<Status> MqttListener::set_port(uint16_t port) {
   if (const std::string why = why_fixed(); !why.empty())
     co_return fail(Errc::invalid, "cannot change the MQTT port, because " + why);
   CO_TRY_STATUS(require_format(node_.catalog().format(), mqtt::kStoredPortFormat, "a stored MQTT port"));
-  if (is_changing_ || is_stopping_)
+  if (changing_.running() > 0 || is_stopping_)
     co_return fail(Errc::overloaded, "the MQTT listener is changing or shutting down: try again later");
   if (server_ && server_->port() == port) co_return Status{};
-  is_changing_ = true;
+  changing_.enter();
   Status moved = co_await move_to(port);
-  is_changing_ = false;
+  changing_.leave();
   co_return moved;
 }
 

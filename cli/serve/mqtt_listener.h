@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/serve/serve_config.h"
+#include "core/env/task_group.h"
 #include "net/admin/mqtt_listener_requests.h"
 #include "net/mqtt/mqtt_server.h"
 
@@ -18,7 +19,7 @@ class MqttListener final : public http::MqttSwitch {
   Status bind_configured();
   Task<void> run();  // after the node's other ports are bound, so that a stored port takes none of them
   Task<void> stop();
-  Task<void> join();  // after the last set_port() has returned
+  Task<void> join();
 
   State state() const override;
   Task<Status> set_port(uint16_t port) override;
@@ -37,7 +38,8 @@ class MqttListener final : public http::MqttSwitch {
   TlsServer& tls_;
   std::unique_ptr<mqtt::MqttServer> server_;  // null: off
   std::string trouble_;
-  bool is_changing_ = false, is_stopping_ = false;
+  TaskGroup changing_;
+  bool is_stopping_ = false;
 };
 
 }  // namespace ringlet::cli

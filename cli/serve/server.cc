@@ -6,11 +6,13 @@
 #include "cli/gateway/hub_order.h"
 #include "cli/gateway/time_client.h"
 #include "cli/serve/data_directory.h"
+#include "cli/serve/listener_share.h"
 #include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
 #include "cli/version.h"
 #include "core/data/time_text.h"
+#include "core/features/backup/remote_backups.h"
 #include "core/features/features.h"
 #include "core/features/fleet/updates/update_file.h"
 #include "core/features/health/telemetry.h"
@@ -136,6 +138,7 @@ Task<Status> Server::start_certificates() {
 // Connections wait in the backlog until accept_clients(). The CQL port is bound last, because scripts wait for it and then use the other.
 Status Server::bind_ports() {
   mqtt_ = std::make_unique<MqttListener>(*node_, *machine_.loops().front(), config_, *tls_);
+  if (auto* const backups = node_->find_service<RemoteBackups>()) backups->add_share(listener_share(mqtt_, config_));
   admin_ = std::make_unique<http::AdminApi>(
       *node_, probe_, node_->service<HealthMonitor>(), [this] { return count_clients(cql_.get()); }, *certificates_,
       node_->service<DataSets>(), node_->service<Rollups>(), *mqtt_, process_);

@@ -17,6 +17,7 @@ struct EntryRestore {
   const std::map<RoleId, RoleId>& new_roles;  // that the restore creates, by their IDs in the backup
   std::vector<CatalogChange>& changes;
   std::vector<std::string>& notes;  // sentences that say what was and was not restored
+  bool takes_over = false;          // the ring replaces the backup's, so what was active there becomes active here
 };
 
 struct EntryKind {
@@ -24,6 +25,10 @@ struct EntryKind {
   void (*find_secrets)(BytesView value, SecretNames&) = nullptr;  // null: it has none
   void (*restore)(const EntryRestore&) = nullptr;                 // null: backups leave it out
   bool sends_rows = false;  // to another system, so a restore can be told to leave it out
+  // Set if health should report an entry that worked when the backup was taken and does not after its restore.
+  const char* noun = nullptr;  // such as "the uplink"
+  bool (*is_paused)(BytesView value) = nullptr;
+  const char* resume_command = nullptr;  // which the entry's name follows
 };
 using EntryKinds = std::span<const EntryKind>;
 

@@ -6,6 +6,7 @@
 
 #include "core/base/json.h"
 #include "core/catalog/logins/logins.h"
+#include "core/features/spec/reminders.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/replication/rules/node_info.h"
@@ -22,6 +23,7 @@ Json finding_json(const Finding& finding) {
   Json json = {{"level", name_of(finding.level)},        {"code", finding.code},   {"title", finding.title},
                {"since_ms", finding.since.raw / 1000},   {"means", finding.means}, {"todo", finding.todo},
                {"manual", manual_link_of(finding.code)}, {"action", nullptr}};
+  if (finding.is_dismissible) json["dismissible"] = true;
   if (!finding.action_way.empty()) json["action"] = {{"label", finding.action_label}, {"go", finding.action_way}};
   return json;
 }
@@ -30,6 +32,14 @@ Task<Response> show_health(Reporter& reporter) {
   const auto verdict = co_await reporter.verdict();
   if (!verdict) co_return refuse(verdict.error());
   co_return Response{.body = dump(health_json(*verdict, reporter.node()))};
+}
+
+Task<Response> dismiss_finding(std::string code, Reporter& reporter) {
+  Catalog& catalog = reporter.node().catalog();
+  if (reminders_in(*catalog.entries(), code).empty())
+    co_return refuse(404, "there is no such finding that can be dismissed: any other ends with its cause");
+  if (const Status done = co_await remove_reminders(catalog, std::move(code)); !done) co_return refuse(done.error());
+  co_return co_await show_health(reporter);
 }
 
 Json points_json(const std::vector<float>& points, Series series) {
@@ -116,6 +126,12 @@ void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& moni
               "`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
               "`title`, `since_ms`, `means`, `todo`, `manual` (a link to the section that explains it) and `action`."),
       [&](const Request&) { return show_health(reporter); });
+  routes.add(RouteSpec("POST", "/api/v1/health/dismiss", Need::administrator,
+                       "Dismisses a finding that is marked `dismissible`, on all nodes.")
+                 .field("code", field::string.required(), "The finding.")
+                 .example(R"({"code": "restore_unfinished"})")
+                 .returns("The same as GET `/api/v1/health`."),
+             [&](const Call& call) { return dismiss_finding(string_of(call.body, "code"), reporter); });
   routes.add(
       RouteSpec("GET", "/api/v1/history", Need::login, "Returns the data of the web console's charts.")
           .parameter("step", field::integer, "Seconds per point: 1 (the default), 12, 288 or 2016.")

@@ -59,6 +59,8 @@ Result<BackupJob> job_of(const Json& body, BackupKind kind, Node& node) {
   if (kind != BackupKind::restore) return job;
   for (const auto& [name, flag] : {std::pair{"replace", &request.replace},
                                    {"incomplete", &request.incomplete},
+                                   {"accept_data_loss", &request.accepts_loss},
+                                   {"take_over", &job.takes_over},
                                    {"roles", &job.with_roles},
                                    {"uplinks", &job.with_uplinks}}) {
     const auto given = flag_of(body, name);
@@ -255,6 +257,10 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
                  "Ignore writes and deletions with later timestamps: a CQL timestamp, or microseconds. Requires `as` "
                  "or `replace`.")
           .field("incomplete", field::boolean, "Restore what is readable even if files are corrupt or missing.")
+          .field("accept_data_loss", field::boolean, "With `replace`: go ahead although token ranges are missing.")
+          .field("take_over", field::boolean,
+                 "Replace the dead box that wrote the backup: also restore its MQTT port, active destinations, "
+                 "schedules and CA.")
           .field("roles", field::boolean, "If false, restore no roles or grants.")
           .field("uplinks", field::boolean, "If false, restore no uplinks."),
       job(BackupKind::restore));

@@ -11,6 +11,7 @@
 #include "core/snapshot/restore_verdict.h"
 #include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
+#include "core/snapshot/snapshot_gaps.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/shapes.h"
@@ -70,6 +71,7 @@ constexpr const char* kStates[] = {"whole", "damaged", "missing", "silent"};  //
 // With "nodes" where there are several.
 Json ring_json(const SnapshotOfRing& snapshot) {
   Json json = summary_json(snapshot.all);
+  for (const std::string& gap : gaps_of(snapshot.parts, {}).missing) json["missing"].push_back(gap);
   if (snapshot.nodes.size() < 2) return json;
   for (const SnapshotOnNode& node : snapshot.nodes) {
     Json line = {{"address", node.address}, {"state", kStates[static_cast<size_t>(node.state)]}};
@@ -175,6 +177,7 @@ Task<Result<std::string>> restore_snapshot(const Json& json, Node& node) {
   RestoreRequest request{.keyspace = scope.keyspace, .table = scope.table};
   request.backups = is_set(json, "backups");
   request.incomplete = is_set(json, "incomplete");
+  request.accepts_loss = is_set(json, "accept_data_loss");
   request.undo_losses = is_set(json, "undo_losses");
   request.replace = is_set(json, "replace");
   if (!request.backups && request.undo_losses)
@@ -208,6 +211,7 @@ Task<Result<std::string>> restore_snapshot(const Json& json, Node& node) {
         (node.catalog().schema()->access ? "" : "; this ring has no roles and asks for no password on loopback"));
   if (!ring.waits_for.empty()) answer["waits_for"] = ring.waits_for;
   if (request.backups || request.incomplete) answer["missing"] = restored.missing;
+  for (const std::string& gap : ring.gaps) answer["missing"].push_back(gap);
   if (request.backups)
     answer["through_ms"] = std::min(restored.through, request.until.value_or(restored.through)).raw / 1000;
   if (request.backups || !restored.left_out.empty()) answer["left_out"] = restored.left_out;
@@ -282,7 +286,8 @@ void SnapshotRequests::add_to(Routes& routes) {
   routes.add(RouteSpec("GET", "/api/v1/snapshots", Need::login, "Lists the ring's snapshots.")
                  .exposed_for(Exposure::monitoring)
                  .returns("`snapshots`, each with `name`, `taken_ms`, `whole`, `shards`, `files`, `bytes`, "
-                          "`alone_bytes`, `backup_run`, `tables` and, in a ring, `nodes`; a corrupt one has `name` and "
+                          "`alone_bytes`, `backup_run`, `tables` and, in a ring, `nodes` and any `missing` rows; a "
+                          "corrupt one has `name` and "
                           "`damage`. Also `auto_hours`, `backups` and `running`."),
              with_body(list_snapshots));
   routes.add(RouteSpec("POST", "/api/v1/snapshots", Need::administrator,
@@ -345,6 +350,7 @@ void SnapshotRequests::add_to(Routes& routes) {
           .field("backups", field::boolean, "Also restore later incremental backups.")
           .field("undo_losses", field::boolean, "With `backups`: also restore what TRUNCATE or DROP removed later.")
           .field("incomplete", field::boolean, "Restore what is readable even if files are corrupt or missing.")
+          .field("accept_data_loss", field::boolean, "With `replace`: go ahead although token ranges are missing.")
           .field("wait", field::boolean.lenient(), "If false, respond immediately and report the outcome through GET.")
           .example(R"({"name": "monday", "keyspace": "plant"})")
           .exposed_for(Exposure::maintenance)

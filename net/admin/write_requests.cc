@@ -82,7 +82,8 @@ Result<WriteParameters> parameters_of(const Schema& schema, const Call& call) {
   parameters.keyspace = ingest::keyspace_name(parameters.database);
   if (call.request.path == kImportPath) {
     const uint64_t first_repeat = count_of(call.query, "first_repeat").value_or(0);
-    parameters.history = {static_cast<int64_t>(std::min(first_repeat, kFirstRepeatMax))};
+    parameters.history = {static_cast<int64_t>(std::min(first_repeat, kFirstRepeatMax)),
+                          is_set(call.query, "overwrite")};
   }
 
   std::string precision = string_of(call.query, "precision");
@@ -207,8 +208,11 @@ void add_write_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, N
               "first_repeat", field::integer,
               "For points that may replace earlier ones: the microseconds to add for the first line, and one more "
               "for each further line.")
+          .parameter("overwrite", field::boolean,
+                     "Also win over deletions, and over values written more than an hour after their time.")
           .succeeds_with({{200}})
-          .returns("`stored`, `rejected`, the first 10,000 `rejections`, the points that deletions hide in `deleted`, "
+          .returns("`stored`, `rejected`, the first 10,000 `rejections`, the points that `replaced` stored values or "
+                   "lost to `edited` or `deleted` ones, "
                    "and the retention horizons in `horizons` and `new_table_horizon`."),
       writes);
 }

@@ -66,10 +66,19 @@ void restore_entry(const EntryRestore& restore, const std::string& what, SetEntr
 void restore_destinations(const EntryRestore& restore) {
   size_t room = kDestinationsMax - std::min(kDestinationsMax, destinations_in(restore.existing).size());
   for (Destination& one : destinations_in(restore.backup)) {
-    one.is_paused = true;
+    one.is_paused |= !restore.takes_over;
+    // An earlier restore of the same backup has left it paused.
+    Destination paused = one;
+    paused.is_paused = true;
+    if (const auto known = restore.existing.find(std::string(kDestinationPrefix) + one.name);
+        !one.is_paused && known != restore.existing.end() && known->second == encode(paused)) {
+      restore.changes.emplace_back(SetEntry{known->first, encode(one)});
+      restore.notes.push_back("resumed the alert destination " + one.name);
+      continue;
+    }
     restore_entry(restore, "the alert destination " + one.name,
                   {std::string(kDestinationPrefix) + one.name, encode(one)}, room,
-                  ", paused: `ringlet alert resume " + one.name + "` starts it");
+                  one.is_paused ? ", paused: `ringlet alert destination resume " + one.name + "` starts it" : "");
   }
 }
 
@@ -166,9 +175,18 @@ EntryKind destination_entries() {
   const auto secrets = [](BytesView value, SecretNames& names) {
     find_secrets<Destination>(value, destination_fields, names);
   };
-  return {.prefix = kDestinationPrefix, .find_secrets = secrets, .restore = restore_destinations};
+  const auto is_paused = [](BytesView value) {
+    const auto destination = decode_record<Destination>(value, destination_fields, "");
+    return destination && destination->is_paused;
+  };
+  return {.prefix = kDestinationPrefix,
+          .find_secrets = secrets,
+          .restore = restore_destinations,
+          .noun = "the alert destination",
+          .is_paused = is_paused,
+          .resume_command = "ringlet alert destination resume"};
 }
 
-EntryKind rule_entries() { return {.prefix = kRulePrefix, .restore = restore_rules}; }
+EntryKind rule_entries() { return {.prefix = kRulePrefix, .restore = restore_rules, .noun = "the alert rule"}; }
 
 }  // namespace ringlet::alerts

@@ -51,8 +51,8 @@ void job_fields(Fields& f, BackupJob& j) {
   if (f.is_reading()) j.is_two_phase = true;
   f.require(j.kind == BackupKind::restore);
   bool has_id = r.of_ring.has_value(), has_until = r.until.has_value();
-  f.flags(
-      {&r.backups, &r.undo_losses, &r.to_all_replicas, &j.workers_match_parts, &has_id, &has_until, &r.accepts_loss});
+  f.flags({&r.backups, &r.undo_losses, &r.to_all_replicas, &j.workers_match_parts, &has_id, &has_until, &r.accepts_loss,
+           &j.takes_over});
   f(r.kept_as);
   f.optional(r.of_ring, has_id);
   f.optional(r.until, has_until);

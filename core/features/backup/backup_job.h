@@ -3,6 +3,7 @@
 //   backup/job            the job that is running, with each node's state
 //   backup/last           the outcome of the last job at a destination
 //   backup/last-restore   the outcome of the last restore of a snapshot, from format version 3 on
+//   backup/taken         empty; a full backup has succeeded. From format version 4 on
 //   backup/schedule/ID    a schedule
 //
 //   transfer   every worker uploads, downloads or verifies, and reports. In a two-phase restore, all nodes then copy their files
@@ -27,7 +28,7 @@
 namespace ringlet {
 
 inline constexpr std::string_view kBackupJobEntry = "backup/job", kBackupOutcomeEntry = "backup/last",
-                                  kRestoreOutcomeEntry = "backup/last-restore",
+                                  kRestoreOutcomeEntry = "backup/last-restore", kBackupTakenEntry = "backup/taken",
                                   kBackupSchedulePrefix = "backup/schedule/";
 inline constexpr size_t kBackupSchedulesMax = 4;
 inline constexpr uint64_t kBackupsKeptMax = 1000, kBackupEverySecondsMax = uint64_t{366} * 86400;
@@ -89,6 +90,7 @@ struct BackupJob {
   // has what a new coordinator needs to continue.
   bool is_two_phase = false;
   bool workers_match_parts = false;  // of a restore: the first worker downloads the first part, and so on
+  bool takes_over = false;           // of a restore: the ring replaces the one that wrote the backup (take_over.h)
 
   std::vector<NodeId> nodes() const;  // of the workers
   bool is_waiting_for(const NodeId& node) const;

@@ -7,7 +7,7 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/env/run_on.h"
 #include "core/features/backup/restore_mapping.h"
-#include "core/features/fleet/sites/hub_backup.h"
+#include "core/features/backup/take_over.h"
 #include "core/node/node.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
@@ -66,6 +66,9 @@ void shorten(BackupOutcome& outcome) {
 
 // What --incomplete accepts waits in the job's outcome until the commit.
 Task<Status> check_restore(BackupJob& job, const BackupHead& head, const Schema& schema, BackupRepository& repository) {
+  if (job.takes_over && (!head.whole || !job.request.keyspace.empty() || !job.with_roles))
+    co_return fail(Errc::invalid,
+                   "--take-over needs all of a full backup, with its roles: name no table, or restore without it");
   CO_TRY_STATUS(check_taken_before("the backup " + head.name, head.taken_at, job.request));
   CO_TRY(const auto parts, co_await repository.contents(head));
   const SnapshotGaps gaps = gaps_of_backup(head, parts, job.request);
@@ -230,6 +233,9 @@ Task<Status> RemoteBackups::finish(const BackupJob& seen, BackupOutcome outcome)
     if (!job || job->id != seen.id || job->stage != seen.stage) return changes;
     changes.emplace_back(SetEntry{std::string(kBackupJobEntry), std::nullopt});
     changes.emplace_back(SetEntry{std::string(job->outcome_entry()), encode_backup_outcome(outcome)});
+    if (job->kind == BackupKind::backup && job->request.keyspace.empty() && outcome.error.empty() &&
+        node_.catalog().format() >= kTakeOverFormat)
+      changes.emplace_back(SetEntry{std::string(kBackupTakenEntry), Bytes()});
     for (BackupSchedule& schedule : schedules_in(entries)) {
       if (schedule.id != job->schedule) continue;
       schedule.problem = outcome.error;
@@ -315,6 +321,7 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   CO_TRY_STATUS(check_format(wish.target, node_.catalog().format()));
   CO_TRY_STATUS(check_snapshot_name(name));
   CO_TRY_STATUS(check_until(wish.request));
+  if (wish.takes_over) CO_TRY_STATUS(require_format(node_.catalog().format(), kTakeOverFormat, "restore --take-over"));
   if (wish.request.until)
     CO_TRY_STATUS(require_format(node_.catalog().format(), kUntilFormat, "restore --from --until"));
   if (is_backup && (name.starts_with("auto-") || name.ends_with(".unfinished")))
@@ -333,6 +340,7 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   CO_TRY_STATUS(co_await start_job(wish));
   CO_TRY(BackupOutcome outcome, co_await wait_for_outcome(wish));
   outcome.notes.insert(outcome.notes.end(), warnings.begin(), warnings.end());
+  if (is_backup && outcome.error.empty()) co_await remember_warnings(std::move(warnings));
   co_return outcome;
 }
 
@@ -377,12 +385,7 @@ Task<Result<RestoredRing>> RemoteBackups::restore_snapshot(RestoreRequest reques
   if (!request.incomplete) CO_TRY_STATUS(check_can_start(job));
   CO_TRY_STATUS(co_await ring.check_restore(job.request));
   // Without a majority no other job can proceed or be cancelled, so none excludes this one.
-  if (!co_await has_majority()) {
-    if (!request.replace) co_return co_await fleet::restore_without_majority(node_, std::move(request));
-    co_return fail(Errc::unavailable,
-                   "nothing was restored: --replace changes the schema, which needs a majority of the nodes. Start "
-                   "them, or restore without --replace");
-  }
+  if (!co_await has_majority()) co_return co_await restore_without_majority(std::move(request));
   CO_TRY_STATUS(check_can_start(job));
   if (node_.catalog().format() < kRingJobFormat) co_return co_await ring.restore(std::move(request));
   CO_TRY_STATUS(co_await prepare(job));
@@ -446,6 +449,7 @@ Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds
     return std::vector<CatalogChange>{entry_of(schedule)};
   };
   CO_TRY_STATUS(co_await propose(plan));
+  if (warnings != nullptr) co_await remember_warnings(*warnings);
   supervisor_.wake();
   co_return Status{};
 }
@@ -505,6 +509,7 @@ Task<void> RemoteBackups::supervise() {
   const NodeId self = node_.info().host_id;
   if (!job || job->id != working_on_ || (!job->is_waiting_for(self) && job->coordinator != self)) is_abandoned_ = true;
   if (job || snapshots_checked_for_ != "") worker_.wake();
+  if (!job) co_await forget_settled();
   if (!job || !leads()) down_since_.clear();
   if (!leads()) co_return;
   if (job)

@@ -16,11 +16,14 @@
 #include "core/env/periodic_task.h"
 #include "core/features/backup/backup_repository.h"
 #include "core/features/jobs/ring_jobs.h"
+#include "core/features/spec/backup_share.h"
 #include "core/snapshot/ring_snapshots.h"
 
 namespace ringlet {
 
 class Node;
+
+inline constexpr const char* kBackupOnSameDisk = "backup_on_same_disk";  // the code of the finding
 
 struct ScheduleStatus {
   std::string destination, last_backup, problem;
@@ -39,6 +42,8 @@ class RemoteBackups final : public NodeService, public JobSource {
  public:
   // `transfers` may block for minutes. It and the node outlive this.
   RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, Executor& transfers);
+  void add_share(BackupShare share) { shares_.push_back(std::move(share)); }  // before start()
+
   Task<Status> start() override;
   Task<void> stop() override;
   Task<Status> join() override;
@@ -61,7 +66,9 @@ class RemoteBackups final : public NodeService, public JobSource {
   Task<Status> unschedule(std::string url);  // its backups stay
 
   RemoteBackupStatus status() const;
-  std::vector<std::string> problems() const;  // of schedules that fail or are overdue
+  std::vector<std::string> problems() const;       // of schedules that fail or are overdue
+  std::vector<std::string> unfinished() const;     // what restores have left to do
+  std::vector<std::string> single_copies() const;  // the tables that have neither a replica, a backup nor another copy
 
  private:
   struct Entered {  // a request, which join() waits for
@@ -118,7 +125,17 @@ class RemoteBackups final : public NodeService, public JobSource {
   Task<Status> commit_restore(const BackupJob& job, BackupOutcome& outcome);
   Task<Result<bool>> commit_removal(const BackupJob& job, BackupOutcome& outcome);
 
+  // remote_backups_settings.cc
+  Task<Status> restore_settings(const BackupJob& job, const BackupManifest& manifest, bool is_foreign,
+                                std::vector<std::string>& notes);
+  Task<Status> after_rows(RestoredRows rows);
+  Task<Result<RestoredRing>> restore_without_majority(RestoreRequest request);
+  bool is_settled(const Reminder& reminder) const;
+  Task<void> forget_settled();
+  Task<void> remember_warnings(std::vector<std::string> warnings);  // about a destination
+
   Node& node_;
+  std::vector<BackupShare> shares_;
   const EntryKinds kinds_;
   const OpenStore open_;
   Executor& transfers_;

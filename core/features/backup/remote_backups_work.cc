@@ -6,7 +6,6 @@
 #include "core/env/run_on.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/restore_mapping.h"
-#include "core/features/fleet/sites/hub_backup.h"
 #include "core/membership/repairs.h"
 #include "core/node/node.h"
 #include "core/replication/rules/placement.h"
@@ -233,8 +232,10 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   }
   if (const RingRef ring = co_await node_.catalog().ring(); ring && node_.catalog().format() >= kRingJobFormat)
     save_ring(*ring, manifest);
-  fleet::save_hub(node_, co_await fleet::time_of_snapshot(node_, job.snapshot_name()),
-                  head.whole && !job.target.key.empty(), manifest.entries, outcome.notes);
+  const BackupSaving saving{node_,        job.snapshot_name(), head.whole, !job.target.key.empty(), manifest.entries,
+                            outcome.notes};
+  for (const BackupShare& share : shares_)
+    if (share.save) CO_TRY_STATUS(co_await share.save(saving));
   const RepositoryWork commit = [&](BackupRepository& repository) { return commit_unless_taken(repository, manifest); };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));
   if (head.corrupt_files > 0)
@@ -381,10 +382,8 @@ Task<Result<RestoredRing>> RemoteBackups::restore_on_ring(const BackupJob& job, 
 // The job ends without the nodes that are down. The coordinator has stored the request, and brings them to commit when they are back.
 Task<Status> RemoteBackups::commit_snapshot_restore(const BackupJob& job, BackupOutcome& outcome) {
   auto restored = co_await restore_on_ring(job, job.request);
-  if (restored && fleet::restores_sites(*node_.catalog().schema(), restored->report, job.request)) {
-    const Timestamp taken = co_await fleet::time_of_snapshot(node_, job.request.snapshot);
-    CO_TRY_STATUS(co_await fleet::announce_restore(node_, {.began = taken}, job.request.until, restored->report.notes));
-  }
+  if (restored)
+    CO_TRY_STATUS(co_await after_rows({node_, job.request, restored->report, nullptr, true, restored->report.notes}));
   if (!is_abandoned_ && coordinated(job.id)) snapshot_result_.emplace(job.id, restored);
   if (!restored) co_return fail(restored.error());
   copy_report(restored->report, outcome);
@@ -436,23 +435,8 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
                             (nodes > job.workers.size() ? ": new keyspaces have at most that replication factor"
                                                         : ": ALTER KEYSPACE raises a replication factor"));
 
-  // A ring that has sites of its own, or that wrote the backup, may have retired the backup's CA on purpose.
-  const auto hub = fleet::entry_or_empty<fleet::SavedHub>(manifest.entries, fleet::kSavedHubEntry);
-  if (job.with_roles && job.request.keyspace.empty() && foreign_nodes(head, job) == head.nodes.size() &&
-      fleet::sites_in(before->access).empty())
-    CO_TRY_STATUS(co_await fleet::restore_authorities(node_, hub, outcome.notes));
-
-  std::vector<std::string> notes;
-  const Plan settings = [&](const Schema& schema, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
-    notes.clear();
-    return plan_settings_restore(kinds_, manifest, job, schema, entries, node_.catalog().format(), notes).changes;
-  };
-  if (const Status done = co_await propose(settings); !done)
-    co_return fail(done.error().code,
-                   "the tables were restored, but roles and uplinks were not: " + done.error().detail);
-  outcome.notes.insert(outcome.notes.end(), notes.begin(), notes.end());
-  if (fleet::restores_sites(*node_.catalog().schema(), restored->report, job.request))
-    CO_TRY_STATUS(co_await fleet::announce_restore(node_, hub, job.request.until, outcome.notes));
+  CO_TRY_STATUS(co_await restore_settings(job, manifest, foreign_nodes(head, job) == head.nodes.size(), outcome.notes));
+  CO_TRY_STATUS(co_await after_rows({node_, job.request, restored->report, &manifest.entries, true, outcome.notes}));
   co_return check_restored_whole("backup", job.request, outcome.missing);
 }
 

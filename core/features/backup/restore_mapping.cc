@@ -58,9 +58,9 @@ bool resource_exists(std::string_view resource, const Schema& schema, const Acce
   return schema.table(keyspace, rest.substr(keyspace.size() + 1)) != nullptr;
 }
 
-// Returns the new ID of each role that it creates, by its ID in the backup.
-std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogChange>& changes,
-                                    std::vector<std::string>& notes) {
+// Returns the new ID of each role that gets its tokens back, by its ID in the backup: those that it creates, or all in a take-over.
+std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, bool takes_over,
+                                    std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
   const Access none;
   const Access& now = schema.access ? *schema.access : none;
   std::map<RoleId, RoleId> ids;  // from the backup's to this ring's
@@ -93,7 +93,7 @@ std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, 
                     (schema.access ? "" : "; a login is required from now on"));
   if (const size_t kept = backup.roles.size() - created.size(); kept > 0)
     notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
-  std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
+  if (!takes_over) std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
   return ids;
 }
 
@@ -259,7 +259,7 @@ CatalogCommand plan_settings_restore(EntryKinds kinds, const BackupManifest& bac
   const bool is_full = backup.head.whole && job.request.keyspace.empty();
   std::map<RoleId, RoleId> new_roles;
   if (is_full && job.with_roles && backup.access) {
-    new_roles = plan_roles(*backup.access, schema, command.changes, notes);
+    new_roles = plan_roles(*backup.access, schema, job.takes_over, command.changes, notes);
     plan_sites(*backup.access, schema, active, command.changes, notes);
   } else {
     const char* why = !is_full          ? "only a full restore of a full backup has them"
@@ -270,7 +270,7 @@ CatalogCommand plan_settings_restore(EntryKinds kinds, const BackupManifest& bac
   }
   for (const EntryKind& kind : kinds)
     if (is_full && kind.restore != nullptr && (job.with_uplinks || !kind.sends_rows))
-      kind.restore({backup.entries, entries, active, new_roles, command.changes, notes});
+      kind.restore({backup.entries, entries, active, new_roles, command.changes, notes, job.takes_over});
   return command;
 }
 

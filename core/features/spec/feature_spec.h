@@ -4,6 +4,7 @@
 #include "core/catalog/entry_kind.h"
 #include "core/env/host_probe.h"
 #include "core/features/health/health_monitor.h"
+#include "core/features/spec/backup_share.h"
 #include "core/features/spec/metric.h"
 #include "core/features/stores/object_store.h"
 
@@ -44,6 +45,7 @@ struct FeatureSpec {
   FeatureHealth health = {};
   bool has_passive_health = false;  // a passive node looks for its findings too
   std::vector<MetricSection> metrics = {};
+  BackupShare backup = {};
 };
 
 // Adds a part that is not a Service, but has `void start()` and `Task<void> stop()`.

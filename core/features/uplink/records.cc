@@ -273,7 +273,11 @@ EntryKind uplink_entries() {
   const auto secrets = [](BytesView value, SecretNames& names) {
     find_secrets<UplinkSettings>(value, entry_fields, names);
   };
-  return {.prefix = kUplinkEntryPrefix, .find_secrets = secrets, .restore = restore_uplinks, .sends_rows = true};
+  return {.prefix = kUplinkEntryPrefix,
+          .find_secrets = secrets,
+          .restore = restore_uplinks,
+          .sends_rows = true,
+          .noun = "the uplink"};
 }
 
 Bytes encode_uplinks(const std::vector<UplinkSettings>& all) { return encode_record(all, list_fields<UplinkSettings>); }

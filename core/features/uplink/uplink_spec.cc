@@ -73,6 +73,14 @@ constexpr Metric kUplinks[] = {
      }},
 };
 
+void erase_forwarded(const CatalogEntries& entries, std::vector<TableRef>& tables) {
+  for (const auto& [name, bytes] : entries_under(entries, kUplinkEntryPrefix))
+    if (const auto uplink = decode_uplink_entry(bytes); uplink && !uplink->paused)
+      std::erase_if(tables, [&](const TableRef& table) {
+        return forwarding_of(*uplink, table->keyspace, table->name).has_value();
+      });
+}
+
 }  // namespace
 
 std::optional<Finding> uplinks_stuck(const std::vector<std::string>& stalls) {
@@ -117,6 +125,7 @@ FeatureSpec uplink_spec() {
                    .applies = [](const MetricSource& m) { return !m.gathered<UplinkLines>().empty(); },
                    .gather = gather_uplinks,
                    .after = "Ring"}},
+      .backup = {.erase_copied = erase_forwarded},
   };
 }
 

@@ -57,8 +57,7 @@ Task<Status> follow_copy(Node& node) {
   co_return co_await write_time(node, kCopySetting, kNoTime);
 }
 
-}  // namespace
-
+// 0 if it is unknown, or the ring has no sites.
 Task<Timestamp> time_of_snapshot(Node& node, std::string name) {
   if (sites_in(node.catalog().schema()->access).empty()) co_return Timestamp{0};
   if (const auto snapshots = co_await node.ring_snapshots().list())
@@ -67,18 +66,28 @@ Task<Timestamp> time_of_snapshot(Node& node, std::string name) {
   co_return Timestamp{0};
 }
 
-void save_hub(Node& node, Timestamp began, bool with_keys, CatalogEntries& manifest, std::vector<std::string>& notes) {
-  if (sites_in(node.catalog().schema()->access).empty()) return;
+Task<Status> save_hub(const BackupSaving& backup) {
+  Node& node = backup.node;
+  if (sites_in(node.catalog().schema()->access).empty()) co_return Status{};
+  const Timestamp began = co_await time_of_snapshot(node, backup.snapshot);
   SavedHub saved{began, entry_or_empty<HubRestores>(*node.catalog().entries(), kRestoresEntry), {}};
   const HeldKeys& held = node.membership().keys().held();
-  if (with_keys && !held.current.key.empty())
+  if (backup.is_full && backup.is_encrypted && !held.current.key.empty())
     saved.authorities = {{held.current.certificate, held.current.key}, {held.next.certificate, held.next.key}};
   else
-    notes.emplace_back("the backup lacks the CA that the sites trust, which only a full backup with --key-file holds");
-  manifest[kSavedHubEntry] = to_bytes(saved);
+    backup.notes.emplace_back(
+        "the backup lacks the CA that the sites trust, which only a full backup with --key-file holds");
+  backup.saved[kSavedHubEntry] = to_bytes(saved);
+  co_return Status{};
 }
 
-Task<Status> restore_authorities(Node& node, const SavedHub& saved, std::vector<std::string>& notes) {
+// A ring that has sites of its own, or that wrote the backup, may have retired the backup's CA on purpose.
+Task<Status> restore_authorities(BackupRestoring& restore) {
+  Node& node = restore.node;
+  if (!restore.with_roles || !restore.is_foreign || !sites_in(node.catalog().schema()->access).empty())
+    co_return Status{};
+  const auto saved = entry_or_empty<SavedHub>(restore.saved, kSavedHubEntry);
+  std::vector<std::string>& notes = restore.notes;
   if (saved.authorities.size() != 2) {
     if (saved.began.raw != 0)
       notes.emplace_back("the backup has no CA, so each site needs `ringlet site invite --replace`");
@@ -90,6 +99,7 @@ Task<Status> restore_authorities(Node& node, const SavedHub& saved, std::vector<
   if (const Status done = co_await node.membership().keys().adopt_authorities(authority(0), authority(1)); !done)
     co_return fail(done.error().code,
                    "the tables were restored, but the CA and the roles were not: " + done.error().detail);
+  restore.has_restored_ca = true;
   notes.emplace_back("restored the CA that the sites trust; other TLS clients need certs/ca.pem again");
   co_return Status{};
 }
@@ -119,6 +129,25 @@ Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestam
   co_return Status{};
 }
 
+Task<Status> ask_sites_again(const RestoredRows& rows) {
+  Node& node = rows.node;
+  const std::optional<Timestamp> until = rows.request.until;
+  if (!restores_sites(*node.catalog().schema(), rows.report, rows.request)) co_return Status{};
+  if (rows.saved != nullptr)
+    co_return co_await announce_restore(node, entry_or_empty<SavedHub>(*rows.saved, kSavedHubEntry), until, rows.notes);
+  const Timestamp taken = co_await time_of_snapshot(node, rows.request.snapshot);
+  if (rows.has_majority) co_return co_await announce_restore(node, {.began = taken}, until, rows.notes);
+  CO_TRY_STATUS(co_await lower_time(node, kDeferredSetting, std::min(taken, until.value_or(taken))));
+  rows.notes.emplace_back("the sites will send their newer rows again once the ring has a majority");
+  co_return Status{};
+}
+
+}  // namespace
+
+BackupShare hub_backup_share() {
+  return {.save = save_hub, .restore = restore_authorities, .after_rows = ask_sites_again};
+}
+
 Task<Status> announce_deferred(Node& node) {
   CO_TRY_STATUS(co_await follow_copy(node));
   CO_TRY(const Timestamp to, co_await read_time(node, kDeferredSetting, kNoTime));
@@ -128,15 +157,6 @@ Task<Status> announce_deferred(Node& node) {
   CO_TRY(const Timestamp meanwhile, co_await read_time(node, kDeferredSetting, kNoTime));
   if (meanwhile != to) co_return Status{};
   co_return co_await write_time(node, kDeferredSetting, kNoTime);
-}
-
-Task<Result<RestoredRing>> restore_without_majority(Node& node, RestoreRequest request) {
-  auto restored = co_await node.ring_snapshots().restore(request);
-  if (!restored || !restores_sites(*node.catalog().schema(), restored->report, request)) co_return restored;
-  const Timestamp taken = co_await time_of_snapshot(node, request.snapshot);
-  CO_TRY_STATUS(co_await lower_time(node, kDeferredSetting, std::min(taken, request.until.value_or(taken))));
-  restored->report.notes.emplace_back("the sites will send their newer rows again once the ring has a majority");
-  co_return restored;
 }
 
 Task<Status> mark_directory(Node& node) { return write_time(node, kMarkSetting, node.env().clock.wall()); }

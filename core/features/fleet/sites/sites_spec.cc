@@ -4,6 +4,7 @@
 #include "core/base/numbers.h"
 #include "core/features/fleet/intake/intake.h"
 #include "core/features/fleet/sites/hub.h"
+#include "core/features/fleet/sites/hub_backup.h"
 #include "core/features/fleet/sites/hub_client.h"
 
 namespace ringlet::fleet {
@@ -89,6 +90,7 @@ FeatureSpec sites_spec() {
                               {"sites_lack_ca", find_sites_lack_ca, true},
                               {"sites_need_review", find_sites_need_review, true},
                               {"hub_unreachable", find_hub_unreachable, true}}},
+      .backup = hub_backup_share(),
   };
 }
 

@@ -91,7 +91,7 @@ MqttRule RuleChange::applied_to(MqttRule rule) const {
   return rule;
 }
 
-EntryKind rule_entries() { return {.prefix = kMqttEntryPrefix, .restore = restore_rules}; }
+EntryKind rule_entries() { return {.prefix = kMqttEntryPrefix, .restore = restore_rules, .noun = "the MQTT rule"}; }
 
 Bytes encode_rule(const MqttRule& rule) { return encode_record(rule, rule_fields); }
 
