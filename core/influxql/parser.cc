@@ -380,6 +380,10 @@ class Parser : Lexer {
       expect("ON");
       statement_.database = loose_name();
       policy_options();
+    } else if (creates && accept("CONTINUOUS")) {
+      while (kind() != Kind::end && !is(";") && !is("ON") && !is("BEGIN")) take();
+      if (accept("ON")) statement_.database = loose_name();
+      unsupported(kUseRollups);
     } else if (!unsupported_subject()) {
       expected(creates ? "DATABASE, RETENTION" : "RETENTION");
     }

@@ -2,6 +2,7 @@
 #include "net/admin/influx_answers.h"
 
 #include "core/base/json.h"
+#include "core/features/influxql/databases.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
 #include "net/admin/answers.h"
@@ -47,7 +48,7 @@ Result<std::string> database_of_bucket(const Schema& schema, std::string_view bu
   if (const size_t slash = bucket.rfind('/'); slash != bucket.npos) {
     const std::string_view database = bucket.substr(0, slash), policy = bucket.substr(slash + 1);
     const KeyspaceRef keyspace = schema.keyspace(ingest::keyspace_name(database));
-    if (keyspace && keyspace->options.policy == policy) return database_of_policy(schema, database, policy);
+    if (keyspace && influxql::has_policy(*keyspace, policy)) return database_of_policy(schema, database, policy);
   }
   const bool names_policy = bucket.ends_with("/autogen");
   if (names_policy) bucket.remove_suffix(ingest::kDefaultPolicy.size() + 1);

@@ -4,8 +4,10 @@
 #include "core/base/json.h"
 #include "core/base/xxh64.h"
 #include "core/catalog/catalog.h"
+#include "core/data/identifier.h"
 #include "core/data/original_names.h"
 #include "core/features/influxql/databases.h"
+#include "core/features/influxql/policy_plan.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
@@ -20,8 +22,7 @@ namespace ringlet::http {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using Kind = influxql::Statement::Kind;
-using influxql::database_name, influxql::default_policy, influxql::has_permission, influxql::is_visible;
+using influxql::database_name, influxql::has_permission, influxql::is_visible;
 
 constexpr std::string_view kBucketPath = "/api/v2/buckets/";
 constexpr const char* kOrganizationId = "0000000000000001";
@@ -47,37 +48,6 @@ Task<std::optional<Response>> create(Node& node, const Request& request, const I
 }
 
 // --- version 1 ------------------------------------------------------------------------------------------------------------
-
-struct PolicyChange {
-  std::string database;  // or the bucket of a policy that has its own keyspace
-  ingest::InfluxOptions options;
-};
-
-// The default policy is the database's keyspace, whatever its name. Any other is a keyspace of its own.
-Result<PolicyChange> plan_policy(const Schema& schema, const influxql::Statement& statement) {
-  const std::string &database = statement.database, &policy = statement.policy;
-  TRY(const std::string existing, database_of_policy(schema, database, policy));
-  const bool is_database = statement.kind == Kind::create_database;
-  PolicyChange change{existing, {.duration_seconds = statement.duration_seconds}};
-  if (is_database && policy.empty()) return change;
-  TRY_STATUS(ingest::check_name(policy, "retention policy"));
-  const KeyspaceRef main = schema.keyspace(ingest::keyspace_name(database));
-  if (!main && !is_database)
-    return fail(Errc::invalid, "database not found: " + ingest::excerpt(database) + "; send CREATE DATABASE first");
-  if (existing != database && statement.is_default)
-    return fail(Errc::invalid,
-                "the policy " + ingest::excerpt(policy) +
-                    " has its own keyspace, so it cannot become the default: name it in each write with `rp`");
-  if (main && (existing != database || policy == default_policy(*main))) return change;
-  if (statement.kind == Kind::alter_policy)
-    return fail(Errc::invalid,
-                "retention policy not found: " + ingest::excerpt(policy) + "; send CREATE RETENTION POLICY first");
-  if (main && !statement.is_default)
-    change.database = ingest::bucket_name(database, policy);
-  else if (existing == database)
-    change.options.policy = policy == ingest::kDefaultPolicy ? "" : policy;
-  return change;
-}
 
 Response ping(const Schema&, const Request& request, const Identity&) {
   const std::string verbose = request.parameter("verbose").value_or("false");
@@ -243,15 +213,35 @@ Task<Response> read_schema(Node& node, Reader reader, const Request& request, co
 }  // namespace
 
 Task<std::optional<Response>> change_database(Node& node, const Request& request, const Identity& who,
-                                              const influxql::Statement& statement) {
+                                              const influxql::Statement& statement, std::string& warning) {
   const SchemaRef schema = node.catalog().schema();
-  const auto change = plan_policy(*schema, statement);
-  if (!change) co_return refuse(change.error());
+  const auto plan = influxql::plan_policy(*schema, statement, node.catalog().format());
+  if (!plan) co_return refuse(plan.error());
   if (request.method == "POST") {
     if (node.info().is_export_only) co_return refuse(409, "this node runs with --export-only and accepts no changes");
-    co_return co_await create(node, request, who, change->database, change->options);
+    const std::string& dropped = plan->dropped_keyspace;
+    if (const Status allowed =
+            dropped.empty() ? Status{} : need(*schema, who, Permission::drop, keyspace_resource(dropped));
+        !allowed)
+      co_return refuse(allowed.error());
+    if (const Status allowed =
+            need(*schema, who, Permission::alter, keyspace_resource(ingest::keyspace_name(statement.database)));
+        plan->changes.size() > 1 && !allowed)
+      co_return refuse(allowed.error());
+    for (const influxql::PolicyChange& change : plan->changes)
+      if (auto refusal = co_await create(node, request, who, change.database, change.options)) co_return refusal;
+    warning = plan->warning;
+    if (dropped.empty()) co_return std::nullopt;
+    const ingest::Writer writer{.identity = who, .address = host_of(request.peer)};
+    const KeyspaceRef empty = node.catalog().schema()->keyspace(dropped);
+    if (empty && !empty->tables.empty())
+      co_return refuse(409, "points were written to the policy meanwhile, and stay in the keyspace " + dropped +
+                                ": name it with `rp` to read them");
+    const Status done = co_await node.service<ingest::Ingest>().run_statement(
+        "DROP KEYSPACE IF EXISTS " + quote_if_needed(dropped), writer);
+    co_return done ? std::nullopt : std::optional(retry_later(done.error().detail));
   }
-  if (!statement.has_options && is_visible(*schema, who, ingest::keyspace_name(change->database)))
+  if (!statement.has_options && is_visible(*schema, who, ingest::keyspace_name(plan->changes.back().database)))
     co_return std::nullopt;
   Response refusal = refuse(405, "a GET changes nothing: send this statement with POST, or set retention with CQL");
   refusal.headers.emplace_back("Allow", "POST");

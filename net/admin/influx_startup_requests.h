@@ -14,7 +14,7 @@ namespace ringlet::http {
 
 // Creates a database, or creates or alters a retention policy. Returns the refusal, if any.
 Task<std::optional<Response>> change_database(Node& node, const Request& request, const Identity& who,
-                                              const influxql::Statement& statement);
+                                              const influxql::Statement& statement, std::string& warning);
 
 void add_influx_startup_requests(Routes& routes, Node& node);  // which outlives every request
 

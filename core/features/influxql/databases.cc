@@ -2,6 +2,7 @@
 #include "core/features/influxql/databases.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/data/original_names.h"
 #include "core/features/ingest/schema/names.h"
@@ -27,8 +28,18 @@ std::string database_name(const Keyspace& keyspace) {
   return ingest::keyspace_name(original) == keyspace.name ? original : keyspace.name;
 }
 
-std::string default_policy(const Keyspace& keyspace) {
-  return keyspace.options.policy.empty() ? std::string(ingest::kDefaultPolicy) : keyspace.options.policy;
+std::vector<std::string> policies_in(const Keyspace& keyspace) {
+  std::vector<std::string> names;
+  for (const auto name : std::views::split(keyspace.options.policy, '\n')) names.emplace_back(name.begin(), name.end());
+  if (names.empty()) names.emplace_back();
+  if (names.front().empty()) names.front() = ingest::kDefaultPolicy;
+  return names;
 }
+
+bool has_policy(const Keyspace& keyspace, std::string_view policy) {
+  return std::ranges::count(policies_in(keyspace), policy) > 0;
+}
+
+std::string default_policy(const Keyspace& keyspace) { return policies_in(keyspace).front(); }
 
 }  // namespace ringlet::influxql

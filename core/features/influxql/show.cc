@@ -149,13 +149,14 @@ Task<Status> show_policies(Execution& execution, const std::string& database, Re
   for (const Keyspace* keyspace : keyspaces) {
     const bool is_default = keyspace == keyspaces.front();
     const uint64_t age = keyspace->options.max_age_seconds;
-    const std::string name =
-        is_default ? default_policy(*keyspace) : database_name(*keyspace).substr(database.size() + 1);
+    const std::vector<std::string> names =
+        is_default ? policies_in(*keyspace) : std::vector{database_name(*keyspace).substr(database.size() + 1)};
     const std::string duration = (age >= 3600 ? std::to_string(age / 3600) + 'h' : "") +
                                  (age >= 60 ? std::to_string(age / 60 % 60) + 'm' : "") + std::to_string(age % 60) +
                                  's';
-    rows.append({{Value::of_text(name), Value::of_text(duration), Value::of_text("168h0m0s"), Value::of_integer(1),
-                  Value::of_boolean(is_default)}});
+    for (const std::string& name : names)
+      rows.append({{Value::of_text(name), Value::of_text(duration), Value::of_text("168h0m0s"), Value::of_integer(1),
+                    Value::of_boolean(is_default && &name == &names.front())}});
   }
   const SeriesHead head{.columns = {"name", "duration", "shardGroupDuration", "replicaN", "default"}};
   co_return co_await sink.write(head, true, rows.values);

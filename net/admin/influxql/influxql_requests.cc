@@ -7,6 +7,7 @@
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/env/task_group.h"
+#include "core/features/influxql/influxql_spec.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/node/memory_plan.h"
@@ -153,6 +154,9 @@ class QueryRequest final : influxql::ResultSink {
       return fail(Errc::invalid, R"(missing required parameter "q")");
     TRY(level_, level_of(request_));
     TRY(auto statements, influxql::parse(text_, input(request_, "params")));
+    for (const Statement& statement : statements)
+      if (statement.kind == Kind::unsupported && !statement.database.empty())
+        without_history_.insert(statement.database);
     for (const Statement& statement : statements) {
       if (statement.kind == Kind::unsupported) return fail(Errc::invalid, statement.advice);
       if (statement.kind == Kind::read && node_.info().is_witness)
@@ -163,6 +167,8 @@ class QueryRequest final : influxql::ResultSink {
 
   Task<Response> run_all() {
     const auto statements = parse();
+    for (const std::string& database : without_history_)
+      co_await influxql::note_continuous_query(node_, options_.who, database);
     if (!statements) co_return reject(statements.error());
     Status done;
     for (const Statement& statement : *statements) {
@@ -173,7 +179,7 @@ class QueryRequest final : influxql::ResultSink {
       warning_.clear();
       if (!statement.changes_schema()) {
         done = co_await read(statement);
-      } else if (auto refusal = co_await change_database(node_, request_, options_.who, statement)) {
+      } else if (auto refusal = co_await change_database(node_, request_, options_.who, statement, warning_)) {
         if (!has_sent_) co_return styled(*std::move(refusal));
         done = fail(Errc::invalid, message_of(*refusal));
       }
@@ -293,6 +299,7 @@ class QueryRequest final : influxql::ResultSink {
     return refusal;
   }
 
+  std::set<std::string> without_history_;  // the databases of the continuous queries that were refused
   Node& node_;
   const Clock& clock_;
   Queue& queue_;

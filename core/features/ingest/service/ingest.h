@@ -63,6 +63,7 @@ class Ingest final : public Service {
   Task<Status> create_keyspace(std::string name, const Writer& writer, InfluxOptions options = {});
   Task<Status> create_or_alter(const TableNeeds& needs, const Writer& writer);
 
+  Task<Status> run_statement(Result<std::string> statement, const Writer& writer);  // CQL, as the writer's role
   int64_t arrival_ns();
   MemoryBudget& buffers() { return buffers_; }
   Task<bool> reserve(MemoryShare& of_buffers, size_t bytes);  // waits for at most kWriteSecondsMax
@@ -101,7 +102,6 @@ class Ingest final : public Service {
   Task<Result<std::optional<Outranked>>> find_outranked(Mutation& mutation, Consistency level, Instant all_until,
                                                         const RequestContext& context);
   Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
-  Task<Status> run_statement(Result<std::string> statement, const Writer& writer);
   SchemaPlanner planner(const Writer& writer) const;
   Task<void> advance_stamps();
   Timestamp timestamp_for(const Batch& batch);
