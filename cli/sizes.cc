@@ -1,5 +1,6 @@
 // 1K is 1,024 bytes; what is more than 64 bits hold is no size.
 #include "cli/sizes.h"
+#include "core/data/retention_limits.h"
 
 #include <charconv>
 #include <cstdio>
@@ -39,6 +40,8 @@ Result<uint64_t> parse_seconds(const std::string& text) {
   constexpr std::pair<std::string_view, uint64_t> kUnits[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86400}};
   for (const auto& [name, seconds] : kUnits)
     if (error == std::errc() && name == unit) return number * seconds;
+  if (const auto limits = parse_retention({{"max_age", text}}))
+    return limits->max_age_seconds;  // weeks, months and years
   return fail(Errc::config, "'" + text + "' is not a valid duration: use a value such as 90s, 5m, 2h or 1d");
 }
 

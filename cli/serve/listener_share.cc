@@ -1,6 +1,7 @@
 // A running node can open the MQTT port. The other settings belong to its start, so a restore can only name those that differ.
 #include "cli/serve/listener_share.h"
 
+#include "core/features/backup/take_over.h"
 #include "core/features/ingest/mqtt/mqtt_rule.h"
 #include "core/node/node.h"
 #include "core/storage/metadata/local_store.h"
@@ -10,16 +11,6 @@ namespace ringlet::cli {
 namespace {
 
 constexpr const char *kListenersEntry = "node/listeners", *kMqttSubject = "the MQTT listener";
-
-struct SavedListeners {
-  uint16_t mqtt_port = 0;
-  std::map<std::string, std::string> settings;
-};
-
-void saved_listeners_fields(Fields& f, SavedListeners& saved) {
-  f.version(1);
-  f(saved.mqtt_port, saved.settings);
-}
 
 std::map<std::string, std::string> listener_settings(const ServeConfig& config) {
   return {{"host-names", config.host_names},
@@ -35,7 +26,7 @@ Task<Status> save_listeners(const BackupSaving& backup, const ServeConfig& confi
   CO_TRY(const auto stored, co_await backup.node.local().setting(mqtt::kStoredPortSetting));
   if (stored && saved.mqtt_port == 0 && !is_given(config, "mqtt-port"))
     saved.mqtt_port = mqtt::decode_stored_port(*stored).value_or(0);
-  if (backup.is_full) backup.saved[kListenersEntry] = encode_record(saved, saved_listeners_fields);
+  if (backup.is_full) backup.saved[kListenersEntry] = encode_saved_listeners(saved);
   co_return Status{};
 }
 
@@ -52,8 +43,7 @@ Task<Status> restore_listeners(BackupRestoring& restore, MqttListener* listener,
       leave_off("the backup is of an earlier release, which did not save its port");
     co_return Status{};
   }
-  CO_TRY(SavedListeners saved,
-         decode_record<SavedListeners>(entry->second, saved_listeners_fields, "the listeners in a backup"));
+  CO_TRY(SavedListeners saved, decode_saved_listeners(entry->second));
   for (const auto& [name, value] : listener_settings(config))
     if (const std::string& old = saved.settings[name]; restore.is_foreign && value.empty() && !old.empty())
       restore.unfinished.push_back(

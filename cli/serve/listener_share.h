@@ -1,6 +1,4 @@
 // The listeners' share of a backup: how devices reached the node that coordinated it.
-//
-// The manifest's entry "node/listeners", version 1: u8 version, vint MQTT port (0: off), and a map of settings (core/base/fields.h).
 #pragma once
 
 #include "cli/serve/mqtt_listener.h"

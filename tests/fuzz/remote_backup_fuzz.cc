@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
+#include "core/features/backup/take_over.h"
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/features.h"
 #include "core/features/jobs/ring_job.h"
@@ -42,6 +43,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = decode_backup_outcome(bytes);
   std::ignore = decode_schedule_ages(bytes);
   std::ignore = decode_follow(bytes);
+  std::ignore = decode_saved_ca(bytes);
+  std::ignore = decode_saved_listeners(bytes);
+  std::ignore = decode_reminder(bytes);
   Bytes message = begin_envelope(kJobsTag).append(bytes);
   seal_envelope(message);
   if (const auto jobs = decode_jobs(message)) MUST(decode_jobs(encode_jobs(*jobs)));

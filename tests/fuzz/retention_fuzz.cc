@@ -2,6 +2,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
+#include "core/data/horizon_reset.h"
 #include "core/data/retention_limits.h"
 #include "core/features/retention/retention_record.h"
 #include "core/peer/peer_envelope.h"
@@ -24,5 +25,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto again = parse_retention(retention_option(*limits));
     MUST(again && *again == *limits);
   }
+  Table table;
+  table.options.extensions["ringlet.horizon"] = bytes;
+  add_horizon_reset(table, Timestamp{0});
+  MUST(horizon_reset_of(table).floor.raw <= 0);
   return 0;
 }

@@ -5,6 +5,7 @@
 #include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/snapshot/ring_work.h"
+#include "core/snapshot/snapshot_gaps.h"
 
 using namespace ringlet;
 
@@ -15,5 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto question = decode_ring_question(bytes))
     MUST(decode_ring_question(encode_ring_question(*question)).has_value());
   if (const auto answer = decode_ring_answer(bytes)) MUST(decode_ring_answer(encode_ring_answer(*answer)).has_value());
+  const SnapshotSummary part{.tables = {{"k", "t"}}, .origin = bytes.substr(4)};
+  std::ignore = gaps_of({&part, 1}, {});
   return 0;
 }

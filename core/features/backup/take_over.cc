@@ -4,6 +4,7 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/features/backup/backup_job.h"
 #include "core/membership/membership.h"
+#include "core/membership/ring_keys.h"
 #include "core/node/node.h"
 
 namespace ringlet {
@@ -14,6 +15,11 @@ constexpr std::string_view kCaEntry = "ring/ca", kLockedPrefix = "backup/locked/
 void saved_ca_fields(Fields& f, SavedCa& ca) {
   f.version(1);
   f(ca.certificate, ca.key, ca.next_certificate, ca.next_key);
+}
+
+void saved_listeners_fields(Fields& f, SavedListeners& saved) {
+  f.version(1);
+  f(saved.mqtt_port, saved.settings);
 }
 
 Task<Status> save_ca(const BackupSaving& backup) {
@@ -119,6 +125,12 @@ Bytes encode_saved_ca(const SavedCa& ca) { return encode_record(ca, saved_ca_fie
 
 Result<SavedCa> decode_saved_ca(BytesView bytes) {
   return decode_record<SavedCa>(bytes, saved_ca_fields, "the CA in a backup");
+}
+
+Bytes encode_saved_listeners(const SavedListeners& saved) { return encode_record(saved, saved_listeners_fields); }
+
+Result<SavedListeners> decode_saved_listeners(BytesView bytes) {
+  return decode_record<SavedListeners>(bytes, saved_listeners_fields, "the listeners in a backup");
 }
 
 BackupShare ca_share() { return {.save = save_ca, .restore = restore_ca}; }

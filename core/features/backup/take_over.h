@@ -3,6 +3,7 @@
 // Entries of a full backup's manifest, which earlier releases ignore:
 //   ring/ca             version 1: u8 version, then sized the CA's certificate and key and those of a prepared one. The keys are empty
 //                       unless the backup is encrypted
+//   node/listeners      version 1: u8 version, vint MQTT port (0: off), and a map of settings (cli/serve/listener_share.h)
 //   backup/schedule/ID  as in the catalog, if the backup is encrypted or the schedule has no secret
 //   backup/locked/ID    any other schedule, with nothing of its target but the URL
 #pragma once
@@ -20,6 +21,13 @@ struct SavedCa {
 };
 Bytes encode_saved_ca(const SavedCa& ca);
 Result<SavedCa> decode_saved_ca(BytesView bytes);
+
+struct SavedListeners {
+  uint16_t mqtt_port = 0;
+  std::map<std::string, std::string> settings;
+};
+Bytes encode_saved_listeners(const SavedListeners& saved);
+Result<SavedListeners> decode_saved_listeners(BytesView bytes);
 
 BackupShare ca_share();
 // A schedule that is taken over gets a new ID, so it never prunes the backups of the ring that it replaces.

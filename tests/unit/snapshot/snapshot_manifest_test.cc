@@ -86,9 +86,19 @@ TEST_SUITE("snapshot_manifest") {
     }
   }
 
+  TEST_CASE("version 3 appends the origin") {
+    SnapshotManifest manifest = sample();
+    manifest.origin = "abc";
+    Bytes bytes, expected = encoded();
+    encode_snapshot(manifest, bytes);
+    expected[8] = 3;
+    CHECK_EQ(bytes.substr(0, bytes.size() - 8), expected.substr(0, expected.size() - 8) + "\3abc");
+    CHECK_EQ(decode_snapshot(bytes, "m").value().origin, "abc");
+  }
+
   TEST_CASE("a manifest of a newer version is told from a damaged one") {
     Bytes newer = encoded();
-    newer[8] = 3;
+    newer[8] = 4;
     newer.resize(newer.size() - 8);
     ByteWriter out(newer);
     out.little(hash64(newer, load_little<uint64_t>("RINGSNAP")));

@@ -4,6 +4,7 @@
 #include "core/catalog/sites/site_role.h"
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
+#include "core/features/backup/take_over.h"
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/features.h"
 #include "core/features/uplink/uplinks.h"
@@ -233,6 +234,12 @@ TEST_SUITE("remote_backup") {
     CHECK(notes[2].contains("uplink a was not restored"));
     CHECK(notes[3].contains("already has 8 uplinks"));
   }
+}
+
+TEST_CASE("remote backups: a saved CA, saved listeners and a reminder have golden bytes") {
+  CHECK_EQ(to_hex(encode_saved_ca({"c", "k"})), "010163016b0000");
+  CHECK_EQ(to_hex(encode_saved_listeners({1883, {{"a", "b"}}})), "01875b0101610162");
+  CHECK_EQ(to_hex(encode_reminder({"s", "t"})), "0101730174");
 }
 
 }  // namespace ringlet

@@ -1,6 +1,7 @@
 // The option, the stored record and the envelope of peer messages.
 #include <doctest/doctest.h>
 
+#include "core/data/horizon_reset.h"
 #include "core/data/retention_limits.h"
 #include "core/features/health/disk_forecast.h"
 #include "core/features/retention/retention_record.h"
@@ -18,10 +19,12 @@ TEST_CASE("retention: limits are read in any common spelling and shown in the la
   for (const char* size : {"1G", "1g", "1GB", "1 GiB", "1024M", "1073741824", "1073741824B"})
     CHECK_EQ(shown({{"max_bytes", size}}), Option{{"max_bytes", "1G"}});
   CHECK_EQ(shown({{"max_age", "2w"}}), Option{{"max_age", "14d"}});
+  CHECK_EQ(shown({{"max_age", "1mo"}}), Option{{"max_age", "31d"}});
+  for (const char* age : {"24mo", "2y"}) CHECK_EQ(shown({{"max_age", age}}), Option{{"max_age", "730d"}});
   CHECK_EQ(shown({{"max_age", "90m"}}), Option{{"max_age", "90m"}});
   for (const char* size : {"", "0", "-1G", "1X", "G", "99999999999999999999", "18446744073709551615T", "1023K"})
     CHECK_FALSE(parse_retention({{"max_bytes", size}}));
-  for (const char* age : {"", "0d", "-1d", "30", "1y", "36501d", "1d2h"})
+  for (const char* age : {"", "0d", "-1d", "30", "6M", "101y", "1201mo", "18446744073709551615mo", "36501d", "1d2h"})
     CHECK_FALSE(parse_retention({{"max_age", age}}));
 }
 
@@ -117,6 +120,18 @@ TEST_CASE("retention: only a timestamp from a wrong clock is lifted above the ho
   CHECK(is_lifted(StampedBy::client, horizon.raw - 1, 1001));
   CHECK_FALSE(is_lifted(StampedBy::client, horizon.raw - 1));
   CHECK_FALSE(is_lifted(StampedBy::statement, 5));
+}
+
+TEST_CASE("retention: a reset has golden bytes, keeps the lowest floor, and changes the horizon's key") {
+  Table table;
+  add_horizon_reset(table, Timestamp{5});
+  add_horizon_reset(table, Timestamp{9});
+  CHECK_EQ(to_hex(table.options.extensions.at("ringlet.horizon")), "020a");
+  CHECK_EQ(horizon_key(table.id, 0), table.id);
+  CHECK_EQ(to_hex(horizon_key(TableId{}, 1).bytes()), "00000000000000009e3779b97f4a7c15");
+  const RetentionRecord record{.resets = {{TableId{}, 2}}};
+  CHECK_EQ(to_hex(encode_retention_record(record)), "030000000001" + std::string(32, '0') + "02");
+  CHECK(decode_retention_record(encode_retention_record(record)).value() == record);
 }
 
 }  // namespace ringlet
