@@ -16,7 +16,7 @@ class CounterWriter {
   // `columns` are those of a file's rows, `parts` are parts_of() them.
   static Result<CounterWriter> prepare(CqlClient client, const TableName& table,
                                        const std::vector<TableColumn>& columns, std::span<const RecordPart> parts,
-                                       TransferLevel& level = {});
+                                       TransferLevel& level);
   const std::vector<TypeRef>& types() const { return types_; }  // one for each column
 
   // One value for each column; a null counter is left as it is.

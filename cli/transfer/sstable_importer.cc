@@ -281,7 +281,7 @@ class SstableImport {
     add(table_->regulars, ColumnRole::regular, true);
     const std::vector<RecordPart> parts = parts_of(columns, table_->is_dense());
     TRY(CounterWriter writer,
-        CounterWriter::prepare(std::move(client_), *TableName::parse(summary_.table), columns, parts));
+        CounterWriter::prepare(std::move(client_), *TableName::parse(summary_.table), columns, parts, level_));
     CqlValues partition;
     return each_fragment([&](const Fragment& fragment) -> Status {
       if (fragment.kind == Fragment::Kind::partition) {

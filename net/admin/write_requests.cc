@@ -169,8 +169,8 @@ Task<Response> write(const Call& call, const Identity& who, Node& node, ReadPace
   text.clear();
   if (text.capacity() <= 2 * kSliceBytesMax && text.capacity() > ingest.spare_text().capacity())
     ingest.spare_text() = std::move(text);
-  if (const std::string policy = request.parameter("rp").value_or(""); !policy.empty() && lines.stored() > 0)
-    influxql::note_written_policy(node, request.parameter("db").value_or(""), policy);
+  if (const std::string policy = call.request.parameter("rp").value_or(""); !policy.empty() && lines.stored() > 0)
+    influxql::note_written_policy(node, call.request.parameter("db").value_or(""), policy);
   Response outcome = outcome_of(lines);
   if (writer.history && outcome.status != 403) co_return report.response(node, parameters->keyspace, who);
   co_return outcome;

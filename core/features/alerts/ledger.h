@@ -65,7 +65,6 @@ class Ledger {
   const Alert& alert(Id rule, std::string_view series) const;  // a default one if there is none
   const Queue& queue(Id id) const;
   size_t alert_count() const { return alert_count_; }
-  size_t alert_count_ = 0;
   size_t item_count() const;
 
   // Completes the change and queues it. Its text is what follows the series. Equal causes give equal keys on all nodes.
