@@ -158,13 +158,14 @@ Result<bool> SstableSource::get_background(BlockKind kind, const BlockPlace& pla
   }
   TRY(const SealedBlock sealed, verify(kind, place, in_window(place)));
   TRY(block, unpack(kind, place, sealed, layout));
-  drop_large_window();
+  drop_large_window(place);
   return true;
 }
 
-// A window that is larger than any read-ahead held one large block, which is unpacked now.
-void SstableSource::drop_large_window() {
-  if (window_.capacity() > 2 * std::max(file_.window_bytes, ahead_bytes_most_)) Bytes().swap(window_);
+// A window that held only one large block is of no use once that is unpacked, and a merge would keep one for each of its files.
+void SstableSource::drop_large_window(const BlockPlace& place) {
+  constexpr size_t kKeptBytes = 16u << 10;
+  if (window_.size() == place.bytes && place.bytes > kKeptBytes) Bytes().swap(window_);
 }
 
 // The block, and what is read ahead of it in the direction of the scan.
@@ -174,6 +175,7 @@ void SstableSource::plan_window(const BlockPlace& place) {
   const uint64_t start = backwards_ ? block_end - std::min(block_end, most) : place.offset;
   const uint64_t end = backwards_ ? block_end : std::min(file_.blocks_end(), start + most);
   window_at_ = start;
+  if (end - start > window_.capacity()) Bytes().swap(window_);  // growing would double it
   window_.resize(static_cast<size_t>(end - start));
 }
 
@@ -212,7 +214,7 @@ Task<Status> SstableSource::load(const RequestContext& context) {
       CO_TRY(const SealedBlock sealed, verify(kind, place, in_window(place)));
       if (is_large(kind, sealed.bytes)) CO_TRY_STATUS(co_await admit_large_row(sealed.bytes, context));
       CO_TRY(block, unpack(kind, place, sealed, file_.cache->scratch().layout));
-      drop_large_window();
+      drop_large_window(place);
     }
     // The small blocks that it would evict do not return their memory to the system, so the cache would take its share twice.
     const bool is_oversized = is_large(kind, block.bytes().size()) && !file_.cache->pinned(file_.footer.id) &&

@@ -59,7 +59,7 @@ class SstableSource final : public BlockSource {
   Task<Result<BlockCache::Handle>> load_large(BlockPlace place);
   bool blocked_on(BlockKind kind, const BlockPlace& place, size_t unpacked_bytes = 0);  // false, for get() to return
   Result<BlockCache::Handle> prepare_columns(const BlockPlace& place, BytesView payload) const;
-  void drop_large_window();
+  void drop_large_window(const BlockPlace& place);
   BlockCache::Handle memory_for(size_t bytes) const;
   Result<bool> get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block);
   void plan_window(const BlockPlace& place);
