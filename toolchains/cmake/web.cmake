@@ -6,7 +6,7 @@
 # The same files give the same bytes on every machine. The build runs this file as a script (-DOUT=... -DNAME=... -DFILES=... -P).
 if(CMAKE_SCRIPT_MODE_FILE)
   set(types html "text/html" js "text/javascript" css "text/css" svg "image/svg+xml" txt "text/plain" md "text/plain"
-            woff2 "font/woff2")
+            woff2 "font/woff2" png "image/png")
   separate_arguments(FILES UNIX_COMMAND "${FILES}")
   if(NOT FOLDER)
     set(hashes)
@@ -28,7 +28,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
     list(GET types ${at} type)
     set(path "/${FOLDER}/${name}")
     set(packed true)
-    if(extension MATCHES "^(html|woff2)$")
+    if(extension MATCHES "^(html|png|woff2)$")
       set(packed false)
     endif()
     if(name STREQUAL "index.html")
@@ -70,5 +70,5 @@ endfunction()
 
 function(embed_web target)
   embed_files(${target} console_files "" web/*.html web/*.js web/*.css web/*.svg web/*.txt web/*.woff2)
-  embed_files(${target} manual_files docs web/docs/*.md web/docs/*.svg)
+  embed_files(${target} manual_files docs web/docs/*.md web/docs/*.svg web/docs/sensor-*.png)  # console.png is only for the README
 endfunction()

@@ -6,6 +6,7 @@ source "$(dirname "$0")/../lib.sh"
 need_node
 need chromium-headless-shell chromium-headless-shell
 PATH=$PATH:/usr/sbin
+need mosquitto_pub mosquitto-clients
 need nginx nginx
 need openssl openssl
 if stale installed "$here/package-lock.json"; then
@@ -15,6 +16,6 @@ if stale installed "$here/package-lock.json"; then
 fi
 mkdir -p web
 cp "$here"/*.mjs .
-cp "$root"/web/*.js "$root"/web/docs/reverse-proxy.md web/
+cp "$root"/web/*.js "$root"/web/docs/{first-sensor,reverse-proxy}.md web/
 export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}  # for the node that is claimed
 exec node "${1:-suite.mjs}"

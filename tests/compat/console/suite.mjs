@@ -15,6 +15,7 @@ import "./alerts.mjs";
 import "./sites.mjs";
 import "./login.mjs";
 import "./manual.mjs";
+import "./guide.mjs";
 import "./proxy.mjs";
 import "./recovery.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";

@@ -37,9 +37,28 @@ BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 SAVE_AS = re.compile(r"save this as `([\w.]+)`:\s*\Z")
 
 
+# What differs from run to run. A page shows a real value, which stands for any other of its kind.
+VARYING = [
+    (r"\b(?!2026-01-0)\d{4}-\d\d-\d\d([ T-]\d\d[:.]\d\d(:\d\d(\.\d+)?)?)?", "TIME"),  # the examples' own readings are of January 2026
+    (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b|\b[0-9a-f]{64}\b|(?<=data set )[0-9a-f]{12}\b", "ID"),
+    (r"\b\d[\d.]* (ms|s|min)\b", "DURATION"),
+    (r"\b\d[\d,]* (row|point)s?/s\b", "RATE"),
+    (r"\b(\d+ files?, |\d+ \| )?\d[\d.,]* ([KMGT]i)?B\b", "SIZE"),  # with the number of files, which depends on flushes
+    (r"(?<=\| )\d+\.\d+\.\d+$|(?<=Format version )\d+", "VERSION"),
+    (r"-{3,}", "---"),
+]
+
+
+def comparable(line: str) -> str:
+    line = " ".join(line.split())
+    for pattern, name in VARYING:
+        line = re.sub(pattern, name, line)
+    return line
+
+
 def significant(lines: list[str]) -> list[str]:
     """Blank lines and the width of gaps and rules do not count: column widths follow values that vary."""
-    return [re.sub("-{3,}", "---", " ".join(line.split())) for line in lines if line.strip()]
+    return [comparable(line) for line in lines if line.strip()]
 
 
 def is_complete(command: str) -> bool:

@@ -32,7 +32,7 @@ def tutorial_up_to(comment: str) -> list[Step]:
 
 def preparation_for(page: Path) -> list[Step]:
     """What a reader has done before starting on this page."""
-    if page == TUTORIAL:
+    if page == TUTORIAL or page.name == "first-sensor.md":
         return []
     if page == ROOT / "README.md":
         return steps_of(TUTORIAL.read_text())[:1]  # a fresh node, as toolchains/run.sh leaves one
@@ -58,6 +58,10 @@ def comparison_notices_differences() -> bool:
     right = ["a | 1\nend\n", "\n a  |  12\nx\ny\nend"]
     wrong = ["", "a | 2\nend\n", "a | 1\n", "x\na | 1\nend\n", "a | 1\nend\nmore\n"]
     holds = all(map(command.matches, right)) and not any(map(command.matches, wrong)) and not Command(1, "true", []).matches("error\n")
+    shown = "3 rows of 2026-01-05 in 12 ms, 1.5 KiB, at 2027-03-01 10:00"
+    real = Command(1, "true", [shown])
+    holds &= real.matches("3 rows of 2026-01-05 in 1.2 s, 900 B, at 2031-12-24 23:59")
+    holds &= not any(real.matches(shown.replace(*change)) for change in (("3 rows", "4 rows"), ("01-05", "01-06"), ("12 ms", "12 B")))
     if not holds:
         print("FAILED: output that differs from the page is noticed")
     return holds

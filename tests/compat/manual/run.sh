@@ -7,6 +7,7 @@ source "$(dirname "$0")/../lib.sh"
 need ip iproute2
 need curl curl
 need jq jq
+need mosquitto_pub mosquitto-clients
 need_go
 need_node
 

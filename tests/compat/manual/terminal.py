@@ -17,6 +17,7 @@ from pathlib import Path
 from examples import Command, SavedFile, Step
 
 SECONDS_MAX = 120  # for one command, with all its repeats
+SHOWN_DIRECTORY = "/srv/demo"  # what the pages call the reader's directory
 JOB_NOTICE = re.compile(r"^.*: line \d+: +\d+ Killed .*\n", re.MULTILINE)  # bash's own, at some time after a `kill -9`
 
 
@@ -64,14 +65,17 @@ class Terminal:
         self.bash.stdin.flush()
         if not select.select([self.bash.stdout], [], [], SECONDS_MAX)[0]:
             raise ExampleFailed(f"no end within {SECONDS_MAX} s: {text}")
-        return int(self.bash.stdout.readline()), JOB_NOTICE.sub("", output.read_text())
+        return int(self.bash.stdout.readline()), JOB_NOTICE.sub("", output.read_text()).replace(str(self.directory), SHOWN_DIRECTORY)
 
     def wait_for_node(self, command: Command) -> None:
         """A person takes longer to type the next command than a node takes to start."""
         words = command.text.split()
         address = self.type(f"echo {words[words.index('--listen') + 1]}")[1].strip() if "--listen" in words else "127.0.0.1"
         deadline = time.monotonic() + SECONDS_MAX
-        for port in (8080,) if "--witness" in words else (9042, 8080):
+        ports = [8080] if "--witness" in words else [9042, 8080]
+        if "--mqtt-port" in words:
+            ports.append(int(words[words.index("--mqtt-port") + 1]))
+        for port in ports:
             while True:
                 try:
                     socket.create_connection((address, port), 1).close()

@@ -1,4 +1,4 @@
-"""The manual holds together: links lead somewhere, every page is in the table of contents, and the README stays short."""
+"""The manual holds together: links lead somewhere, every page is in the table of contents, and the README and task pages stay short."""
 
 import posixpath
 import re
@@ -7,6 +7,7 @@ from collections import Counter
 from tree import Rule, Tree
 
 README_WORDS_MAX = 900
+TASK_WORDS_MAX = 900  # the aim is about 800
 CONTENTS = "web/docs/README.md"
 TROUBLESHOOTING = "web/docs/troubleshooting.md"
 
@@ -60,6 +61,19 @@ def check_readme_length(tree: Tree) -> list[str]:
     return [f"README.md:1: {words} words: move the details to web/docs"] if words > README_WORDS_MAX else []
 
 
+def prose_words(text: str) -> int:
+    """Tables count, but commands and their output do not: the limit must never be a reason to cut an example."""
+    return sum(any(map(str.isalnum, word)) for word in without_blocks(text).split())
+
+
+def check_task_lengths(tree: Tree) -> list[str]:
+    """The task pages are those that the table of contents lists before its section Reference."""
+    tasks = (tree.texts.get(CONTENTS) or "").partition("\n## Reference\n")[0]
+    pages = sorted({f"web/docs/{name}" for name in LINK.findall(tasks)})
+    return [f"{page}:1: {words} words of prose: keep the reasons, and move rare cases to a reference page" for page in pages
+            if (words := prose_words(tree.texts.get(page) or "")) > TASK_WORDS_MAX]
+
+
 def check_findings(tree: Tree) -> list[str]:
     paths = [path for path in tree.cpp(under="core/features/") if path.endswith(("/findings.cc", "_spec.cc"))]
     codes = {code for path in paths for code in re.findall(r'\{"(\w+)", (?:\1|find_\w+|nullptr)\b', tree.texts[path])}
@@ -78,6 +92,10 @@ RULES = [
          {"web/docs/a.md": "\n", CONTENTS: "- [A](a.md): a page.\n"}),
     Rule(f"README.md has at most {README_WORDS_MAX} words", check_readme_length, [{"README.md": "word " * (README_WORDS_MAX + 1)}],
          {"README.md": "word " * README_WORDS_MAX}),
+    Rule(f"a task page of the manual has at most {TASK_WORDS_MAX} words of prose", check_task_lengths,
+         [{CONTENTS: "- [A](a.md): a task.\n", "web/docs/a.md": "word " * (TASK_WORDS_MAX + 1)}],
+         {CONTENTS: "- [A](a.md): a task.\n## Reference\n- [B](b.md): rules.\n", "web/docs/b.md": "word " * (TASK_WORDS_MAX + 1),
+          "web/docs/a.md": "| word " * TASK_WORDS_MAX + "\n```\noutput\n```\n"}),
     Rule("every health finding has a section in the manual", check_findings, [{"core/features/health/findings.cc": '{"a_b", a_b}\n'}, {}],
          {"core/features/health/findings.cc": '{"a_b", a_b, true}\n', TROUBLESHOOTING: "## a_b\n"}),
 ]
