@@ -19,15 +19,15 @@ bool TransferLevel::may_repeat(uint16_t tried, Time now) {
 
 Result<CqlAnswer> TransferLevel::run(CqlOptions options,
                                      const std::function<Result<CqlAnswer>(const CqlOptions&)>& send) {
-  constexpr int kRepeatAfterMs = 200,
-                kTimeoutsMax = 2;  // a node that has just died causes timeouts until it counts as down
-  for (int timeouts = 0;; ::poll(nullptr, 0, kRepeatAfterMs)) {
+  constexpr int kRepeatAfterMs = 200, kRepeatsMax = 40;
+  for (int repeats = 0;; ::poll(nullptr, 0, kRepeatAfterMs)) {
     if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
     options.consistency = code_;
     Result<CqlAnswer> answer = send(options);
     const auto* error = answer ? std::get_if<CqlError>(&answer->body) : nullptr;
-    if (error != nullptr && error->code == kCqlReadTimeout && may_fall_ && timeouts++ < kTimeoutsMax) continue;
-    if (error == nullptr || error->code != kCqlUnavailable || !may_repeat(options.consistency)) return answer;
+    // A node that has just died causes timeouts until it counts as down.
+    const bool lacks_replicas = error != nullptr && (error->code == kCqlUnavailable || error->code == kCqlReadTimeout);
+    if (!lacks_replicas || ++repeats > kRepeatsMax || !may_repeat(options.consistency)) return answer;
   }
 }
 

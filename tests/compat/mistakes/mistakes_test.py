@@ -68,7 +68,7 @@ def lost_part():
         lake = ["lake", "export", "--out", ring.path / "lake", first.data / "snapshots/s"]
         refused(ringlet(*lake), second.address, "--incomplete")
         done(ringlet(*lake, second.data / "snapshots/s"))
-        done(first.ask("decommission", second.address))
+        done(second.ask("decommission", second.address))
         until("one node is left", lambda: all_up(first))
         assert second.address in first.ask("snapshot", "list").err
         refused(first.ask("restore", "s", "k.t", "--replace"), second.address, "--accept-data-loss")
@@ -151,10 +151,10 @@ def corrected_csv():
     with Folder() as folder, Box(folder / "a") as box:
         box.load("k.m", rows(999, 10, -127), "--create")
         assert box.load("k.m", rows(21, 20, 19)) == (3, 0, 0)
-        assert box.column("SELECT value FROM k.m") == [21, 20, 19]
-        done(box.cql("DELETE FROM k.m WHERE field = 't' AND measurement = 'm' AND room = 'a'"))
+        assert box.column('SELECT "_value" FROM k.m') == [21, 20, 19]
+        done(box.cql("DELETE FROM k.m WHERE \"_field\" = 't' AND \"_measurement\" = 'm' AND room = 'a'"))
         assert box.load("k.m", rows(1, 2, 3), "--overwrite") == (3, 0, 0)
-        assert box.column("SELECT value FROM k.m") == [1, 2, 3]
+        assert box.column('SELECT "_value" FROM k.m') == [1, 2, 3]
 
 
 @test
