@@ -23,10 +23,9 @@ export const lost = () => ({
   means: "The node or the network may be down. The figures below are the last ones received.",
   todo: "The console retries every second. If this continues, check the machine's power and network.",
 });
-// What is just good to know ("note") is among the checks already.
 const troubles = () => live.health?.findings.filter((f) => f.level !== "note") || [];
-// These notes ask for a decision, so they are listed too.
-const advice = () => live.health.findings.filter((f) => f.level === "note" && (f.dismissible || f.code === "no_second_copy"));
+// Notes follow the troubles. The clock's is among the checks already.
+const advice = () => live.health.findings.filter((f) => f.level === "note" && !f.code.startsWith("clock_"));
 export const worst = () => (live.lostSince > 0 ? lost() : troubles()[0]);
 
 const sinceWords = (found) => `Since ${when(found.since_ms)}, for ${span(Date.now() - found.since_ms)}`;
@@ -76,7 +75,11 @@ function words(found, isEmpty, address) {
 }
 
 // The node's check covers only incremental backups.
-const checksOf = (hasBackup) => live.health.checks.map((check) => (hasBackup && check[0] === "Backups" && check[2] === "quiet" ? ["Backups", "on a schedule", "good"] : check));
+function checksOf(hasBackup) {
+  const sharesDisk = troubles().some((f) => f.code === "backup_on_same_disk"),
+    scheduled = sharesDisk ? ["Backups", "on a schedule, to the same disk", "warn"] : ["Backups", "on a schedule", "good"];
+  return live.health.checks.map((check) => (hasBackup && check[0] === "Backups" && check[2] === "quiet" ? scheduled : check));
+}
 
 function verdict(dial, isEmpty, address, hasBackup) {
   const found = worst(),

@@ -9,7 +9,7 @@ import { quoted } from "./words.js";
 /** @type {Units} */
 const ageUnits = [
   [365 * 86400, "y", "years"],
-  [30 * 86400, "mo", "months"],
+  [(365 * 86400) / 12, "mo", "months"],
   [86400, "d", "days"],
   [3600, "h", "hours"],
   [60, "m", "minutes"],
@@ -22,6 +22,10 @@ const sizeUnits = [
   [2 ** 10, "K", "KiB"],
 ];
 
+/** The node rounds months up to whole days. @type {(amount: number, unit: Units[number]) => number} */
+const totalOf = (amount, [size, suffix]) =>
+  suffix === "mo" ? Math.ceil((amount * size) / 86400) * 86400 : amount * size;
+
 /**
  * @param {string} label
  * @param {Units} units
@@ -29,13 +33,14 @@ const sizeUnits = [
  * @param {number} usual the unit to offer if there is no limit
  */
 function limitField(label, units, current, usual) {
-  const [size] = units.find(([unit]) => (current || usual) % unit === 0) ?? units[units.length - 1];
+  const wanted = current || usual,
+    [size] = units.find((one) => totalOf(Math.round(wanted / one[0]), one) === wanted) ?? units[units.length - 1];
   const amount = textField(label, {
       type: "number",
       min: 1,
       step: 1,
       placeholder: "no limit",
-      value: current > 0 && Math.ceil(current / size),
+      value: current > 0 && Math.round(current / size),
     }),
     unit = selectField(
       "Unit",
@@ -44,7 +49,7 @@ function limitField(label, units, current, usual) {
     );
   return {
     element: sideBySide(amount, unit),
-    value: () => Number(amount.value()) * Number(unit.value()),
+    value: () => totalOf(Number(amount.value()), units[unit.control.selectedIndex]),
     text: () => `${Number(amount.value())}${units[unit.control.selectedIndex][1]}`,
   };
 }

@@ -25,6 +25,8 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByLabel("Maximum size").fill("2");
     await inspect(page, "retention-phone");
     await submit(page, "Save");
+    await page.getByRole("dialog").getByText("30 days").waitFor();
+    await submit(page, "Done");
     await page.getByText("2.0 GiB or 30 days").waitFor();
 
     await page.getByRole("link", { name: "Flows" }).click();
@@ -62,7 +64,7 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByText(/encrypted\. The last backup is/).waitFor();
     await inspect(page, "backups");
     await page.getByRole("link", { name: "Health", exact: true }).click();
-    await page.getByText("on a schedule").waitFor();
+    await page.locator(".checks .warn").getByText("on a schedule, to the same disk").waitFor();
     await until("the backup has released its snapshot", async () => (await call(node.url, "/api/v1/snapshots")).snapshots.length === 0);
     await page.getByRole("link", { name: "Backups" }).click();
     await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
