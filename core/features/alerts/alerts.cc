@@ -305,7 +305,7 @@ class AlertService final : public Alerts {
     for (const Rule& rule : rules_) {
       if (!peers_.is_evaluating()) break;
       const bool is_health = rule.kind == RuleKind::health;
-      size_t& room = is_health ? findings_room_ : series_room_;
+      SeriesRoom& room = is_health ? findings_room_ : series_room_;
       Evaluation& evaluation = evaluations_.try_emplace(rule.id, rule, ledger_, room).first->second;
       evaluation.rule = rule;
       if (evaluation.due <= now) due[is_health ? "" : rule.keyspace + '.' + rule.table].push_back(&evaluation);
@@ -423,8 +423,9 @@ class AlertService final : public Alerts {
   Peers peers_{node_, ledger_};
   std::vector<Rule> rules_;
   std::map<std::string, std::shared_ptr<Route>> couriers_;
-  size_t series_room_ = std::min(kSeriesMax, node_.info().memory_bytes / kMemoryPerSeries),
-         findings_room_ = kFindingsMax;
+  SeriesRoom series_room_{std::min(kSeriesMax, node_.info().memory_bytes / kMemoryPerSeries),
+                          node_.info().memory_bytes / 16 * 7};
+  SeriesRoom findings_room_{kFindingsMax};
   std::map<Id, Evaluation> evaluations_;           // only plan_pass() adds and removes them
   uint64_t followed_ = 0, released_ = UINT64_MAX;  // revisions
   bool is_started_ = false, was_evaluating_ = false, is_testing_ = false, journal_fails_ = false,

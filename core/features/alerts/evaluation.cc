@@ -23,16 +23,25 @@ std::string number_text(double number) {
 
 std::string span_text(int64_t ms) { return duration_text({.ns = millis(ms).nanos}); }
 
-// A firing alert holds the name of its series four times, so the longest names double its size.
-size_t room_for(const std::string& series) {
-  constexpr size_t kShortNameBytes = 64;
-  return series.size() <= kShortNameBytes ? 1 : 2;
-}
+// Of a firing series during a pass. Its track, its alert, its last change and the pass hold copies of the name.
+size_t memory_of_series(std::string_view name) { return 800 + 8 * name.size(); }
 
 }  // namespace
 
+bool SeriesRoom::take(std::string_view name) {
+  if (series == 0 || bytes < memory_of_series(name)) return false;
+  --series;
+  bytes -= memory_of_series(name);
+  return true;
+}
+
+void SeriesRoom::give_back(std::string_view name) {
+  ++series;
+  bytes += memory_of_series(name);
+}
+
 void Evaluation::forget_tracks() {
-  for (const auto& [series, track] : tracks_) room_ += room_for(series);
+  for (const auto& [series, track] : tracks_) room_.give_back(series);
   tracks_.clear();
 }
 
@@ -49,12 +58,12 @@ void Evaluation::begin(Now now) {
 // Starts over if another node or an operator has changed the alert.
 Evaluation::Series* Evaluation::track_of(const std::string& series) {
   const Alert& alert = ledger_.alert(rule.id, series);
-  if (room_ < room_for(series) && !tracks_.contains(series)) {
+  const auto [found, is_new] = tracks_.try_emplace(series);
+  if (is_new && !room_.take(series)) {
+    tracks_.erase(found);
     is_full_ = true;
     return nullptr;
   }
-  const auto [found, is_new] = tracks_.try_emplace(series);
-  room_ -= is_new ? room_for(series) : 0;
   Track& track = found->second;
   if (is_new || track.stamp != alert.stamp) {
     const bool has_new_limit = rule.has_limit() && alert.stamp / 1000 < static_cast<uint64_t>(rule.created_ms);
@@ -282,7 +291,7 @@ void Evaluation::end() {
     };
     std::erase_if(tracks_, [&](const Series& series) {
       if (!has_ended(series)) return false;
-      room_ += room_for(series.first);
+      room_.give_back(series.first);
       return true;
     });
     status_.evaluated_ms = now_.ms;

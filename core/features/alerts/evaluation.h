@@ -16,6 +16,14 @@ struct Condition {  // a health finding
   std::string series{}, text{};
 };
 
+// What all rules together may still add.
+struct SeriesRoom {
+  bool take(std::string_view name);  // false: the series does not fit
+  void give_back(std::string_view name);
+
+  size_t series = 0, bytes = SIZE_MAX;
+};
+
 class Evaluation {
  public:
   struct Track {
@@ -37,9 +45,9 @@ class Evaluation {
   };
   using Series = std::pair<const std::string, Track>;
 
-  // `room` is the number of series that all rules together may still add; one with a long name counts twice.
-  // It and the ledger outlive this.
-  Evaluation(Rule its_rule, Ledger& ledger, size_t& room) : rule(std::move(its_rule)), ledger_(ledger), room_(room) {}
+  // The room and the ledger outlive this.
+  Evaluation(Rule its_rule, Ledger& ledger, SeriesRoom& room)
+      : rule(std::move(its_rule)), ledger_(ledger), room_(room) {}
   Evaluation(const Evaluation&) = delete;
   ~Evaluation() { forget_tracks(); }
 
@@ -73,7 +81,7 @@ class Evaluation {
   void report_failure();
 
   Ledger& ledger_;
-  size_t& room_;
+  SeriesRoom& room_;
   std::map<std::string, Track> tracks_;
   Now now_;
   Instant started_ = kNever, failed_at_{INT64_MIN};

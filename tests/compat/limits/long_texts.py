@@ -97,7 +97,8 @@ def long_tags_with_alerts(directory: str, _rng: random.Random) -> None:
         assert evaluate("long")["firing"] == 100
         for part in range(40):
             post(node, "/write?db=p", "\n".join(f"many,s={part}-{series}{'y' * 200} v=2" for series in range(1000)))
-        assert "covers only 16,084" in evaluate("many")["error"]
+        many = evaluate("many")
+        assert many["firing"] > 10_000 and "covers only" in many["error"], many
 
 
 def long_rows_in_commands(directory: str, _rng: random.Random) -> None:

@@ -42,7 +42,8 @@ struct AlertBench {
   Now now{{}, 1'767'225'600'000};
   Destination to{.name = "ops", .url = "http://localhost/", .id = 3};
   Ledger ledger{1};
-  size_t room = 2, bytes_max = SIZE_MAX;
+  SeriesRoom room{2};
+  size_t bytes_max = SIZE_MAX;
   Evaluation evaluation{
       {.name = "hot", .to = {"ops"}, .keyspace = "k", .table = "t", .column = "v", .limit = 90, .id = 5}, ledger, room};
   Rule& rule = evaluation.rule;
@@ -118,13 +119,14 @@ TEST_SUITE("alerts") {
     CHECK(b.sent.at(0).body.contains("covers only 2 of its series"));
   }
 
-  TEST_CASE("a series with a long name takes the room of two, and gives it back") {
+  TEST_CASE("series take memory by the length of their names, and give it back") {
     AlertBench b;
-    b.pass({1}, "s=" + std::string(100, 'a'));
-    CHECK_EQ(b.room, 0);
+    b.room.bytes = 3000;
+    for (const char letter : {'a', 'b'}) b.pass({1}, "s=" + std::string(200, letter));
+    CHECK(b.sent.at(0).body.contains("covers only 1 of its series"));
     b.newest.clear();
     b.pass();
-    CHECK_EQ(b.room, 2);
+    CHECK_EQ(b.room.bytes, 3000);
   }
 
   TEST_CASE("Alertmanager hears of a firing alert until it ends, and of the end for five minutes") {
