@@ -19,8 +19,12 @@ Task<void> expect_warning(SimCluster& cluster, std::string text, bool is_expecte
 }
 
 // With one replica, most coordinators of a ring hold none of the data.
-Task<void> delete_in_every_way(StatementScene& scene) {
-  SimCluster& cluster = scene.cluster;
+Task<void> delete_in_every_way(SimCluster& cluster) {
+  std::vector<Table> tables = {table_of(1, "t", native_type(TypeKind::int_))};
+  co_await cluster.found(std::move(tables));
+  for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
+  if (cluster.size() > 1) co_await settle(cluster, cluster.size());
+  StatementScene scene{cluster};
   co_await scene.run(0,
                      "CREATE TABLE k.r (k int, c int, s int STATIC, v int, w int, m map<int, int>, l list<int>, "
                      "PRIMARY KEY (k, c))");
@@ -52,7 +56,7 @@ Task<void> delete_in_every_way(StatementScene& scene) {
 
 TEST_CASE("sim: a DELETE warns exactly if data from the future survives it, on one node and in a ring") {
   for (const size_t machines : {1, 3})
-    in_ring({.machines = machines, .shards = 2, .factor = 1, .services = true}, delete_in_every_way);
+    run_cluster(1, {.machines = machines, .shards = 2, .factor = 1, .services = true}, delete_in_every_way);
 }
 
 }  // namespace ringlet::sim::future_deletion
