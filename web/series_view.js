@@ -149,7 +149,7 @@ export async function seriesView(path) {
     checkedAt = 0, // for new readings
     took = 0,
     groupCount = 0;
-  /** @type {{ name: string, value: string | null, extent: Extent, latest?: Loaded["points"] }[]} the chosen series, or the groups on this page */
+  /** @type {{ name: string, value: string | null, extent: Extent, recent?: Loaded["points"] }[]} the chosen series, or the groups on this page */
   let subjects = [];
   /** @type {Range | null} */
   let zoomed = null;
@@ -222,7 +222,7 @@ export async function seriesView(path) {
         ({ column, tags, applies }) =>
           fields.some((field) => field.name === column) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
       )
-      .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: rule.limit }));
+      .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: Number(rule.limit) }));
   }
 
   // The rule starts with the parts of the key that all lines share, except time buckets, which would end it.
@@ -253,7 +253,7 @@ export async function seriesView(path) {
         silence: silences[i],
         pace: subject.extent.pace,
         interval: loaded[i]?.interval,
-        latest: isAggregated() || !loaded[i]?.interval ? undefined : subject.latest?.[k].at(-1),
+        latest: isAggregated() || !loaded[i]?.interval ? undefined : subject.recent?.[k].at(-1),
         isMean: isAggregated() && options.aggregate === "avg",
         isTotal: isTotal(options.aggregate),
       })),
@@ -320,7 +320,7 @@ export async function seriesView(path) {
       fresh.push({
         name: nameOf(series),
         value: null,
-        latest: points,
+        recent: points,
         extent: { ...known, first: Math.min(known.first, ...times), newest: Math.max(...times), pace: paceOf(times) },
       });
     }
