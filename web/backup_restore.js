@@ -109,6 +109,7 @@ export async function restoreFrom(source) {
         way.value() === "aside"
           ? { keyspace: keyspace.value(), table: `${table.value()}_restored`.slice(-48) }
           : undefined;
+    made.classList.add("outlasts-session");
     running.textContent = "Restoring. This goes on if you close the page.";
     const request = {
       ...source,
@@ -121,7 +122,7 @@ export async function restoreFrom(source) {
     };
     const done = await ask(`${path}/restore`, request).finally(() => (running.textContent = ""));
     forgetSchema();
-    dialog("Backup restored", restoreReport(done), [["Done", () => {}, "main"]]);
+    dialog("Backup restored", restoreReport(done), [["Done", () => {}, "main"]]).classList.add("outlasts-session");
   }
   const made = form(
     ["Restore from ", say(source.destination)],

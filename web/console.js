@@ -226,7 +226,8 @@ document.addEventListener("health", () => {
 });
 document.addEventListener("refresh", () => (typeof view.refresh === "function" ? view.refresh() : view.refresh && go()));
 document.addEventListener("logged-out", () => {
-  if (document.body.dataset.at !== "door") location.reload();
+  // A restore of roles ends the session, and its outcome must still be read. The first request after that dialog leads here again.
+  if (document.body.dataset.at !== "door" && !document.querySelector("dialog.outlasts-session")) location.reload();
 });
 addEventListener("unhandledrejection", (event) => {
   event.preventDefault();

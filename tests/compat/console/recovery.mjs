@@ -82,6 +82,12 @@ test("A box takes over from a dead one after a warning, and the findings after a
     await page.getByRole("dialog").getByRole("listitem").first().waitFor();
     await inspect(page, "taken-over");
     same([await count(heir.url), (await schedules(heir.url)).length], [2, 1]);
+
+    // Restored roles end the session in the same way.
+    await call(heir.url, "/api/v1/claim", { name: "ada", password: "four words are good" });
+    for (let poll = 0; poll < 2; poll++) await page.waitForResponse((response) => response.status() === 401);
+    await press(page.getByRole("dialog"), "Done");
+    await page.getByRole("button", { name: "Log in" }).waitFor();
   }));
 
 test("An imported file brings back deleted points when it may overwrite", () =>
