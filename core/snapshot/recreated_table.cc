@@ -19,7 +19,10 @@ bool contains_user_type(const Type& type) {
 
 // The options of `table` that `other` does not have, joined as in ALTER TABLE.
 std::string options_only_of(const Table& table, const Table& other) {
-  const std::vector<std::string> shared = option_texts(other.options);
+  TableOptions others = other.options;
+  // A table can follow its keyspace's retention without an option that says so.
+  if (follows_keyspace(other) && !may_have_horizon(others)) set_retention_limits(others, {.is_shared = true});
+  const std::vector<std::string> shared = option_texts(others);
   std::string text;
   for (const std::string& option : option_texts(table.options))
     if (std::ranges::count(shared, option) == 0) text.append(text.empty() ? "" : " AND ").append(option);

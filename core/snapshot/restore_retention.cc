@@ -2,6 +2,7 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/env/run_on.h"
 #include "core/snapshot/restore.h"
+#include "core/snapshot/restore_until.h"
 
 namespace ringlet {
 
@@ -38,11 +39,20 @@ Task<Status> Restore::take_retention_back() {
   if (undo.saved.empty() || horizons.keeper == nullptr) co_return Status{};
 
   std::vector<std::string> notes;
+  // No snapshot has the rows that arrived after this one. Whole minutes let the nodes of a ring agree on one note.
+  Timestamp highest = kNoTimestamp;
+  for (const SavedRows& rows : undo.saved) highest = std::max(highest, horizons.current->of(rows.table->id));
+  if (constexpr int64_t kMinute = 60'000'000; undoes_retention(request_) && highest > snapshot_.taken_at)
+    told_.notes.push_back("retention had removed the writes and deletions between the snapshot and about " +
+                          utc_text(Timestamp{(highest.raw / kMinute + 1) * kMinute}) +
+                          ", and the snapshot cannot bring those back");
   CommandPlan revert = [&](const Schema& now) -> Result<CatalogCommand> {
     notes.clear();
     return undo.revert_limits(now, notes);
   };
-  if (undoes_retention(request_)) CO_TRY_STATUS(co_await propose_with_retry(parts_.catalog, std::move(revert)));
+  // The limits that a late node finds were set by the undo itself, or by the user since.
+  if (undoes_retention(request_) && !control_.is_decided)
+    CO_TRY_STATUS(co_await propose_with_retry(parts_.catalog, std::move(revert)));
   told_.notes.insert(told_.notes.end(), notes.begin(), notes.end());
   CommandPlan reset = [&](const Schema& now) -> Result<CatalogCommand> {
     return undo.reset_horizons(now, *horizons.current);

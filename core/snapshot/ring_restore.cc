@@ -19,6 +19,8 @@ constexpr Duration kBetweenQuestions = millis(300);
 constexpr Duration kLeaderGone = seconds(2);        // then another restore may take the place of one that only copies
 constexpr Duration kLeaderSilentMax = seconds(60);  // then a node gives up what it has copied
 constexpr Duration kAwayPatience = seconds(20);     // a client waits so long for nodes that have gone while it restores
+constexpr const char* kLoweringStep = "retention";
+constexpr Duration kLoweringPatience = seconds(600);
 
 void add(const std::string& address, const RestoreReport& one, RestoreReport& all) {
   for (const SnapshotTable& table : one.tables) add_snapshot_table(table, all.tables);
@@ -72,6 +74,17 @@ Task<Status> equalize_live_replicas(Replicas& replicas, TableId table, Token& ne
     if (range.last.raw != INT64_MAX) next = Token{range.last.raw + 1};
   }
   co_return Status{};
+}
+
+// The node would discard restored rows that other nodes send to it now.
+bool awaits_horizon_reset(const Shard& shard, const RestoreRequest& request) {
+  if (request.replace || shard.horizons.keeper == nullptr) return false;
+  for (const auto& [name, keyspace] : shard.schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (shard.horizons.awaits_reset(*table) &&
+          (request.as_table.empty() ? is_requested(*table, request) : request.as_table == table_name))
+        return true;
+  return false;
 }
 
 RestoredRing with_gaps(RestoredRing restored, const SnapshotGaps& gaps) {
@@ -251,8 +264,14 @@ Task<Status> RingSnapshots::copy_everywhere(Led& led) {
   if (own_) ticks = std::max(ticks, time_uuid_ticks(*own_->asked.request.of_ring) + 1);
   led.request.of_ring = time_uuid(ticks, parts_.env.rng.stream("ring-restore")->next());
   co_await add_followers(led);
+  const SchemaVersion before = parts_.catalog.schema()->version;
   TaskGroup copying;
   for (Follower& follower : led.followers) copying.spawn(bring_to(Stage::copy, led, follower));
+  co_await copying.join();
+  // One node may have reset a horizon after another had responded. Nodes without a part have to carry that out too.
+  for (Follower& follower : led.followers)
+    if (parts_.catalog.schema()->version != before && !follower.is_silent)
+      copying.spawn(bring_to(Stage::copy, led, follower));
   co_await copying.join();
   Status done = stopping_ ? fail(Errc::cancelled, "the node is shutting down: nothing was restored") : Status{};
   bool any = false;
@@ -288,7 +307,7 @@ Task<void> RingSnapshots::commit_everywhere(std::shared_ptr<Led> led) {
 // before that not for long.
 Task<void> RingSnapshots::bring_to(Stage stage, Led& led, Follower& follower) {
   const Instant began = parts_.env.clock.now();
-  Instant heard = began;
+  Instant heard = began, lowering_since = began;
   while (!stopping_ && !led.refused && (stage == Stage::commit || !led.cancel_flag())) {
     auto answer = co_await ask(follower.node, RestorePart{stage, led.request}, parts_.env.clock.now() + kAnswerWithin);
     const Instant now = parts_.env.clock.now();
@@ -299,6 +318,14 @@ Task<void> RingSnapshots::bring_to(Stage stage, Led& led, Follower& follower) {
       follower.state = std::move(*state);
       follower.problem.reset();
       if (follower.state.done || (stage == Stage::copy && follower.state.copied)) co_return;
+      if (follower.state.step != kLoweringStep) lowering_since = now;
+      if (now >= lowering_since + kLoweringPatience) {
+        follower.problem =
+            Error{Errc::io,
+                  "nothing was restored: the retention horizon could not be lowered. `ringlet log` has the cause",
+                  {}};
+        led.refused = true;
+      }
     } else {
       auto* refused = answer ? std::get_if<Error>(&*answer) : &answer.error();
       follower.problem =
@@ -357,6 +384,10 @@ void RingSnapshots::cancel_unowned_restore() {
 RingAnswer RingSnapshots::take_part(RestorePart asked) {
   const Instant now = parts_.env.clock.now();
   const bool is_known = own_ && own_->asked.request.of_ring == asked.request.of_ring;
+  if (is_known) own_->heard = now;
+  if (const Replicas* replicas = parts_.replicas(); replicas != nullptr && asked.stage == Stage::copy &&
+                                                    awaits_horizon_reset(replicas->context().shard(), asked.request))
+    return PartState{.step = kLoweringStep};
   if (!is_known) {
     // Only a commit is ever resumed. A request to copy is a new restore, whatever its coordinator's clock reads.
     const bool is_new = !own_ || (own_->ended && asked.stage == Stage::copy);
@@ -371,7 +402,6 @@ RingAnswer RingSnapshots::take_part(RestorePart asked) {
     running_.spawn(restore_here());
     return own_->state;
   }
-  own_->heard = now;
   if (asked.stage == Stage::give_up) give_up_part();
   own_->asked.stage = std::max(own_->asked.stage, asked.stage);
   own_->news.notify_all();
@@ -398,7 +428,8 @@ Task<void> RingSnapshots::restore_here() {
   OwnPart& own = *own_;
   RestoreControl control{.before_commit = [this] { return wait_for_others(); },
                          .is_cancelled = &own.is_given_up,
-                         .job = own.asked.request.of_ring};
+                         .job = own.asked.request.of_ring,
+                         .is_decided = own.asked.stage == Stage::commit};
   RestoreRequest request = own.asked.request;
   auto restored = co_await SnapshotTurn::restore(parts_.snapshots, std::move(request), std::move(control));
   if (restored) {
