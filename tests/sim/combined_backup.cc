@@ -1,5 +1,5 @@
 // The backups of the combined simulation. They are taken beside the writes and restored under another name by the next audit. After an
-// operator's mistake, one is restored in the table's place.
+// operator's mistake, and after nodes were exchanged, one is restored in the table's place.
 #include <algorithm>
 
 #include "core/catalog/catalog.h"
@@ -42,6 +42,29 @@ class BackupFeature final : public Feature {
     if (is_last && co_await insist_on_backup()) co_await check(*std::exchange(latest_, {}));
   }
 
+  Task<void> before_exchange() override { std::ignore = co_await insist_on_backup(); }
+
+  Task<void> after_exchange(bool has_lost_parts) override {
+    if (!latest_) co_return;
+    const Status replaced = co_await restore(*latest_, {.replace = true});
+    if (replaced && !gap_.empty()) co_return scene_.violate("a restore with a gap replaces nothing", gap_);
+    if (replaced) {
+      add_figure("combined: restores after an exchange");
+      if (has_doubt_ && scene_.plan.number("exchanged nodes") > 1) co_return;
+      co_return co_await check_copy(*latest_, "t");
+    }
+    if (is_remote() || !has_lost_parts || !replaced.error().detail.contains("--accept-data-loss"))
+      co_return scene_.violate("a backup can be restored", replaced.error().detail);
+    const int64_t began = scene_.now();
+    const Rows rows = co_await scene_.read({"SELECT * FROM k.t"}, scene_.model);
+    if (const std::string difference = scene_.model.first_difference(rows, scene_.reading_since(began));
+        !difference.empty())
+      scene_.violate("a refused restore changes nothing", difference);
+    const Status merged = co_await restore(*latest_, {.as_keyspace = "k", .as_table = next_name()});
+    if (!merged || gap_.empty()) scene_.violate("a merging restore names its gap", merged ? "" : merged.error().detail);
+    add_figure("combined: restores that name a gap");
+  }
+
  private:
   struct Backup {
     std::string name;
@@ -63,7 +86,11 @@ class BackupFeature final : public Feature {
     if (scene_.cluster.is_up(m))
       restored = co_await scene_.cluster.node(m).node().service<RemoteBackups>().restore_snapshot(std::move(request));
     co_await caller.hop();
-    co_return restored ? Status{} : fail(restored.error());
+    if (!restored) co_return fail(restored.error());
+    gap_ = restored->gaps.empty() ? "" : restored->gaps.front();
+    has_doubt_ = std::ranges::any_of(restored->report.notes,
+                                     [](const std::string& note) { return note.contains("may lack writes"); });
+    co_return Status{};
   }
 
   Task<Status> run_job(BackupKind kind, RestoreRequest request) {
@@ -161,6 +188,7 @@ class BackupFeature final : public Feature {
     const std::string table = next_name();
     const Status restored = co_await restore(backup, {.as_keyspace = "k", .as_table = table});
     if (!restored) co_return scene_.violate("a backup can be restored", restored.error().detail);
+    if (!gap_.empty() || has_doubt_) scene_.violate("a snapshot of all nodes has no gap", gap_);
     co_await check_copy(std::move(backup), table);
   }
 
@@ -249,8 +277,10 @@ class BackupFeature final : public Feature {
   SimDisk store_;
   int names_ = 0;
   std::optional<Backup> latest_;
-  std::string base_;     // the snapshot that the incremental backups follow
-  std::string problem_;  // of the last backup
+  std::string base_;        // the snapshot that the incremental backups follow
+  std::string problem_;     // of the last backup
+  std::string gap_;         // that the last restore of a snapshot has named
+  bool has_doubt_ = false;  // it said that too few replicas had a part
 };
 
 }  // namespace

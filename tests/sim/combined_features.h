@@ -13,6 +13,7 @@ FeatureRef alerts_feature(Scene& scene, Writers& writers);
 FeatureRef rollup_feature(Scene& scene, Writers& writers);
 FeatureRef uplink_feature(Scene& scene, Writers& writers);
 FeatureRef backup_feature(Scene& scene, Writers& writers);
+FeatureRef undo_feature(Scene& scene, Writers& writers);
 FeatureRef meter_feature(Scene& scene, Writers& writers);
 
 std::string rollup_table(const Plan& plan);  // its name in the keyspace k

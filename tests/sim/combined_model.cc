@@ -82,9 +82,10 @@ void Model::retire(int64_t horizon, Interval time, bool is_by_size, const std::s
     if (std::ranges::any_of(row, holds)) return false;
     for (auto& [name, history] : row)
       for (Version& version : history)
-        if (write_of(version).time.from < horizon && version.retired_at == kEndOfTime) {
-          version.retired_at = time.from;
-          version.is_retired_by_size = is_by_size;
+        if (write_of(version).time.from < horizon && !version.is_retired()) {
+          version.retired_at = std::min(version.retired_at, time.from);
+          version.is_retired_by_size |= is_by_size;
+          version.is_back = false;
         }
     return true;
   };
@@ -126,6 +127,13 @@ void Model::restore(const Model& backup, int64_t now) {
       }
 }
 
+void Model::undo_retention(const Model& before) {
+  for (const auto& [key, row] : before.rows_)
+    for (const auto& [name, history] : row)
+      for (size_t i = 0; i < history.size(); ++i)
+        if (Version& version = rows_[key][name][i]; version.is_retired()) version.is_back = !history[i].is_retired();
+}
+
 std::vector<const std::string*> Model::allowed(const History& history, const Reading& reading) const {
   const int64_t slack = reading.is_forwarded ? kForwardedTtlSlack : 0;
   std::vector<const std::string*> values;
@@ -135,7 +143,7 @@ std::vector<const std::string*> Model::allowed(const History& history, const Rea
     const Write& write = write_of(version);
     const bool may_be_dead = !version.value || write.expiry().from - slack <= reading.time.to;
     if (version.value && write.expiry().to + slack > reading.time.from) values.push_back(&*version.value);
-    if (may_be_dead || (version.retired_at != kEndOfTime && !reading.is_forwarded)) values.push_back(nullptr);
+    if (may_be_dead || (version.is_retired() && !reading.is_forwarded)) values.push_back(nullptr);
     may_be_missed = !version.is_clearing && (may_be_missed || (may_be_dead && reading.may_miss_deletions));
     if (write.is_sure() && !may_be_missed) return values;
   }
@@ -184,7 +192,8 @@ std::string Model::describe(const RowKey& key, const std::string& column, const 
             (write.ttl_seconds != 0 ? ", TTL " + std::to_string(write.ttl_seconds) : "") +
             (write.is_acknowledged ? "" : ", not acknowledged") +
             (write.unsynced_at != kEndOfTime ? ", unsynced at a power cut" : "") +
-            (version.retired_at != kEndOfTime ? ", below the horizon " + shown_time(version.retired_at) : "");
+            (version.retired_at != kEndOfTime ? ", below the horizon " + shown_time(version.retired_at) : "") +
+            (version.is_back ? ", and restored" : "");
   }
   return text;
 }

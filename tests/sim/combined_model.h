@@ -4,7 +4,7 @@
 // A value may be gone only if
 //   - its write was not acknowledged, or power failed within the period of a periodic commit log
 //   - a later write or deletion has replaced it, or its TTL has ended
-//   - no cell of its row was written at or above the retention horizon
+//   - no cell of its row was written at or above the retention horizon, unless that retention was undone
 //   - the operator has truncated or restored the table, or dropped the column
 #pragma once
 
@@ -54,6 +54,8 @@ struct Version {
   bool is_clearing = false;  // it is the TRUNCATE or DROP itself, which no replica can miss
   int64_t retired_at = kEndOfTime;  // retention may have removed it since then
   bool is_retired_by_size = false;
+  bool is_back = false;  // an undo has restored it since
+  bool is_retired() const { return retired_at != kEndOfTime && !is_back; }
 };
 using History = std::vector<Version>;  // oldest first
 using RowHistory = std::map<std::string, History>;
@@ -84,6 +86,7 @@ class Model {
   void clear(int64_t now, const std::string& column = "");  // TRUNCATE, or DROP of a column
   Model backup(int64_t began) const;                        // what a backup that began then, and has just ended, holds
   void restore(const Model& backup, int64_t now);
+  void undo_retention(const Model& before);  // what that earlier state of this model had not retired is back
 
   // The values that a read may return for a cell. The pointers are into `history`, and null stands for no value.
   std::vector<const std::string*> allowed(const History& history, const Reading& reading) const;

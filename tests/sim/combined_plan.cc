@@ -140,6 +140,11 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "backup", {kUnset, "snapshot", "incremental", "remote", "remote, encrypted"}},
       {kScene, "mistake", {kUnset, "delete", "truncate", "drop"}, "backup"},
       {kScene, "restore until", {kUnset, "yes"}, "backup"},
+      {kScene, "short retention", {kUnset, kUnset, "undone"}},
+
+      // Only for three nodes.
+      {kScene, "last replication factor", {"1", "1", "2", "3"}},
+      {kScene, "exchanged nodes", {"1", "1", "2"}},
   };
 }
 

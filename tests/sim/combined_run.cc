@@ -6,8 +6,8 @@ namespace ringlet::sim::combined {
 namespace {
 
 // In the order of their steps and audits. The table comes first, because it creates k.t.
-constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {table_feature,  rollup_feature, uplink_feature,
-                                                         backup_feature, meter_feature,  alerts_feature};
+constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {table_feature, rollup_feature, uplink_feature, backup_feature,
+                                                         undo_feature,  meter_feature,  alerts_feature};
 
 constexpr int64_t kIdleSeconds[] = {0, 0, 1, 4, 15, 70, 200, 900};
 constexpr size_t kShardsDrawnMax = 2;
@@ -18,6 +18,19 @@ Task<void> audit_all(Scene& scene, const std::vector<FeatureRef>& features, bool
     co_await scene.heal();
     if (!scene.has_failed()) co_await feature->audit(is_last);
   }
+}
+
+// It comes last, because a dead node takes its uplink's backlog and its counters with it.
+Task<void> change_topology(Scene& scene, Writers& writers, const std::vector<FeatureRef>& features) {
+  const int64_t factor = scene.plan.number("last replication factor"), nodes = scene.plan.number("exchanged nodes");
+  co_await scene.execute("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
+                         std::to_string(factor) + "}");
+  for (const FeatureRef& feature : features) co_await feature->before_exchange();
+  co_await writers.write_round();
+  for (int64_t m = 1; m <= nodes && !scene.has_failed(); ++m)
+    co_await scene.exchange_node(static_cast<size_t>(m), factor > 1 && scene.chance(50));
+  for (const FeatureRef& feature : features)
+    if (!scene.has_failed()) co_await feature->after_exchange(nodes >= factor);
 }
 
 Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureRef>& features) {
@@ -32,6 +45,7 @@ Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureR
   }
   co_await audit_all(scene, features, true);
   co_await scene.heal();
+  if (scene.cluster.size() > 1 && !scene.has_failed()) co_await change_topology(scene, writers, features);
 }
 
 Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_settings, std::string& violation) {

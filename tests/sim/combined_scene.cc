@@ -31,6 +31,8 @@ Task<Status> select_on(Node& node, Select select, Records& records) {
     ClientState client;
     if (node.catalog().schema()->access) client.identity = {kNodeItself};  // a hub has passwords
     CO_TRY(const QueryResult answer, co_await node.processor(ShardId{0}).query(select.text, options, client, context));
+    if (select.warnings != nullptr)
+      for (const std::string& warning : answer.warnings) *select.warnings += warning + "\n";
     const auto* rows = std::get_if<RowsResult>(&answer.body);
     if (rows == nullptr) break;
     ByteReader cells(rows->cells);
@@ -125,6 +127,7 @@ Task<void> Scene::keep_watch(const TaskGroup& story) {
     co_await sleep(kWatchEvery);
     follow_horizon();
     for (size_t m = 0; m < cluster.size(); ++m) {
+      if (machines_[m].is_being_exchanged) continue;
       if (cluster.is_up(m) && (!has_power(m) || machines_[m].wants_restart)) co_await end_node(m);
       if (cluster.is_up(m) || machines_[m].back_at > now()) continue;
       if (plan["changes"].contains("options"))
@@ -165,6 +168,22 @@ Task<void> Scene::heal() {
       co_await sleep(kPollEvery);
     }
   if (has_waited && cluster.size() > 1) co_await sleep(kPeersNoticeWithin);
+}
+
+Task<void> Scene::exchange_node(size_t m, bool dies) {
+  trace("node " + std::to_string(m) + (dies ? " dies and is replaced" : " leaves, and another joins"));
+  machines_[m].is_being_exchanged = true;
+  if (dies) {
+    co_await cluster.crash(m);
+    co_await cluster.replace(m);
+  } else {
+    co_await decommission(cluster, m, cluster.size() - 1);
+    cluster.lose_disk(m);
+    co_await cluster.wake(m, 0);
+  }
+  co_await settle(cluster, cluster.size());
+  machines_[m].is_being_exchanged = false;
+  add_figure("combined: nodes exchanged");
 }
 
 TableRef Scene::table(const std::string& name) {
@@ -254,7 +273,7 @@ Reading Scene::reading_since(int64_t began) {
   follow_horizon();
   if (const TableRef source = table("t"); source && horizons_.contains(source->id))
     model.retire(horizons_[source->id], {began, now()}, is_cut_by_size_);
-  return {.time = {began, now()}, .may_miss_deletions = purges_early && cluster.size() > 1};
+  return {.time = {began, now()}, .may_miss_deletions = purges_early && (cluster.size() > 1 || has_merged)};
 }
 
 // --- retention ----------------------------------------------------------------------------------------------------------
@@ -279,6 +298,12 @@ void Scene::settle_limits() {
   limits = planned_limits();
 }
 
+void Scene::take_horizon_back(int64_t to) {
+  limits = planned_limits();
+  horizons_[table("t")->id] = to;
+  undone_horizon_ = horizon_of("t");
+}
+
 int64_t Scene::horizon_of(const std::string& table_name) {
   int64_t horizon = INT64_MIN;
   const TableRef found = table(table_name);
@@ -294,13 +319,16 @@ void Scene::follow_horizon(const std::string& series) {
   const int64_t horizon = horizon_of("t");
   const TableRef source = table("t");
   if (!source) return;
-  if (horizon > 0 && horizon > horizons_[source->id]) {
+  const bool has_risen = horizon > 0 && horizon > horizons_[source->id];
+  const bool is_by_size = has_risen && limits.has_max_bytes && model.bytes_since(horizon) >= kSizeLimitKeepsBytes;
+  const bool is_justified =
+      is_by_size || (limits.max_age_seconds != 0 && horizon <= now() - (limits.max_age_seconds * kSecond));
+  if (has_risen && (is_justified || horizon > undone_horizon_)) {
     horizons_[source->id] = horizon;
     highest_horizon = std::max(highest_horizon, horizon);
-    is_cut_by_size_ = limits.has_max_bytes && model.bytes_since(horizon) >= kSizeLimitKeepsBytes;
+    is_cut_by_size_ = is_by_size;
     trace("the horizon rises to " + shown_time(horizon));
-    if (!is_cut_by_size_ && (limits.max_age_seconds == 0 || horizon > now() - (limits.max_age_seconds * kSecond)))
-      violate("only the table's limits raise its horizon", shown_time(horizon));
+    if (!is_justified) violate("only the table's limits raise its horizon", shown_time(horizon));
     model.retire(horizon, time, is_cut_by_size_);
   } else if (!series.empty() && horizons_.contains(source->id)) {
     model.retire(horizons_[source->id], time, is_cut_by_size_, series);

@@ -29,6 +29,7 @@ struct Select {
   std::vector<std::string> values = {};
   Consistency level = Consistency::quorum;
   int32_t page_rows = 1000;
+  std::string* warnings = nullptr;  // gets those of the response
 };
 Task<Status> select_on(Node& node, Select select, Records& records);  // on the node's first shard
 
@@ -62,6 +63,8 @@ class Scene {
   void restart(size_t m) { machines_[m].wants_restart = true; }
   Task<void> heal();    // every machine runs, and no cut is planned
   Task<size_t> pick();  // waits for a majority, and returns a machine with the newest schema
+  // A new node with an empty disk takes the machine's place, after the old one has died or has left the ring.
+  Task<void> exchange_node(size_t m, bool dies);
 
   Task<Status> ask(Work work);
   Task<void> insist(std::string what,
@@ -75,6 +78,8 @@ class Scene {
   void note_options();   // call it before the plan's table options take effect
   void settle_limits();  // every node has the present ones
   void follow_horizon(const std::string& series = "");
+  int64_t known_horizon() { return horizons_[table("t")->id]; }
+  void take_horizon_back(int64_t to);  // after an undo, with the plan's limits
   int64_t horizon_of(const std::string& table);
   TableRef table(const std::string& name);  // in the newest schema; null if there is none
 
@@ -92,13 +97,14 @@ class Scene {
   int64_t highest_horizon = INT64_MIN;
   bool purges_early = false;            // tombstones may have been purged within the seed's time
   bool may_have_lost_unsynced = false;  // a node with a periodic log has lost power
+  bool has_merged = false;              // a restore has added older rows, whose tombstones may have been purged
   bool needs_change_log = false;
   std::string violation;
 
  private:
   struct Machine {
     std::optional<Duration> log_period;  // of a periodic commit log
-    bool wants_restart = false;
+    bool wants_restart = false, is_being_exchanged = false;
     int64_t back_at = 0;
   };
   bool has_power(size_t m) const { return cluster.is_up(m) && !cluster.world(m).disk.crashed(); }
@@ -111,6 +117,7 @@ class Scene {
   int64_t skipped_ = 0, watched_at_ = 0;
   SchemaRef newest_schema_;
   std::map<TableId, int64_t> horizons_;
+  int64_t undone_horizon_ = 0;  // where the last undo has left it; that excuses no loss
   bool is_cut_by_size_ = false;
 };
 
@@ -121,7 +128,10 @@ class Feature {
   virtual Task<void> prepare() { co_return; }  // before the nodes start
   virtual Task<void> step(int round) = 0;      // before each round of writes
   virtual Task<void> audit(bool is_last) = 0;  // every machine runs, and nobody writes
-  virtual Task<void> finish() { co_return; }   // after the nodes have stopped
+  // After its last audit, a ring changes its replication and exchanges nodes. `has_lost_parts`: all replicas of some rows may be new.
+  virtual Task<void> before_exchange() { co_return; }
+  virtual Task<void> after_exchange(bool /*has_lost_parts*/) { co_return; }
+  virtual Task<void> finish() { co_return; }  // after the nodes have stopped
 };
 inline constexpr int kRounds = 24;
 

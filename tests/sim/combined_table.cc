@@ -1,5 +1,5 @@
 // The table of the combined simulation: it is created, altered, flushed and compacted, and then read by scans, slices, aggregates,
-// its index and its change log.
+// exports, its index and its change log.
 #include <algorithm>
 #include <ranges>
 
@@ -20,6 +20,7 @@ class TableFeature final : public Feature {
 
   Task<void> step(int round) override {
     if (round == 0) co_return co_await create();
+    if (scene_.cluster.size() > 1 && round % 8 == 0) co_await check_export();  // a node may be down, or just back
     if (plan_["changes"].contains("options") && scene_.chance(35)) co_await change_option();
     if (plan_["changes"].contains("columns") && scene_.chance(25)) co_await change_columns();
     if (plan_.has("index") && scene_.chance(8)) co_await change_index();
@@ -43,6 +44,9 @@ class TableFeature final : public Feature {
     if (plan_["cdc"] == "true" && scene_.cluster.size() == 1) co_await check_change_log();
     scene_.settle_limits();
   }
+
+  Task<void> before_exchange() override { return check_export(); }
+  Task<void> after_exchange(bool /*has_lost_parts*/) override { return check_export(); }
 
  private:
   // --- schema -----------------------------------------------------------------------------------------------------------
@@ -163,6 +167,31 @@ class TableFeature final : public Feature {
   }
 
   Task<void> check_scan() { return check_rows("SELECT * FROM k.t", ""); }
+
+  // The requests of `ringlet export`.
+  static Task<Status> export_from(Node& node, Records& records, std::string& gap) {
+    const Select gaps{.text = "SELECT * FROM system_views.read_gaps WHERE keyspace_name = 'k'",
+                      .level = Consistency::one};
+    Records before, after;
+    CO_TRY_STATUS(co_await select_on(node, gaps, before));
+    CO_TRY_STATUS(co_await select_on(
+        node, {.text = "SELECT * FROM k.t", .level = Consistency::local_quorum, .page_rows = 300}, records));
+    CO_TRY_STATUS(co_await select_on(node, gaps, after));
+    gap = (before.empty() ? "" : before.front()["unrepaired"]) + (after.empty() ? "" : after.front()["unrepaired"]);
+    co_return Status{};
+  }
+
+  Task<void> check_export() {
+    const int64_t began = scene_.now();
+    Records records;
+    std::string gap;
+    co_await scene_.insist("export", [&](Node& node) { return export_from(node, records, gap); });
+    const Rows rows = scene_.rows_in(records, model_);
+    const std::string difference =
+        gap.empty() ? model_.first_difference(rows, scene_.reading_since(began)) : model_.first_invented(rows);
+    if (!difference.empty()) scene_.violate("an export that names no gap is complete", difference);
+    add_figure(gap.empty() ? "combined: complete exports" : "combined: exports that name a gap");
+  }
 
   // The second read may come from a cache.
   Task<void> check_series(std::string series) {

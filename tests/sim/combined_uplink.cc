@@ -305,8 +305,7 @@ class UplinkFeature final : public Feature {
   bool is_held(const History& history, const Version& version, const Reading& reading) const {
     const Write& write = scene_.model.write_of(version);
     const auto later = std::ranges::subrange(&version, history.data() + history.size());
-    if (std::ranges::any_of(later, [](const Version& one) { return one.is_local || one.retired_at != kEndOfTime; }))
-      return false;
+    if (std::ranges::any_of(later, [](const Version& one) { return one.is_local || one.is_retired(); })) return false;
     const bool is_tombstone = !version.value || write.expiry().from <= reading.time.to;
     return !is_tombstone || (!scene_.purges_early && write.time.from >= scene_.highest_horizon);
   }

@@ -77,4 +77,15 @@ Task<void> settle(SimCluster& cluster, size_t nodes) {
   co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(3));
 }
 
+Task<void> decommission(SimCluster& cluster, size_t machine, size_t nodes_left) {
+  Status asked = co_await cluster.let_go(machine, "");
+  for (int tries = 0; !asked && tries < 120; ++tries) {
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(1));
+    asked = co_await cluster.let_go(machine, "");
+  }
+  require_ok(asked);
+  co_await settle(cluster, nodes_left);
+  co_await cluster.shut_down(machine);
+}
+
 }  // namespace ringlet::sim

@@ -28,5 +28,6 @@ Task<void> check_rows(RingScene& scene, size_t machines);  // through one after 
 // So many nodes have their place, and nobody else is in the ring, says each machine that runs and is one of them.
 Task<bool> is_settled(SimCluster& cluster, size_t nodes);
 Task<void> settle(SimCluster& cluster, size_t nodes);  // until it is; a test ends where that takes too long
+Task<void> decommission(SimCluster& cluster, size_t machine, size_t nodes_left);  // and switches it off
 
 }  // namespace ringlet::sim
