@@ -239,7 +239,7 @@ function conditionOf({ kind, keyspace, table, tags = {}, column, limit, clear, l
     source = `${keyspace}.${table}${filter && ` (${filter})`}`;
   const what =
     kind === "health"
-      ? `${levels[level]} under Health`
+      ? `${levels[/** @type {string} */ (level)]} under Health`
       : kind === "silent"
         ? `A series of ${source} is silent`
         : `${column} of ${source} is ${kind} ${limit}`;
@@ -262,14 +262,14 @@ function seriesKey(tags, keyNames) {
 
 /** Opens the series' chart, or its table if the tags are incomplete, shortened or escaped. @type {(rule: Rule, tags: Tags) => Promise<void>} */
 async function openChart({ keyspace, table, column }, tags) {
-  const [found] = (await tablesNamed(keyspace, [table])).values(),
+  const [found] = (await tablesNamed(/** @type {string} */ (keyspace), [/** @type {string} */ (table)])).values(),
     layout = found && layoutOf(found),
     names = /** @type {string[]} */ (layout?.names.map((/** @type {{ name: string }} */ { name }) => name) ?? []),
     key = layout && names.map((name) => (name === "series" ? seriesKey(tags, names) : tags[name]));
   location.hash =
     "#/" +
     (key && !key.includes(undefined) && !tags.series_hash && !String(key).includes("\\x")
-      ? chartPath(layout, [{ key, days: [] }], [column])
+      ? chartPath(layout, [{ key, days: [] }], [/** @type {string} */ (column)])
       : "tables/" + encodeURIComponent(JSON.stringify([keyspace, table])));
 }
 

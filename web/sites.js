@@ -237,7 +237,7 @@ function offerForm(rollout) {
       if (made.open)
         await ask(rolloutsPath, {
           action: "offer",
-          id,
+          id: /** @type {string} */ (id),
           share: Number(share.value()),
           sites: wordsOf(listed),
           max_failed: Number(failed.value()),

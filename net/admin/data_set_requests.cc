@@ -52,7 +52,7 @@ Task<Response> load_or_follow(const Json& json, DataSets& sets, bool follows) {
   wish.bytes_per_second = count_of(json, "bytes_per_second").value_or(0);
   const auto every = count_of(json, "every_seconds");
   const auto name = co_await (follows ? sets.follow(std::move(wish), every.value_or(0)) : sets.load(std::move(wish)));
-  co_return told(name);
+  co_return told(at_location(name));
 }
 
 Task<Response> load(const Json& json, DataSets& sets) { return load_or_follow(json, sets, false); }

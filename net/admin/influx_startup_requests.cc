@@ -11,6 +11,7 @@
 #include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
+#include "core/query/authorization.h"
 #include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/influx_answers.h"
@@ -194,8 +195,9 @@ Response flux(const Schema& schema, const Request& request, const Identity& who)
 
 bool is_bucket_probe(const Request& request) {
   if (request.body.size() > kProbeBytesMax) return false;
-  const auto input = check_input(bucket_spec("POST", request.path, {}), {.body = request.body});
-  return input && expiry_of(input->body).value_or(1) == 0;
+  JsonBody body, query;
+  return check_input(bucket_spec("POST", request.path, {}), {.body = request.body}, body, query) &&
+         expiry_of(body).value_or(1) == 0;
 }
 
 bool is_flux_probe(const Request& request) {

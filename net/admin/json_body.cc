@@ -5,6 +5,7 @@
 #include <charconv>
 #include <ranges>
 
+#include "core/base/json.h"
 #include "core/base/must.h"
 #include "core/base/nearest.h"
 #include "net/admin/answers.h"
@@ -141,26 +142,28 @@ JsonBody parameter_value(Kind kind, const std::string& text) {
 
 }  // namespace
 
-Result<CheckedInput> check_input(const RouteSpec& spec, const Request& request) {
-  CheckedInput input;
-  if (spec.has_own_parser) return input;
+Result<std::vector<std::string>> check_input(const RouteSpec& spec, const Request& request, JsonBody& body,
+                                             JsonBody& query) {
+  std::vector<std::string> warnings;
+  body = query = JsonBody::object();
+  if (spec.has_own_parser) return warnings;
   for (const Field& parameter : spec.parameters)
     if (const auto text = request.parameter(parameter.name))
-      input.query[std::string(parameter.name)] = parameter_value(parameter.type.kind, *text);
-  TRY(input.query, InputChecker(false, input.warnings).object(spec.parameters, input.query, ""));
+      query[std::string(parameter.name)] = parameter_value(parameter.type.kind, *text);
+  TRY(query, InputChecker(false, warnings).object(spec.parameters, query, ""));
   // A route without fields parses no body for a caller who may be anonymous.
-  if (!spec.body_type.empty() || (spec.fields.empty() && spec.need != Need::administrator)) return input;
+  if (!spec.body_type.empty() || (spec.fields.empty() && spec.need != Need::administrator)) return warnings;
 
   JsonBody given = request.body.empty() ? JsonBody::object() : parse_json(request.body);
   if (!given.is_object()) {
     if (!spec.fields.empty() && !spec.takes_any_body)
       return fail(Errc::invalid, "the body must be a JSON object, such as " + std::string(spec.example_body));
-    input.warnings.emplace_back("the body is not a JSON object, so it was ignored");
+    warnings.emplace_back("the body is not a JSON object, so it was ignored");
     given = JsonBody::object();
   }
   const bool is_strict = prefers_strict(request) || (spec.strict_if != nullptr && spec.strict_if->holds(given));
-  TRY(input.body, InputChecker(is_strict, input.warnings).object(spec.fields, given, ""));
-  return input;
+  TRY(body, InputChecker(is_strict, warnings).object(spec.fields, given, ""));
+  return warnings;
 }
 
 Status note_unknown_member(const RouteSpec& spec, const Request& request, std::string_view name,

@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/json.h"
 #include "core/base/result.h"
 #include "net/admin/route_spec.h"
 
@@ -18,11 +17,9 @@ namespace ringlet::http {
 inline constexpr const char* kWarningHeader = "X-Ringlet-Warning";
 inline constexpr size_t kWarningsMax = 5;
 
-struct CheckedInput {
-  JsonBody body = JsonBody::object(), query = JsonBody::object();
-  std::vector<std::string> warnings;  // printable ASCII
-};
-Result<CheckedInput> check_input(const RouteSpec& spec, const Request& request);
+// Sets `body` and `query` to the checked objects, and returns the warnings, which are printable ASCII.
+Result<std::vector<std::string>> check_input(const RouteSpec& spec, const Request& request, JsonBody& body,
+                                             JsonBody& query);
 
 // For a route that parses its own body: the warning about a member, or the error if the caller asked for strict handling.
 Status note_unknown_member(const RouteSpec& spec, const Request& request, std::string_view name,

@@ -2,6 +2,7 @@
 #include "net/admin/openapi.h"
 
 #include "core/base/ascii.h"
+#include "core/base/json.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 

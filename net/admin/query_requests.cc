@@ -282,7 +282,7 @@ void add_query_requests(Routes& routes, Node& node) {
           .field("consistency", field::string, "Consistency level, such as `QUORUM`. Default: `ONE`.")
           .field("page_size", field::integer.between(1, kQueryRowsMax),
                  "Rows per page, from 1 to 1000 (the default). A page of large rows can be shorter.")
-          .field("page_state", field::string,
+          .field("page_state", field::string.or_null(),
                  "`page_state` of the previous response, to get the next page of the same statement and values.")
           .field("trace", field::boolean, "Include a trace of the execution.")
           .example(R"({"text": "SELECT cluster_name FROM system.local WHERE key = ?", "values": ["local"]})")

@@ -149,7 +149,7 @@ Task<Result<std::string>> run_job(const Json& body, Node& node, BackupKind kind)
     name.pop_back();
     std::ranges::replace(name, ':', '-');
   }
-  CO_TRY(const BackupOutcome outcome, co_await node.service<RemoteBackups>().run(std::move(job)));
+  CO_TRY(const BackupOutcome outcome, at_location(co_await node.service<RemoteBackups>().run(std::move(job))));
   if (!outcome.error.empty()) co_return fail(Errc::io, outcome.error);
   Json json = outcome_json(outcome);
   json["seconds"] = static_cast<double>((node.env().clock.now() - began).nanos) / 1e9;
@@ -159,7 +159,7 @@ Task<Result<std::string>> run_job(const Json& body, Node& node, BackupKind kind)
 
 Task<Result<std::string>> list_remote(const Json& body, Node& node) {
   CO_TRY(BackupTarget target, source_of(body, node));
-  CO_TRY(const BackupListing listing, co_await node.service<RemoteBackups>().list(std::move(target)));
+  CO_TRY(const BackupListing listing, at_location(co_await node.service<RemoteBackups>().list(std::move(target))));
   Json lines = Json::array();
   for (const auto& [head, problem] : listing.backups)
     lines.push_back({{"name", head.name},
@@ -184,8 +184,8 @@ Task<Result<std::string>> set_schedule(const Json& body, Node& node) {
   const auto every = count_of(body, "every_seconds");
   const auto keep = count_of(body, "keep");
   std::vector<std::string> warnings;
-  CO_TRY_STATUS(co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0), keep.value_or(0),
-                                                                &warnings));
+  CO_TRY_STATUS(at_location(co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0),
+                                                                            keep.value_or(0), &warnings)));
   Json status = status_json(node);
   status["notes"] = warnings;
   co_return dump(status);

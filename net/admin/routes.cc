@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/ascii.h"
+#include "core/base/json.h"
 #include "core/base/must.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
@@ -123,14 +124,15 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
   const auto is_prefix = [&route](const std::string& prefix) { return route.path.starts_with(prefix); };
   if (spec.method != "GET" && !changeable_.empty() && std::ranges::none_of(changeable_, is_prefix))
     co_return refuse(409, limit_reason_);
-  const Result<CheckedInput> input = check_input(spec, request);
+  JsonBody body, query;
+  const auto warnings = check_input(spec, request, body, query);
   Response response;
-  if (input) {
-    const Call checked{request, spec, input->body, input->query};
+  if (warnings) {
+    const Call checked{request, spec, body, query};
     response = co_await route.handler(checked, *who);
-    for (const std::string& warning : input->warnings) response.headers.emplace_back(kWarningHeader, warning);
+    for (const std::string& warning : *warnings) response.headers.emplace_back(kWarningHeader, warning);
   } else {
-    response = refuse(input.error());
+    response = refuse(warnings.error());
   }
   if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(request, *who, response);
   co_return response;

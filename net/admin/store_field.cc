@@ -20,4 +20,10 @@ Result<StoreAddress> store_of(const JsonBody& body, const char* location_name) {
   return address;
 }
 
+Error location_error(Error error) {
+  if (error.code == Errc::io || error.code == Errc::unavailable || error.code == Errc::timeout)
+    error.code = Errc::overloaded;
+  return error;
+}
+
 }  // namespace ringlet::http

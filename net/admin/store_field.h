@@ -14,4 +14,12 @@ inline constexpr const char* kStoreFieldHelp =
 // The location is the member `location_name`.
 Result<StoreAddress> store_of(const JsonBody& body, const char* location_name);
 
+// A location that is not mounted or does not respond is no fault of the node, so its error gets status 503 instead of 500.
+Error location_error(Error error);
+template <class T>
+Result<T> at_location(Result<T> result) {
+  if (!result) return fail(location_error(result.error()));
+  return result;
+}
+
 }  // namespace ringlet::http

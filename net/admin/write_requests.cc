@@ -2,6 +2,7 @@
 #include "net/admin/write_requests.h"
 
 #include "core/base/ascii.h"
+#include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/catalog/catalog.h"
 #include "core/compression/gzip_stream.h"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# openapi: tests/compat/openapi with all boundary cases, and RINGLET_API_EXAMPLES (200) random requests for each route.
+# openapi: tests/compat/openapi with RINGLET_API_EXAMPLES (200) random requests for each route.
 set -euo pipefail
 # shellcheck source=tests/lib.sh
 source "$(dirname "$0")/../lib.sh"

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import resource
 import socket
 import subprocess
 import sys
@@ -147,10 +148,11 @@ def generated_requests() -> None:
         (folder / "schemathesis.toml").write_text(SETTINGS)
         run = subprocess.run([sys.executable, "-B", "-m", "schemathesis.cli", "run", "openapi.json", "--no-color", "--no-shrink",
                               "--url", f"http://127.0.0.1:{api.node.http_port}", "--header", f"Authorization: Bearer {token}",
-                              "--phases", "examples,coverage,fuzzing" if examples else "examples,fuzzing",
+                              "--phases", "examples,coverage,fuzzing",
                               "--max-examples", examples or "15", "--seed", os.environ["RINGLET_API_SEED"],
                               "--generation-database", "none", "--generation-with-security-parameters", "false",
                               "--suppress-health-check", "all", "--warnings", "off", "--request-timeout", "120"], cwd=folder, check=False)
+        print(f"Schemathesis used {resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime:.0f} s of CPU")
         assert run.returncode == 0, "Schemathesis has printed its findings above"
         api.url = f"http://127.0.0.1:{api.node.http_port}"
         assert api.send("GET tokens", Authorization=f"Bearer {token}").ok, "the generated requests have lost their login"
