@@ -79,7 +79,10 @@ std::string alert_destinations_text(const Json& overview) {
     const std::string& name = rows.back().front();
     const Json& attempts = destination.at("attempts");
     if (destination.at("paused") == true)
-      notes.append(name).append(" is paused until you run: ringlet alert resume ").append(name).append("\n");
+      notes.append(name)
+          .append(" is paused until you run: ringlet alert destination resume ")
+          .append(name)
+          .append("\n");
     else if (!attempts.empty() && attempts.front().at("delivered") == false)
       notes += name + " is failing: " + shown_member(attempts.front(), "error") + "\n";
   }

@@ -150,7 +150,9 @@ void add_backup(CommandLine& line) {
                                 "take, schedule, list and verify backups in a directory or S3, or manage incremental "
                                 "backups on the node's own disk");
   auto work = std::make_shared<BackupWork>();
-  command->add_option("name", &work->what, "the backup; for now, KEYSPACE.TABLE or KEYSPACE (default: all tables)")
+  command
+      ->add_option("name", &work->what,
+                   "KEYSPACE.TABLE or KEYSPACE (default: all tables); for verify and remove, the backup")
       ->type_name("NAME");
   command->add_option("--name", &work->name, "name of the backup (default: the current time)")->type_name("NAME");
   command->add_option("--to", &work->destination, "a directory on the nodes, or s3://BUCKET/PREFIX")->type_name("DEST");

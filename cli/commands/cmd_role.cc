@@ -63,8 +63,8 @@ int list(const RoleWork& work) {
   return query(work, "LIST ROLES", [](const Json& json) {
     std::vector<std::vector<std::string>> rows;
     for (const Json& row : json.at("rows"))
-      rows.push_back({printable(row.at(0).get<std::string>()), row.at(1) == true ? "yes" : "no",
-                      row.at(2) == true ? "yes" : "no"});
+      rows.push_back({printable(row.at(0).get<std::string>()), row.at(1) == "true" ? "yes" : "no",
+                      row.at(2) == "true" ? "yes" : "no"});
     std::fputs(rows.empty() ? "there are no roles\n" : text_table({"role", "superuser", "login"}, rows).c_str(),
                stdout);
   });

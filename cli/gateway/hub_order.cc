@@ -1,4 +1,4 @@
-// A line that is nothing but a token is accepted too, so that the output of `ringlet site invite` is a valid file.
+// A line that is nothing but a token is accepted too, so that the output of `ringlet site add` is a valid file.
 #include "cli/gateway/hub_order.h"
 
 #include "cli/sizes.h"
@@ -80,7 +80,7 @@ Result<HubOrder> read_hub_order(std::string_view text) {
     TRY_STATUS(read_hub_setting(lower_case(line.substr(0, equals)), line.substr(equals + 1), order));
   }
   if (order.join.token.empty() && (order.join.every_seconds || !order.allows_updates))
-    return invalid("the file has no token; `ringlet site invite` on the hub prints one");
+    return invalid("the file has no token; `ringlet site add` on the hub prints one");
   return order;
 }
 

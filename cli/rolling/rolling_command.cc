@@ -152,8 +152,6 @@ int run_rolling_restart(const AdminOptions& admin, const RollingFlags& flags) {
 }
 
 int run_rolling_update(const AdminOptions& admin, const RollingFlags& flags, const std::string& file) {
-  if (file.empty()) return wrong_usage("name the update: ringlet ring update FILE");
-  if (!flags.command.empty()) return wrong_usage("--command needs the action restart");
   return run(admin, flags, {"update", "updated"},
              [&](const RingClient& ring) { return UpdateOperation::open(ring, file, flags.options.timeout_s); });
 }

@@ -21,6 +21,15 @@ ArgumentUsage without_default(ArgumentUsage usage) {
   return usage;
 }
 
+// A word such as "destination", with which longer names begin, takes no argument of its own.
+Status check_is_no_group(const std::string& word, const std::vector<std::string>& names) {
+  std::vector<std::string> next;
+  for (const std::string& name : names)
+    if (name.starts_with(word + " ")) next.push_back(name.substr(word.size() + 1));
+  if (next.empty()) return {};
+  return fail(Errc::config, word + " must be followed by " + choices_in_words(join_list(next, "|")));
+}
+
 }  // namespace
 
 // The longest match wins, so that "schedule remove" is not taken for "schedule".
@@ -39,6 +48,7 @@ Status Verb::take_action(std::span<const std::string_view>& words) {
     }
   }
   names_action_ = longest > 0;
+  if (longest == 1 && words.size() > 1) TRY_STATUS(check_is_no_group(std::string(words.front()), names));
   words = words.subspan(longest);
   if (!names_action_ && !words.empty() && !is_ambiguous_)
     return fail(Errc::config,
@@ -112,7 +122,9 @@ void Verb::describe_actions(VerbUsage& verb) const {
   std::vector<std::string> first_words;
   for (const Action& action : actions_) {
     VerbUsage usage{name_ + " " + action.name, action.help, group_, {}, {}};
-    for (Taken& taken : taken_by(action)) usage.arguments.push_back(std::move(taken.usage));
+    for (const bool positional : {true, false})
+      for (const Taken& taken : taken_by(action))
+        if (taken.usage.positional == positional) usage.arguments.push_back(taken.usage);
     for (const Argument* flag : common) usage.arguments.emplace_back(flag->usage()).group = kCommonFlags;
     usage.arguments.emplace_back(verb.arguments.back()).group = kCommonFlags;  // --help
     for (const Example& example : examples_)

@@ -58,18 +58,36 @@ JsonBody alert_destination_json(const alerts::DestinationStatus& destination) {
   return json;
 }
 
+// Keeps only the settings that mean the same for the new kind.
+alerts::Rule with_kind(alerts::Rule rule, alerts::RuleKind kind) {
+  using enum alerts::RuleKind;
+  if (kind == rule.kind) return rule;
+  if (kind == silent || rule.kind == silent) rule.for_ms = 0;
+  alerts::Rule changed{
+      .name = rule.name, .kind = kind, .to = rule.to, .for_ms = rule.for_ms, .every_ms = rule.every_ms};
+  if (kind == health) return changed;
+  changed.keyspace = rule.keyspace;
+  changed.table = rule.table;
+  changed.tags = rule.tags;
+  changed.late_ms = rule.late_ms;
+  if (changed.has_limit()) changed.column = rule.column;
+  return changed;
+}
+
 }  // namespace
 
 void read_seconds(const JsonBody& body, const char* name, int64_t& into_ms) {
   if (const auto count = count_of(body, name)) into_ms = static_cast<int64_t>(*count) * 1000;
 }
 
-Result<alerts::Rule> read_alert_rule(const JsonBody& body) {
+Result<alerts::Rule> read_alert_rule(const JsonBody& body, const std::optional<alerts::Rule>& former) {
   using enum alerts::RuleKind;
-  alerts::Rule rule;
-  std::string kind;
+  alerts::Rule rule = former.value_or(alerts::Rule{});
+  const std::string kind = string_of(body, "kind");
+  if (kind.empty() && !former) return member_must("kind", "be above, below, silent or health");
+  for (const alerts::RuleKind each : {above, below, silent, health})
+    if (kind == name_of(each)) rule = with_kind(std::move(rule), each);
   for (const auto& [name, into] : {std::pair{"name", &rule.name},
-                                   {"kind", &kind},
                                    {"keyspace", &rule.keyspace},
                                    {"table", &rule.table},
                                    {"column", &rule.column},
@@ -77,40 +95,48 @@ Result<alerts::Rule> read_alert_rule(const JsonBody& body) {
     std::string text = string_of(body, name);
     if (!text.empty()) *into = std::move(text);
   }
-  for (const alerts::RuleKind each : {above, below, silent, health})
-    if (kind == name_of(each)) rule.kind = each;
   for (const auto& [name, into] :
        {std::pair{"for_seconds", &rule.for_ms}, {"every_seconds", &rule.every_ms}, {"late_seconds", &rule.late_ms}})
     read_seconds(body, name, *into);
-  rule.to = strings_of(body, "to");
+  if (body.contains("to")) rule.to = strings_of(body, "to");
+  if (body.contains("tags")) rule.tags.clear();
   for (const auto& [name, value] : member_of(body, "tags").items()) rule.tags[name] = value.get<std::string>();
   if (rule.has_limit()) {
-    if (!body.contains("limit")) return member_must("limit", "be a number");
-    rule.limit = body["limit"].get<double>();
+    if (!body.contains("limit") && !kind.empty()) return member_must("limit", "be a number");
+    if (body.contains("limit")) rule.limit = body["limit"].get<double>();
     if (body.contains("clear")) rule.clear = body["clear"].get<double>();
   }
   const JsonBody used = alert_rule_json(rule);
   for (const auto& [name, value] : body.items())
-    if (name != "replace" && !used.contains(name) && !value.empty() && value != "")
+    if (name != "replace" && name != "change" && !used.contains(name) && !value.empty() && value != "")
       return member_must(name.c_str(), "be omitted for this kind of rule");
   return rule;
 }
 
-Result<alerts::Destination> read_alert_destination(const JsonBody& body) {
+Result<alerts::Destination> read_alert_destination(const JsonBody& body, const alerts::Destination& former) {
   using enum alerts::Format;
-  alerts::Destination destination;
+  alerts::Destination destination = former;
+  destination.authorization.clear();  // a new URL may bring its own login
   std::string format;
   for (const auto& [name, into] : {std::pair{"name", &destination.name},
                                    {"url", &destination.url},
                                    {"format", &format},
                                    {"authorization", &destination.authorization},
                                    {"ca", &destination.ca_pem}}) {
-    *into = string_of(body, name);
+    if (body.contains(name)) *into = string_of(body, name);
   }
   for (const alerts::Format each : {json, text, alertmanager, heartbeat})
     if (format == name_of(each)) destination.format = each;
   read_seconds(body, "every_seconds", destination.every_ms);
+  if (destination.url.empty()) return member_must("url", "be an HTTP or HTTPS URL");
   TRY_STATUS(client::prepare_destination(destination));
+  if (former.authorization.empty() || !destination.authorization.empty() || body.contains("authorization"))
+    return destination;
+  if (alerts::masked_url(destination.url) != alerts::masked_url(former.url))
+    return fail(Errc::invalid,
+                "the stored authorization is for another server: give one for the new URL, or add the destination with "
+                "--replace");
+  destination.authorization = former.authorization;
   return destination;
 }
 

@@ -6,8 +6,9 @@
 
 namespace ringlet::http {
 
-Result<alerts::Rule> read_alert_rule(const JsonBody& body);
-Result<alerts::Destination> read_alert_destination(const JsonBody& body);
+// A setting that the body omits keeps its value in `former`.
+Result<alerts::Rule> read_alert_rule(const JsonBody& body, const std::optional<alerts::Rule>& former = {});
+Result<alerts::Destination> read_alert_destination(const JsonBody& body, const alerts::Destination& former = {});
 void read_seconds(const JsonBody& body, const char* name, int64_t& into_ms);  // a missing member changes nothing
 
 JsonBody alert_json(const alerts::Overview& overview);

@@ -7,6 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/catalog/catalog.h"
 #include "core/features/alerts/alerts.h"
+#include "core/features/alerts/edits.h"
 #include "core/node/node.h"
 #include "core/query/authorization.h"
 #include "net/admin/alert_json.h"
@@ -53,16 +54,25 @@ void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& ov
   }
 }
 
-Result<Task<Status>> alert_change(alerts::Alerts& service, AlertAction action, const std::string& name,
-                                  const JsonBody& body) {
-  const auto replaces = flag_of(body, "replace");
+Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries& entries, AlertAction action,
+                                  const std::string& name, const JsonBody& body) {
+  const bool changes = flag_of(body, "change").value_or(false);
+  const bool replaces = changes || flag_of(body, "replace").value_or(false);
   if (action == AlertAction::add) {
-    TRY(alerts::Rule rule, read_alert_rule(body));
-    return service.add_rule(std::move(rule), replaces.value_or(false));
+    std::optional<alerts::Rule> former;
+    if (changes) {
+      TRY(former, alerts::find_rule(entries, name));
+    }
+    TRY(alerts::Rule rule, read_alert_rule(body, former));
+    return service.add_rule(std::move(rule), replaces);
   }
   if (action == AlertAction::add_destination) {
-    TRY(alerts::Destination destination, read_alert_destination(body));
-    return service.add_destination(std::move(destination), replaces.value_or(false));
+    alerts::Destination former;
+    if (changes) {
+      TRY(former, alerts::find_destination(entries, name));
+    }
+    TRY(alerts::Destination destination, read_alert_destination(body, former));
+    return service.add_destination(std::move(destination), replaces);
   }
   if (action == AlertAction::mute) {
     int64_t for_ms = 0;
@@ -102,7 +112,7 @@ Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Ca
     if (!body.contains("series")) series.reset();
     CO_TRY(dismissed, co_await service.dismiss(name, std::move(series)));
   } else if (action != AlertAction::list) {
-    CO_TRY(Task<Status> change, alert_change(service, action, name, body));
+    CO_TRY(Task<Status> change, alert_change(service, *node.catalog().entries(), action, name, body));
     CO_TRY_STATUS(co_await std::move(change));
   }
   alerts::Overview overview = co_await service.overview();
@@ -139,12 +149,14 @@ void add_alert_destination_routes(Routes& routes, Node& node) {
   add(AlertAction::add_destination,
       alert_change_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
                         R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
-          .field("url", field::string.required(), "An HTTP or HTTPS URL, which may contain a login.")
+          .field("url", field::string,
+                 "An HTTP or HTTPS URL, which may contain a login. Required except with `change`.")
           .field("format", field::string.one_of("json|text|alertmanager|heartbeat"),
                  "`json` (the default), `text`, `alertmanager` or `heartbeat`.")
           .field("authorization", field::string, "The value of the `Authorization` header.")
           .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
           .field("every_seconds", kAlertSeconds, "A heartbeat's interval. Default: 60.")
+          .field("change", field::boolean, "Change only the given settings of an existing destination.")
           .field("replace", field::boolean, "Replace a destination of this name, and keep its queue."));
   add(AlertAction::pause, alert_change_spec("POST", "/api/v1/alerts/destinations/pause",
                                             "Pauses or resumes a destination.", R"({"name": "ops", "paused": false})")
@@ -181,8 +193,8 @@ void add_alert_requests(Routes& routes, Node& node) {
   add(AlertAction::add,
       alert_change_spec("POST", "/api/v1/alerts", "Adds a rule.",
                         R"({"name": "health", "kind": "health", "level": "warn"})")
-          .field("kind", field::string.required().one_of("above|below|silent|health"),
-                 "`above`, `below`, `silent` or `health`.")
+          .field("kind", field::string.one_of("above|below|silent|health"),
+                 "`above`, `below`, `silent` or `health`. Required except with `change`.")
           .field("to", field::string.list().or_null(), "Destinations.")
           .field("keyspace", field::string, "Required except for `health`.")
           .field("table", field::string, "Required except for `health`.")
@@ -194,6 +206,7 @@ void add_alert_requests(Routes& routes, Node& node) {
           .field("for_seconds", kAlertSeconds, "How long the value, silence or finding must last.")
           .field("every_seconds", kAlertSeconds, "The interval of evaluations. Default: 30.")
           .field("late_seconds", kAlertSeconds, "Older rows are ignored. Default: 3600.")
+          .field("change", field::boolean, "Change only the given settings of an existing rule.")
           .field("replace", field::boolean, "Replace a rule of this name."));
   add(AlertAction::mute, alert_change_spec("POST", "/api/v1/alerts/mute", "Stops a rule's messages for a time.",
                                            R"({"name": "health", "seconds": 3600})")

@@ -22,7 +22,7 @@ using Json = nlohmann::ordered_json;
 using Judged = std::expected<Identity, Response>;
 
 constexpr const char* kOnlyDeviceTokens =
-    "only device tokens work without TLS: use https://, or a token from `ringlet token create --device`";
+    "only device tokens work without TLS: use https://, or a token from `ringlet token add --device`";
 
 AcceptedTokens accepted_tokens(const Request& request, Need need) {
   MUST(need == Need::login_or_device || !request.is_plain_device);

@@ -65,7 +65,7 @@ Result<Bytes> payload_of(CqlAnswer answer) {
 // Names the flags that help.
 Error with_remedy(Error error, const UplinkSettings& settings) {
   if (settings.user.starts_with("site/") && (error.code == Errc::unauthorized || error.code == Errc::bad_credentials)) {
-    error.detail += " (if this lasts, get a new token with `ringlet site invite --replace` on the hub)";
+    error.detail += " (if this lasts, get a new token with `ringlet site add --replace` on the hub)";
     return error;
   }
   if (error.code == Errc::unauthorized)

@@ -11,7 +11,7 @@ void advise(Error& error, const std::string& directory) {
   if (!is_on_stick(directory))
     text += std::string(". On a gateway, use ") + kGatewayStick + " for a USB stick";
   else if (error.code == Errc::no_space)
-    text += ". Delete old backups with `ringlet backup delete`, or use a larger stick";
+    text += ". Delete old backups with `ringlet backup remove`, or use a larger stick";
   else
     text += ". Check that the stick is plugged in and not write-protected, and repeat the command";
 }

@@ -171,7 +171,7 @@ Task<Reason> Connection::log_in(const Connect& connect) {
   const BytesView secret = connect.password.empty() ? connect.user : connect.password;
   const bool is_plain_device = host_.tls.is_plain_device(*stream_);
   if (host_.tls.refuses(*stream_) && !(is_plain_device && looks_like_token(secret))) {
-    warn(is_plain_device ? "only device tokens work without TLS: run `ringlet token create --device`"
+    warn(is_plain_device ? "only device tokens work without TLS: run `ringlet token add --device`"
                          : "clients on other machines must use TLS, or a device token from within --device-subnet");
     co_return Reason::not_authorized;
   }

@@ -53,7 +53,7 @@ std::optional<Finding> alerts_failing(const std::vector<std::string>& errors) {
   if (errors.empty()) return {};
   return Finding{.title = "Alerts are not being delivered.",
                  .means = in_a_row(errors) + ".",
-                 .todo = "Fix the cause, then run `ringlet alert test NAME` to retry immediately.",
+                 .todo = "Fix the cause, then run `ringlet alert destination test NAME` to retry immediately.",
                  .action_label = "Show the destinations",
                  .action_way = "#/alerts"};
 }

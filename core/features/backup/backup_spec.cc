@@ -70,7 +70,7 @@ std::optional<Finding> backups_failing(const std::vector<std::string>& problems)
   if (problems.empty()) return {};
   return make_finding(
       HealthLevel::warn, "Scheduled backups are failing or overdue.", in_a_row(problems) + ".",
-      "Run `ringlet backup status`. Fix the cause, then repeat `ringlet backup schedule` to retry immediately.");
+      "Run `ringlet backup status`. Fix the cause, then repeat `ringlet backup schedule add` to retry immediately.");
 }
 
 FeatureSpec backup_spec() {

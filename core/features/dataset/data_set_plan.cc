@@ -94,7 +94,7 @@ Result<std::set<NodeId>> nodes_to_leave_out(const Schema& schema, const Table& s
   const std::string loading = "the data set " + set_name(set.id) + " is still loading: ";
   for (const std::string& address : nodes_behind(set, ring, self))
     if (!ring || std::ranges::count(without, address) == 0)
-      return fail(Errc::busy, loading + address + " does not have all of it yet; see ringlet dataset status" +
+      return fail(Errc::busy, loading + address + " does not have all of it yet; see ringlet dataset list" +
                                   (ring ? ", or switch --without " + address : ""));
   if (!ring) return left_out;
   for (const RingNode& node : ring->nodes())

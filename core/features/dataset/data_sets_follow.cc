@@ -38,7 +38,7 @@ Task<Status> DataSets::unfollow(std::string keyspace, std::string table) {
   const std::string name = DataSetFollow{keyspace, table}.entry_name();
   const Plan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     if (!node_.catalog().entries()->contains(name))
-      return fail(Errc::not_found, keyspace + "." + table + " follows no location: see `ringlet dataset status`");
+      return fail(Errc::not_found, keyspace + "." + table + " follows no location: see `ringlet dataset list`");
     return CatalogCommand{schema.version, {SetEntry{name, std::nullopt}}};
   };
   co_return co_await propose(plan);

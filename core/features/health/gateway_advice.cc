@@ -7,7 +7,7 @@ namespace ringlet {
 namespace {
 
 constexpr const char* kFreeSpace =
-    "Delete old snapshots with `ringlet snapshot --delete NAME`, limit a table with the `retention` option, or "
+    "Delete old snapshots with `ringlet snapshot remove NAME`, limit a table with the `retention` option, or "
     "`TRUNCATE` or `DROP` one. If rows have expired and the time is right, run `ringlet clock trust`.";
 constexpr const char* kFailingCard =
     "Save the tables with `ringlet export`, then switch the gateway off and on. If the error returns, replace the "
@@ -43,7 +43,7 @@ constexpr GatewayAdvice kGatewayAdvice[] = {
     {"requests_refused", kMoreMemory},
     {"memory_near_cap", "Connect fewer clients, or raise `memory` with a `ringlet.toml` on the boot partition."},
     {"flash_over_budget", "Write less, or raise `flash-write-budget` with a `ringlet.toml` on the boot partition."},
-    {"card_worn", "Back up to a USB stick or to S3 with `ringlet snapshot --to`, and replace the card soon."},
+    {"card_worn", "Back up to a USB stick or to S3 with `ringlet backup now --to`, and replace the card soon."},
     {"quarantined_files", "If rows are missing, restore a snapshot. Then run `ringlet firmware clear-quarantine`."},
     {"left_ring",
      "If this gateway has rows that you need, set `export-only = true` in its `ringlet.toml` and export them first. "

@@ -99,12 +99,13 @@ def commands() -> None:
     """rules and destinations can be changed, and mistakes get an error that names them"""
     with Ring(1) as ring, receiver() as hook:
         node = watch(ring, json=hook.url)
-        for words, error in {"add": "name of a rule", "add x": "exactly one", "add x --silent 5": "duration", "mute warm": "--for",
+        for words, error in {"add": "alert add requires NAME", "add x": "exactly one", "add x --silent 5": "duration", "mute warm": "--for",
                              f"{WARM} --above nan": "not a number", f"{WARM} --tag a": "TAG=VALUE", "add x --above 1": "--column",
                              "remove warm --for 1h": "does not apply", "destination add x": "--url", "destination x": "followed by"}.items():
             outcome = alert(node, words)
             assert outcome.code == 2 and error in outcome.err, (words, outcome)
-        for words, error in {WARM: "warm", f"{WARM} --replace --to nobody": "nobody", f"{WARM} --replace --column no_such": "no_such",
+        for words, error in {f"{WARM} --late 2h": "warm already exists with other settings",
+                             f"{WARM} --replace --to nobody": "nobody", f"{WARM} --replace --column no_such": "no_such",
                              "destination remove json": "warm", "test nobody": "nobody", "attempts nobody": "nobody"}.items():
             refused(alert(node, words), error)
         for member in ('"for": 5', '"limit": 1', '"to": "json"', '"tags": [1]', '"for_seconds": 18446744073709551615'):

@@ -65,6 +65,9 @@ def grammar_rules() -> None:
         assert [(one["format"], one["paused"]) for one in alerts["destinations"] if one["name"] == "ops"] == [("text", True)]
         admin(node, f"alert destination add ops --url {hook} --format text")  # so the URL is unchanged
         assert json.loads(admin(node, "alert set hot --silent 1h --json"))["rules"][0]["kind"] == "silent"
+        admin(node, f"alert destination set ops --url {hook.replace('//', '//me:secret@')}")
+        admin(node, f"alert destination set ops --url {hook}/moved")
+        assert "another server" in admin(node, f"alert destination set ops --url http://127.0.0.1:{node.port}/", 1)
         assert "no alert rule" in admin(node, "alert set missing --above 1", 1)
         assert "what to change" in admin(node, "alert set hot", 2)
         admin(node, "mqtt remove a/{id} --table k.fresh")  # releases have ignored this flag
@@ -99,13 +102,10 @@ def grammar_roles() -> None:
         for name in ("first", "second"):
             (folder / name).write_text(f"it's the {name} password\n")
             (folder / name).chmod(0o600)
-        with Node(folder / "data"):
-            pass
-        done(ringlet("role", "recover", "--data", folder / "data", "--new-password-file", folder / "first"))
-        with Node(folder / "data", "--auth", "on") as node:
+        with Node(folder / "data", "--admin-password-file", folder / "first") as node:
             login = f"--user admin --password-file {folder}/first"
             admin(node, f"role add O'Neil --new-password-file {folder}/first {login}")
-            assert "O'Neil no yes" in " ".join(admin(node, f"role list {login}").split())
+            assert "O'Neil | no | yes" in " ".join(admin(node, f"role list {login}").split())
             admin(node, f"role set O'Neil --superuser on --new-password-file {folder}/second {login}")
             admin(node, f"token add probe --role admin --user O'Neil --password-file {folder}/second")
             assert "probe" in admin(node, f"token list {login}")

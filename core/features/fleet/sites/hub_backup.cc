@@ -90,7 +90,7 @@ Task<Status> restore_authorities(BackupRestoring& restore) {
   std::vector<std::string>& notes = restore.notes;
   if (saved.authorities.size() != 2) {
     if (saved.began.raw != 0)
-      notes.emplace_back("the backup has no CA, so each site needs `ringlet site invite --replace`");
+      notes.emplace_back("the backup has no CA, so each site needs `ringlet site add --replace`");
     co_return Status{};
   }
   const auto authority = [&saved](size_t i) {

@@ -26,7 +26,7 @@ bool is_rejection(const Status& outcome) {
 
 std::unexpected<Error> not_joined() {
   return fail(Errc::invalid,
-              "this node has not joined a hub: run `ringlet hub join` with a token from `ringlet site invite`");
+              "this node has not joined a hub: run `ringlet hub join` with a token from `ringlet site add`");
 }
 
 std::string bundle_of(const std::vector<std::string>& authorities) {
@@ -350,7 +350,7 @@ Task<Status> HubClient::enrol(UplinkSettings settings, std::string invitation) {
   if (!is_rejection(done)) co_return fail(Errc::unavailable, "the hub was not reached: " + done.error().detail);
   co_return fail(
       Errc::unauthorized,
-      "the hub rejected the token, which was used, revoked or has expired: get a new one with `ringlet site invite`");
+      "the hub rejected the token, which was used, revoked or has expired: get a new one with `ringlet site add`");
 }
 
 Task<Status> HubClient::finish_join() {
@@ -408,9 +408,9 @@ Task<Status> HubClient::report() {
   if (is_rejection(done)) was_rejected = (co_await enrol(settings, link_.token.secret)).has_value();
   if (is_rejection(done) ? was_rejected : trusted != link_.token.authorities) done = co_await send_report();
   if (is_rejection(done))
-    done = fail(
-        Errc::unauthorized,
-        "the hub rejects this site, which was revoked or replaced: it needs a new token from `ringlet site invite`");
+    done =
+        fail(Errc::unauthorized,
+             "the hub rejects this site, which was revoked or replaced: it needs a new token from `ringlet site add`");
   schedule(reports_, done);
   if (done && was_rejected && uplink() == settings && !settings.paused)
     (void)co_await node_.service<Uplinks>().pause(kHubUplink, false);  // ends its back-off

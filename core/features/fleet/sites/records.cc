@@ -60,7 +60,7 @@ Result<SiteToken> parse_site_token(std::string_view text) {
   std::string compact(text.substr(0, 4 * kAuthorityBytesMax));
   std::erase_if(compact, [](unsigned char c) { return c <= ' '; });
   if (!compact.starts_with(kTokenPrefix))
-    return fail(Errc::invalid, "this is not a site's token: get one with `ringlet site invite` on the hub");
+    return fail(Errc::invalid, "this is not a site's token: get one with `ringlet site add` on the hub");
   const Bytes bytes = from_base64(compact.substr(kTokenPrefix.size())).value_or("");
   const BytesView record = BytesView(bytes).substr(0, bytes.size() - std::min(bytes.size(), sizeof(uint32_t)));
   if (record.empty() || load_big<uint32_t>(bytes.data() + record.size()) != short_hash(record))
