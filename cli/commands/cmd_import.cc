@@ -149,8 +149,7 @@ int run_import(ImportCommand command) {
 
 void add_import(CommandLine& line) {
   Verb* command = line.add_verb(
-      "import",
-      "load CSV into a table, or line protocol into a keyspace; an interrupted import resumes when run again");
+      "import", "load CSV into a table, or line protocol into a keyspace; an interrupted import can be run again");
   auto import = std::make_shared<ImportCommand>();
   command->add_option("table", &import->options.table, "KEYSPACE.TABLE, or only KEYSPACE for line protocol")
       ->required()

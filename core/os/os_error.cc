@@ -31,7 +31,7 @@ static const char* server_advice(int error_number) {
     case EPERM:
       return " (give the user that runs ringlet read and write access)";
     case EROFS:
-      return " (mount it writable, or choose another --data directory)";
+      return " (mount it writable, or choose another directory)";
     case EMFILE:
     case ENFILE:
       return " (raise the limit of open files)";

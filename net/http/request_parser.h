@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - bytes may arrive cut anywhere, and several requests may follow each other. Up to four empty lines before a request are skipped
-//   - a target in absolute form, `http://host/path`, gives the path, and its host replaces the Host header (RFC 9112, section 3.2.2)
+//   - a target in absolute form, with a scheme and a host, gives the path, and its host replaces the Host header (RFC 9112, section 3.2.2)
 //   - a head has at most kHttpHeadBytesMax beside its query string, and a body kLargeBodyBytesMax, which is checked before the body is
 //     buffered. A streamed body is handed on in pieces, and has at most kStreamedBodyBytesMax
 //   - a request that two parsers could read differently is refused: bare line feeds, folded lines, spaces before a colon, two lengths,

@@ -180,7 +180,8 @@ TEST_SUITE("backup_sim") {
       CHECK_LT(alone.first.size(), first.size());
       (void)co_await restore_with_backups(
           driver, {.snapshot = "s", .keyspace = "ks", .table = "t1", .as_keyspace = "elsewhere", .as_table = "copy"});
-      CHECK_EQ(co_await all_of(driver, "elsewhere", "copy"), first);
+      CHECK_EQ(co_await all_of(driver, "elsewhere", "copy"),
+               co_await all_of(driver, "ks", "t1"));  // here, with the unflushed rows
       require_ok(co_await driver.stop());
     });
   }

@@ -12,7 +12,8 @@ namespace {
 constexpr int64_t kLaterRows = kBackupRows + 5;
 
 Task<Status> restore_snapshot_with(Node& node, bool replace, bool incomplete) {
-  RestoreRequest request{.snapshot = "monday", .incomplete = incomplete, .replace = replace};
+  RestoreRequest request{
+      .snapshot = "monday", .incomplete = incomplete, .replace = replace, .accepts_loss = incomplete};
   CO_TRY_STATUS(co_await node.service<RemoteBackups>().restore_snapshot(std::move(request)));
   co_return Status{};
 }

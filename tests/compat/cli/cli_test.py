@@ -297,9 +297,9 @@ def page_and_metrics():
             return (gzip.decompress(body) if answer.headers["Content-Encoding"] == "gzip" else body).decode(), answer.headers
     page, headers = unpacked("/")
     assert "default-src 'none'" in headers["Content-Security-Policy"]
-    files = re.findall(r'(?:src|href)="(/[^"]+[.](?:js|css))"', page)
+    files = re.findall(r'(?:src|href)="([^"]+[.](?:js|css))"', page)
     assert len(files) == 3, page
-    for text in (page, *(unpacked(path)[0] for path in files)):
+    for text in (page, *(unpacked("/" + path)[0] for path in files)):
         assert "http://" not in text and "https://" not in text, text
     code, body, _ = http_request("GET", "/metrics")
     assert code == 200

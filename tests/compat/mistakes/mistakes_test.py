@@ -151,10 +151,10 @@ def corrected_csv():
     with Folder() as folder, Box(folder / "a") as box:
         box.load("k.m", rows(999, 10, -127), "--create")
         assert box.load("k.m", rows(21, 20, 19)) == (3, 0, 0)
-        assert box.column('SELECT "_value" FROM k.m') == [21, 20, 19]
+        assert box.column('SELECT "_value" FROM k.m')[::-1] == [21, 20, 19]  # the newest row comes first
         done(box.cql("DELETE FROM k.m WHERE \"_field\" = 't' AND \"_measurement\" = 'm' AND room = 'a'"))
         assert box.load("k.m", rows(1, 2, 3), "--overwrite") == (3, 0, 0)
-        assert box.column('SELECT "_value" FROM k.m') == [1, 2, 3]
+        assert box.column('SELECT "_value" FROM k.m')[::-1] == [1, 2, 3]  # the newest row comes first
 
 
 @test

@@ -124,11 +124,12 @@ TEST_SUITE("http requests") {
       const Request& request = parser.request();
       return std::string(request.header("host").value_or("")) + " " + request.path + " " + request.query;
     };
-    CHECK_EQ(parts("http://b:8080/write?db=p"), "b:8080 /write db=p");
+    CHECK_EQ(parts("http://localhost:8080/write?db=p"), "localhost:8080 /write db=p");
     CHECK_EQ(parts("HTTPS://[::1]?to=/x"), "[::1] / to=/x");
-    CHECK_EQ(parts("http://b"), "b / ");
-    CHECK_EQ(parts("//b/write"), "a //b/write ");
-    for (const char* target : {"http://", "http:///write", "http://user@b/", "http:/b", "ftp://b/", "b:80", "http"})
+    CHECK_EQ(parts("http://localhost"), "localhost / ");
+    CHECK_EQ(parts("//localhost/write"), "a //localhost/write ");
+    for (const char* target :
+         {"http://", "http:///write", "http://user@localhost/", "http:/b", "ftp://localhost/", "b:80", "http"})
       CHECK_EQ(parts(target), "400");
   }
   TEST_CASE("what two readers could understand differently is refused") {
