@@ -48,7 +48,7 @@ Task<std::string> carry_out(Database& database, std::string loss, bool incomplet
   const auto replace = [&](Node& node) -> Task<Status> {
     RestoreRequest request{.snapshot = "base", .keyspace = "k", .table = "t"};
     request.replace = true;
-    request.accepts_loss = request.incomplete;
+    request.accepts_loss = incomplete;
     request.incomplete = incomplete;
     CO_TRY(const auto restored, co_await node.ring_snapshots().restore(std::move(request)));
     name = restored.report.kept;
