@@ -245,7 +245,7 @@ or the location of a backup or data set is unavailable. |"""
 
 UNKNOWN_MEMBERS = """## Unknown members
 
-Most routes ignore a member of the body that they do not know, and name it in the response header `X-Ringlet-Warning`. \
+Most routes ignore a member of the body that they do not know, or one that is sent in the URL instead, and name it in the response header `X-Ringlet-Warning`. \
 Send the header `Prefer: handling=strict` to get status 400 instead, as the `ringlet` command does. Neither header applies to \
 InfluxDB's queries and writes, or to a request that is relayed to another node.
 

@@ -137,8 +137,9 @@ int ask(const DatasetCommand& command, const char* method, const std::string& pa
 
 // Looks until the node has all of it. Ends with the first problem: the node goes on by itself.
 Status wait_until_ready(const DatasetCommand& command, const std::string& name) {
+  constexpr int kQuietPollsMax = 25;  // after this node has all of it
   Progress progress("dataset load", command.admin.json);
-  while (true) {
+  for (int polls = 0;;) {
     const auto answer = ask_admin(command.admin.address, "GET", kPath);
     progress.clear();
     if (!answer) return fail(answer.error());
@@ -155,6 +156,11 @@ Status wait_until_ready(const DatasetCommand& command, const std::string& name) 
       return {};
     if (const std::string problem = text(*found, "problem"); !problem.empty())
       return fail(Errc::io, problem + "; the node will retry: see `ringlet dataset list`");
+    if (found->at("bytes_done") == found->at("bytes") && ++polls == kQuietPollsMax)
+      std::fprintf(stderr,
+                   "waiting for the nodes %s; --without ADDRESS goes on without one. If you interrupt this command, "
+                   "the load continues, but `ringlet dataset switch` is left to you\n",
+                   printable(found->at("behind").dump()).c_str());
     progress.update(found->at("bytes_done").get<uint64_t>(), found->at("bytes").get<uint64_t>(), 0);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }

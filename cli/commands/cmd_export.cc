@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "cli/client/table_facts.h"
+#include "cli/client/transfer_level.h"
 #include "cli/command.h"
 #include "cli/commands/cql_options.h"
 #include "cli/transfer/csv.h"
@@ -37,6 +38,11 @@ int run_export(ExportCommand command) {
   options.quiet = command.json;
   const auto done = export_table(options);
   if (!done) return fail_with(done.error());
+  // Whoever names a level asks for an error instead of a warning.
+  if (options.consistency.value_or(TransferLevel::kOne) != TransferLevel::kOne && !done->may_lack.empty())
+    return fail_with({Errc::unavailable,
+                      "the file has " + counted(done->rows, "row") + ", but may be missing " + done->may_lack,
+                      {}});
   std::FILE* out = options.path == "-" ? stderr : stdout;  // the summary stays out of the data
   if (command.json) {
     std::fprintf(out, "{\"rows\": %llu, \"seconds\": %.3f, \"may_lack\": %s}\n",

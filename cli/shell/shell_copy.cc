@@ -224,6 +224,7 @@ Status Shell::copy_to(const CopyRequest& request, const CopyOptions& copy) {
   if (options.path != "-")
     std::printf("%s exported to %s in %s.\n", counted(done.rows, "row").c_str(), counted(done.files, "file").c_str(),
                 time_span(done.seconds).c_str());
+  if (!done.may_lack.empty()) std::fprintf(stderr, "WARNING: the file may be missing %s\n", done.may_lack.c_str());
   return write_rate(copy.rate_file, done.rows, done.seconds);
 }
 

@@ -576,8 +576,10 @@ Status Importer::check_errors() const {
 // Rows are on their way that nobody has answered for: what is kept is what is certain.
 Status Importer::interrupted(const Error& error) {
   if (error.code == Errc::invalid) return fail(error);
-  return fail(error.code, error.detail + "; " + std::to_string(mark_.rows - mark_.refused) + " rows were imported" +
-                              (has_mark_ ? "; run the same command again to resume" : ""));
+  uint64_t rows = mark_.rows - mark_.refused;
+  for (const Pending& row : pending_) rows += row.done && !row.refused ? 1 : 0;
+  return fail(error.code, error.detail + "; " + std::to_string(rows) + (rows == 1 ? " row was" : " rows were") +
+                              " imported" + (has_mark_ ? "; run the same command again to resume" : ""));
 }
 
 }  // namespace ringlet::cli

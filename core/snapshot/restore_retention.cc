@@ -1,8 +1,8 @@
 // The step of a restore that takes retention back, before any file is copied (retention_undo.h).
 #include "core/catalog/catalog_retry.h"
 #include "core/env/run_on.h"
+#include "core/snapshot/backup_plan.h"
 #include "core/snapshot/restore.h"
-#include "core/snapshot/restore_until.h"
 
 namespace ringlet {
 

@@ -162,6 +162,15 @@ Result<std::vector<std::string>> check_input(const RouteSpec& spec, const Reques
     given = JsonBody::object();
   }
   const bool is_strict = prefers_strict(request) || (spec.strict_if != nullptr && spec.strict_if->holds(given));
+  // A member that is sent in the URL would otherwise be lost just like a misspelled one.
+  for (const auto part : std::views::split(request.query, '&')) {
+    const std::string_view pair(part), name = pair.substr(0, pair.find('='));
+    if (spec.fields.empty() || name.empty() || std::ranges::count(spec.parameters, name, &Field::name) > 0) continue;
+    const std::string problem =
+        "this route takes no \"" + shown_name(name) + "\" in the URL: send its members as a JSON body";
+    if (is_strict) return fail(Errc::invalid, problem);
+    if (warnings.size() < kWarningsMax) warnings.push_back(problem);
+  }
   TRY(body, InputChecker(is_strict, warnings).object(spec.fields, given, ""));
   return warnings;
 }

@@ -394,6 +394,8 @@ Task<Result<RestoredRing>> RemoteBackups::restore_snapshot(RestoreRequest reques
   if (snapshot_result_ && snapshot_result_->first == job.id) co_return std::exchange(snapshot_result_, {})->second;
   if (!outcome.error.empty()) co_return fail(Errc::cancelled, describe(outcome) + " failed: " + outcome.error);
   RestoredRing restored{{.kept = outcome.kept, .missing = outcome.missing, .notes = outcome.notes}, {}};
+  request.accepts_loss = request.incomplete = true;  // it has committed
+  restored.gaps = (co_await ring.check_coverage(request)).value_or(SnapshotGaps{}).missing;
   for (const RestoredTable& table : outcome.tables) {  // another node has taken the job over
     const TableRef now = node_.catalog().schema()->table(table.keyspace, table.table);
     restored.report.tables.push_back(

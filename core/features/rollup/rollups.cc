@@ -12,6 +12,7 @@
 #include "core/features/retention/retention.h"
 #include "core/features/retention/scoped_hold.h"
 #include "core/features/rollup/rollup_window.h"
+#include "core/membership/repairs.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 
@@ -120,7 +121,10 @@ std::vector<RollupStatus> Rollups::status() const {
     if (found == work_.end()) continue;
     const Work& work = found->second;
     if (work.has_passed && !work.scans && !work.scans_again) one.state = "up to date";
-    if (!work.trouble.empty()) one.state = "waiting";
+    // Until a new replication is repaired, reads of the source can miss rows.
+    const bool lacks_rows =
+        node_.repairs() != nullptr && node_.repairs()->unrepaired_replications().contains(target->keyspace);
+    if (!work.trouble.empty() || lacks_rows) one.state = "waiting";
     one.written_windows = work.written;
     one.open_windows = work.windows.size();
     one.trouble = work.trouble;

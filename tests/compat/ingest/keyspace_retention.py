@@ -109,7 +109,7 @@ def policies_never_shorten() -> None:
         node.rows("CREATE ROLE plug WITH LOGIN = true AND PASSWORD = 'secret'; GRANT MODIFY ON KEYSPACE plant TO plug")
         for statement in ("ALTER RETENTION POLICY week ON plant DURATION INF", "CREATE RETENTION POLICY p ON plant DURATION 1d"):
             influxql(node, "POST", statement, basic("plug", "secret")).has(403)
-        assert policies(node, "plant") == [("week", "168h0m0s", True), ("year", "8736h0m0s", False)]
+        assert policies(node, "plant") == [("week", "168h0m0s", True), ("autogen", "0s", False), ("year", "8736h0m0s", False)]
         influxql(node, "POST", "ALTER RETENTION POLICY week ON plant DURATION 8d").has(200)
         assert "retention = {'max_age': '8d', 'max_bytes': '1G'}" in description(node) and limits(node) == {"m": 8}
 

@@ -99,6 +99,20 @@ def quorum():
 
 
 @test
+def raised_replication():
+    """While new replicas lack the rows of a node that is down, no export passes for complete"""
+    with Ring(3) as ring:
+        first = ring.members[0]
+        fill(first, 1, range(1000))
+        ring.members[2].kill()
+        done(ringlet("cql", first.address, "-e", "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}"))
+        rows, summary = exported(first)
+        assert rows < 1000 and "ringlet repair" in summary, summary
+        assert "may be missing" in done(ringlet("cql", first.address, "-e", "COPY k.t TO STDOUT")).err
+        refused(first.ask("export", "k.t", "-", "--consistency", "quorum"), "may be missing")
+
+
+@test
 def months():
     """Minutes that were meant as months are spelled out, and the printed command brings two years back beside newer rows"""
     with Folder() as folder, Box(folder / "a") as box:

@@ -73,6 +73,8 @@ def misspelled_restore() -> None:
         api.rejects("POST restore", {**restore, "tables": ["readings"]}, '"tables" is unknown: did you mean "table"?')
         api.rejects("POST restore", {**restore, **TABLE, "as": {"tabel": "copy"}}, '"as.tabel" is unknown')
         api.rejects("POST restore", {**restore, **TABLE, "as": None}, '"as" must be an object')
+        api.rejects("POST restore?table=readings", restore, 'no "table" in the URL')
+        api.rejects("DELETE backups?before=s", {}, 'no "before" in the URL')
         assert api.ok("POST query", {"text": "SELECT * FROM plant.other"})["rows"] == [["1"]]
         strict = [route for route in api.ok("GET reference")["routes"] if route["strict"] == "always"]
         names = [f"{route['method']} {route['path'].removeprefix('/api/v1/')}" for route in strict]
