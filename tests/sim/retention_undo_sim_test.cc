@@ -198,7 +198,7 @@ TEST_SUITE("retention_undo_sim") {
         co_await scene.cluster.wake(2, seed);
         for (int step = 0; step < 40; ++step) {
           CHECK_EQ(co_await scene.count("k.m", step % 2), rows);
-          co_await scene.pass(millis(step * 40));
+          co_await scene.pass(millis(step * int64_t{40}));
         }
         CHECK_EQ(max_age_on(scene.cluster.node(0).node()), hours * 3600);
         co_await expect_for_good(scene, rows);
