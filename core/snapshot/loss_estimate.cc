@@ -67,7 +67,9 @@ Task<LossEstimate> Snapshots::estimate_loss(TableScope scope, RetentionLimits li
     co_return;
   };
   co_await parts_.shards.visit_all(list);
-  const Timestamp horizon = horizon_by_age(limits, parts_.env.clock.wall());
+  // A clock that is behind the data removes the rows as soon as it is corrected.
+  const Timestamp horizon =
+      horizon_by_age(limits, std::max(parts_.env.clock.wall(), parts_.shards[ShardId{0}].stamps.newest()));
   const auto estimate = [&] { return estimate_files(parts_.env.disk, files, horizon, limits.max_bytes); };
   const LossEstimate loss = co_await run_on(parts_.env.background, estimate);
   co_await keep_names(false);

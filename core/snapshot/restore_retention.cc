@@ -34,7 +34,8 @@ Task<Status> Restore::take_retention_back() {
   // A ring replaces a table with a new one, which has no horizon.
   if ((request_.replace && request_.of_ring) || parts_.catalog.format() < kHorizonResetFormat) co_return Status{};
   const auto read_there = [this, schema = parts_.catalog.schema()] { return read_saved_rows(*schema); };
-  const RetentionUndo undo{request_, co_await run_on(parts_.env.background, read_there), parts_.env.clock.wall()};
+  const Timestamp present = std::max(parts_.env.clock.wall(), parts_.shards[ShardId{0}].stamps.newest());
+  const RetentionUndo undo{request_, co_await run_on(parts_.env.background, read_there), present};
   const ShardHorizons& horizons = parts_.shards[ShardId{0}].horizons;
   if (undo.saved.empty() || horizons.keeper == nullptr) co_return Status{};
 

@@ -122,6 +122,23 @@ TEST_SUITE("retention_undo_sim") {
         }
   }
 
+  TEST_CASE("sim: a retention that is shortened while the clock is in 1970 can be undone") {
+    with_operator(1, kShapes[0], 1, [](RestoreScene& scene) -> Task<void> {
+      SimClock& clock = scene.cluster.world(0).clock;
+      co_await write_history(scene);
+      co_await scene.run(0, "INSERT INTO k.m (s, time, nanos) VALUES (-1, 0, 0)");
+      const Timestamp right = clock.wall();
+      co_await scene.cluster.crash(0);
+      clock.set_synchronized(false);
+      clock.set_wall(Timestamp{kHourMicros});
+      co_await scene.cluster.heal();
+      co_await scene.restore_whole({.snapshot = snapshot_named_in(co_await scene.warnings_of(0, kMistake))});
+      clock.set_wall(Timestamp{right.raw + kHourMicros});
+      clock.set_synchronized(true);
+      co_await expect_for_good(scene, kOld + 1);
+    });
+  }
+
   TEST_CASE("sim: after an undo the earlier retention applies, and a second mistake can be undone too") {
     for (const ClusterOptions& shape : kShapes)
       with_operator(2, shape, shape.machines, [](RestoreScene& scene) -> Task<void> {

@@ -129,7 +129,7 @@ TEST_SUITE("http requests") {
     CHECK_EQ(parts("http://localhost"), "localhost / ");
     CHECK_EQ(parts("//localhost/write"), "a //localhost/write ");
     for (const char* target :
-         {"http://", "http:///write", "http://user@localhost/", "http:/b", "ftp://localhost/", "b:80", "http"})
+         {"http://", "http:///write", "http://localhost@localhost/", "http:/b", "ftp://localhost/", "b:80", "http"})
       CHECK_EQ(parts(target), "400");
   }
   TEST_CASE("what two readers could understand differently is refused") {
