@@ -38,7 +38,7 @@ int run_export(ExportCommand command) {
   options.quiet = command.json;
   const auto done = export_table(options);
   if (!done) return fail_with(done.error());
-  // Whoever names a level asks for an error instead of a warning.
+  // With an explicit level above ONE, a possible gap is an error.
   if (options.consistency.value_or(TransferLevel::kOne) != TransferLevel::kOne && !done->may_lack.empty())
     return fail_with({Errc::unavailable,
                       "the file has " + counted(done->rows, "row") + ", but may be missing " + done->may_lack,

@@ -15,7 +15,7 @@ namespace {
 bool everybody_reads(const Table& table) {
   constexpr std::string_view kKeyspaces[] = {"system_schema", "system_virtual_schema", "system_traces"};
   constexpr std::string_view kTables[] = {"local", "peers", "peers_v2", "size_estimates", "table_estimates"};
-  // Whoever sends rows here looks for a circle, and whoever exports rows looks for gaps.
+  // Uplinks read the first table to detect forwarding loops, and exports read the second to report gaps.
   if (table.keyspace == "system_views") return table.name == "uplinks" || table.name == "read_gaps";
   if (table.keyspace == "system") return std::ranges::find(kTables, table.name) != std::end(kTables);
   return std::ranges::find(kKeyspaces, table.keyspace) != std::end(kKeyspaces);
