@@ -13,7 +13,6 @@ inline constexpr size_t kMutationBytesMax = 16u << 20;   // larger, or over memo
 inline constexpr size_t kPartitionKeyBytesMax = 65535;   // Invalid
 inline constexpr size_t kClusteringBytesMax = 65535;     // Invalid
 inline constexpr size_t kBindValuesMax = 65535;          // Invalid
-inline constexpr size_t kBatchStatementsMax = 65535;     // Invalid
 inline constexpr size_t kBatchValuesMax = 1u << 18;      // bound values of a BATCH together: protocol error
 inline constexpr size_t kStatementBytesMax = 16u << 20;  // Invalid
 inline constexpr size_t kStatementTokensMax = 1u << 18;  // words and symbols, each at most ~150 bytes of tree: Invalid
