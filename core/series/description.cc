@@ -37,7 +37,7 @@ bool looks_like_bucket(const Column& column) {
 
 Columns& list_for(const Column& column, bool follows_time, const SeriesOption& option, Description& description) {
   if (option.key) {
-    if (std::ranges::count(*option.key, column.name) > 0) return description.key;
+    if (&column == description.site || std::ranges::count(*option.key, column.name) > 0) return description.key;
     return follows_time ? description.ties : description.buckets;
   }
   if (follows_time) return column.type->kind == TypeKind::text ? description.key : description.undecided;

@@ -135,6 +135,8 @@ Status check_series_option(const Table& table) {
       return bad_option(quote_if_needed(name) +
                         " cannot identify a series, because it is not in the primary key: use a new table that has it "
                         "there, as an MQTT rule with --key creates");
+    if (std::ranges::count(*option.key, name) > 1)
+      return bad_option(quote_if_needed(name) + " occurs twice in 'key': name it once");
     if (!description.is_key(*column))
       return bad_option(quote_if_needed(name) + " holds the time: leave it out of 'key'");
   }

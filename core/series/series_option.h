@@ -14,6 +14,8 @@
 
 namespace ringlet::series {
 
+inline constexpr uint32_t kSeriesOptionFormat = 4;
+
 struct SeriesOption {
   std::string time;  // empty: inferred
   // The columns that identify a series. The primary key's other columns are buckets before the time, and ties after it.

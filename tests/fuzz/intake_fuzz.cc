@@ -4,6 +4,8 @@
 #include "core/base/must.h"
 #include "core/features/fleet/intake/site_schema.h"
 #include "core/features/fleet/intake/write_block.h"
+#include "core/series/series_option.h"
+#include "core/series/tags.h"
 #include "tests/sim/sim_world.h"
 
 using namespace ringlet;
@@ -41,6 +43,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const std::vector batches(8, &answered); decode_block_answers(input, batches))
     MUST(decode_block_answers(encode_block_answers({answered.answer.value()}, answered.acceptance), batches));
   if (const auto charges = decode_site_charges(input)) MUST(decode_site_charges(encode_site_charges(*charges)));
+  if (const auto option = series::decode_series_option(input))
+    MUST(series::decode_series_option(series::encode_series_option(*option)) == *option);
+  if (const auto option = series::parse_series_option({{"key", std::string(input)}}))
+    MUST(series::parse_series_option(series::series_option_map(*option)) == *option);
+  std::ignore = series::parse_tag_set(input);
   if (const auto table = decode_hub_table(input))
     std::ignore = table->translate(table->refusal, Table{.keyspace = "k", .name = "t"});
   if (const auto list = decode_column_list(input)) {

@@ -9,6 +9,7 @@
 #include "core/query/ddl/compact_storage.h"
 #include "core/query/ddl/describe.h"
 #include "core/query/ddl/table_options.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
@@ -138,6 +139,8 @@ std::vector<std::string> option_texts(const TableOptions& options) {
   // Options that Cassandra does not have are shown only where they differ from the default.
   if (!options.tombstone_gc.empty()) texts.push_back("tombstone_gc = " + map_text(options.tombstone_gc));
   if (options.in_memory) texts.push_back("in_memory = true");
+  if (const series::SeriesOption option = series::series_option(options); option.any())
+    texts.push_back("series = " + map_text(series::series_option_map(option)));
   if (const RetentionLimits limits = retention_limits(options); limits.is_shared)
     texts.emplace_back("retention = {'keyspace': 'true'}");
   else if (limits.any())

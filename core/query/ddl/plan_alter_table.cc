@@ -9,6 +9,7 @@
 #include "core/data/value.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/table_options.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
@@ -102,6 +103,7 @@ class TableChange {
                        "'; another column with that name already exists");
       auto& columns = column->kind == ColumnKind::partition_key ? table_.partition_key : table_.clustering;
       columns[column->position].name = one.to;
+      series::rename_in_series_option(table_.options, one.from, one.to);
     }
     return {};
   }

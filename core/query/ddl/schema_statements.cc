@@ -11,6 +11,7 @@
 #include "core/query/guardrail_checks.h"
 #include "core/query/retention_rules.h"
 #include "core/query/system/system_tables.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
@@ -127,6 +128,16 @@ void grant_to_creator(const Schema& schema, const SchemaPlanning& planning, Plan
   if (plan.change.target != "KEYSPACE") return;
   grant(keyspace_resource(plan.change.keyspace));
   grant(functions_resource(plan.change.keyspace));
+}
+
+Status check_series_options(const CatalogCommand& command, FormatVersion format) {
+  for (const CatalogChange& change : command.changes) {
+    const auto* put = std::get_if<PutTable>(&change);
+    if (put == nullptr || !series::series_option(put->table->options).any()) continue;
+    TRY_STATUS(series::check_series_option(*put->table));
+    TRY_STATUS(require_format(format, FormatVersion{series::kSeriesOptionFormat}, "the table option series"));
+  }
+  return {};
 }
 
 bool names_table_retention(const cql::Statement& statement) {
@@ -257,6 +268,7 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
     if (!planned) co_return QueryResult{};
     keep_retention_choice(planned->command, *schema, names_table_retention(statement), catalog.format());
     CO_TRY_STATUS(check_retention(planned->command, catalog.format()));
+    CO_TRY_STATUS(check_series_options(planned->command, catalog.format()));
     if (const auto change = retention_change(planned->command, *schema))
       if (std::string age = spelled_max_age(*change); !age.empty()) planned->warnings.push_back(std::move(age));
     auto done = co_await catalog.propose(std::move(planned->command));

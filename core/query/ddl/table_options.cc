@@ -10,6 +10,7 @@
 #include "core/data/change_log.h"
 #include "core/data/retention_limits.h"
 #include "core/query/ddl/scylla_options.h"
+#include "core/series/series_option.h"
 #include "core/storage/compaction/compaction_options.h"
 
 namespace ringlet {
@@ -219,6 +220,11 @@ Status take_maps(StatementProperties& properties, TableOptions& options, std::ve
   TRY(auto tombstones, properties.map("tombstone_gc"));
   if (tombstones) {
     TRY(options.tombstone_gc, stored_tombstone_gc(std::move(*tombstones)));
+  }
+  TRY(const auto readings, properties.map("series"));
+  if (readings) {
+    TRY(const series::SeriesOption option, series::parse_series_option(*readings));
+    series::set_series_option(options, option);
   }
   TRY(const auto retention, properties.map("retention"));
   if (retention) {
