@@ -75,15 +75,17 @@ bool takes_type(std::string_view function, ValueType type) {
 }
 
 // A field hides a tag of the same name, and an unknown name is a tag that no series has.
-uint32_t Binder::slot_of(const Expr& name, bool is_selected) {
+uint32_t Binder::slot_of(const Expr& name, bool is_selected, bool takes_text) {
   Input input{name.text};
   const auto field = name.cast == Cast::tag ? scope_.end() : scope_.find({name.text, false});
   input.is_tag = field == scope_.end() && name.cast >= Cast::tag;
   if (field != scope_.end())
     input.type = name.cast < Cast::field ? static_cast<ValueType>(name.cast) : field->second.type;
   if (input.is_tag && scope_.contains({name.text, true})) input.type = ValueType::text;
+  input.shows_text = takes_text && field != scope_.end() && field->second.text != nullptr && name.cast >= Cast::field;
   auto found = std::ranges::find_if(plan_.inputs, [&](const Input& other) {
-    return other.name == input.name && other.type == input.type && other.is_tag == input.is_tag;
+    return other.name == input.name && other.type == input.type && other.is_tag == input.is_tag &&
+           other.shows_text == input.shows_text;
   });
   if (found == plan_.inputs.end()) found = plan_.inputs.insert(found, input);
   found->is_selected |= is_selected && !input.is_tag;
@@ -94,7 +96,9 @@ Status Binder::bind_field(const Expr& expr, Call& call) {
   Expr field = expr.args[0];
   if (field.op != Op::name) return invalid("expected field argument in " + expr.text + "()");
   if (field.cast >= Cast::tag && plan_.subqueries.empty()) field.cast = Cast::field;
-  call.slot = slot_of(field, true);
+  const bool takes_text = takes_type(expr.text, ValueType::text) && call.aggregate != Aggregate::none &&
+                          transforms_ == 0 && plan_.fill.kind != series::FillKind::linear;
+  call.slot = slot_of(field, true, takes_text);
   call.type = call.aggregate_type = call.input_type = plan_.inputs[call.slot - 1].type;
   return check_type(expr, call.type);
 }
@@ -113,7 +117,9 @@ Status Binder::bind_transform(const Expr& expr, TransformKind kind, Call& call) 
   }
   if (expr.args[0].op == Op::call) {
     if (windows.is_whole()) return invalid(expr.text + " aggregate requires a GROUP BY interval");
+    ++transforms_;
     TRY_STATUS(bind_call(expr.args[0], call));
+    --transforms_;
     TRY_STATUS(check_type(expr, call.type));
   } else {
     TRY_STATUS(bind_field(expr, call));
@@ -177,10 +183,19 @@ void Binder::quote_integer(const Expr& tag, Expr& other) const {
   other.text = std::to_string(other.value.integer());
 }
 
+// A field of several columns is compared with a string by its text, and with true or false as 1 or 0.
+void Binder::choose_form(Expr& field, Expr& other) const {
+  if (field.op != Op::name || field.cast < Cast::field || field.cast == Cast::tag) return;
+  const auto found = scope_.find({field.text, false});
+  if (found == scope_.end() || found->second.numbers.empty()) return;
+  if (other.op == Op::string || other.op == Op::regex) field.cast = Cast::text;
+  if (other.op == Op::literal && other.value.type == ValueType::boolean) other.value.type = ValueType::integer;
+}
+
 Status Binder::bind(Expr& expr, bool is_condition) {
   ValueType& type = expr.value.type;
   if (expr.op == Op::name) {
-    expr.slot = slot_of(expr, !is_condition);
+    expr.slot = slot_of(expr, !is_condition, !is_condition);
     const Input& input = plan_.inputs[expr.slot - 1];
     expr.op = is_condition && input.is_tag ? Op::tag_column : Op::column;
     type = input.type;
@@ -206,6 +221,10 @@ Status Binder::bind(Expr& expr, bool is_condition) {
   }
   if (expr.op < Op::add && !is_condition)
     return invalid("invalid operator in SELECT clause: comparisons belong in WHERE");
+  if (is_comparison(expr.op)) {
+    choose_form(expr.args[0], expr.args[1]);
+    choose_form(expr.args[1], expr.args[0]);
+  }
   for (Expr& argument : expr.args) TRY_STATUS(bind(argument, is_condition));
   if (expr.op == Op::equal || expr.op == Op::unequal) {
     quote_integer(expr.args[0], expr.args[1]);

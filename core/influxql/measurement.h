@@ -3,6 +3,7 @@
 
 #include "core/data/schema.h"
 #include "core/influxql/syntax.h"
+#include "core/series/description.h"
 #include "core/series/scan.h"
 
 namespace ringlet::influxql {
@@ -13,7 +14,9 @@ struct Key {  // of a tag or a field
   bool is_tag = false;
   bool is_hidden = false;  // wildcards and SHOW leave it out
   const Column* column = nullptr;
-  const Column* fallback = nullptr;  // for the rows without a value in `column`
+  // Only for a field of several columns, whose type is real: its numeric and boolean columns as in series::Field, and one of text.
+  series::Columns numbers = {};
+  const Column* text = nullptr;
 };
 
 struct Measurement {
@@ -26,9 +29,7 @@ struct Measurement {
   std::string name;
   TableRef table;
   series::TimeAxis axis;
-  const Column* time = nullptr;
-  bool has_series_key =
-      false;  // its partition key is the sorted tags, as line protocol writes it, perhaps after `site`
+  series::Description description;
   std::vector<Key> keys;
 };
 

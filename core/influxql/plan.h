@@ -13,6 +13,7 @@ struct Input {
   std::string name;
   ValueType type = ValueType::null;  // null: no source has it
   bool is_tag = false;
+  bool shows_text = false;   // a row without a number has the text of Key::text. Such an input is only shown or counted
   bool is_selected = false;  // a field of the result, not only of the condition. Rows without any of these are left out
 };
 

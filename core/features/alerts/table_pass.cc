@@ -2,8 +2,6 @@
 #include "core/features/alerts/table_pass.h"
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 #include <list>
 #include <set>
 
@@ -11,9 +9,11 @@
 #include "core/catalog/catalog.h"
 #include "core/data/keys.h"
 #include "core/data/row.h"
-#include "core/features/influxql/table_scan.h"
-#include "core/features/ingest/schema/layout.h"
+#include "core/node/node.h"
 #include "core/replication/series/level_fallback.h"
+#include "core/replication/series/series_read.h"
+#include "core/series/field_value.h"
+#include "core/series/tags.h"
 
 namespace ringlet::alerts {
 namespace {
@@ -22,56 +22,25 @@ constexpr size_t kPartitionsAtOnce = 256, kKeptPrefixBytesMax = 128;
 constexpr int64_t kLastMillis = 253'402'300'799'999;  // of the year 9999
 constexpr Duration kReadTimeout = seconds(60);
 
-bool is_bucket(const Column& column) {
-  constexpr std::string_view kNames[] = {"bucket", "date", "day", "hour", "month", "week", "year"};
-  return column.type->kind == TypeKind::date || column.type->kind == TypeKind::timestamp ||
-         std::ranges::count(kNames, column.name) > 0 || column.name.ends_with("_bucket");
-}
-
-const Column* tag_column(const Table& table, const std::string& tag) {
-  for (const Column* column : {table.find(tag), table.find(tag + "::tag")})
-    if (column != nullptr && !column->type->is_multi_cell() &&
-        (column->kind == ColumnKind::partition_key || (column->kind == ColumnKind::static_ && !table.is_counter)))
-      return column;
-  return nullptr;
-}
-
-const Column* value_column(const Table& table, const std::string& name) {
-  for (const Column* column : {table.find(name), table.find(name + "::field")})
-    if (column != nullptr && column->kind == ColumnKind::regular) return column;
-  return nullptr;
-}
-
-bool can_have_limit(const Type& type) {
-  return series::kind_of(type) != series::Kind::bytes || type.kind == TypeKind::boolean ||
-         type.kind == TypeKind::decimal || type.kind == TypeKind::varint;
-}
-
-// A float goes through its text, or a reading of 0.1 would be above a limit of 0.1.
-double number_at(const Type& type, const series::Piece& piece, size_t field, size_t row) {
-  double number = NAN;
-  if (!piece.columns[field].has(row)) return number;
-  const series::Kind kind = series::kind_of(type);
-  if (kind != series::Kind::bytes && type.kind != TypeKind::float_)
-    return real_of(kind, piece.columns[field].values[row]);
-  const std::string text = influxql::text_of(type, piece, field, row);
-  if (type.kind == TypeKind::boolean && !text.empty()) return text == "true" ? 1 : 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+// A timestamp is no reading, but a limit on its milliseconds is accepted.
+series::Columns limited_columns(const series::Description& description, const std::string& name) {
+  const series::Field* field = description.field(name);
+  if (field == nullptr) return {};
+  return field->column->type->kind == TypeKind::timestamp ? series::Columns{field->column} : field->numbers;
 }
 
 class Reader {
  public:
   Reader(const TablePass& pass, const Schema& schema, TableRef table)
-      : pass_(pass), layout_(std::move(table)), table_(*layout_.table) {
-    options_.replication_factor = replication_factor(schema.keyspace(table_.keyspace)->replication);
+      : pass_(pass), table_(std::move(table)), description_(series::describe(*table_)) {
+    options_.replication_factor = replication_factor(schema.keyspace(table_->keyspace)->replication);
     if (pass.node.is_alone()) fallback_.level = Consistency::one;
     scan_.wants = series::Scan::Wants::summaries;
-    scan_.axis = {layout_.time->id};
+    scan_.axis = {description_.time->id};
     scan_.windows.tick = series::Tick::millisecond;
     scan_.times = {pass.now.ms, kLastMillis};
     scan_.now = Seconds{pass.now.ms / 1000};
-    scan_.fields = {{.column = layout_.time->id, .needs = series::kNeedsLast}};
+    scan_.fields = {{.column = description_.time->id, .needs = series::kNeedsLast}};
     scan_.ranges.emplace_back().static_row = false;
     for (Evaluation* evaluation : pass.evaluations) add_watcher(*evaluation);
   }
@@ -89,7 +58,7 @@ class Reader {
   struct Watcher {
     Evaluation* evaluation;
     std::vector<std::pair<size_t, BytesView>> tags{};  // each with its index in tags_
-    std::vector<size_t> fields{};                      // the first one that has a value counts
+    std::vector<series::ScannedColumn> numbers{};
   };
   struct Partition {
     Bytes prefix{};  // empty if it is too long to keep: the partition is then read by its token
@@ -111,14 +80,13 @@ class Reader {
     Watcher& watcher = watchers_.emplace_back(&evaluation);
     scan_.times.first = std::min(scan_.times.first, pass_.now.ms - rule.late_ms);
     for (const auto& [tag, value] : rule.tags) {
-      const Column* const column = tag_column(table_, tag);
+      const Column* const column = description_.tag(tag)->column;
       scan_.ranges[0].static_row |= column->kind == ColumnKind::static_;
       watcher.tags.emplace_back(index_in(tags_, column), value);
     }
     if (!rule.has_limit()) return;
-    const Column* const column = value_column(table_, rule.column);
-    for (const Column* source : {layout_.sibling_of(*column), column})
-      if (source != nullptr) watcher.fields.push_back(index_in(fields_, source));
+    for (const Column* column : limited_columns(description_, rule.column))
+      watcher.numbers.push_back({column, index_in(fields_, column)});
   }
 
   Task<Status> run_scan() {
@@ -127,8 +95,8 @@ class Reader {
                                  .deadline = clock.now() + kReadTimeout,
                                  .cancelled = &pass_.is_stopping,
                                  .priority = Priority::background};
-    CO_TRY(const auto read, co_await read_series(pass_.node.coordinator(ShardId{0}), layout_.table, scan_, options_,
-                                                 &fallback_, context));
+    CO_TRY(const auto read,
+           co_await read_series(pass_.node.coordinator(ShardId{0}), table_, scan_, options_, &fallback_, context));
     Status status;
     while (status) {
       const auto piece = co_await read->next();
@@ -145,34 +113,20 @@ class Reader {
   }
 
   std::string name_of(const std::vector<BytesView>& key) const {
-    Tags tags;
-    for (const Column& column : table_.partition_key) {
-      if (is_bucket(column)) continue;
-      const std::string text = influxql::text_of(*column.type, key[column.position]);
-      Tags more;
-      // Line protocol's keys are lists of tags. Text before the first tag would be lost, and series would merge.
-      if (column.name == "series" && text.find('=') < text.find(',')) more = tags_of(text);
-      if (more.empty() && (column.name != "series" || text != "-")) more[column.name] = text;
-      for (auto& [tag, value] : more) tags[tags.contains(tag) ? tag + "::tag" : tag] = std::move(value);
-    }
-    return series_name(tags);
+    const series::TagList tags = series::identifying_tags(description_, key);
+    return series_name({tags.begin(), tags.end()});
   }
 
   std::string tag_value(const Column& column, const std::vector<BytesView>& key) const {
-    if (column.kind == ColumnKind::partition_key) return influxql::text_of(*column.type, key[column.position]);
-    if (static_row_.empty()) return {};
-    RowReader cells(static_row_);
-    for (CellView cell; cells.next(cell);)
-      if (cell.column == column.id && cell.live_at(scan_.now) && cell.at > table_.dropped_at(cell.column))
-        return influxql::text_of(*column.type, cell.value);
-    return {};
+    const auto value = series::tag_value(description_, column, key, static_row_, scan_.now);
+    return value ? series::text_of(*column.type, *value) : "";
   }
 
   Status take_newest(const series::Piece& piece) {
     if (piece.begins_partition) static_row_ = piece.static_row;
     if (piece.summaries.empty() || piece.summaries[0].count == 0) return {};
     TRY(const PartitionPrefix prefix, read_partition_prefix(piece.prefix));
-    const std::vector<BytesView> key = split_partition_key(table_, prefix.partition_key);
+    const std::vector<BytesView> key = split_partition_key(*table_, prefix.partition_key);
     std::vector<std::string> values;
     for (const Column* tag : tags_) values.push_back(tag_value(*tag, key));
     Partition partition{.prefix = piece.prefix.size() <= kKeptPrefixBytesMax ? piece.prefix : Bytes(),
@@ -229,7 +183,7 @@ class Reader {
         if (partition.token.raw < INT64_MAX) append_token_prefix(Token{partition.token.raw + 1}, range.last_prefix);
       }
       range.static_row = false;
-      range.reversed = layout_.time->descending;
+      range.reversed = description_.time->descending;
       ++batch_end_;
     } while (batch_end_ != order_.end() && scan_.ranges.size() < kPartitionsAtOnce &&
              batch_end_->second->first_ms <= latest_first);
@@ -240,18 +194,16 @@ class Reader {
     while (current_ != batch_end_ && current_->second->token != token_of_prefix(piece.prefix)) ++current_;
     if (current_ == batch_end_ || current_->second->prefix_hash != hash64(piece.prefix)) return;
     for (const auto& [watcher, series] : current_->second->readers) {
-      values_.assign(piece.times.size(), NAN);
-      for (const size_t field : watcher->fields)
-        for (size_t row = 0; row < values_.size(); ++row)
-          if (std::isnan(values_[row])) values_[row] = number_at(*fields_[field]->type, piece, field, row);
+      values_.resize(piece.times.size());
+      for (size_t row = 0; row < values_.size(); ++row) values_[row] = series::number_at(watcher->numbers, piece, row);
       watcher->evaluation->add_rows(*series, piece.times, values_);
     }
   }
 
   using Order = std::multimap<std::pair<int64_t, int64_t>, const Partition*>;
   const TablePass& pass_;
-  const ingest::Layout layout_;
-  const Table& table_;
+  const TableRef table_;
+  const series::Description description_;
   SeriesReadOptions options_;
   LevelFallback fallback_;
   series::Scan scan_;
@@ -271,17 +223,17 @@ Status check_against(const Rule& rule, const Schema& schema) {
   const std::string name = "the table " + one_line(rule.keyspace + '.' + rule.table, 100);
   const TableRef table = schema.table(rule.keyspace, rule.table);
   if (!table || table->is_virtual) return invalid(name + " does not exist");
-  const auto is_text = [](const Column& column) { return column.type->kind == TypeKind::text; };
-  if (!table->has_clustering() || ingest::Layout(table).time != table->clustering.data() ||
-      std::ranges::any_of(table->clustering, is_text))
+  const series::Description description = series::describe(*table);
+  if (!description.has_readings() || description.time->position != 0 ||
+      std::ranges::count(description.key, ColumnKind::clustering, &Column::kind) != 0)
     return invalid(name +
-                   " does not have one series in each partition: its first clustering column must be a "
-                   "timestamp or a timeuuid, and no other may be text");
+                   " does not have one series in each partition: its first clustering column must be the time, and no "
+                   "other may identify a series. The table option `series` says which columns do");
   for (const auto& [tag, value] : rule.tags)
-    if (tag_column(*table, tag) == nullptr)
+    if (const series::Tag* found = description.tag(tag);
+        found == nullptr || found->column->kind == ColumnKind::clustering)
       return invalid(name + " has no tag " + one_line(tag, 64) + ": name a partition key column or a static column");
-  const Column* const column = value_column(*table, rule.column);
-  if (rule.has_limit() && (column == nullptr || !can_have_limit(*column->type)))
+  if (rule.has_limit() && limited_columns(description, rule.column).empty())
     return invalid(name + " has no numeric or boolean column " + one_line(rule.column, 64));
   return {};
 }

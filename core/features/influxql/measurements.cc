@@ -1,4 +1,4 @@
-// Key columns and static columns are tags, and regular columns are fields.
+// The tags and fields are those of series::describe().
 #include "core/features/influxql/measurements.h"
 
 #include <algorithm>
@@ -6,12 +6,9 @@
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/original_names.h"
-#include "core/data/rollup_note.h"
 #include "core/features/influxql/databases.h"
 #include "core/features/ingest/line_protocol.h"
-#include "core/features/ingest/schema/layout.h"
 #include "core/features/ingest/schema/names.h"
-#include "core/features/rollup/rollup_columns.h"
 #include "core/influxql/limits.h"
 #include "core/query/authorization.h"
 
@@ -27,92 +24,43 @@ ValueType field_type(const Type& type) {
                                          : ValueType::text;
 }
 
-bool is_keyed_by_site(const Table& table) {
-  const Column& first = table.partition_key.front();
-  return table.partition_key.size() > 1 && first.name == "site" && first.type->kind == TypeKind::text;
-}
-
-// The standard layout, also behind the column `site` that an uplink adds.
-bool has_series_key(const ingest::Layout& layout) {
-  using enum ingest::KeySource;
-  const auto& keys = layout.keys;
-  return layout.is_standard || (is_keyed_by_site(*layout.table) && keys.size() == 4 && keys[1].source == series &&
-                                keys[2].source == time && keys[3].source == nanos);
-}
-
-Key key_of(const Table& table, const Column& column) {
-  Key key{.name = column.name, .is_tag = column.kind != ColumnKind::regular, .column = &column};
-  if (const std::string_view suffix = key.is_tag ? "::tag" : "::field"; key.name.ends_with(suffix))
-    key.name.resize(key.name.size() - suffix.size());
-  if (key.is_tag && is_keyed_by_site(table) && column.name.starts_with("site::tag")) key.name = column.name;
-  if (!key.is_tag) key.type = field_type(*column.type);
+Key key_of(const series::Field& field) {
+  Key key{.name = field.name, .type = field_type(*field.column->type), .column = field.column};
+  if (field.numbers.empty() || field.numbers.size() + field.others.size() == 1) return key;
+  key.type = ValueType::real;
+  key.numbers = field.numbers;
+  if (!field.others.empty()) key.text = field.others.front();
   return key;
 }
 
-// Where a hub keeps the integers of a field that another site has made a double. Null: nowhere.
-const Column* integers_of(const Table& table, const Column& field) {
-  if (field.kind != ColumnKind::regular || field.type->kind != TypeKind::double_ || !is_keyed_by_site(table))
-    return nullptr;
-  const Column* other = table.find(field.name + "::bigint");
-  return other != nullptr && other->kind == ColumnKind::regular && other->type->kind == TypeKind::bigint ? other
-                                                                                                         : nullptr;
-}
-
-bool rolls_up_standard_table(const Schema& schema, TableRef table) {
-  while (table && table->options.extensions.contains(kRollupExtension) && table->name.contains('_'))
-    table = schema.table(table->keyspace, table->name.substr(0, table->name.rfind('_')));
-  return table && has_series_key(ingest::Layout(table));
-}
-
-// In a roll-up, "v::float_avg" takes the place of v_avg wherever it has a value.
-void join_float_aggregates(std::vector<Key>& keys) {
-  constexpr std::string_view kInfix = "::float_";
-  for (Key& key : keys) {
-    const size_t at = key.name.rfind(kInfix);
-    if (at == key.name.npos || key.type != ValueType::real) continue;
-    const auto whole = std::ranges::find(keys, std::string(key.name).erase(at, kInfix.size() - 1), &Key::name);
-    if (whole == keys.end() || whole->type > ValueType::integer || whole->column == nullptr) continue;
-    whole->type = ValueType::real;
-    whole->fallback = std::exchange(whole->column, std::exchange(key.column, nullptr));
-  }
-  std::erase_if(keys, [](const Key& key) { return key.column == nullptr; });
+// Whether other tags say all that the column `series` does.
+bool repeats_tags(const Schema& schema, const series::Description& description) {
+  const Table& table = *description.table;
+  if (description.is_standard || !description.is_rollup) return description.is_standard;
+  if (!table.statics.empty()) return true;
+  const TableRef source =
+      table.name.contains('_') ? schema.table(table.keyspace, table.name.substr(0, table.name.rfind('_'))) : nullptr;
+  return source && repeats_tags(schema, series::describe(*source));
 }
 
 Measurement measurement_of(const Schema& schema, const TableRef& table, std::string name) {
-  using ingest::KeySource;
-  const ingest::Layout layout(table);
-  if (layout.time == nullptr) return {};
-  const bool is_rollup = table->options.extensions.contains(kRollupExtension);
-  Measurement measurement{std::move(name), table, {layout.time->id}, layout.time, has_series_key(layout)};
+  Measurement measurement{.name = std::move(name), .table = table, .description = series::describe(*table)};
+  const series::Description& description = measurement.description;
+  if (description.time == nullptr) return {};
+  measurement.axis.column = description.time->id;
+  if (description.nanos != nullptr) measurement.axis.nanos = description.nanos->id;
   std::vector<Key>& keys = measurement.keys;
-  std::vector<const Column*> used{layout.time, is_rollup ? table->find(kRollupTally) : nullptr};
-  for (const auto* columns : {&table->statics, &table->regulars})
-    for (const Column& column : *columns) {  // a sibling sorts after its integer
-      if (std::ranges::count(used, &column) != 0 || column.type->is_multi_cell() ||
-          (table->is_counter && columns == &table->statics))
-        continue;
-      Key& key = keys.emplace_back(key_of(*table, column));
-      if (const Column* sibling = layout.sibling_of(column)) {
-        key = {key.name, ValueType::real, false, false, sibling, &column};
-        used.push_back(sibling);
-      } else if (const Column* integers = integers_of(*table, column)) {
-        key.fallback = integers;
-        used.push_back(integers);
-      }
-    }
-  if (is_rollup) join_float_aggregates(keys);
-  bool follows_time = false;
-  for (const auto [column, source] : layout.keys) {
-    if (source == KeySource::time) {
-      follows_time = true;
-    } else if (source == KeySource::nanos && follows_time) {
-      measurement.axis.nanos = column->id;
-    } else if (measurement.find(column->name, true) == nullptr) {
-      const bool repeats_tags = measurement.has_series_key ||
-                                (is_rollup && (!table->statics.empty() || rolls_up_standard_table(schema, table)));
-      keys.emplace_back(key_of(*table, *column)).is_hidden =
-          source == KeySource::day || (source == KeySource::series && repeats_tags);
-    }
+  for (const auto& [tag, column] : description.tags) {
+    if (column->kind != ColumnKind::static_ && measurement.find(column->name, true) != nullptr) continue;
+    const bool is_hidden = description.is_bucket(*column) || std::ranges::count(description.ties, column) != 0 ||
+                           (column == description.tag_set && repeats_tags(schema, description));
+    keys.push_back({.name = tag, .is_tag = true, .is_hidden = is_hidden, .column = column});
+  }
+  for (const series::Field& field : description.fields) {
+    keys.push_back(key_of(field));
+    for (const Column* other : field.others)
+      if (other != field.column && other != field.others.front())
+        keys.push_back({.name = other->name, .type = field_type(*other->type), .column = other});
   }
   return measurement;
 }

@@ -1,4 +1,4 @@
-// The tables of a schema as measurements: the mapping of ingest/schema/layout.h in reverse. Pure.
+// The tables of a schema as measurements. Pure.
 //
 // Always holds
 //   - a table that the role may not read is never found. SELECT fails for its name, whether it exists or not

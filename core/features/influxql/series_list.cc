@@ -7,6 +7,7 @@
 #include "core/data/text_value.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/influxql/operators/evaluate.h"
+#include "core/series/tags.h"
 
 namespace ringlet::influxql {
 namespace {
@@ -20,7 +21,7 @@ Result<Bytes> clustering_value(const Type& type, const series::Piece& piece, siz
 }
 
 Result<Bytes> partition_key_of(const Measurement& measurement, std::vector<ingest::Tag> tags) {
-  if (measurement.has_series_key) {
+  if (measurement.description.is_standard) {
     std::vector<BytesView> parts;
     if (measurement.table->partition_key.size() >
         1) {  // the site comes first, and its series has its own names of tags
@@ -45,19 +46,21 @@ Result<Bytes> partition_key_of(const Measurement& measurement, std::vector<inges
 // The tags that make up the partition key, in its order. Empty if the key cannot be made from tags.
 std::vector<const Key*> tags_of_key(const Measurement& measurement) {
   const Table& table = *measurement.table;
-  const ColumnKind kind = measurement.has_series_key ? ColumnKind::static_ : ColumnKind::partition_key;
+  const ColumnKind kind = measurement.description.is_standard ? ColumnKind::static_ : ColumnKind::partition_key;
   std::vector<const Key*> tags;
   for (const Key& key : measurement.keys) {
     if (key.column->kind != kind) continue;
     const TypeKind type = key.column->type->kind;
-    if (measurement.has_series_key ? type != TypeKind::text : type >= TypeKind::list) return {};
-    tags.insert(measurement.has_series_key ? std::ranges::upper_bound(tags, key.name, {}, &Key::name) : tags.end(),
-                &key);
+    if (measurement.description.is_standard ? type != TypeKind::text : type >= TypeKind::list) return {};
+    tags.insert(
+        measurement.description.is_standard ? std::ranges::upper_bound(tags, key.name, {}, &Key::name) : tags.end(),
+        &key);
   }
-  const bool is_whole = measurement.has_series_key ? std::ranges::count(table.dropped, kind, &DroppedColumn::kind) == 0
-                                                   : tags.size() == table.partition_key.size();
+  const bool is_whole = measurement.description.is_standard
+                            ? std::ranges::count(table.dropped, kind, &DroppedColumn::kind) == 0
+                            : tags.size() == table.partition_key.size();
   if (!is_whole) tags.clear();
-  if (!tags.empty() && measurement.has_series_key && table.partition_key.size() > 1)
+  if (!tags.empty() && measurement.description.is_standard && table.partition_key.size() > 1)
     tags.insert(tags.begin(), measurement.find("site", true));
   return tags;
 }
@@ -100,13 +103,12 @@ SeriesList::SeriesList(Execution& execution, const Plan& plan, const Measurement
 // A write to a user's own table may have put a tag into a regular column.
 const Key* SeriesList::key_for(std::string_view name, bool is_tag) const {
   const Key* key = measurement_.find(name, is_tag);
-  if (key != nullptr || !is_tag || measurement_.has_series_key) return key;
-  key = measurement_.find(name, false);
-  return key != nullptr && key->type == ValueType::text ? key : nullptr;
+  if (key != nullptr || !is_tag || measurement_.description.is_standard) return key;
+  return measurement_.find(name, false);
 }
 
 bool SeriesList::precedes_time(const Column& column) const {
-  const Column& time = *measurement_.time;
+  const Column& time = *measurement_.description.time;
   return column.kind == ColumnKind::clustering &&
          (time.kind != ColumnKind::clustering || column.position < time.position);
 }
@@ -172,17 +174,14 @@ Status SeriesList::begin_partition(const series::Piece& piece) {
   current_.prefix = piece.prefix;
   current_.key.assign(labels.size(), {});
   current_.key[0] = measurement_.name;
+  if (labels.size() == 1) return {};
+  TRY(const PartitionPrefix partition, read_partition_prefix(piece.prefix));
+  const std::vector<BytesView> parts = split_partition_key(table, partition.partition_key);
   for (size_t i = 1; i < labels.size(); ++i) {
-    const Column* label = labels[i];
-    if (label != nullptr && label->kind == ColumnKind::partition_key) {
-      TRY(const PartitionPrefix partition, read_partition_prefix(piece.prefix));
-      current_.key[i] = text_of(*label->type, split_partition_key(table, partition.partition_key)[label->position]);
-    } else if (label != nullptr && !piece.static_row.empty()) {
-      RowReader cells(piece.static_row);
-      for (CellView cell; cells.next(cell);)
-        if (cell.column == label->id && cell.live_at(table_.scan.now) && cell.at > table.dropped_at(cell.column))
-          current_.key[i] = text_of(*label->type, cell.value);
-    }
+    if (labels[i] == nullptr || is_in_rows(labels[i])) continue;
+    if (const auto value =
+            series::tag_value(measurement_.description, *labels[i], parts, piece.static_row, table_.scan.now))
+      current_.key[i] = series::text_of(*labels[i]->type, *value);
   }
   return {};
 }
@@ -284,7 +283,7 @@ Task<Status> SeriesList::find(Window times, bool needs_rows, ListPart& part, std
   Status status;
   if (!scan.ranges.empty()) status = co_await scan_ranges(needs_rows, found);
   // CQL may have filled a table of the standard layout with other keys than the sorted tags.
-  if (status && (scan.ranges.empty() || (!has_match_ && measurement_.has_series_key))) {
+  if (status && (scan.ranges.empty() || (!has_match_ && measurement_.description.is_standard))) {
     scan.ranges = {ReadRange{.first_prefix = std::exchange(part.next_prefix, {})}};
     status = co_await scan_ranges(needs_rows, found);
   }

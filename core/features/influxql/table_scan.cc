@@ -3,11 +3,11 @@
 
 #include <charconv>
 
-#include "core/data/json_value.h"
 #include "core/data/text_value.h"
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
 #include "core/replication/series/level_fallback.h"
+#include "core/series/tags.h"
 
 namespace ringlet::influxql {
 
@@ -23,7 +23,8 @@ TableScan::TableScan(Execution& execution, const Measurement& measurement)
 size_t TableScan::add_field(const Column& column, std::optional<ColumnId> fallback) {
   const auto index =
       static_cast<size_t>(std::ranges::find(scan.fields, column.id, &series::ScanField::column) - scan.fields.begin());
-  if (index == scan.fields.size()) scan.fields.push_back({column.id, fallback});
+  if (index == scan.fields.size()) scan.fields.push_back({column.id});
+  if (fallback) scan.fields[index].fallback = fallback;
   return index;
 }
 
@@ -54,15 +55,11 @@ Task<void> TableScan::close() {
   read_.reset();
 }
 
-std::string text_of(const Type& type, BytesView bytes) {
-  return type.kind < TypeKind::list ? show_text(type.kind, bytes) : to_json(type, bytes);
-}
-
 std::string text_of(const Type& type, const series::Piece& piece, size_t field, size_t row) {
   if (!piece.columns[field].has(row)) return {};
   const series::Word word = piece.columns[field].values[row];
   const series::Kind kind = series::kind_of(type);
-  if (kind == series::Kind::bytes) return text_of(type, piece.bytes[word]);
+  if (kind == series::Kind::bytes) return series::text_of(type, piece.bytes[word]);
   if (type.kind == TypeKind::float_) return floating_text(static_cast<float>(real_of(kind, word)));
   return kind == series::Kind::real ? floating_text(real_of(kind, word)) : std::to_string(series::integer_of(word));
 }
@@ -71,7 +68,7 @@ Value value_of(const Type& type, BytesView bytes, Rows& texts) {
   if (type.kind == TypeKind::text || type.kind == TypeKind::ascii) return Value::of_text(bytes);
   if (bytes.empty()) return {};
   if (type.kind == TypeKind::boolean) return Value::of_boolean(bytes[0] != 0);
-  const std::string text = text_of(type, bytes);
+  const std::string text = series::text_of(type, bytes);
   if (type.kind != TypeKind::decimal && type.kind != TypeKind::varint) return texts.keep_text(text);
   double real = 0;
   return std::from_chars(text.data(), text.data() + text.size(), real).ec == std::errc() ? Value::of_real(real)

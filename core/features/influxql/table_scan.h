@@ -24,7 +24,6 @@ class TableScan {
   std::unique_ptr<SeriesRead> read_;
 };
 
-std::string text_of(const Type& type, BytesView bytes);
 std::string text_of(const Type& type, const series::Piece& piece, size_t field, size_t row);  // empty without a value
 // Of a field of Kind::bytes. A text points into `bytes` or `texts`.
 Value value_of(const Type& type, BytesView bytes, Rows& texts);

@@ -4,9 +4,11 @@
 
 #include <charconv>
 
+#include <cmath>
 #include "core/features/influxql/series_list.h"
 #include "core/influxql/operators/evaluate.h"
 #include "core/influxql/time_range.h"
+#include "core/series/field_value.h"
 
 namespace ringlet::influxql {
 namespace {
@@ -14,19 +16,12 @@ namespace {
 using series::Piece;
 using Wants = series::Scan::Wants;
 
-constexpr size_t kSeriesPerScan = 256, kNoField = SIZE_MAX;
+constexpr size_t kSeriesPerScan = 256;
 
 Window millisecond_of(Time time) {
   constexpr int64_t kLength = 1'000'000;
   const int64_t past = (time % kLength + kLength) % kLength;
   return {moved(time, -past), moved(time, kLength - 1 - past)};
-}
-
-// The double with the same shortest decimal form, so that a CQL float of 1.1 is 1.1.
-[[gnu::noinline]] Value widened(double real) {
-  char text[32];
-  std::from_chars(text, std::to_chars(text, std::end(text), static_cast<float>(real)).ptr, real);
-  return Value::of_real(real);
 }
 
 class TableSource final : public Source {
@@ -45,7 +40,7 @@ class TableSource final : public Source {
       if (const Column* label = list_.labels[i]; SeriesList::is_in_rows(label) && !list_.precedes_time(*label))
         row_labels_.emplace_back(i, table_.add_field(*label));
     can_summarize_ = !plan.calls.empty() && !list_.splits_partitions &&
-                     measurement.time->kind == ColumnKind::clustering &&
+                     measurement.description.time->kind == ColumnKind::clustering &&
                      std::ranges::none_of(plan.results, [this](const Expr& result) { return shows_field(result); });
     for (const Call& call : plan.calls) {
       const auto found = std::ranges::find(bindings_, call.slot, &Binding::slot);
@@ -93,12 +88,13 @@ class TableSource final : public Source {
  private:
   struct Binding {  // of a slot to a field of the scan
     size_t slot, field;
-    const Key* key;
+    const Column* column;
     series::Kind kind;
     ValueType type;
     bool is_selected, is_tag;
-    size_t fallback_field = kNoField;  // one that the scan cannot convert
-    bool is_float = key->column->type->kind == TypeKind::float_ && key->fallback == nullptr;
+    bool is_float = column->type->kind == TypeKind::float_;
+    std::vector<series::ScannedColumn> numbers =
+        {};  // that the scan cannot merge. `column` is then the text, if that is shown
   };
   struct Cursor {
     size_t series = 0;
@@ -111,18 +107,34 @@ class TableSource final : public Source {
 
   // --- planning ---
 
+  Binding& add_binding(size_t slot, const Column& column, std::optional<ColumnId> fallback = {}) {
+    const Input& input = plan_.inputs[slot - 1];
+    return bindings_.emplace_back(slot, table_.add_field(column, fallback), &column, series::kind_of(*column.type),
+                                  input.type, input.is_selected, input.is_tag);
+  }
+
+  void bind_numbers(size_t slot, const series::Columns& numbers, const Column* text) {
+    const bool scan_merges = text == nullptr && numbers.size() <= 2 && numbers[0]->type->kind == TypeKind::double_ &&
+                             (numbers.size() == 1 || series::kind_of(*numbers[1]->type) == series::Kind::integer);
+    Binding& binding = add_binding(slot, text != nullptr ? *text : *numbers[0],
+                                   scan_merges && numbers.size() == 2 ? std::optional(numbers[1]->id) : std::nullopt);
+    if (scan_merges) return;
+    for (const Column* column : numbers) binding.numbers.push_back({column, table_.add_field(*column)});
+  }
+
   void bind(size_t slot) {
     const Input& input = plan_.inputs[slot - 1];
     const Key& key = *list_.key_for(input.name, input.is_tag);
-    if (!input.is_tag && key.type != input.type && std::max(key.type, input.type) > ValueType::integer) return;
-    const bool scan_falls_back = key.fallback != nullptr &&
-                                 series::kind_of(*key.fallback->type) == series::Kind::integer &&
-                                 series::kind_of(*key.column->type) == series::Kind::real;
-    const size_t field =
-        table_.add_field(*key.column, scan_falls_back ? std::optional(key.fallback->id) : std::nullopt);
-    bindings_.push_back(
-        {slot, field, &key, series::kind_of(*key.column->type), input.type, input.is_selected, input.is_tag});
-    if (key.fallback != nullptr && !scan_falls_back) bindings_.back().fallback_field = table_.add_field(*key.fallback);
+    if (input.is_tag || key.numbers.empty()) {
+      if (input.is_tag || key.type == input.type || std::max(key.type, input.type) <= ValueType::integer)
+        add_binding(slot, *key.column);
+    } else if (input.type <= ValueType::integer) {
+      bind_numbers(slot, key.numbers, input.shows_text ? key.text : nullptr);
+    } else if (input.type == ValueType::text && key.text != nullptr) {
+      add_binding(slot, *key.text);
+    } else if (input.type == ValueType::boolean && key.numbers.back()->type->kind == TypeKind::boolean) {
+      add_binding(slot, *key.numbers.back());
+    }
   }
 
   bool shows_field(const Expr& expr) const {
@@ -131,7 +143,7 @@ class TableSource final : public Source {
   }
 
   static bool has_summary(const Binding& binding, const Call& call) {
-    if (binding.fallback_field != kNoField) return false;
+    if (!binding.numbers.empty()) return false;
     return call.aggregate == Aggregate::count || call.aggregate >= Aggregate::first ||
            (binding.kind != series::Kind::bytes && binding.kind == kind_of(binding.type));
   }
@@ -155,7 +167,7 @@ class TableSource final : public Source {
                              .one_partition = !one.prefix.empty(),
                              .slices = {{one.position, one.position + Slice{}.end}},
                              .static_row = false,
-                             .reversed = read_.is_descending != measurement_.time->descending});
+                             .reversed = read_.is_descending != measurement_.description.time->descending});
     }
   }
 
@@ -173,10 +185,10 @@ class TableSource final : public Source {
   }
 
   Value value(const Binding& binding, series::Word word) {
-    const Value stored = binding.kind == series::Kind::bytes
-                             ? value_of(*binding.key->column->type, piece_->bytes[word], texts_)
-                         : binding.is_float ? widened(std::bit_cast<double>(word))
-                                            : Value{word, 0, binding.key->type};
+    const Value stored =
+        binding.kind == series::Kind::bytes ? value_of(*binding.column->type, piece_->bytes[word], texts_)
+        : binding.is_float ? Value::of_real(series::widened_decimal(static_cast<float>(std::bit_cast<double>(word))))
+                           : Value{word, 0, binding.kind == series::Kind::real ? ValueType::real : ValueType::integer};
     return stored.type == binding.type ? stored : cast(stored, binding.type);
   }
 
@@ -239,12 +251,11 @@ class TableSource final : public Source {
 
   [[gnu::noinline]] Value unusual_value(const Binding& binding) {
     if (binding.is_tag)
-      return texts_.keep(tag_value(text_of(*binding.key->column->type, *piece_, binding.field, piece_at_)));
-    const series::PointColumn& column = piece_->columns[binding.fallback_field];
-    if (!column.has(piece_at_)) return {};
-    if (const series::Kind kind = series::kind_of(*binding.key->fallback->type); kind != series::Kind::bytes)
-      return cast(Value::of_real(real_of(kind, column.values[piece_at_])), binding.type);
-    return cast(value_of(*binding.key->fallback->type, piece_->bytes[column.values[piece_at_]], texts_), binding.type);
+      return texts_.keep(tag_value(text_of(*binding.column->type, *piece_, binding.field, piece_at_)));
+    if (const double number = series::number_at(binding.numbers, *piece_, piece_at_); !std::isnan(number))
+      return cast(Value::of_real(number), binding.type);
+    if (series::holds_numbers(*binding.column->type) || !piece_->columns[binding.field].has(piece_at_)) return {};
+    return texts_.keep_text(text_of(*binding.column->type, *piece_, binding.field, piece_at_));
   }
 
   // Puts the piece's next row into the list's. Returns whether it belongs to the series and has a selected field.
@@ -256,10 +267,10 @@ class TableSource final : public Source {
     for (const Binding& binding : bindings_) {
       const series::PointColumn& column = piece_->columns[binding.field];
       Value& slot = list_.row[binding.slot];
-      if (column.has(piece_at_) && !binding.is_tag)
-        slot = value(binding, column.values[piece_at_]);
+      if (binding.is_tag || !binding.numbers.empty())
+        slot = unusual_value(binding);
       else
-        slot = binding.is_tag || binding.fallback_field != kNoField ? unusual_value(binding) : Value{};
+        slot = column.has(piece_at_) ? value(binding, column.values[piece_at_]) : Value{};
       is_wanted |= binding.is_selected && !slot.is_null();
     }
     return is_wanted;
