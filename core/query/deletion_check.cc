@@ -84,7 +84,7 @@ Task<Result<Timestamp>> find_survivor(const ModifyRequest& request, const Table&
   const ReadRange range = deleted_range(deletion);
   CO_TRY(const auto read,
          co_await coordinator.read(table, range, request.replication_factor, level, kDeletionCheckRowsHint, context));
-  LiveRows live(read->stream(), request.now, false, request.tombstones_max);
+  LiveRows live(read->stream(), request.now, false, request.tombstones_max, &table);
   Timestamp found = kNoTimestamp;
   Status status;
   for (LiveItem item; status && !is_in_future(found, present);) {

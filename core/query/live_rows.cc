@@ -6,6 +6,7 @@
 
 #include "core/data/reconcile.h"
 #include "core/replication/tombstone_limit.h"
+#include "core/series/expired_readings.h"
 #include "core/storage/stream/row_run.h"
 
 namespace ringlet {
@@ -16,7 +17,9 @@ uint32_t dead_cells(BytesView row, Seconds now) {
   return dead;
 }
 
-void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_t tombstones_max) {
+void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_t tombstones_max, const Table* table) {
+  table_ = table;
+  counts_expired_.reset();
   stream_ = &stream;
   now_ = now;
   reversed_ = reversed;
@@ -26,7 +29,16 @@ void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_
   tombstones_max_ = tombstones_max;
 }
 
-Status LiveRows::too_many() const { return too_many_tombstones(tombstones_max_); }
+Status LiveRows::add_tombstones(uint32_t number) {
+  tombstones_ += number;
+  if (tombstones_ > tombstones_max_) return too_many_tombstones(tombstones_max_);
+  return {};
+}
+
+Status LiveRows::count_dead_cells(uint32_t number) {
+  if (!counts_expired_) counts_expired_ = table_ == nullptr || series::counts_expired_cells(*table_);
+  return add_tombstones(*counts_expired_ ? number : series::deletions_in_reading(row_, now_));
+}
 
 Result<bool> LiveRows::show(const Fragment& fragment, const Deletion& covering, LiveItem& out) {
   BytesView row = fragment.row;
@@ -36,6 +48,7 @@ Result<bool> LiveRows::show(const Fragment& fragment, const Deletion& covering, 
     row = kept_;
   }
   if (row.empty()) return false;
+  row_ = row;
   if (!row_is_live(row, now_)) {
     TRY_STATUS(count_tombstones(std::max(1u, dead_cells(row, now_))));
     return false;
@@ -86,7 +99,7 @@ Result<Step> LiveRows::next(LiveItem& out) {
       }
       case Fragment::Kind::marker:
         range_ = reversed_ ? fragment.before : fragment.after;
-        TRY_STATUS(count_tombstones(1));
+        TRY_STATUS(add_tombstones(1));
         break;
       case Fragment::Kind::row: {
         TRY(const bool live, show(fragment, newer(partition_, range_), out));

@@ -4,12 +4,14 @@
 // Counts tombstones as Cassandra does, in what is left when every deletion is applied: deleted and expired cells, a row of which
 // nothing is live and that has no such cell, each end of a range; and a partition's deletion, which is told but fails no read, as in
 // Cassandra: a table from which most keys were deleted can be scanned. What a deletion hides is not counted.
+// If it is given the table, it leaves out expired readings (core/series/expired_readings.h).
 // Cells of rows that are live are counted by who reads them (cql::RowInput::dead_cells), and told here.
 #pragma once
 
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/data/schema.h"
 #include "core/storage/stream/fragment.h"
 
 namespace ringlet {
@@ -27,19 +29,18 @@ uint32_t dead_cells(BytesView row, Seconds now);  // deleted and expired ones
 class LiveRows {
  public:
   LiveRows() = default;
-  LiveRows(FragmentStream& stream, Seconds now, bool reversed, uint32_t tombstones_max = kTombstoneFail) {
-    begin(stream, now, reversed, tombstones_max);
+  LiveRows(FragmentStream& stream, Seconds now, bool reversed, uint32_t tombstones_max = kTombstoneFail,
+           const Table* table = nullptr) {
+    begin(stream, now, reversed, tombstones_max, table);
   }
   // Starts over with another stream, and keeps the buffers.
-  void begin(FragmentStream& stream, Seconds now, bool reversed, uint32_t tombstones_max);
+  void begin(FragmentStream& stream, Seconds now, bool reversed, uint32_t tombstones_max, const Table* table);
 
   // Step::blocked: co_await stream.load(), then again. A partition of which nothing is live is still begun and ended.
   // Errc::tombstones past tombstones_max.
   Result<Step> next(LiveItem& out);
-  Status count_tombstones(uint32_t number) {  // of the item that next() gave last; fails as next() does
-    tombstones_ += number;
-    return tombstones_ <= tombstones_max_ ? Status{} : too_many();
-  }
+  // Takes the dead cells of the row that next() gave last, and fails as next() does.
+  Status count_tombstones(uint32_t number) { return number == 0 ? Status{} : count_dead_cells(number); }
   // Directly after next() has given a row: the rows that follow it, if they are a run (row_run.h) in which everything is live.
   bool take_run(RowRun& run);
   void skip_partition();
@@ -47,9 +48,13 @@ class LiveRows {
 
  private:
   Result<bool> show(const Fragment& fragment, const Deletion& covering, LiveItem& out);  // false: nothing live
-  Status too_many() const;
+  Status count_dead_cells(uint32_t number);
+  Status add_tombstones(uint32_t number);
 
   FragmentStream* stream_ = nullptr;
+  const Table* table_ = nullptr;
+  std::optional<bool> counts_expired_;  // decided at the first dead cell
+  BytesView row_;                       // the last one
   Seconds now_;
   bool reversed_ = false;
   Deletion partition_, range_;

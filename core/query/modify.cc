@@ -66,7 +66,7 @@ Task<Result<ExistingPartition>> read_first_row(const ModifyRequest& request, con
   CO_TRY(const auto read, co_await coordinator.read(*work.table, range, request.replication_factor, level, 1, context));
   ExistingPartition found;
   found.now = request.now;
-  LiveRows live(read->stream(), request.now, false, request.tombstones_max);
+  LiveRows live(read->stream(), request.now, false, request.tombstones_max, &*work.table);
   Status status;
   for (LiveItem item; found.rows.empty();) {
     const auto step = live.next(item);

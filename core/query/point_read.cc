@@ -59,7 +59,7 @@ void PointRead::restore_range(BytesView saved) {
 
 void PointRead::begin(FragmentStream& stream, Seconds now, uint32_t tombstones_max) {
   now_ = now;
-  rows_.begin(stream, now, false, tombstones_max);
+  rows_.begin(stream, now, false, tombstones_max, plan_.table().get());
   input_.no_static_row();
   static_row_.clear();
   stage_ = Stage::searching;

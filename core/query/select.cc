@@ -118,7 +118,7 @@ class SelectRun {
   }
 
   Task<Status> run_read(FragmentStream& stream, bool reversed) {
-    LiveRows rows(stream, request_.now, reversed, tombstones_max());
+    LiveRows rows(stream, request_.now, reversed, tombstones_max(), plan_.table().get());
     const struct Counted {  // also those of a read that fails
       LiveRows& rows;
       uint64_t& into;
@@ -404,7 +404,7 @@ class SelectRun {
       limit_ = limit;
       reading_.set(kPartitionReadBytesCharged);
       CO_TRY(const auto read, co_await source_.read(range, rows_hint(), context_));
-      LiveRows rows(read->stream(), request_.now, range.reversed, tombstones_max());
+      LiveRows rows(read->stream(), request_.now, range.reversed, tombstones_max(), plan_.table().get());
       Status status;
       LiveItem item;
       for (bool more = true; more && status && !done();) {

@@ -177,7 +177,7 @@ Task<Status> SelectReader::read_rows(const ReadRange& range) {
     CO_TRY_STATUS(co_await take_scan_memory(reading, source_, context_));
   CO_TRY(const auto read, co_await source_.read(range, kRowsHint, context_));
   LiveRows rows(read->stream(), request_.now, range.reversed,
-                range.values.empty() ? request_.tombstones.fail : UINT32_MAX);
+                range.values.empty() ? request_.tombstones.fail : UINT32_MAX, plan_.table().get());
   Status status;
   WorkPace pace;
   for (LiveItem item; status && !stops_;) {

@@ -68,7 +68,7 @@ Task<Result<uint64_t>> count_live(Shard& shard, TableId table, TokenSpanShare sp
   append_token_prefix(span.after, range.first_prefix);
   if (span.last.raw != INT64_MIN) append_token_prefix(span.last, range.last_prefix);
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(table, range, context));
-  LiveRows live(read->stream(), now, false);
+  LiveRows live(read->stream(), now, false, UINT32_MAX);
   uint64_t count = 0;
   for (LiveItem item;;) {
     CO_TRY(const Step step, live.next(item));

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/data/keys.h"
+#include "core/series/expired_readings.h"
 
 namespace ringlet::series {
 namespace {
@@ -77,6 +78,7 @@ void plan_order(FoldPlan& plan) {
 
 Result<FoldPlan> FoldPlan::make(const Table& table, const Scan& scan) {
   FoldPlan plan{table, scan};
+  plan.counts_expired = counts_expired_cells(table);
   if (scan.axis) {
     TRY(plan.time, source_of(table, scan.axis->column));
     TRY(plan.nanos, source_of(table, scan.windows.tick == Tick::nanosecond ? scan.axis->nanos : std::nullopt));

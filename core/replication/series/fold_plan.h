@@ -30,6 +30,7 @@ struct FoldPlan {
   std::vector<Field> fields{};
   size_t position_bytes = 0;  // if no clustering value is empty; 0: their widths vary
   bool reads_keys = false;
+  bool counts_expired = true;  // as tombstones
   bool stops_early = false;
   bool is_in_time_order = true;  // false: rows within a millisecond may come in any order
 };

@@ -7,6 +7,7 @@
 #include "core/base/numbers.h"
 #include "core/replication/series/piece_folder.h"
 #include "core/replication/series/table_watch.h"
+#include "core/series/expired_readings.h"
 #include "core/storage/columns/column_run.h"
 
 namespace ringlet::series {
@@ -90,9 +91,10 @@ class PageFolder {
     entry_.next_position = next_position_;
     const bool gave_up = entry_.tombstones > command_.tombstones_max, continues = !next_position_.empty();
     if (command_.wants_digests && (gave_up || continues)) entry_.digest = hash64(next_position_, entry_.digest);
-    if (!entry_.piece.empty() || entry_.digest != 0 || entry_.tombstones + entry_.rows != 0 || entry_.is_deleted) {
+    if (!entry_.piece.empty() || entry_.digest != 0 || entry_.tombstones + entry_.rows + expired_rows_ != 0 ||
+        entry_.is_deleted) {
       append_entry(entry_, page_);
-      rows_ += entry_.rows + entry_.tombstones;
+      rows_ += entry_.rows + entry_.tombstones + std::exchange(expired_rows_, 0);
       is_full_ = gave_up || (continues && !command_.heads_only) || page_.size() >= command_.page_bytes ||
                  rows_ >= command_.page_rows;
       if (is_full_) mark_incomplete(page_);
@@ -117,7 +119,7 @@ class PageFolder {
       entry_.digest += batch_.hash_of_static(row);
       if (row_is_live(row, command_.scan.now))
         static_row_ = row;
-      else
+      else if (plan_.counts_expired || deletions_in_reading(row, command_.scan.now) != 0)
         ++entry_.tombstones;
       if (!static_row_.empty() && command_.scan.wants == Scan::Wants::partitions && !command_.scan.checks_rows)
         piece_.satisfy();
@@ -149,6 +151,7 @@ class PageFolder {
   Status take_row(BytesView position, BytesView row) {
     TRY_STATUS(batch_.read_row(position, row));
     if (batch_.rows == 0) entry_.digest += batch_.hashes[0];
+    if (batch_.rows + batch_.tombstones == 0) ++expired_rows_;
     take_batch();
     if (piece_.state() == PieceFolder::State::full)
       next_position_ = position;
@@ -186,6 +189,7 @@ class PageFolder {
   columns::ColumnCursor cursor_;
   Bytes page_;
   uint64_t rows_ = 0;
+  uint64_t expired_rows_ = 0;  // of this partition. They fill a page too, which bounds its time
   uint32_t range_ = 0, steps_ = 0;
   bool is_full_ = false, reversed_ = false;
 

@@ -7,6 +7,7 @@
 #include "core/data/counter.h"
 #include "core/data/row_position.h"
 #include "core/data/value_order.h"
+#include "core/series/expired_readings.h"
 #include "core/storage/columns/column_run.h"
 #include "core/storage/compaction/tombstone_gc.h"
 
@@ -177,6 +178,7 @@ Status RowBatch::read_row(BytesView position, BytesView row) {
   for (CellView cell; reader.next(cell);) {
     if (!cell.live_at(purge_.now)) {
       ++dead;
+      if (cell.kind == CellKind::expiring && !plan_.counts_expired) continue;
       tombstones += std::ranges::count(plan_.scan.fields, cell.column, &ScanField::column) != 0 ? 1 : 0;
     } else if (!cell.has_path || cells_.empty()) {
       cells_.push_back(cell);
@@ -189,7 +191,7 @@ Status RowBatch::read_row(BytesView position, BytesView row) {
   }
   rows = has_marker || !cells_.empty() ? 1 : 0;
   if (rows == 0) {
-    tombstones = std::max(dead, 1u);
+    tombstones = plan_.counts_expired ? std::max(dead, 1u) : deletions_in_reading(row, purge_.now);
     return {};
   }
   position_ = position;
