@@ -6,6 +6,8 @@
 #include "core/base/utf8.h"
 #include "core/data/identifier.h"
 #include "core/features/uplink/records.h"
+#include "core/series/description.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
@@ -30,7 +32,7 @@ void list_fields(Fields& f, ColumnList& list) {
   f.version(1);
   for (std::string* name : {&list.keyspace, &list.table, &list.names.database, &list.names.measurement})
     name_field(f, *name);
-  std::set<std::string> seen{kSiteColumn, ""};
+  std::set<std::string> seen{series::kSiteColumn, ""};
   ColumnKind last = ColumnKind::partition_key;
   f.list(list.columns, [&](Column& column) {
     name_field(f, column.name);
@@ -41,6 +43,7 @@ void list_fields(Fields& f, ColumnList& list) {
               std::exchange(last, column.kind) <= column.kind);
   });
   f.require(!list.columns.empty() && list.columns.front().kind == ColumnKind::partition_key);
+  f.trailing(list.series);
 }
 
 void hub_table_fields(Fields& f, HubTable& table) {
@@ -65,11 +68,16 @@ std::string take_name(std::string_view& text) {
   return name;
 }
 
-Bytes list_of(const Table& table) {
+ColumnList list_of(const Table& table) {
   ColumnList list{table.keyspace, table.name, original_names(table)};
   for (const Column* column : table.star())
-    if (column->name != kSiteColumn) list.columns.push_back(*column);
-  return encode_column_list(list);
+    if (column->name != series::kSiteColumn) list.columns.push_back(*column);
+  series::SeriesOption option = series::series_option(table.options);
+  if (option.key)
+    std::ranges::replace(*option.key, std::string(series::kSiteColumn),
+                         series::kSiteColumn + std::string(series::kTagSuffix));
+  if (option.any()) list.series = series::encode_series_option(option);
+  return list;
 }
 
 }  // namespace
@@ -132,8 +140,12 @@ bool is_site_uplink(const UplinkSettings& settings) {
 }
 
 Task<Result<HubTable>> declare_columns(UplinkTarget& hub, TableRef table, Instant deadline) {
-  CO_TRY(const Bytes response, co_await hub.call(CallKind::columns, list_of(*table), deadline));
-  co_return decode_hub_table(response);
+  ColumnList list = list_of(*table);
+  Result<Bytes> response = co_await hub.call(CallKind::columns, encode_column_list(list), deadline);
+  if (!response && response.error().code == Errc::config && std::exchange(list.series, std::nullopt))
+    response = co_await hub.call(CallKind::columns, encode_column_list(list), deadline);
+  if (!response) co_return fail(std::move(response).error());
+  co_return decode_hub_table(*response);
 }
 
 }  // namespace ringlet

@@ -9,13 +9,13 @@
 
 namespace ringlet {
 
-inline constexpr const char* kSiteColumn = "site";
 inline constexpr size_t kListedNameBytesMax = 255, kListedTypeBytesMax = 4096;
 
 struct ColumnList {
   std::string keyspace, table;
   OriginalNames names;
-  std::vector<Column> columns;  // in the order of SELECT *, without `site`. IDs and positions are not sent
+  std::vector<Column> columns;       // in the order of SELECT *, without `site`. IDs and positions are not sent
+  std::optional<Bytes> series = {};  // the encoded table option. Hubs before release 0.4.0 reject a list that has it
 };
 
 // Where the hub stores the listed columns.

@@ -7,11 +7,13 @@
 #include "core/features/fleet/intake/site_schema.h"
 #include "core/features/fleet/intake/write_block.h"
 #include "core/features/ingest/service/ingest.h"
+#include "core/features/spec/reminders.h"
 #include "core/node/calls.h"
 #include "core/node/client_events.h"
 #include "core/node/node.h"
 #include "core/query/write_admission.h"
 #include "core/replication/blocks/block_gatherer.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
@@ -117,6 +119,7 @@ class ColumnLists {
       if (Result<Step> step = plan(call); !step) {
         co_return fail(std::move(step).error());
       } else if (step->new_keyspace.empty() && step->plan.command.changes.empty()) {
+        co_await note_unmerged(*step, call.client.identity.site->name);
         co_return encode_hub_table(step->plan.table);
       } else if (!std::exchange(is_changing_, true)) {
         const Status changed = co_await change(*std::move(step), call.client.identity);
@@ -134,7 +137,20 @@ class ColumnLists {
   struct Step {
     std::string new_keyspace;  // it comes first
     SiteSchemaPlan plan;
+    std::string table;  // as the site names it, with its keyspace
   };
+
+  // A failure must not keep the rows out. The site's next list repeats the attempt.
+  Task<void> note_unmerged(const Step& step, const std::string& site) {
+    const std::string subject = printable("Site " + site + ", table " + step.table);
+    const std::vector<Reminder> known = reminders_in(*node_.catalog().entries(), kSitesUnmerged);
+    const bool is_known = std::ranges::count(known, subject, &Reminder::subject) != 0;
+    if (!is_known && !step.plan.unmerged.empty())
+      std::ignore = co_await add_reminders(node_.catalog(), kSitesUnmerged, {{subject, printable(step.plan.unmerged)}});
+    if (is_known && step.plan.unmerged.empty())
+      std::ignore = co_await remove_reminders(node_.catalog(), kSitesUnmerged,
+                                              [&subject](const Reminder& one) { return one.subject == subject; });
+  }
 
   Result<Step> plan(const Call& call) {
     const Identity& who = call.client.identity;
@@ -146,9 +162,11 @@ class ColumnLists {
     if (!rng_) rng_ = node_.env().rng.stream("site tables");
     const SchemaPlanning planning{{},    {},      home.stamps,
                                   *rng_, kNobody, node_.admission(home.id).author(*home.schema, who).guardrails};
+    if (node_.catalog().format() < FormatVersion{series::kSeriesOptionFormat}) list.series.reset();
+    std::string table = list.keyspace + "." + list.table;
     TRY(SiteSchemaPlan planned,
         plan_site_schema(std::move(list), home.schema, who.site->name, planning, node_.info().memory_bytes));
-    return Step{{}, std::move(planned)};
+    return Step{{}, std::move(planned), std::move(table)};
   }
 
   Task<Status> change(Step step, const Identity& who) {
@@ -166,8 +184,8 @@ class ColumnLists {
   void announce(const SiteSchemaPlan& plan, const std::string& site) {
     for (const SchemaChange& event : plan.events) node_.client_events().announce(event);
     const SchemaChange& last = plan.events.back();
-    std::string text = (last.change == "CREATED" ? "created " : "added columns to ") + last.keyspace + "." + last.name +
-                       " for site " + site;
+    std::string text =
+        (last.change == "CREATED" ? "created " : "changed ") + last.keyspace + "." + last.name + " for site " + site;
     for (const auto& [own, here] : plan.table.renamed)
       if (!here.empty() && text.size() < 1000)
         text.append("; its column ").append(own).append(" is stored as ").append(here);
@@ -189,6 +207,20 @@ void serve_intake(Node& node, StoreSerial store_serial) {
       Calls::RunsOn::callers_shard);
   node.calls().handle(CallKind::columns,
                       [lists = std::make_shared<ColumnLists>(node)](const Call& call) { return lists->answer(call); });
+}
+
+std::optional<Finding> find_sites_unmerged(Node& node) {
+  std::vector<std::string> cases;
+  for (const Reminder& one : reminders_in(*node.catalog().entries(), kSitesUnmerged))
+    cases.push_back(one.subject + ": " + one.text);
+  if (cases.empty()) return {};
+  return Finding{.title = "Queries, roll-ups and alerts miss the readings of some sites.",
+                 .means = in_a_row(cases) + ".",
+                 .todo =
+                     "Give the site's table the key and types of the hub's, or another name. Then run `ringlet status "
+                     "--dismiss sites_unmerged`.",
+                 .is_local = false,
+                 .is_dismissible = true};
 }
 
 }  // namespace ringlet

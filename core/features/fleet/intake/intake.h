@@ -10,6 +10,7 @@
 #include <functional>
 
 #include "core/env/task.h"
+#include "core/features/health/verdict.h"
 #include "core/features/uplink/records.h"
 
 namespace ringlet {
@@ -19,5 +20,8 @@ class Node;
 // Called on shard 0 after a site's block is written, and before it is acknowledged.
 using StoreSerial = std::function<Task<Result<HubSerial>>()>;
 void serve_intake(Node& node, StoreSerial store_serial = {});  // before the node accepts clients
+
+inline constexpr const char* kSitesUnmerged = "sites_unmerged";
+std::optional<Finding> find_sites_unmerged(Node& node);
 
 }  // namespace ringlet

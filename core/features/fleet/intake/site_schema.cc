@@ -13,6 +13,8 @@
 #include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/schema/schema_needs.h"
 #include "core/features/uplink/target_schema.h"
+#include "core/series/description.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
@@ -114,6 +116,10 @@ class Planner {
         plan_.command.changes.clear();
         for (const std::string& name : added_) refuse(name, grown.error().detail);
       }
+    if (plan_.command.changes.empty()) {
+      if (list_.series) take_series_option();
+      plan_.unmerged = unmerged();
+    }
     plan_.table.name = known_->name;
     plan_.table.incarnation = checksum32(known_->id.bytes(), 0);
     return std::move(plan_);
@@ -123,7 +129,7 @@ class Planner {
   Status choose_table() {
     wanted_.keyspace = list_.keyspace;
     wanted_.name = list_.table;
-    wanted_.partition_key.push_back({{}, kSiteColumn, native_type(TypeKind::text), ColumnKind::partition_key});
+    wanted_.partition_key.push_back({{}, series::kSiteColumn, native_type(TypeKind::text), ColumnKind::partition_key});
     for (Column& column : list_.columns) {
       column.type = type_at_hub(column.type, *schema_->keyspace(list_.keyspace), widening_);
       if (column.kind > ColumnKind::clustering) continue;
@@ -144,6 +150,47 @@ class Planner {
     return {};
   }
 
+  // Returns whether it has changed the table.
+  bool give_series_option(Table& table) const {
+    if (!list_.series || series::series_option(table.options).any() || charges_of(table).creator != site_) return false;
+    series::set_series_option(table.options,
+                              series::decode_series_option(*list_.series).value_or(series::SeriesOption{}));
+    if (!series::check_series_option(table)) series::set_series_option(table.options, {});
+    return series::series_option(table.options).any();
+  }
+
+  void take_series_option() {
+    const auto table = std::make_shared<Table>(*known_);
+    if (!give_series_option(*table)) return;
+    plan_.command.changes.emplace_back(PutTable{table});
+    plan_.events.push_back({"UPDATED", "TABLE", table->keyspace, table->name, {}});
+  }
+
+  bool sends(const Column* at_hub) const {
+    return std::ranges::any_of(list_.columns, [&](const Column& own) {
+      const auto renamed = plan_.table.renamed.find(own.name);
+      return (renamed == plan_.table.renamed.end() ? own.name : renamed->second) == at_hub->name;
+    });
+  }
+
+  std::string unmerged() const {
+    if (known_->name != list_.table)
+      return "its rows are in " + known_->name + ", because the hub's table has another key or purpose";
+    if (plan_.table.renamed.empty()) return {};
+    const series::Description description = series::describe(*known_);
+    for (const auto& [own, here] : plan_.table.renamed) {
+      const Column* usual = known_->find(own);
+      const Column* column = known_->find(here);
+      if (usual == nullptr || column == nullptr) continue;
+      const series::Field* field = description.field_of(*column);
+      const bool is_merged = field != nullptr && field == description.field_of(*usual) &&
+                             std::ranges::any_of(field->numbers, [this](const Column* one) { return sends(one); });
+      if (!is_merged)
+        return "its column " + own + " is stored as " + here + ", because the hub's has another kind or type";
+    }
+    return {};
+  }
+
   // The name is free at the hub, or is that of just such a column.
   bool fits(const std::string& name, const Column& column) const {
     if (!known_) return true;
@@ -156,19 +203,20 @@ class Planner {
 
   // The suffixes are those of line protocol where it has one, so that InfluxQL shows the site's own name.
   std::string name_for(const Column& column) {
-    constexpr std::string_view kFloat = "::float";
-    if (column.name.ends_with(kFloat)) {  // the fractions of an integer field, which may be a double at the hub
-      std::string field = column.name.substr(0, column.name.size() - kFloat.size());
-      if (plan_.table.renamed.contains(field) && known_ && known_->find(field) != nullptr && fits(field, column))
+    // The site's sibling of a field may have the type that the field itself has at the hub.
+    if (const std::string suffix = series::sibling_name("", *column.type); column.name.ends_with(suffix)) {
+      std::string field = column.name.substr(0, column.name.size() - suffix.size());
+      if ((plan_.table.renamed.contains(field) || !taken_.contains(field)) && known_ &&
+          known_->find(field) != nullptr && fits(field, column))
         return field;
     }
     if (fits(column.name, column)) return column.name;
     const Column* const there = known_->find(column.name);
     std::string stem = column.name;
     if (there != nullptr && there->kind != column.kind)
-      stem += column.kind == ColumnKind::static_ ? "::tag" : "::field";
+      stem += column.kind == ColumnKind::static_ ? series::kTagSuffix : series::kFieldSuffix;
     else
-      stem += column.type->kind == TypeKind::double_ ? std::string(kFloat) : "::" + to_cql(*column.type);
+      stem = series::sibling_name(stem, *column.type);
     for (size_t attempt = 1;; ++attempt)
       if (std::string name = attempt == 1 ? stem : stem + std::to_string(attempt);
           fits(name, column) && taken_.insert(name).second)
@@ -247,7 +295,8 @@ class Planner {
         return definition_of(*a->type) == definition_of(*b->type);
       };
       if (std::ranges::equal(table->star(), before->star(), is_same)) continue;
-      if (table->partition_key.front().name != kSiteColumn) return fail(Errc::config, "the hub uses the type itself");
+      if (table->partition_key.front().name != series::kSiteColumn)
+        return fail(Errc::config, "the hub uses the type itself");
       const size_t cost = 1 + cost_of(*table) - cost_of(*before);
       total += cost;
       SiteCharges charges = charges_of(*table);
@@ -295,6 +344,7 @@ class Planner {
       table->options.compaction["min_threshold"] = "8";  // readings then follow the keyspace's retention
     }
     table->options.extensions[kSiteChargesExtension] = encode_site_charges(charges);
+    give_series_option(*table);
     const TableRef named = with_original_names(*table, original_names_of(*table));
     known_ = named ? named : table;
     plan_.command.changes.emplace_back(PutTable{known_});

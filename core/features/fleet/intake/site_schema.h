@@ -4,6 +4,7 @@
 //   - tables and user types only grow, and nobody is granted anything. A type grows only if all of its tables are sites' tables
 //   - a name that is taken by something different is never an error. The site gets another: "v::text" for a column, and a hash as a
 //     suffix for a table or a user type. So no site can stop another by being first
+//   - a table without the option `series` takes that of the site that created it
 //   - what a site adds is charged to it in the table's extensions, in the same command. Dropping the table returns the charge.
 //     Version 1 (core/base/fields.h): the version, the site that created the table, and each site's number of columns
 #pragma once
@@ -28,6 +29,7 @@ struct SiteSchemaPlan {
   HubTable table;          // once the command is applied
   CatalogCommand command;  // plan again after it; without changes if the hub has all that it will take
   std::vector<SchemaChange> events;
+  std::string unmerged;  // why queries, roll-ups and alerts miss some of this site's readings; empty: they do not
 };
 
 // REQUIRES: the site may use the keyspace. Errc::config: the table cannot be created.

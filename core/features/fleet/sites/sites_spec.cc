@@ -87,6 +87,7 @@ FeatureSpec sites_spec() {
       .health = {.findings = {{"sites_cloned", find_sites_cloned, true},
                               {"sites_silent", find_sites_silent, true},
                               {"sites_unhealthy", find_sites_unhealthy, true},
+                              {kSitesUnmerged, find_sites_unmerged, true},
                               {"sites_lack_ca", find_sites_lack_ca, true},
                               {"sites_need_review", find_sites_need_review, true},
                               {"hub_unreachable", find_hub_unreachable, true}}},
