@@ -27,8 +27,10 @@ class AlertsFeature final : public Feature {
       const int64_t time = scene_.now() / 1000;
       const size_t value = 70 + 5 * scene_.below(8);
       model_.add_row(sensor, time, static_cast<double>(value));
-      co_await scene_.execute("INSERT INTO alarm.t (s, at, v) VALUES ('" + sensor + "', " + std::to_string(time) +
-                              ", " + std::to_string(value) + ")");
+      const std::string column = value % 2 == 0 ? "v" : "\"v::bigint\"";
+      co_await scene_.execute("INSERT INTO alarm.t (s, part, at, " + column + ") VALUES ('" + sensor + "', " +
+                              std::to_string(time / 600'000) + ", " + std::to_string(time) + ", " +
+                              std::to_string(value) + ")");
     }
   }
 
@@ -58,7 +60,9 @@ class AlertsFeature final : public Feature {
     co_await scene_.execute(
         "CREATE KEYSPACE IF NOT EXISTS alarm WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
         scene_.plan["nodes"] + "}");
-    co_await scene_.execute("CREATE TABLE IF NOT EXISTS alarm.t (s text, at timestamp, v double, PRIMARY KEY (s, at))");
+    co_await scene_.execute(
+        "CREATE TABLE IF NOT EXISTS alarm.t (s text, part bigint, at timestamp, v double, \"v::bigint\" bigint, "
+        "PRIMARY KEY ((s, part), at)) WITH series = {'key': 's'}");
     co_await scene_.insist("a destination is added", [](Node& node) {
       return node.service<Alerts>().add_destination({.name = "ops", .url = "http://localhost"}, true);
     });

@@ -61,6 +61,7 @@ std::vector<Dimension> table_option_dimensions() {
       {kOption, "speculative_retry", {kUnset, "'ALWAYS'", "'NEVER'", "'1ms'"}},
       {kOption, "additional_write_policy", {kUnset, "'ALWAYS'", "'NEVER'"}},
       {kOption, "read_repair", {kUnset, "'BLOCKING'", "'NONE'"}},
+      {kOption, "series", {kUnset, "{}", "{'time': 'time'}"}},
       {kOption, "comment", {kUnset, "'readings'"}},
       {kOption, "extensions", {kUnset, "{}", "{'owner': 0x01}"}},
   };

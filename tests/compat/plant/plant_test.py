@@ -1,0 +1,290 @@
+"""Every part that reads series agrees with plant.py, at each site and at their hub, however a period is split."""
+
+import contextlib
+import csv
+import itertools
+import json
+import math
+import os
+import random
+import subprocess
+import time
+import urllib.parse
+from datetime import UTC, datetime
+from zoneinfo import ZoneInfo
+
+import plant
+from answers import until
+from free_port import free_port
+from plant import DAY, END, HOUR, START
+from receivers import http, receiver
+from suite import Folder, Node, Skip, done, ringlet, run_all, test
+
+KEYSPACE = "CREATE KEYSPACE p WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
+LOGGER = ("CREATE TABLE p.logger (id text, yyyymmdd int, time timestamp, v double, PRIMARY KEY ((id, yyyymmdd), time)) "
+          "WITH CLUSTERING ORDER BY (time DESC) AND series = {'key': 'id'};")
+PLAIN = ["avg", "min", "max", "sum"]
+BERLIN_DAYS = [int(datetime(2025, 10, day, tzinfo=ZoneInfo("Europe/Berlin")).timestamp()) for day in range(25, 29)]
+
+
+class Box(Node):
+    def __init__(self, data, *flags, binary=None):
+        self.mqtt_port, self.login, self.token, self.binary = free_port(), [], "", binary
+        super().__init__(data, "--memory", "64M", "--shards", 2, "--peer-port", free_port(), "--mqtt-port", self.mqtt_port, *flags)
+
+    def ask(self, *words):
+        return done(ringlet(*words, "--http-port", self.http_port, *self.login, binary=self.binary)).out
+
+    def rows(self, statement):
+        return done(self.cql(statement, "--json", *self.login)).rows()
+
+    def post(self, path, body):
+        status, text = http(f"http://127.0.0.1:{self.http_port}{path}", body, self.token)
+        assert status < 300, text
+        return text
+
+    def write(self, *lines):
+        self.post("/write?db=p&precision=s", "\n".join(lines))
+
+    def influx(self, statement):
+        [result] = json.loads(self.post("/query?db=p&epoch=s", urllib.parse.urlencode({"q": statement})))["results"]
+        assert "error" not in result, result
+        return result.get("series", [])
+
+    def count(self, table):
+        return sum(row["count"] for row in self.cql(f"SELECT count(*) FROM p.{table}", "--json", *self.login).rows())
+
+    def findings(self):
+        return {one["code"]: one["means"] for one in json.loads(self.ask("status", "--json"))["health"]["findings"]}
+
+
+class Hub(Box):
+    def __init__(self, folder, binary=None):
+        password = folder / "password"
+        password.touch(0o600)
+        password.write_text("a-long-secret")
+        super().__init__(folder / "hub", "--admin-password-file", password, binary=binary)
+        self.login, self.token = ["--user", "admin", "--password-file", password], "admin:a-long-secret"
+
+    def admit(self, box, name):
+        box.ask("hub", "join", self.ask("site", "invite", name, "--keyspace", "p").strip())
+
+
+def iso(seconds):
+    return datetime.fromtimestamp(seconds, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+def seconds_of(text):
+    return int(datetime.fromisoformat(text).timestamp())
+
+
+def field_text(value):
+    return json.dumps(value) + ("i" if type(value) is int else "")
+
+
+def logged(name, at, value):
+    return f"INSERT INTO p.logger (id, yyyymmdd, time, v) VALUES ('{name}', {iso(at)[:10].replace('-', '')}, {at * 1000}, {value});"
+
+
+def feed(box, tables):
+    box.rows(KEYSPACE + LOGGER)
+    box.rows("BEGIN UNLOGGED BATCH " + "".join(logged(one.name, *sent) for one in tables["logger"] for sent in one.sent) + "APPLY BATCH")
+    box.ask("mqtt", "add", "meters", "--table", "p.meter", "--flatten", "--key", "id", "--time-member", "at")
+    messages = sorted(json.dumps({"at": iso(at), "id": one.name, "v": value}) for one in tables["meter"] for at, value in one.sent)
+    subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(box.mqtt_port), "-t", "meters", "-q", "1", "-l"],
+                   input="\n".join(messages), text=True, check=True, timeout=120)
+    first, *rest = [f"climate,id={one.name} v={field_text(value)} {at}" for one in tables["climate"] for at, value in one.sent]
+    box.write(first)
+    box.ask("flush")
+    box.write(*rest)
+
+
+class Audit:
+    """The devices of one table at one node, by the values of `tags`."""
+
+    def __init__(self, box, table, tags, devices):
+        self.box, self.table, self.tags, self.devices = box, table, tags, devices
+        self.aggregates = [*PLAIN, "time_weighted_avg" if table == "climate" else "increase"]
+
+    def key(self, tags):
+        return tuple(tags[tag] for tag in self.tags)
+
+    def compare(self, what, aggregate, edges, answers):
+        """`answers` is by key and by the index of a window."""
+        assert {key for key, _ in answers} <= set(self.devices), f"{what}: unknown series in {answers}"
+        for (key, device), (index, (begin, end)) in itertools.product(self.devices.items(), enumerate(itertools.pairwise(edges))):
+            got, right = answers.get((key, index)), device.answer(aggregate, begin, end)
+            if aggregate in ("increase", "sum"):
+                got, right = got or 0, right or 0
+            is_same = got is right if None in (got, right) else math.isclose(got, right, abs_tol=1e-6)
+            assert is_same, f"{what}: {aggregate} of {self.table} {key} from {iso(begin)} to {iso(end)} is {got}, not {right}"
+
+    def cql(self, edges, window=None):
+        tags, floor = ", ".join(self.tags), f", floor(time, {window})" if window else ""
+        for aggregate in self.aggregates:
+            statement = (f"SELECT {tags}{floor and floor + ' AS at'}, {aggregate}({'reading(v)' if aggregate in PLAIN else 'v'}) AS x "
+                         f"FROM p.{self.table} WHERE time >= {edges[0] * 1000} AND time < {edges[-1] * 1000} GROUP BY {tags}{floor} "
+                         f"{'FILL(previous)' if window and aggregate == 'time_weighted_avg' else ''} ALLOW FILTERING")
+            answers = {(self.key(row), edges.index(seconds_of(row["at"])) if window else 0): row["x"] for row in self.box.rows(statement)}
+            self.compare(statement, aggregate, edges, answers)
+
+    def influxql(self, edges, selection, table, grouping=""):
+        statement = f"SELECT {selection} FROM {table} WHERE time >= {edges[0]}s AND time < {edges[-1]}s GROUP BY *{grouping}"
+        found = self.box.influx(statement)
+        assert len({self.key(one["tags"]) for one in found}) == len(found), f"{statement} splits a series"
+        for column, aggregate in enumerate(PLAIN, 1):
+            answers = {(self.key(one["tags"]), edges.index(row[0])): row[column] for one in found for row in one["values"]}
+            self.compare(statement, aggregate, edges, answers)
+
+    def report(self, edges, every):
+        for aggregate in self.aggregates:
+            text = self.box.ask("report", f"p.{self.table}", "--column", "v", "--from", iso(edges[0]), "--to", iso(edges[-1]),
+                                "--every", every, "--aggregate", aggregate, "--time-zone", "Europe/Berlin")
+            header, *lines = csv.reader(text.splitlines())
+            keys = [self.key(dict(tag.split("=") for tag in name.split(","))) for name in header[1:]]
+            assert sorted(keys) == sorted(self.devices) and len(lines) == len(edges) - 1, text
+            answers = {(key, index): float(cell) for index, line in enumerate(lines) for key, cell in zip(keys, line[1:], strict=True) if cell}
+            self.compare("the report", aggregate, edges, answers)
+
+    def rollup(self):
+        name, rows = f"{self.table}_7200s", sum(len(one.sent) for one in self.devices.values())
+        until(f"{name} is filled", lambda: self.box.rows(f"SELECT sum(samples) AS n FROM p.{name}") == [{"n": rows}])
+        self.influxql(range(START - DAY, END + 1, 2 * HOUR), "v_avg, v_min, v_max, v_sum", name)
+
+    def run(self, rng):
+        plain = "mean(v), min(v), max(v), sum(v)"
+        awkward = [at + after for one in self.devices.values() for at, value in one.sent if value == 0 for after in (0, 1)]
+        cuts = {0, END, *rng.sample(range(START, END), 3), *rng.sample(awkward, min(len(awkward), 3))}
+        for period in [(0, END), *itertools.pairwise(sorted(cuts))]:
+            self.cql(period)
+            self.influxql(period, plain, self.table)
+        hours = range(START + rng.randrange(30) * HOUR, END - rng.randrange(30) * HOUR + 1, HOUR)
+        for edges, window in ((hours, "1h"), (BERLIN_DAYS, "1d")):
+            self.cql(edges, f"{window}, 'Europe/Berlin'")
+            self.influxql(edges, plain, self.table, f", time({window})" + (" tz('Europe/Berlin')" if window == "1d" else ""))
+            self.report(edges, window)
+        self.rollup()
+
+
+def audit_plant(seed):
+    rng = random.Random(seed)
+    firsts = rng.sample(["unavailable", 7, 2.5, False], 4)
+    sites = {f"s{number}": plant.site(rng.random(), first) for number, first in enumerate(firsts)}
+    with Folder() as folder, Hub(folder) as hub, contextlib.ExitStack() as stack:
+        audits, at_hub = [], {table: {} for table in sites["s0"]}
+        for name, tables in sites.items():
+            box = stack.enter_context(Box(folder / name))
+            feed(box, tables)
+            hub.admit(box, name)
+            for table, devices in tables.items():
+                at_hub[table] |= {(name, one.name): one for one in devices}
+                rows = sum(len(one.sent) for one in at_hub[table].values())
+                until(f"the hub has {table} of {name}", lambda table=table, rows=rows: hub.count(table) == rows)
+                if table == "climate" or name == "s0":
+                    audits.append(Audit(box, table, ["id"], {(one.name,): one for one in devices}))
+        assert "sites_unmerged" not in hub.findings(), hub.findings()
+        audits += [Audit(hub, table, ["site", "id"], devices) for table, devices in at_hub.items()]
+        for audit in reversed(audits):
+            audit.box.ask("rollup", "add", f"p.{audit.table}", "--every", "2h", "--keep", ",".join(PLAIN))
+        for audit in audits:
+            audit.run(rng)
+
+
+@test
+def all_parts_agree():
+    """CQL, InfluxQL, a roll-up and the report give the plant's consumption and temperatures, at sites and at their hub"""
+    for seed in os.environ.get("RINGLET_PLANT_SEEDS", "1").split():
+        print(f"seed {seed}", flush=True)
+        audit_plant(int(seed))
+
+
+def firing(box):
+    return sorted((one["rule"], one["series"]) for one in json.loads(box.ask("alert", "list", "--json"))["alerts"])
+
+
+@test
+def hub_alerts():
+    """A hub's rule sees a site whose field has another type, and health names a site whose table cannot be merged"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "n") as north, Box(folder / "s") as south, receiver() as ops:
+        north.write('f,u=1 t=-20.5,open=false,n=1i,v="unavailable"')
+        south.write("f,u=1 t=8i,open=1,n=77u,v=99")
+        for number, (box, name, key) in enumerate(((north, "north", "sensor"), (south, "south", "device")), 1):
+            box.rows(f"CREATE TABLE p.m ({key} text, at timestamp, PRIMARY KEY ({key}, at)); INSERT INTO p.m ({key}, at) VALUES ('a', 1)")
+            hub.admit(box, name)
+            until(f"{name} has arrived", lambda number=number: (hub.count("f"), hub.count("m")) == (number, 1))
+        hub.ask("alert", "destination", "add", "ops", "--url", ops.url)
+        limits = {"n": 50, "open": 0.5, "t": -15, "v": 50}
+        for column, limit in limits.items():
+            hub.ask("alert", "add", column, "--to", "ops", "--table", "p.f", "--column", column, "--above", limit, "--every", "1s")
+        south.write("f,u=1 t=8i,open=1,n=77u,v=99")
+        until("south's four alerts fire", lambda: firing(hub) == [(column, "site=south,u=1") for column in limits])
+        until("health names the site", lambda: hub.findings().get("sites_unmerged", "").startswith("Site south, table p.m: its rows are in m_"))
+
+
+@test
+def text_beside_numbers():
+    """InfluxQL computes with a field's numbers, and still shows and finds its texts and booleans"""
+    with Folder() as folder, Box(folder / "a") as box:
+        for line in ('m v="off",b=true 1', "m v=2,b=0.5 2", "m v=5 3", 'm v="off" 4'):
+            box.write(line)
+        for statement, rows in {"v FROM m": [[1, "off"], [2, 2], [3, 5], [4, "off"]], "mean(v), last(v), sum(b) FROM m": [[0, 3.5, "off", 1.5]],
+                                "b FROM m WHERE v = 'off'": [[1, 1]], "v FROM m WHERE v > 2 OR b = true": [[1, "off"], [3, 5]],
+                                "v::string, b::boolean FROM m LIMIT 1": [[1, "off", True]], "sum(v) FROM (SELECT v FROM m)": [[0, 7]],
+                                "difference(last(v)) FROM m WHERE time >= 1s AND time < 5s GROUP BY time(1s)": [[3, 3]]}.items():
+            found = box.influx("SELECT " + statement)
+            assert found[0]["values"] == rows, (statement, found)
+
+
+@test
+def expired_readings():
+    """Expired readings neither fail a query, an export or a roll-up, nor take the tags of older readings with them"""
+    with Folder() as folder, Box(folder / "a") as box:
+        box.write(f"m,s=a f0=1 {START}", f"m,s=b\\ c f0=100 {START}")
+        box.rows("ALTER TABLE p.m WITH default_time_to_live = 1")
+        fields = ",".join(f"f{number}=7" for number in range(10))
+        box.write(f"m,s=b\\ c f0=7 {END}", *(f"m,s=a {fields} {START + 1 + second}" for second in range(11000)))
+        box.rows("ALTER TABLE p.m WITH default_time_to_live = 0")
+        until("they have expired", lambda: box.count("m") == 2)
+        box.ask("rollup", "add", "p.m", "--every", "1d")
+        until("the roll-up is filled", lambda: box.count("m_86400s") == 2)
+        for _ in range(2):
+            for selection in ("last(f0) FROM m", "mean(f0) FROM m", "f0_avg FROM m_86400s"):
+                assert {one["tags"]["s"]: one["values"][0][1] for one in box.influx(f"SELECT {selection} GROUP BY s")} == {"a": 1, "b c": 100}
+            assert box.influx("SELECT f0 FROM m WHERE s = 'a'")[0]["values"] == [[START, 1]]
+            assert box.rows("SELECT s, avg(f0) AS x FROM p.m GROUP BY s ALLOW FILTERING") == [{"s": "a", "x": 1}, {"s": "b c", "x": 100}]
+            assert len(done(ringlet("export", "p.m", "-", *box.cql_flags())).out.splitlines()) == 3
+            box.ask("flush")
+
+
+@test
+def option_names_the_series():
+    """The option makes buckets one series for alerts, follows a renamed column, and is checked"""
+    with Folder() as folder, Box(folder / "a") as box, receiver() as ops:
+        box.rows(KEYSPACE + LOGGER)
+        box.ask("alert", "destination", "add", "ops", "--url", ops.url)
+        box.ask("alert", "add", "hot", "--to", "ops", "--table", "p.logger", "--column", "v", "--above", 5, "--every", "1s")
+        for bucket, value, alerts in ((1, 9, [("hot", "id=a")]), (2, 1, [])):
+            box.rows(f"INSERT INTO p.logger (id, yyyymmdd, time, v) VALUES ('a', {bucket}, {int(time.time() * 1000)}, {value})")
+            until(f"the alerts are {alerts}", lambda alerts=alerts: firing(box) == alerts)
+        box.rows('ALTER TABLE p.logger RENAME id TO "Meter, no."')
+        assert """series = {'key': '"Meter, no."'}""" in done(box.cql("DESCRIBE TABLE p.logger")).out
+        for option, words in {"'key': 'v'": "not in the primary key", "'key': 'id'": "no column id", "'key': 'time'": "holds the time",
+                              "'time': 'yyyymmdd'": "cannot be the time", "'keys': ''": "unknown", "'key': 'a b'": "not a list"}.items():
+            outcome = box.cql(f"ALTER TABLE p.logger WITH series = {{{option}}}")
+            assert outcome.code == 1 and words in outcome.err, outcome
+        box.rows("ALTER TABLE p.logger WITH series = {}")
+        assert "series" not in done(box.cql("DESCRIBE TABLE p.logger")).out
+
+
+@test
+def hub_of_the_last_release():
+    """A table with the option reaches a hub that does not know it"""
+    if not os.environ.get("RINGLET_PREVIOUS"):
+        raise Skip("the previous release's binary is not available")
+    with Folder() as folder, Hub(folder, os.environ["RINGLET_PREVIOUS"]) as hub, Box(folder / "a") as box:
+        box.rows(KEYSPACE + LOGGER + logged("a", START, 1))
+        hub.admit(box, "north")
+        until("the row has arrived", lambda: hub.count("logger") == 1)
+
+
+run_all()

@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# plant: CQL, InfluxQL, a roll-up, the report and a hub agree with a model of what a plant's devices measured.
+set -euo pipefail
+# shellcheck source=tests/compat/lib.sh
+source "$(dirname "$0")/../lib.sh"
+
+need mosquitto_pub mosquitto-clients
+RINGLET_PREVIOUS=$("$here/../releases/unpack.sh" d7b394f)
+export RINGLET_PREVIOUS PYTHONPATH=$here/..:$here/../alerts
+exec python3 -B "$here/plant_test.py" "$@"
