@@ -25,7 +25,7 @@ namespace {
 
 constexpr FeatureSpec (*kFeatures[])() = {
     retention_spec,      rollup_spec,         data_set_spec,
-    backup_spec,  // needs roll-ups
+    backup_spec,  // after those that watch restores
     alerts::alerts_spec, ingest::ingest_spec, influxql_spec, uplink_spec, fleet::sites_spec,
     updates_spec,  // needs sites
 };

@@ -6,7 +6,7 @@
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/take_over.h"
 #include "core/features/jobs/ring_jobs.h"
-#include "core/features/rollup/rollups.h"
+#include "core/node/node.h"
 
 namespace ringlet {
 namespace {
@@ -19,7 +19,9 @@ void add_remote_backups(Node& node, const FeatureContext& context) {
   for (const FeatureSpec& feature : context.features) backups.add_share(feature.backup);
   backups.add_share(ca_share());  // after the features, one of which may bring the CA itself
   node.service<RingJobs>().add_source(backups);
-  node.service<Rollups>().postpone_new_while([&node] { return is_committing_restore(*node.catalog().entries()); });
+  for (const FeatureSpec& feature : context.features)
+    if (feature.backup.watch_restores)
+      feature.backup.watch_restores(node, [&node] { return is_committing_restore(*node.catalog().entries()); });
 }
 
 std::optional<Finding> find_backups_failing(Node& node) {

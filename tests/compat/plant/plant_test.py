@@ -280,7 +280,7 @@ def option_names_the_series():
 def hub_of_the_last_release():
     """A table with the option reaches a hub that does not know it"""
     if not os.environ.get("RINGLET_PREVIOUS"):
-        raise Skip("the previous release's binary is not available")
+        raise Skip("the published binary of the last release is missing")
     with Folder() as folder, Hub(folder, os.environ["RINGLET_PREVIOUS"]) as hub, Box(folder / "a") as box:
         box.rows(KEYSPACE + LOGGER + logged("a", START, 1))
         hub.admit(box, "north")
