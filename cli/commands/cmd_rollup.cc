@@ -85,8 +85,7 @@ void add_rollup(CommandLine& line) {
       ->type_name("COLUMN");
   command
       ->add_option("--time", &work->time,
-                   "the time column (default: the first timestamp or timeuuid clustering column, or the only "
-                   "bigint one)")
+                   "the time column (default: that of the table's readings, or its only bigint clustering column)")
       ->type_name("COLUMN");
   command->add_option("--time-unit", &work->time_unit, "what a bigint time column counts since 1970 (default: ms)")
       ->type_name("UNIT")

@@ -80,8 +80,7 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
           .field("keep", field::string.list_or_single(), "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
           .field("columns", field::string.list_or_single(),
                  "Columns to aggregate, and tags to carry. Default: all, including later ones.")
-          .field("time", field::string,
-                 "The time column. Default: the first `timestamp` or `timeuuid`, or the only `bigint`.")
+          .field("time", field::string, "The time column. Default: that of the table's readings, or the only `bigint`.")
           .field("time_unit", field::string, "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
           .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
           .returns("The same as GET."),

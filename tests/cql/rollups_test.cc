@@ -110,7 +110,7 @@ TEST_SUITE("rollups") {
 
   TEST_CASE("late rows do not replace history that was deleted, however many they are, and are reported") {
     for (const char* loss :
-         {"TRUNCATE r", "DELETE FROM r WHERE d = 1 AND ts = 2", "DELETE temp FROM r WHERE d = 1 AND ts = 2"})
+         {"TRUNCATE r", "DELETE FROM r WHERE d = 1 AND ts > 1 AND ts < 3", "DELETE FROM r WHERE d = 1"})
       for (const int late : {1, 5}) {
         CAPTURE(std::string(loss));
         CAPTURE(late);
@@ -344,15 +344,136 @@ TEST_SUITE("rollups") {
       });
   }
 
+  TEST_CASE("deleted rows and cells leave their window and its chained window, and later corrections still work") {
+    const std::vector<std::string> setup = {kReadings,     insert(1, 85), insert(2, 20),    insert(3, 90),
+                                            insert(4, 10), insert(5, 70), set_vib(2, 7, 0), insert(60'000, 99)};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      const char* select = "SELECT samples, temp_sum, temp_max, vib_max FROM r_60s";
+      co_await plant.add("r");
+      co_await plant.add("r_60s", 3600);
+      co_await plant.run("DELETE FROM r WHERE d = 1 AND ts IN (1, 3, 9, 60000)");
+      co_await plant.run("DELETE vib FROM r WHERE d = 1 AND ts = 2");
+      co_await plant.run(insert(4, 11));
+      co_await plant.run(insert(6, 1));
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown(select), "4 102 70 null");
+      CHECK_EQ(co_await plant.shown("SELECT samples, temp_avg_avg, vib_max_max FROM r_60s_3600s"), "4 25.5 null");
+      co_await plant.run("UPDATE r SET temp = null WHERE d = 1 AND ts = 5");
+      co_await plant.settle();
+      co_await plant.run(insert(2, 21));
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown(select), "4 33 21 null");
+      CHECK_EQ(plant.status().incomplete_windows, 0);
+    });
+  }
+
+  TEST_CASE("a single deletion does not take other history with it") {
+    for (const char* loss : {"DELETE FROM r WHERE d = 1 AND ts <= 1", "DELETE FROM r WHERE d = 1 AND ts IN (1, 3)",
+                             "INSERT INTO r (d, ts, temp) VALUES (1, 3, 30) USING TTL 1"})
+      with_plant({kReadings, insert(1, 10), insert(2, 50), insert(3, 30)}, [=](const Plant& plant) -> Task<void> {
+        co_await plant.add("r");
+        co_await plant.run(loss);
+        co_await plant.run("DELETE FROM r WHERE d = 1 AND ts IN (2, 7, 8)");
+        co_await plant.settle();
+        CHECK_EQ(co_await plant.shown("SELECT samples, temp_sum FROM r_60s"), "3 90");
+      });
+  }
+
+  TEST_CASE("a deletion need not name the nanoseconds, and expired tags come from the tag set") {
+    std::vector<std::string> setup = {
+        "CREATE TABLE r (series text, time timestamp, nanos int, room text STATIC, v int, PRIMARY KEY (series, time, "
+        "nanos))"};
+    for (const char* values : {"1, 777, 90", "2, 0, 80", "3, 5, 1"})
+      setup.push_back(std::string("INSERT INTO r (series, time, nanos, v) VALUES ('room=a', ") + values + ")");
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      co_await plant.run("DELETE FROM r WHERE series = 'room=a' AND time IN (1, 2)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT room, samples, v_max FROM r_60s"), "'a' 1 1");
+    });
+  }
+
+  TEST_CASE("aggregates cover all numeric and boolean columns of a field, also in a chained roll-up") {
+    const std::vector<std::string> setup = {
+        "CREATE TABLE r (d int, ts timestamp, i bigint, t text, b boolean, PRIMARY KEY (d, ts))",
+        "INSERT INTO r (d, ts, i, t, b) VALUES (1, 0, 8, 'unavailable', false)",
+        "INSERT INTO r (d, ts, i, t, b) VALUES (1, 60000, 1, 'unavailable', true)"};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      co_await plant.add_columns({}, "last");
+      co_await plant.add("r_60s", 3600);
+      co_await plant.run(R"(ALTER TABLE r ADD ("i::float" double, "t::bigint" bigint, "b::float" double))");
+      const std::string into = R"(INSERT INTO r (d, ts, i, "i::float", "t::bigint", "b::float") VALUES )";
+      for (const char* values :
+           {"(1, 60001, null, 4.5, 2, 3)", "(1, 60002, 2, 2, 4, 5)", "(1, 120000, null, 0.5, 9, 1)"})
+        co_await plant.run(into + values);
+      co_await plant.settle();
+      CHECK_EQ(
+          co_await plant.shown(R"(SELECT i_avg, "i::float_min", i_min, "i::float_max", i_max, t_avg, t_last, b_avg )"
+                               "FROM r_60s WHERE d = 1 AND ts = 60000"),
+          "2.5 1.0 1 4.5 null 3.0 'unavailable' 3.0");
+      CHECK_EQ(co_await plant.shown(R"(SELECT i_avg_avg, "i::float_max_max", t_avg_avg, b_avg_avg FROM r_60s_3600s)"),
+               "3.2 8.0 5.0 2.0");
+      co_await plant.run(R"(DELETE "i::float" FROM r WHERE d = 1 AND ts = 60001)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT i_avg, i_max FROM r_60s WHERE d = 1 AND ts = 60000"), "1.5 2");
+      for (const RollupStatus& status : plant.rollups.status()) CHECK_EQ(status.warning, "");
+    });
+  }
+
+  TEST_CASE("a roll-up of named columns reads a later sibling, and says what its columns cannot hold") {
+    with_plant({kReadings, insert(1, 10)}, [](const Plant& plant) -> Task<void> {
+      for (const char* keep : {"avg", "max"}) co_await plant.add_columns({"temp"}, keep);
+      co_await plant.run(R"(ALTER TABLE r ADD "temp::float" double)");
+      co_await plant.run(R"(INSERT INTO r (d, ts, "temp::float") VALUES (1, 2, 10.5))");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT temp_avg, temp_max FROM r_60s"), "10.25 null");
+      CHECK(plant.status().warning.contains("`ringlet rollup add` again"));
+      co_await plant.add_columns({"temp"});
+      CHECK_EQ(co_await plant.shown(R"(SELECT "temp::float_max" FROM r_60s)"), "10.5");
+    });
+  }
+
+  TEST_CASE("a new roll-up keeps series apart that differ after the time, and an existing one keeps its key") {
+    std::vector<std::string> setup = {
+        "CREATE TABLE r (d int, ts timestamp, seq int, ch int, v int, PRIMARY KEY (d, ts, seq, ch))"};
+    for (const char* values : {"1, 1, 1, 5", "1, 2, 2, 900", "2, 3, 1, 7", "2, 4, 2, 902", "60000, 5, 1, 9"})
+      setup.push_back(std::string("INSERT INTO r (d, ts, seq, ch, v) VALUES (1, ") + values + ")");
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r", 30);
+      co_await plant.run("ALTER TABLE r WITH series = {'key': 'd, ch'}");
+      co_await plant.add("r");
+      co_await plant.add("r_60s", 3600);
+      CHECK_EQ(co_await plant.shown("SELECT ch, v_avg FROM r_60s"), "1 6.0; 2 901.0; 1 9.0");
+      CHECK_EQ(co_await plant.shown("SELECT v_avg FROM r_30s"), "453.5; 9.0");
+      CHECK(plant.status().warning.contains("differ in ch"));
+      co_await plant.run("DELETE FROM r WHERE d = 1 AND ts = 2 AND seq = 4 AND ch = 2");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT ch, v_avg_avg FROM r_60s_3600s"), "1 7.0; 2 900.0");
+    });
+  }
+
+  TEST_CASE("filling a roll-up shares syncs among its windows") {
+    static constexpr int kWindows = 300;
+    std::vector<std::string> setup = {kReadings};
+    for (int window = 0; window < kWindows; ++window) setup.push_back(insert(window * 60'000, window));
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      const uint64_t before = plant.scene.world.disk.operations(sim::DiskOp::sync);
+      co_await plant.add("r");
+      CHECK_EQ(plant.status().written_windows, kWindows);
+      CHECK_LT(plant.scene.world.disk.operations(sim::DiskOp::sync) - before, kWindows / 5);
+    });
+  }
+
   TEST_CASE("before format version 2 a new roll-up has only what release 0.1.0 fills") {
     const std::vector<std::string> setup = {kReadings, "CREATE TABLE b (d int, ts bigint, v int, PRIMARY KEY (d, ts))"};
     with_plant(setup, [](const Plant& plant) -> Task<void> {
       const SchemaRef schema = plant.scene.node.catalog().schema();
-      const RollupSetup old = rollup_setup(*schema, {"test", "r", 60, {"sum"}, {"temp"}}, false).value();
+      const RollupSetup old = rollup_setup(*schema, {"test", "r", 60, {"sum"}, {"temp"}}, kFirstFormat).value();
       CHECK_FALSE(old.statements[0].contains("rollup_tally"));
       CHECK(old.statements[1].ends_with("(temp_sum double)"));
       CHECK_EQ(old.new_feature, "");
-      CHECK_NE(rollup_setup(*schema, {"test", "b", 60, {"sum"}, {}}, false).value().new_feature, "");
+      CHECK_NE(rollup_setup(*schema, {"test", "b", 60, {"sum"}, {}}, kFirstFormat).value().new_feature, "");
       co_return;
     });
   }

@@ -51,7 +51,7 @@ void Model::erase(const std::string& series, Interval times_ms, const std::strin
   for (auto& [key, row] : rows_of(rows_, series))
     for (auto& [name, history] : row)
       if (key.time_ms >= times_ms.from && key.time_ms <= times_ms.to && (column.empty() || name == column))
-        history.push_back({.write = writes_.size() - 1});
+        history.push_back({.write = writes_.size() - 1, .is_single = times_ms.from == times_ms.to});
 }
 
 void Model::end_write(int64_t now, int64_t running_time, bool is_acknowledged) {

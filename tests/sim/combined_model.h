@@ -54,7 +54,8 @@ struct Version {
   bool is_clearing = false;  // it is the TRUNCATE or DROP itself, which no replica can miss
   int64_t retired_at = kEndOfTime;  // retention may have removed it since then
   bool is_retired_by_size = false;
-  bool is_back = false;  // an undo has restored it since
+  bool is_single = false;  // a deletion that names one time
+  bool is_back = false;    // an undo has restored it since
   bool is_retired() const { return retired_at != kEndOfTime && !is_back; }
 };
 using History = std::vector<Version>;  // oldest first

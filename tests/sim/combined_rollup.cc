@@ -15,10 +15,12 @@ class RollupFeature final : public Feature {
   explicit RollupFeature(Scene& scene)
       : scene_(scene),
         first_round_(scene.plan["rollup"] == "later" ? 1 + static_cast<int>(scene.below(kRounds / 2)) : 0) {
+    note_log_bounds();
     scene.before_node_ends.emplace_back([this](Node& node) { incomplete_before_ += incomplete_on(node); });
   }
 
   Task<void> step(int round) override {
+    note_log_bounds();
     if (round != first_round_) co_return;
     co_await scene_.join_background();
     RollupWish wish{"k", "t", static_cast<uint64_t>(window_seconds()), {"avg", "sum", "min", "max", "last"}, {}};
@@ -37,6 +39,8 @@ class RollupFeature final : public Feature {
     const int64_t began = scene_.now();
     co_await catch_up();
     facts_->caught_up.push_back({began, scene_.now()});
+    note_log_bounds();
+    facts_->may_drop_changes = had_short_log_;
     facts_->columns = all_columns();
     if (!named_.empty())
       std::erase_if(facts_->columns, [this](const std::string& name) { return !named_.contains(name); });
@@ -50,9 +54,11 @@ class RollupFeature final : public Feature {
     if (!verdict.short_one.empty() && incomplete == 0)
       scene_.violate("a window that lacks values is counted as incomplete", verdict.short_one);
     add_figure("combined: exact columns of windows", verdict.exact);
+    add_figure("combined: windows corrected by a deletion", verdict.corrected);
   }
 
  private:
+  void note_log_bounds() { had_short_log_ |= scene_.plan["cdc"].contains("ttl"); }
   int64_t window_seconds() const { return scene_.plan.number("rollup seconds"); }
 
   static uint64_t incomplete_on(Node& node) {
@@ -111,6 +117,7 @@ class RollupFeature final : public Feature {
   const int first_round_;
   std::optional<RollupFacts> facts_;
   std::set<std::string> named_;
+  bool had_short_log_ = false;
   uint64_t incomplete_before_ = 0;  // counted by nodes that have ended
 };
 

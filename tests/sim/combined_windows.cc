@@ -22,6 +22,8 @@ class Window {
       : model_(model), facts_(facts), windows_(windows), key_(std::move(key)), rows_(std::move(rows)) {}
 
   void judge(WindowVerdict& verdict) {
+    note_deletions();
+    verdict.corrected += is_corrected_ ? 1 : 0;
     for (const std::string& column : facts_.columns) {
       note_removals(column);
       bool is_exact = false;
@@ -43,6 +45,33 @@ class Window {
     std::map<int64_t, int64_t> by_age;                     // the same, by the time of the write
   };
 
+  // By when the roll-up has dealt with the write.
+  int64_t turn_of(const Write& write) const {
+    const auto turn = std::ranges::find_if(facts_.caught_up, [&](Interval one) { return write.time.to <= one.from; });
+    return write.is_sure() && turn != facts_.caught_up.end() ? turn->to : kEndOfTime;
+  }
+
+  void note_deletions() {
+    int64_t corrected_by = 0, first_loss = kEndOfTime;
+    bool keeps_row = false, is_certain = !facts_.may_drop_changes;
+    for (const auto* row : rows_)
+      for (const auto& [name, history] : row->second) {
+        keeps_row |= std::ranges::all_of(
+            history, [this](const Version& one) { return one.value && model_.write_of(one).is_sure(); });
+        for (const Version& version : history) {
+          const Write& write = model_.write_of(version);
+          is_certain &= !version.is_local && write.is_sure() && !write.is_import;
+          first_loss = std::min({first_loss, write.expiry().from, version.retired_at});
+          if (version.is_single) corrected_by = std::max(corrected_by, turn_of(write));
+          if (version.value || version.is_single)
+            complete_by_ = std::max(complete_by_, version.is_local ? kEndOfTime : turn_of(write));
+          else
+            first_loss = std::min(first_loss, write.time.from);
+        }
+      }
+    is_corrected_ = is_certain && keeps_row && corrected_by != 0 && corrected_by < first_loss;
+  }
+
   // "": of any column.
   void note_removals(const std::string& column) {
     removals_ = {};
@@ -54,7 +83,7 @@ class Window {
 
   void note_removal(const Version& version) {
     const Write& write = model_.write_of(version);
-    if (version.is_local && version.value) return;
+    if ((version.is_local && version.value) || (version.is_single && is_corrected_)) return;
     const auto lower = [](int64_t& first, int64_t time) { first = std::min(first, time); };
     lower(removals_.uncounted, version.value ? write.unsynced_at : write.time.from);
     lower(write.time.from < facts_.added_at ? removals_.uncounted : removals_.counted, write.expiry().from);
@@ -68,18 +97,20 @@ class Window {
 
   bool is_required(const Version& version, bool may_be_incomplete) const {
     const Write& write = model_.write_of(version);
-    const auto turn = std::ranges::find_if(facts_.caught_up, [&](Interval one) { return write.time.to <= one.from; });
-    if (!write.is_sure() || turn == facts_.caught_up.end() || removals_.uncounted <= turn->to) return false;
+    const int64_t turn = turn_of(write);
+    if (removals_.uncounted <= turn) return false;
     if (!may_be_incomplete) return true;
     const bool is_late = write.time.to >= (key_.time_ms + facts_.window_ms) * 1000;
-    const auto went_before = [&](const auto& one) { return one.first < write.time.from && one.second <= turn->to; };
-    return removals_.counted > turn->to && !(is_late && std::ranges::any_of(removals_.by_age, went_before));
+    const auto went_before = [&](const auto& one) { return one.first < write.time.from && one.second <= turn; };
+    return removals_.counted > turn && !(is_late && std::ranges::any_of(removals_.by_age, went_before));
   }
 
   Choices choices_of(const History& history, bool may_be_incomplete) const {
     Choices choices;
     for (const Version& version : history | std::views::reverse) {
-      if (version.is_local) continue;
+      const bool is_old_range =
+          !version.value && !version.is_single && complete_by_ <= model_.write_of(version).time.from;
+      if (version.is_local || is_old_range) continue;
       choices.push_back(version.value ? &version : nullptr);
       if (is_required(version, may_be_incomplete)) return choices;
     }
@@ -94,6 +125,7 @@ class Window {
     for (const auto* row : rows_)
       if (const auto cell = row->second.find(column); cell != row->second.end())
         cells.push_back(choices_of(cell->second, may_be_incomplete));
+    if (is_corrected_) std::erase(cells, Choices{nullptr});
     is_exact = !cells.empty() &&
                std::ranges::all_of(cells, [](const Choices& one) { return one.size() == 1 && one[0] != nullptr; });
     if (!is_possible_last(cells, stored(column + "_last"))) return column + "_last is missing or wrong";
@@ -166,6 +198,8 @@ class Window {
   const RowKey key_;
   const WindowRows rows_;
   Removals removals_;
+  int64_t complete_by_ = 0;    // when all changes but the deletions of ranges had their turn
+  bool is_corrected_ = false;  // it must follow its single deletions
 };
 
 }  // namespace

@@ -144,6 +144,32 @@ Task<void> changes_are_lost(Scene& scene) {
   co_await scene.end();
 }
 
+std::string deletion(uint64_t id, int64_t at_ms) {
+  return "DELETE FROM k.t WHERE id = " + std::to_string(id) + " AND at = " + std::to_string(at_ms);
+}
+
+// Each burst of deletions spans a pass, so that some fall between its reads of the log and of the window.
+Task<void> readings_are_deleted(Scene& scene) {
+  constexpr int64_t kBursts = 6, kBurstRows = 20, kPassAtMs = 2000;
+  Site& site = scene.site;
+  co_await scene.begin();
+  require_ok(co_await scene.rollups->add(kWish));
+  for (int64_t at = 0; at <= kBursts * kBurstRows; ++at) co_await site.cql.must(reading(1, at, roll(scene.dice, 1000)));
+  co_await scene.check_all_windows();
+  for (int64_t burst = 0; burst < kBursts; ++burst) {
+    co_await site.sleep(millis(kWindowMs - (scene.now_ms() % kWindowMs) + kPassAtMs - 5));
+    for (int64_t row = 0; row < kBurstRows; ++row) co_await site.cql.must(deletion(1, (burst * kBurstRows) + row));
+    if (burst % 3 == 1) co_await scene.lose_power();
+    if (burst % 3 == 2) {
+      co_await scene.end();
+      co_await site.start();
+      scene.roll_up();
+    }
+    co_await scene.check_all_windows();
+  }
+  co_await scene.end();
+}
+
 template <class Plot>
 void play(uint64_t seed, Plot plot) {
   Scene scene(seed);
@@ -180,6 +206,10 @@ TEST_CASE("sim: every window is rolled up, through late rows, power cuts and clo
     play(seed, [seed](Scene& scene) { return everything_happens(scene, seed % 2 == 0); });
 }
 
+TEST_CASE("sim: deleted readings leave their window, also during a pass and before a power cut") {
+  for (const uint64_t seed : seeds(4)) play(seed, readings_are_deleted);
+}
+
 TEST_CASE("sim: a window is written once, when it is over, and outlives its source's rows") {
   for (const uint64_t seed : seeds(2)) play(seed, windows_are_written_once);
 }
@@ -211,6 +241,9 @@ TEST_CASE("sim: a roll-up that one node of a ring is asked for has the rows of a
       CHECK((co_await cluster.query(i % 3, reading(i % 20, static_cast<int64_t>(i) * 1500, i))).has_value());
       co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(i < 59 ? 3 : 100));
     }
+    for (uint64_t i = 0; i < 10; ++i)
+      CHECK((co_await cluster.query(i % 3, deletion(i, static_cast<int64_t>(i) * 1500))).has_value());
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(70));
     const auto readings = co_await cluster.query(1, kReadings), windows = co_await cluster.query(2, kWindows);
     CHECK(numbers_in(windows.value()) == rolled_up(numbers_in(readings.value())));
     for (size_t machine = 0; machine < cluster.size(); ++machine) {

@@ -12,7 +12,7 @@
 namespace ringlet {
 namespace {
 
-constexpr std::string_view kFieldSuffix = "::field", kTagSuffix = "::tag";
+using series::kFieldSuffix, series::kTagSuffix;
 
 TypeKind exact_sum_kind(TypeKind of) {
   using enum TypeKind;
@@ -21,11 +21,21 @@ TypeKind exact_sum_kind(TypeKind of) {
   return of == float_ ? double_ : of;
 }
 
-// Null if the aggregate does not apply to the type.
-TypeRef aggregate_type(const TypeRef& of, Aggregate aggregate, bool exact) {
-  if (aggregate == Aggregate::last ? of->is_multi_cell() : !is_number(*of)) return nullptr;
-  if (aggregate == Aggregate::avg) return native_type(TypeKind::double_);
-  if (aggregate == Aggregate::sum) return native_type(exact ? exact_sum_kind(of->kind) : TypeKind::double_);
+bool is_numeric_type(const Type& type) { return series::holds_numbers(type) && type.kind != TypeKind::boolean; }
+
+// Empty if the aggregate does not apply to the column.
+series::Columns columns_read(const Column& column, const series::Field& field, Aggregate aggregate,
+                             FormatVersion format) {
+  const bool is_last = aggregate == Aggregate::last;
+  if (format >= kRollupSeriesFormat && (series::holds_numbers(*column.type) || (!is_last && &column == field.column)))
+    return field.numbers;
+  return is_last || is_numeric_type(*column.type) ? series::Columns{&column} : series::Columns{};
+}
+
+TypeRef aggregate_type(const TypeRef& of, Aggregate aggregate, bool is_exact) {
+  if (aggregate == Aggregate::last) return of;
+  if (aggregate == Aggregate::avg || !is_numeric_type(*of)) return native_type(TypeKind::double_);
+  if (aggregate == Aggregate::sum) return native_type(is_exact ? exact_sum_kind(of->kind) : TypeKind::double_);
   return of;
 }
 
@@ -42,8 +52,8 @@ class TargetNames {
       uses_[gone.name] = {.kind = gone.kind, .type = gone.type, .state = KeptColumn::State::dropped};
     for (const Column* column : target.star())
       uses_[column->name] = {.kind = column->kind, .type = column->type, .state = KeptColumn::State::present};
-    claim(kRollupSamples);
-    claim(kRollupTally);
+    claim(series::kSamplesColumn);
+    claim(series::kTallyColumn);
   }
 
   void claim(const std::string& name) { claimed_.insert(name); }
@@ -77,7 +87,7 @@ class TargetNames {
   };
 
   static bool holds(const Type& type, const KeptColumn& kept) {
-    if (kept.aggregate != Aggregate::sum) return same_type(type, *kept.type);
+    if (kept.aggregate != Aggregate::sum || !is_numeric_type(*kept.source->type)) return same_type(type, *kept.type);
     return type.kind == TypeKind::double_ || type.kind == exact_sum_kind(kept.source->type->kind);
   }
 
@@ -121,23 +131,6 @@ std::string shell_word(const std::string& word) {
 
 }  // namespace
 
-bool is_number(const Type& type) {
-  using enum TypeKind;
-  constexpr std::array kNumbers = {tinyint, smallint, int_, bigint, varint, float_, double_, decimal};
-  return std::ranges::find(kNumbers, type.kind) != kNumbers.end();
-}
-
-bool has_regular_column(const Table& table, std::string_view name, TypeKind kind) {
-  const Column* column = table.find(name);
-  return column != nullptr && column->kind == ColumnKind::regular && column->type->kind == kind;
-}
-
-bool is_rollup_table(const Table& table) {
-  return has_regular_column(table, kRollupSamples, TypeKind::bigint) &&
-         (rollup_seconds(table) != 0 || has_regular_column(table, kRollupTally, TypeKind::blob) ||
-          table.options.comment.starts_with(kRollupComment));
-}
-
 std::optional<std::string> averaged_column(const Column& column) {
   constexpr std::string_view kMean = "_avg";
   const std::string_view name = without_field_suffix(column.name);
@@ -150,27 +143,34 @@ std::string KeptColumn::definition() const {
 }
 
 std::vector<KeptColumn> kept_columns(const Table& source, const Table& target, const RollupDefinition& definition,
-                                     bool exact) {
+                                     FormatVersion format) {
   TargetNames names(source, target);
   std::vector<KeptColumn> all;
-  const bool has_own_tally = is_rollup_table(source);
+  const bool is_exact = format >= kRollupExactFormat;
+  const series::Description description = series::describe(source);
   for (const Column& column : source.regulars) {
-    if (has_own_tally && column.name == kRollupTally) continue;
+    // A regular column `time` is no field, but a roll-up by a bigint keeps its last value.
+    const series::Field alone{.column = &column};
+    const series::Field* field = &column == description.time ? &alone : description.field_of(column);
+    if (field == nullptr) continue;
     for (size_t i = 0; i < kAggregateNames.size(); ++i) {
       KeptColumn kept{.source = &column,
                       .aggregate = static_cast<Aggregate>(i),
                       .name = column.name + "_" + std::string(kAggregateNames[i]),
-                      .type = aggregate_type(column.type, static_cast<Aggregate>(i), exact)};
-      if (!kept.type) continue;
+                      .type = aggregate_type(column.type, static_cast<Aggregate>(i), is_exact),
+                      .field = format >= kRollupSeriesFormat ? field->column : &column,
+                      .reads = columns_read(column, *field, static_cast<Aggregate>(i), format)};
+      if (kept.reads.empty()) continue;
       names.place(kept);
       if (definition.keep.test(i)) names.claim(kept.name);
       all.push_back(std::move(kept));
     }
   }
-  if (!exact || definition.scope == ColumnScope::unrecorded) return all;
+  if (!is_exact || definition.scope == ColumnScope::unrecorded) return all;
   for (const Column& column : source.statics) {
     if (column.type->is_multi_cell()) continue;
-    KeptColumn& tag = all.emplace_back(KeptColumn{.source = &column, .name = column.name, .type = column.type});
+    KeptColumn& tag =
+        all.emplace_back(KeptColumn{.source = &column, .name = column.name, .type = column.type, .field = &column});
     names.place(tag);
     names.claim(tag.name);
   }
@@ -186,21 +186,29 @@ ColumnMarks ColumnCoverage::marks() const {
 std::vector<std::string> ColumnCoverage::aggregated() const {
   std::vector<std::string> names;
   for (const Covered& one : covered)
-    if (one.source->kind == ColumnKind::regular) names.push_back(one.source->name);
+    if (one.source->kind == ColumnKind::regular && !one.is_only_read) names.push_back(one.source->name);
   return names;
 }
 
-ColumnCoverage column_coverage(const Table& source, const Table& target, bool exact) {
+ColumnCoverage column_coverage(const Table& source, const Table& target, FormatVersion format) {
   const RollupDefinition definition = rollup_definition(target);
-  const std::vector<KeptColumn> all = kept_columns(source, target, definition, exact);
+  const std::vector<KeptColumn> all = kept_columns(source, target, definition, format);
   const auto source_drops = drop_times(source);
   const auto target_drops = drop_times(target);
   ColumnCoverage coverage;
   coverage.keep = definition.scope == ColumnScope::unrecorded ? aggregates_in(target) : definition.keep;
+  std::set<const Column*> read_by_others;
+  for (const KeptColumn& kept : all)
+    for (const Column* column : kept.reads)
+      if (kept.state == KeptColumn::State::present && column != kept.source) read_by_others.insert(column);
   for (auto kept = all.begin(); kept != all.end();) {
     const Column& column = *kept->source;
     ColumnMark mark = extend_mark(0, column.name, source_drops);
+    // Only windows with a value in a sibling change when that joins its field, so the first column keeps its mark.
+    const bool is_read = read_by_others.contains(&column);
+    if (is_read && kept->field != &column) mark = extend_mark(mark, kept->field->name, source_drops);
     bool is_covered = false;
+    bool is_needed = false;
     bool was_wanted = false;
     std::string definitions;
     for (; kept != all.end() && kept->source == &column; ++kept) {
@@ -208,13 +216,17 @@ ColumnCoverage column_coverage(const Table& source, const Table& target, bool ex
       was_wanted |= kept->state != KeptColumn::State::absent;
       if (kept->state == KeptColumn::State::present) mark = extend_mark(mark, kept->name, target_drops);
       const bool belongs = !kept->aggregate || coverage.keep.test(static_cast<size_t>(*kept->aggregate));
-      if (belongs && kept->state == KeptColumn::State::absent)
-        definitions += (definitions.empty() ? "" : ", ") + kept->definition();
+      if (!belongs || kept->state != KeptColumn::State::absent) continue;
+      definitions += (definitions.empty() ? "" : ", ") + kept->definition();
+      // Earlier releases kept only the last value of a boolean. An upgrade alone does not alter those tables.
+      is_needed |=
+          column.type->kind != TypeKind::boolean || kept->reads.size() != 1 || kept->aggregate == Aggregate::last;
     }
-    if (is_covered) coverage.covered.push_back({.source = &column, .mark = mark});
+    if (is_covered || is_read)
+      coverage.covered.push_back({.source = &column, .mark = mark, .is_only_read = !is_covered});
     const bool may_be_missing =
         definition.scope == ColumnScope::all || (definition.scope == ColumnScope::unrecorded && !was_wanted);
-    if (may_be_missing && !definitions.empty())
+    if (may_be_missing && is_needed)
       coverage.missing.push_back({.name = column.name, .definitions = std::move(definitions)});
   }
   return coverage;

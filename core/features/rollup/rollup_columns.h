@@ -4,6 +4,8 @@
 //   a static column t     the static column t, called a tag
 //
 // Always holds
+//   - from format version 4 on, the aggregates of a numeric or boolean column are those of its whole field. A boolean has them as
+//     doubles, and so does the text column v of a field that also has numbers
 //   - a name that the table uses for another kind or type of column gets the suffix ::field or ::tag, as in line protocol
 //   - a column that was dropped from the roll-up's table is not missing
 #pragma once
@@ -13,16 +15,16 @@
 #include <string>
 #include <vector>
 
+#include "core/catalog/format_version.h"
 #include "core/features/rollup/rollup_definition.h"
+#include "core/series/description.h"
 
 namespace ringlet {
 
-inline constexpr const char *kRollupSamples = "samples", *kRollupTally = "rollup_tally";
-inline constexpr const char* kRollupComment = "roll-up of ";
+inline constexpr FormatVersion kRollupExactFormat{2};  // of exact sums, tallies and chosen time columns
+// Of whole fields and of key columns after the time, which a node of an earlier release would compute differently.
+inline constexpr FormatVersion kRollupSeriesFormat{4};
 
-bool is_number(const Type& type);
-bool has_regular_column(const Table& table, std::string_view name, TypeKind kind);
-bool is_rollup_table(const Table& table);  // also one whose roll-up was removed, or that an uplink fills
 // The raw column whose average this column of a roll-up's table is.
 std::optional<std::string> averaged_column(const Column& column);
 
@@ -35,13 +37,15 @@ struct KeptColumn {
   std::string name;
   TypeRef type;
   State state = State::absent;
-  std::string caveat;  // not empty: the column of the usual name has another type
+  std::string caveat;             // not empty: the column of the usual name has another type
+  const Column* field = nullptr;  // the column that names the field of `source`
+  series::Columns reads;          // in each row, the first of these that has a value counts
 
   std::string definition() const;  // as in ALTER TABLE ... ADD
 };
-// The aggregates of each source column in turn, then the tags. The result points into `source`. `exact`: format version 2 is active.
+// The aggregates of each source column in turn, then the tags. The result points into `source`.
 std::vector<KeptColumn> kept_columns(const Table& source, const Table& target, const RollupDefinition& definition,
-                                     bool exact);
+                                     FormatVersion format);
 
 // Identifies a source column together with the target's columns for it. It changes if one of them is added, or dropped and added again.
 using ColumnMark = uint64_t;
@@ -51,6 +55,7 @@ struct ColumnCoverage {
   struct Covered {
     const Column* source = nullptr;
     ColumnMark mark = 0;
+    bool is_only_read = false;  // for the aggregates of another column of its field
   };
   struct Missing {
     std::string name;         // in the source
@@ -64,7 +69,7 @@ struct ColumnCoverage {
   ColumnMarks marks() const;
   std::vector<std::string> aggregated() const;  // the covered columns without the tags
 };
-ColumnCoverage column_coverage(const Table& source, const Table& target, bool exact);
+ColumnCoverage column_coverage(const Table& source, const Table& target, FormatVersion format);
 
 // The `ringlet rollup add` command for a shell that repeats this roll-up. No `columns` means all.
 std::string rollup_add_command(const Table& target, AggregateSet keep, const std::vector<std::string>& columns = {});

@@ -41,8 +41,11 @@ ExpiryCheck::ExpiryCheck(const Rollup& rollup, const ExpiringValues& values, con
   if (stored.empty()) return;
   stored_at_ = number_in(stored.back());
   const auto is_set = [&stored](const Rollup::Output& output) { return stored[output.cell].has_value(); };
+  std::vector<bool> has_aggregates(rollup.reads.size());  // by the first column that a field reads
   for (const Rollup::Input& input : rollup.inputs)
-    if (std::ranges::none_of(input.outputs, is_set)) unstored_columns_ |= column_bit(input);
+    if (std::ranges::any_of(input.outputs, is_set)) has_aggregates[input.reads.front()] = true;
+  for (const Rollup::Input& input : rollup.inputs)
+    if (!has_aggregates[input.reads.front()]) unstored_columns_ |= column_bit(input);
 }
 
 void ExpiryCheck::add(const Cells& row) {
@@ -54,10 +57,12 @@ void ExpiryCheck::add(const Cells& row) {
     is_present_[i] = true;
     for (const Rollup::Input& input : rollup_.inputs) {
       if ((write.columns & column_bit(input)) == 0) continue;
-      const std::optional<Bytes>& ttl = row[input.cell + 2];
-      is_present_[i] = is_present_[i] && row[input.cell].has_value();
+      const Rollup::Read* read = rollup_.value_of(input, row);
+      is_present_[i] = is_present_[i] && read != nullptr;
+      if (read == nullptr) continue;
+      const std::optional<Bytes>& ttl = row[read->cell + 2];
       // A value in its last second says nothing about the pages that are read next.
-      if (ttl && ByteReader(*ttl).big<int32_t>() > 1 && number_in(row[input.cell + 1]) == write.written_us)
+      if (ttl && ByteReader(*ttl).big<int32_t>() > 1 && number_in(row[read->cell + 1]) == write.written_us)
         alive_from_us_ = std::min(alive_from_us_, write.expires_us);
     }
   }

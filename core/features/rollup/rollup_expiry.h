@@ -12,7 +12,7 @@
 namespace ringlet {
 
 // Columns as a set of bits. Two columns may share a bit if the source has had more than 64.
-inline uint64_t column_bit(const Rollup::Input& input) { return uint64_t{1} << (input.id.raw % 64); }
+inline uint64_t column_bit(const Rollup::Input& input) { return uint64_t{1} << (input.bit % 64); }
 
 class ExpiringValues {
  public:

@@ -7,6 +7,8 @@
 #include "core/base/fields.h"
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
+#include "core/features/rollup/rollup_key.h"
+#include "core/series/tags.h"
 
 namespace ringlet {
 namespace {
@@ -22,38 +24,7 @@ void append(std::string& list, const std::string& text) { list += (list.empty() 
 
 int64_t floor_divide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
 
-bool is_calendar_time(const Column& column) {
-  return column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid;
-}
 bool is_bigint(const Column& column) { return column.type->kind == TypeKind::bigint; }
-
-// The source's series, and last its time. `target` may be null.
-Result<std::vector<Column>> window_key(const Table& source, const Table* target, const std::string& wished) {
-  const std::vector<Column>& columns = source.clustering;
-  const auto named = [&columns](const std::string& name) {
-    return std::ranges::find_if(
-        columns, [&](const Column& one) { return one.name == name && (is_calendar_time(one) || is_bigint(one)); });
-  };
-  auto time = named(wished);
-  if (!wished.empty() && time == columns.end())
-    return invalid(full_name(source) + " has no clustering column " + wished +
-                   " of type timestamp, timeuuid or bigint");
-  if (time == columns.end() && target != nullptr && !target->clustering.empty()) {
-    time = named(target->clustering.back().name);
-    const size_t key_size = source.partition_key.size() + static_cast<size_t>(time - columns.begin()) + 1;
-    if (key_size != target->partition_key.size() + target->clustering.size()) time = columns.end();
-  }
-  if (time == columns.end()) time = std::ranges::find_if(columns, is_calendar_time);
-  if (time == columns.end() && std::ranges::count_if(columns, is_bigint) > 1)
-    return invalid(full_name(source) + " has several bigint clustering columns: name the one with the time by --time");
-  if (time == columns.end()) time = std::ranges::find_if(columns, is_bigint);
-  if (time == columns.end())
-    return invalid(full_name(source) +
-                   " has no clustering column of type timestamp, timeuuid or bigint to define the windows");
-  std::vector<Column> key = source.partition_key;
-  key.insert(key.end(), columns.begin(), time + 1);
-  return key;
-}
 
 Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, int64_t before) {
   if (wish.time_unit.empty()) return before;
@@ -63,31 +34,34 @@ Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, int64_t
   return invalid("the time unit must be s, ms, us or ns, not " + wish.time_unit);
 }
 
-Status check_target(const Table& target, const std::vector<Column>& key) {
-  const std::vector<const Column*> columns = target.star();
-  bool fits = target.partition_key.size() + target.clustering.size() == key.size() &&
-              has_regular_column(target, kRollupSamples, TypeKind::bigint);
-  for (size_t i = 0; fits && i < key.size(); ++i)
-    fits =
-        i + 1 < key.size() ? same_type(*columns[i]->type, *key[i].type) : columns[i]->type->kind == TypeKind::timestamp;
-  if (fits) return {};
-  return invalid(
-      full_name(target) +
-      " cannot be the target: it needs the source's key columns up to the time column, and a column samples bigint");
+bool has_tally_column(const Table& table) {
+  const Column* column = table.find(series::kTallyColumn);
+  return column != nullptr && column->kind == ColumnKind::regular && column->type->kind == TypeKind::blob;
 }
 
-std::string create_target(const Table& source, const std::vector<Column>& key, const RollupWish& wish, bool exact) {
+std::string series_clause(const series::SeriesOption& option) {
+  std::string entries;
+  for (const auto& [entry, names] : series::series_option_map(option)) {
+    append(entries, "'" + entry + "': '");
+    for (const char letter : names) entries.append(letter == '\'' ? 2 : 1, letter);
+    entries += '\'';
+  }
+  return entries.empty() ? "" : " AND series = {" + entries + "}";
+}
+
+std::string create_target(const Table& source, const WindowKey& key, const RollupWish& wish, FormatVersion format) {
   std::string columns, partition, clustering, order;
-  for (const Column& column : key) {
+  for (const Column& column : key.target_columns()) {
     const std::string name = quote_if_needed(column.name);
-    append(columns, name + " " + (&column == &key.back() ? "timestamp" : to_cql(*column.type)));
+    append(columns, name + " " + to_cql(*column.type));
     append(column.kind == ColumnKind::partition_key ? partition : clustering, name);
     if (column.kind == ColumnKind::clustering) append(order, name + (column.descending ? " DESC" : " ASC"));
   }
-  if (exact) append(columns, std::string(kRollupTally) + " blob");
+  if (format >= kRollupExactFormat) append(columns, std::string(series::kTallyColumn) + " blob");
   return "CREATE TABLE IF NOT EXISTS " + cql_name(wish.keyspace, wish.target()) + " (" + columns + ", " +
-         kRollupSamples + " bigint, PRIMARY KEY ((" + partition + "), " + clustering + ")) WITH CLUSTERING ORDER BY (" +
-         order + ") AND comment = '" + kRollupComment + source.name + "'";
+         series::kSamplesColumn + " bigint, PRIMARY KEY ((" + partition + "), " + clustering +
+         ")) WITH CLUSTERING ORDER BY (" + order + ") AND comment = '" + series::kRollupCommentStart + source.name +
+         "'" + (format >= kRollupSeriesFormat ? series_clause(inherited_series_option(source, key)) : "");
 }
 
 Result<AggregateSet> wished_aggregates(const RollupWish& wish) {
@@ -103,7 +77,7 @@ Result<AggregateSet> wished_aggregates(const RollupWish& wish) {
 
 // A roll-up that takes all columns goes on doing so unless the wish names every column that it has: naming fewer only adds aggregates.
 Result<RollupDefinition> wished_definition(const Table& source, const Table* target, const Column& time,
-                                           const RollupWish& wish, bool exact) {
+                                           const RollupWish& wish, FormatVersion format) {
   const RollupDefinition before = target != nullptr ? rollup_definition(*target) : RollupDefinition{};
   RollupDefinition definition{.every_seconds = static_cast<uint32_t>(wish.every_seconds)};
   TRY(definition.keep, wished_aggregates(wish));
@@ -113,7 +87,7 @@ Result<RollupDefinition> wished_definition(const Table& source, const Table* tar
   const auto is_named = [&wish](const std::string& name) { return std::ranges::count(wish.columns, name) > 0; };
   if (wish.columns.empty()) {
     definition.keep |= before.keep;
-  } else if (!std::ranges::all_of(column_coverage(source, *target, exact).aggregated(), is_named)) {
+  } else if (!std::ranges::all_of(column_coverage(source, *target, format).aggregated(), is_named)) {
     definition.scope = ColumnScope::all;
     definition.keep = before.keep;
   }
@@ -125,11 +99,14 @@ Result<std::string> wished_columns(const Table& source, const std::vector<KeptCo
   for (const std::string& name : wish.columns)
     if (const Column* column = source.find(name); column == nullptr || column->kind < ColumnKind::static_)
       return invalid(full_name(source) + " has no column " + name + " that is a regular or static column");
+  std::set<const Column*> fields;  // any column stands for its whole field
+  for (const KeptColumn& kept : all)
+    if (wish.columns.empty() || std::ranges::count(wish.columns, kept.source->name) > 0) fields.insert(kept.field);
   std::string columns;
   const auto add = [&](std::string_view aggregate) {
     for (const KeptColumn& kept : all)
       if ((kept.aggregate ? kAggregateNames[static_cast<size_t>(*kept.aggregate)] : "") == aggregate &&
-          (wish.columns.empty() || std::ranges::count(wish.columns, kept.source->name) > 0))
+          fields.contains(kept.field))
         append(columns, kept.definition());
   };
   for (const std::string& word : wish.keep) add(word);
@@ -146,22 +123,36 @@ std::string type_caveat(const KeptColumn& kept) {
          quote_if_needed(kept.name);
 }
 
+Rollup::Input& input_for(Rollup& rollup, const KeptColumn& kept) {
+  std::vector<size_t> reads;
+  for (const Column* column : kept.reads) {
+    const auto found = std::ranges::find(rollup.reads, column, &Rollup::Read::column);
+    reads.push_back(static_cast<size_t>(found - rollup.reads.begin()));
+    if (found == rollup.reads.end())
+      rollup.reads.push_back(
+          {.column = column, .mean_of = rollup.description.is_rollup ? averaged_column(*column) : std::nullopt});
+  }
+  // The numbers of a text column's field are counted apart from its texts. The suffix is frozen.
+  const std::string name = kept.source->name + (std::ranges::count(kept.reads, kept.source) > 0 ? "" : "::numbers");
+  if (rollup.inputs.empty() || rollup.inputs.back().column != kept.source || rollup.inputs.back().reads != reads)
+    rollup.inputs.push_back({.name = name,
+                             .column = kept.source,
+                             .reads = std::move(reads),
+                             .bit = std::ranges::min(kept.reads, {}, &Column::id)->id.raw});
+  return rollup.inputs.back();
+}
+
 // The source's columns that the target has aggregates of, with the cells of those. Returns the names of the target's columns.
 std::string find_inputs(Rollup& rollup, const std::vector<KeptColumn>& all) {
-  const bool is_chained = is_rollup_table(*rollup.source);
-  std::string names = kRollupSamples;
+  std::string names = series::kSamplesColumn;
   size_t cell = 1;
   for (const KeptColumn& kept : all) {
     if (!kept.caveat.empty() && kept.state != KeptColumn::State::dropped) rollup.caveat = type_caveat(kept);
     if (!kept.aggregate || kept.state != KeptColumn::State::present) continue;
-    const Column& column = *kept.source;
-    if (rollup.inputs.empty() || rollup.inputs.back().name != column.name)
-      rollup.inputs.push_back(
-          {column.name, column.type, 0, is_chained ? averaged_column(column) : std::nullopt, {}, column.id});
     append(names, quote_if_needed(kept.name));
-    rollup.inputs.back().outputs.push_back({*kept.aggregate, kept.type, cell++});
+    input_for(rollup, kept).outputs.push_back({*kept.aggregate, kept.type, cell++});
   }
-  if (rollup.has_tally) append(names, kRollupTally);
+  if (rollup.has_tally) append(names, series::kTallyColumn);
   return names;
 }
 
@@ -169,6 +160,33 @@ std::string markers(size_t count) {
   std::string list;
   for (size_t i = 0; i < count; ++i) append(list, "?");
   return list;
+}
+
+struct KeyLists {
+  std::string series, of_series;  // of the source; each ends with a separator
+  std::string window, of_window;  // of the target, with the time last
+};
+
+KeyLists plan_key(Rollup& rollup, const WindowKey& key, const Table& target) {
+  KeyLists lists;
+  rollup.series_columns = key.leading.size() + key.trailing.size();
+  for (const Column* column : key.leading) {
+    lists.series += quote_if_needed(column->name) + ", ";
+    lists.of_series += quote_if_needed(column->name) + " = ? AND ";
+  }
+  for (const Column* column : key.trailing) {
+    lists.series += quote_if_needed(column->name) + ", ";
+    rollup.trailing_cells.push_back(size_t{1} + column->position - key.time->position);
+  }
+  series::Columns columns = target.star();
+  columns.resize(rollup.series_columns + 1);
+  const auto time = columns.begin() + std::ssize(key.leading);
+  std::rotate(time, time + 1, columns.end());
+  for (const Column* column : columns) {
+    lists.window += quote_if_needed(column->name) + ", ";
+    lists.of_window += (lists.of_window.empty() ? "" : " AND ") + quote_if_needed(column->name) + " = ?";
+  }
+  return lists;
 }
 
 struct TagLists {  // each name follows a comma
@@ -180,12 +198,12 @@ TagLists plan_tags(Rollup& rollup, const Table& target, const std::vector<KeptCo
   std::string stored;
   for (const KeptColumn& kept : all) {
     if (kept.aggregate || kept.state != KeptColumn::State::present) continue;
-    ++rollup.tags;
+    rollup.tags.push_back(kept.source);
     tags.in_source += ", " + quote_if_needed(kept.source->name);
     tags.in_target += ", " + quote_if_needed(kept.name);
     stored += quote_if_needed(kept.name) + ", writetime(" + quote_if_needed(kept.name) + "), ";
   }
-  if (rollup.tags == 0) return tags;
+  if (rollup.tags.empty()) return tags;
   const auto first_row = [](const Table& table) {
     std::string where;
     for (const Column& column : table.partition_key)
@@ -195,9 +213,9 @@ TagLists plan_tags(Rollup& rollup, const Table& target, const std::vector<KeptCo
   std::string partition;
   for (const Column& column : target.partition_key) append(partition, quote_if_needed(column.name));
   rollup.select_tags = "SELECT" + tags.in_source.substr(1) + first_row(*rollup.source);
-  rollup.select_stored_tags = "SELECT " + stored + kRollupSamples + first_row(target);
+  rollup.select_stored_tags = "SELECT " + stored + series::kSamplesColumn + first_row(target);
   rollup.insert_tags = "INSERT INTO " + cql_name(target.keyspace, target.name) + " (" + partition + tags.in_target +
-                       ") VALUES (" + markers(target.partition_key.size() + rollup.tags) + ") USING TIMESTAMP ?";
+                       ") VALUES (" + markers(target.partition_key.size() + rollup.tags.size()) + ") USING TIMESTAMP ?";
   return tags;
 }
 
@@ -220,15 +238,15 @@ std::string place_source_cells(Rollup& rollup) {
     selection += ", " + selector;
     return cells++;
   };
-  for (size_t i = rollup.series_columns - source.partition_key.size(); i < source.clustering.size(); ++i)
+  for (size_t i = rollup.leading_columns() - source.partition_key.size(); i < source.clustering.size(); ++i)
     rollup.key_cells = add(quote_if_needed(source.clustering[i].name));
-  if (is_rollup_table(source)) {
-    rollup.source_samples = add(kRollupSamples);
-    if (has_regular_column(source, kRollupTally, TypeKind::blob)) rollup.source_tally = add(kRollupTally);
+  if (rollup.description.is_rollup) {
+    rollup.source_samples = add(series::kSamplesColumn);
+    if (has_tally_column(source)) rollup.source_tally = add(series::kTallyColumn);
   }
-  for (Rollup::Input& input : rollup.inputs) {
-    const std::string name = quote_if_needed(input.name);
-    input.cell = add(name);
+  for (Rollup::Read& read : rollup.reads) {
+    const std::string name = quote_if_needed(read.column->name);
+    read.cell = add(name);
     add("writetime(" + name + ")");
     add("ttl(" + name + ")");
   }
@@ -240,7 +258,9 @@ std::string changed_cells(const Rollup& rollup) {
   std::string selection;
   for (const Column& column : std::span(rollup.source->clustering).last(rollup.key_cells))
     selection += ", " + quote_if_needed(column.name);
-  for (const Rollup::Input& input : rollup.inputs) selection += ", writetime(" + quote_if_needed(input.name) + ")";
+  for (const Rollup::Read& read : rollup.reads)
+    selection += ", writetime(" + quote_if_needed(read.column->name) + "), " +
+                 quote_if_needed("cdc$deleted_" + read.column->name);
   if (!rollup.takes_all_columns) return selection;
   for (const auto& column : rollup.coverage.missing) selection += ", writetime(" + quote_if_needed(column.name) + ")";
   return selection;
@@ -275,7 +295,8 @@ std::string add_columns_statement(const Table& target, const std::string& defini
   return "ALTER TABLE " + cql_name(target.keyspace, target.name) + " ADD IF NOT EXISTS (" + definitions + ")";
 }
 
-Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact, uint64_t disk_bytes) {
+Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, FormatVersion format,
+                                 uint64_t disk_bytes) {
   const TableRef source = schema.table(wish.keyspace, wish.table), target = schema.table(wish.keyspace, wish.target());
   if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
   if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
@@ -284,71 +305,70 @@ Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, b
       ttl_s != 0 && ttl_s <= static_cast<int64_t>(wish.every_seconds))
     return invalid("rows of " + full_name(*source) + " expire after " + std::to_string(ttl_s) +
                    " s, before their window ends: use shorter windows, or a longer default_time_to_live");
-  TRY(const std::vector<Column> key, window_key(*source, target.get(), wish.time));
+  TRY(const WindowKey key, window_key(*source, target.get(), wish.time));
   RollupSetup setup;
-  const auto first_time = std::ranges::find_if(source->clustering, is_calendar_time);
-  if (first_time == source->clustering.end() || first_time->name != key.back().name)
-    setup.new_feature = "a roll-up by the column " + key.back().name;
+  const auto first_time = std::ranges::find_if(source->clustering, series::can_be_time);
+  if (first_time == source->clustering.end() || first_time->name != key.time->name)
+    setup.new_feature = "a roll-up by the column " + key.time->name;
+  if (!key.trailing.empty()) {
+    setup.new_feature = "a roll-up that keeps the values of " + key.trailing.front()->name + " apart";
+    setup.new_format = kRollupSeriesFormat;
+  }
   TRY_STATUS(check_change_log(*source, schema));
-  if (target) TRY_STATUS(check_target(*target, key));
-  TRY(setup.definition, wished_definition(*source, target.get(), key.back(), wish, exact));
-  const Table created{.keyspace = wish.keyspace, .name = wish.target(), .clustering = key};  // only its names matter
+  TRY(setup.definition, wished_definition(*source, target.get(), *key.time, wish, format));
+  // Only its names matter.
+  const Table created{.keyspace = wish.keyspace, .name = wish.target(), .clustering = key.target_columns()};
   const Table& into = target ? *target : created;
   RollupDefinition naming = setup.definition;
   naming.keep |= *wished_aggregates(wish);
-  TRY(const std::string columns, wished_columns(*source, kept_columns(*source, into, naming, exact), wish));
-  setup.statements = {create_target(*source, key, wish, exact), add_columns_statement(into, columns)};
+  TRY(const std::string columns, wished_columns(*source, kept_columns(*source, into, naming, format), wish));
+  setup.statements = {create_target(*source, key, wish, format), add_columns_statement(into, columns)};
   if (!schema.table(wish.keyspace, change_log_name(wish.table)))
     setup.statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) +
                                " WITH cdc = " + change_log_option(disk_bytes));
   return setup;
 }
 
-Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exact) {
+Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, FormatVersion format) {
   const TableRef source = schema.table(target->keyspace, rollup_source(*target));
   if (!source) return invalid("there is no table " + target->keyspace + "." + rollup_source(*target));
   Rollup rollup;
   rollup.source = source;
+  rollup.description = series::describe(*source);
   rollup.log = schema.table(source->keyspace, change_log_name(source->name));
   if (!rollup.log || !is_change_log(rollup.log->id)) return invalid(no_change_log(*source, *target));
-  TRY(const std::vector<Column> key, window_key(*source, target.get(), ""));
-  TRY_STATUS(check_target(*target, key));
+  TRY(const WindowKey key, window_key(*source, target.get(), ""));
   const RollupDefinition definition = rollup_definition(*target);
   const uint32_t every = definition.every_seconds, source_every = rollup_seconds(*source);
   rollup.every_ms = every * kMillisPerSecond;
-  rollup.has_time_unit = is_bigint(key.back());
+  rollup.has_time_unit = is_bigint(*key.time);
   if (rollup.has_time_unit) rollup.ticks_per_second = definition.ticks_per_second;
-  rollup.series_columns = key.size() - 1;
-  rollup.newest_first = key.back().descending;
-  rollup.has_tally = exact && has_regular_column(*target, kRollupTally, TypeKind::blob);
+  rollup.newest_first = key.time->descending;
+  rollup.has_tally = format >= kRollupExactFormat && has_tally_column(*target);
   if (source_every != 0 && every % source_every != 0)
     rollup.caveat = "its windows are no multiple of the source's " + std::to_string(source_every) +
                     " s, so samples are counted in the wrong window. Use a multiple, or roll up the raw table";
+  if (!key.mixed.empty())
+    rollup.caveat = "it combines the series that differ in " + key.mixed.front()->name +
+                    ", which its key lacks. A new roll-up with another --every keeps them apart. If they are one "
+                    "series, say so in the source's table option series";
 
-  std::string series, of_series, window, of_window;
-  for (size_t i = 0; i < key.size(); ++i) {
-    const std::string there = quote_if_needed(target->star()[i]->name);
-    window += there + ", ";
-    of_window += (i == 0 ? "" : " AND ") + there + " = ?";
-    if (i == rollup.series_columns) break;
-    series += quote_if_needed(key[i].name) + ", ";
-    of_series += quote_if_needed(key[i].name) + " = ? AND ";
-  }
-  const std::vector<KeptColumn> kept = kept_columns(*source, *target, definition, exact);
+  const auto [series, of_series, window, of_window] = plan_key(rollup, key, *target);
+  const std::vector<KeptColumn> kept = kept_columns(*source, *target, definition, format);
   const std::string results = find_inputs(rollup, kept), read = place_source_cells(rollup);
   const TagLists tags = plan_tags(rollup, *target, kept);
-  rollup.coverage = column_coverage(*source, *target, exact);
-  size_t written = key.size() + (rollup.has_tally ? 2 : 1) + rollup.tags;
+  rollup.coverage = column_coverage(*source, *target, format);
+  size_t written = rollup.series_columns + 1 + (rollup.has_tally ? 2 : 1) + rollup.tags.size();
   for (const Input& input : rollup.inputs) written += input.outputs.size();
   rollup.takes_all_columns = definition.scope == ColumnScope::all;
-  const std::string time = quote_if_needed(key.back().name);
-  const std::string ticks = is_bigint(key.back()) ? time : "toUnixTimestamp(" + time + ")";
+  const std::string time = quote_if_needed(key.time->name);
+  const std::string ticks = is_bigint(*key.time) ? time : "toUnixTimestamp(" + time + ")";
   const std::string log = " FROM " + cql_name(rollup.log->keyspace, rollup.log->name);
   const std::string of_stream = log + R"( WHERE "cdc$stream_id" = ?)";
   const std::string from = " FROM " + cql_name(source->keyspace, source->name);
   const std::string into = cql_name(target->keyspace, target->name);
   rollup.key_selection = series + ticks;
-  const std::string bound = key.back().type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) ?)" : "?";
+  const std::string bound = key.time->type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) ?)" : "?";
   rollup.select_streams = R"(SELECT "cdc$stream_id", "cdc$position")" + log + " PER PARTITION LIMIT 1";
   rollup.select_end = R"(SELECT "cdc$position")" + of_stream + R"( ORDER BY "cdc$position" DESC LIMIT 1)";
   rollup.select_changes = "SELECT " + rollup.key_selection + R"(, "cdc$operation", "cdc$timestamp", "cdc$ttl")" +
@@ -358,7 +378,24 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exa
   rollup.select_window = "SELECT " + results + ", writetime(samples) FROM " + into + " WHERE " + of_window;
   rollup.insert_window = "INSERT INTO " + into + " (" + window + results + tags.in_target + ") VALUES (" +
                          markers(written) + ") USING TIMESTAMP ?";
+  rollup.delete_window = "DELETE FROM " + into + " USING TIMESTAMP ? WHERE " + of_window;
   return rollup;
+}
+
+const Rollup::Read* Rollup::value_of(const Input& input, const Cells& row) const {
+  for (const size_t index : input.reads) {
+    const Read& read = reads[index];
+    if (row[read.cell] && (!row[read.cell]->empty() || !series::holds_numbers(*read.column->type))) return &read;
+  }
+  return nullptr;
+}
+
+void Rollup::complete_tags(const Cells& key, Cells& values) const {
+  std::vector<BytesView> partition(source->partition_key.size());
+  for (size_t i = 0; i < partition.size(); ++i)
+    if (key[i]) partition[i] = *key[i];
+  for (size_t i = 0; i < tags.size(); ++i)
+    if (!values[i]) values[i] = series::tag_value(description, *tags[i], partition, {}, Seconds{});
 }
 
 std::optional<int64_t> Rollup::window_of(int64_t ticks) const {
@@ -376,7 +413,7 @@ std::pair<int64_t, int64_t> Rollup::ticks_of(int64_t beginning_ms) const {
 
 std::string Rollup::select_keys(const ColumnMarks& of_columns) const {
   std::string selection = key_selection;
-  for (const auto& [column, mark] : coverage.covered)
+  for (const auto& [column, mark, is_only_read] : coverage.covered)
     if (column->kind == ColumnKind::regular && of_columns.contains(mark))
       append(selection, "writetime(" + quote_if_needed(column->name) + ")");
   return "SELECT " + selection + " FROM " + cql_name(source->keyspace, source->name);

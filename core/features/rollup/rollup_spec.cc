@@ -86,6 +86,10 @@ FeatureSpec rollup_spec() {
                    .applies = [](const MetricSource& m) { return !m.gathered<RollupStatuses>().empty(); },
                    .gather = gather_rollups,
                    .after = "Uplinks"}},
+      .backup = {.watch_restores =
+                     [](Node& node, std::function<bool()> is_committing) {
+                       node.service<Rollups>().postpone_new_while(std::move(is_committing));
+                     }},
   };
 }
 

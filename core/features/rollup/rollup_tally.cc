@@ -30,6 +30,16 @@ Counted decode_entry(Counted entry, ByteReader& in) {
   return entry;
 }
 
+// Gaussian elimination: 0 if the hash is the XOR of some of the basis.
+uint64_t reduced(uint64_t hash, const std::vector<uint64_t>& basis) {
+  for (const uint64_t base : basis) hash = std::min(hash, hash ^ base);
+  return hash;
+}
+
+void extend_basis(std::vector<uint64_t>& basis, uint64_t hash) {
+  if (const uint64_t rest = reduced(hash, basis); rest != 0) basis.push_back(rest);
+}
+
 }  // namespace
 
 const Counted& Tally::of(const std::string& column) const {
@@ -87,7 +97,7 @@ void Recount::add(const Item& item) {
     return;
   }
   has_newer_ |= item.written.has_value();
-  if (const uint64_t rest = reduced(item.key_hash); rest != 0) changed_.push_back(rest);
+  extend_basis(changed_, item.key_hash);
 }
 
 void Recount::note_limits(const Item& item) {
@@ -105,16 +115,9 @@ void Recount::note_limits(const Item& item) {
 }
 
 bool Recount::may_have_been_removed(Timestamp horizon) const {
-  const auto oldest = static_cast<int64_t>(before_.newest - before_.span + 1);
   const bool has_expired =
       before_.expires != 0 && time_ && std::cmp_less_equal(before_.expires, time_->raw + kExpiryJitterSeconds);
-  return has_expired || (before_.span != 0 && oldest < horizon.raw);
-}
-
-// Gaussian elimination: 0 if the hash is the XOR of some of the changed items' hashes.
-uint64_t Recount::reduced(uint64_t hash) const {
-  for (const uint64_t base : changed_) hash = std::min(hash, hash ^ base);
-  return hash;
+  return has_expired || (before_.span != 0 && before_.oldest() < horizon.raw);
 }
 
 bool Recount::has_lost(Timestamp horizon) const {
@@ -123,8 +126,29 @@ bool Recount::has_lost(Timestamp horizon) const {
   if (now_.count == before_.count) return now_.digest != before_.digest;
   if (unchanged_ >= before_.count) return false;
   // The earlier items that are not unchanged must be among the changed ones.
-  if (reduced(before_.digest ^ unchanged_digest_) != 0) return true;
+  if (reduced(before_.digest ^ unchanged_digest_, changed_) != 0) return true;
   return changed_.size() > kConclusiveChangesMax && may_have_been_removed(horizon);
+}
+
+bool Recount::has_lost_more_than(const DeletedItems& deleted, Timestamp horizon) const {
+  if (!has_lost(horizon)) return false;
+  if (deleted.count == 0 || now_.count + deleted.count < before_.count) return true;
+  std::vector<uint64_t> basis = changed_;
+  uint64_t digest = now_.digest;
+  bool knows_witness = has_witness_;
+  for (const uint64_t hash : deleted.key_hashes) {
+    extend_basis(basis, hash);
+    digest ^= hash;
+    knows_witness |= (hash & UINT32_MAX) == before_.witness;
+  }
+  if (digest == before_.digest) return false;
+  // The earlier items that are not unchanged must be among the changed and the deleted ones.
+  const bool is_explained = knows_witness && reduced(before_.digest ^ unchanged_digest_, basis) == 0;
+  if (is_explained && basis.size() <= kConclusiveChangesMax) return false;
+  if (may_have_been_removed(horizon)) return true;
+  // The hashes prove nothing if keys are unknown or late items have old timestamps, so the counts decide.
+  if (deleted.has_unknown_keys) return !knows_witness && unchanged_ + deleted.count < before_.count;
+  return !is_explained && (!knows_witness || unchanged_ < before_.count);
 }
 
 }  // namespace ringlet

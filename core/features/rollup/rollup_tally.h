@@ -26,6 +26,7 @@ struct Counted {
   uint64_t newest = 0;   // the highest write timestamp, as two's complement
   uint64_t span = 0;     // 1 + how much lower the lowest write timestamp is; 0: not recorded
   uint64_t expires = 0;  // the second in which the first one expires; 0: none does, or not recorded
+  int64_t oldest() const { return static_cast<int64_t>(newest - span + 1); }  // REQUIRES: span != 0
   friend bool operator==(const Counted&, const Counted&) = default;
 };
 
@@ -36,6 +37,13 @@ struct Tally {
 };
 Bytes encode_tally(const Tally& tally);
 Result<Tally> decode_tally(BytesView bytes);
+
+// Rows or values that were deleted one by one and are absent now. They need not have been counted.
+struct DeletedItems {
+  uint64_t count = 0;
+  std::vector<uint64_t> key_hashes;
+  bool has_unknown_keys = false;
+};
 
 // Counts rows or values, and compares them with what was counted before.
 class Recount {
@@ -54,11 +62,11 @@ class Recount {
   // Something that was counted before has expired or was deleted. An overwritten value is still there. Among many newer items that
   // cannot be proven, and then it counts as lost if its TTL or the source's retention horizon has reached it.
   bool has_lost(Timestamp horizon = kNoTimestamp) const;
+  bool has_lost_more_than(const DeletedItems& deleted, Timestamp horizon) const;
 
  private:
   void note_limits(const Item& item);
   bool may_have_been_removed(Timestamp horizon) const;
-  uint64_t reduced(uint64_t hash) const;
 
   Counted before_, now_;
   std::optional<Seconds> time_;

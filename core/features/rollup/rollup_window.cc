@@ -2,32 +2,14 @@
 #include "core/features/rollup/rollup_window.h"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 
 #include "core/base/must.h"
 #include "core/data/value.h"
+#include "core/features/rollup/rollup_expiry.h"
 
 namespace ringlet {
 namespace {
-
-bool is_exact(const Type& type) {
-  return is_number(type) && type.kind != TypeKind::float_ && type.kind != TypeKind::double_;
-}
-
-// Integers of every size are two's complement, as a varint is.
-Decimal exact_value(const Type& type, BytesView value) {
-  return type.kind == TypeKind::decimal ? Decimal::from_bytes(value) : Decimal{BigInteger::from_bytes(value), 0};
-}
-
-double approximate_value(const Type& type, BytesView value) {
-  if (is_exact(type)) return exact_value(type, value).to_double();
-  ByteReader in(value);
-  return type.kind == TypeKind::float_ ? std::bit_cast<float>(in.big<uint32_t>())
-                                       : std::bit_cast<double>(in.big<uint64_t>());
-}
-
-Bytes double_bytes(double value) { return number_bytes(std::bit_cast<int64_t>(value)); }
 
 // A tally that cannot be read counts as none.
 std::optional<Tally> tally_in(const std::optional<Bytes>& cell) {
@@ -50,15 +32,14 @@ void RollupWindow::FloatingSum::add(double value) {
 }
 double RollupWindow::FloatingSum::total() const { return std::isnan(sum) ? plain : sum; }
 
-RollupWindow::RollupWindow(const Rollup& rollup, Cells stored, std::optional<Seconds> time)
+RollupWindow::RollupWindow(const Rollup& rollup, Cells stored, std::optional<Seconds> time, SingleDeletions deletions)
     : rollup_(rollup),
       stored_(std::move(stored)),
       tally_(rollup.has_tally && !stored_.empty() ? tally_in(stored_.end()[-2]) : std::nullopt),
+      deletions_(std::move(deletions)),
       rows_(counted_before(nullptr), time) {
-  for (const Rollup::Input& input : rollup.inputs) {
-    Values& values = columns_.emplace_back(Recount(counted_before(&input), time));
-    if (is_exact(*input.type)) values.exact.emplace();
-  }
+  for (const Rollup::Input& input : rollup.inputs)
+    columns_.push_back({.recount = Recount(counted_before(&input), time)});
 }
 
 bool RollupWindow::has_stored_aggregate(const Rollup::Input& input) const {
@@ -81,59 +62,61 @@ void RollupWindow::add(const Cells& row) {
   Recount::Item whole{.key_hash = row_hash(std::span(row).subspan(1, rollup_.key_cells))};
   if (rollup_.source_samples) whole.weight = static_cast<uint64_t>(number_in(row[*rollup_.source_samples]));
   const std::optional<Tally> weights = rollup_.source_tally ? tally_in(row[*rollup_.source_tally]) : std::nullopt;
+  uint64_t absent = 0;
   for (size_t i = 0; i < columns_.size(); ++i) {
     const Rollup::Input& input = rollup_.inputs[i];
-    const std::optional<Bytes>&value = row[input.cell], &ttl = row[input.cell + 2];
-    if (!value || (value->empty() && is_number(*input.type))) continue;
-    Recount::Item item{.key_hash = whole.key_hash, .written = number_in(row[input.cell + 1])};
+    const Rollup::Read* read = rollup_.value_of(input, row);
+    if (read == nullptr) {
+      absent |= column_bit(input);
+      continue;
+    }
+    const std::optional<Bytes>& ttl = row[read->cell + 2];
+    Recount::Item item{.key_hash = whole.key_hash, .written = number_in(row[read->cell + 1])};
     if (ttl) item.ttl = ByteReader(*ttl).big<int32_t>();
-    if (input.mean_of) item.weight = std::max<uint64_t>(1, weights ? weights->of(*input.mean_of).weight : whole.weight);
+    if (read->mean_of) item.weight = std::max<uint64_t>(1, weights ? weights->of(*read->mean_of).weight : whole.weight);
     columns_[i].recount.add(item);
-    add_value(input, columns_[i], *value, item.weight);
+    add_value(columns_[i], {read->column->type.get(), *row[read->cell]}, item.weight);
     whole.ttl = whole.written ? std::max(whole.ttl, item.ttl) : item.ttl;
     whole.written = std::max(whole.written, item.written);
   }
   rows_.add(whole);
+  deletions_.note_values(whole.key_hash, ~absent);
   if (!stored_.empty() && whole.written > number_in(stored_.back())) ++newer_rows_;
 }
 
-void RollupWindow::add_value(const Rollup::Input& input, Values& values, BytesView value, uint64_t weight) const {
-  const Type& type = *input.type;
+void RollupWindow::add_value(Values& values, const TypedValue& value, uint64_t weight) const {
   if (!values.last || !rollup_.newest_first) values.last = value;
-  if (!is_number(type)) return;
-  if (!values.min || compare_values(type, value, *values.min) < 0) values.min = value;
-  if (!values.max || compare_values(type, value, *values.max) > 0) values.max = value;
-  const double number = approximate_value(type, value);
+  if (!series::holds_numbers(*value.type)) return;
+  if (!values.min || value.is_below(*values.min)) values.min = value;
+  if (!values.max || values.max->is_below(value)) values.max = value;
+  const double number = value.approximate();
   values.sum.add(number);
   values.weighted.add(number * static_cast<double>(weight));
-  if (values.exact) values.exact = if_ok(ringlet::add(*values.exact, exact_value(type, value)));
+  const std::optional<Decimal> term = value.exact();
+  values.has_floats |= !term;
+  if (values.exact) values.exact = term ? if_ok(ringlet::add(*values.exact, *term)) : std::nullopt;
 }
 
-// Null if there are no values, or if an exact sum does not fit its column.
-std::optional<Bytes> RollupWindow::aggregate(const Rollup::Input& input, const Values& values,
-                                             const Rollup::Output& output) {
+// Null if there are no values, or if the result does not fit its column.
+std::optional<Bytes> RollupWindow::aggregate(const Values& values, const Rollup::Output& output) {
   const Counted& counted = values.recount.counted();
+  const Type& type = *output.type;
   if (counted.count == 0) return std::nullopt;
-  if (output.aggregate == Aggregate::min) return values.min;
-  if (output.aggregate == Aggregate::max) return values.max;
-  if (output.aggregate == Aggregate::last) return values.last;
+  if (output.aggregate == Aggregate::min) return values.min->as(type);
+  if (output.aggregate == Aggregate::max) return values.max->as(type);
+  if (output.aggregate == Aggregate::last) return values.last->as(type);
   if (output.aggregate == Aggregate::avg) {
     const Decimal count{BigInteger(static_cast<int64_t>(counted.count)), 0};
     const auto mean = values.exact ? if_ok(divide(*values.exact, count)) : std::nullopt;
-    return double_bytes(mean ? mean->to_double() : values.weighted.total() / static_cast<double>(counted.weight));
+    return TypedValue::of(mean ? mean->to_double() : values.weighted.total() / static_cast<double>(counted.weight))
+        .bytes;
   }
-  if (output.type->kind == TypeKind::double_)
-    return double_bytes(values.exact ? values.exact->to_double() : values.sum.total());
-  MUST(is_exact(*input.type));
-  if (!values.exact) return std::nullopt;
-  const BigInteger& digits = values.exact->unscaled;
-  // A bigint holds the sum of up to 2^32 ints.
-  if (output.type->kind == TypeKind::bigint) return number_bytes(digits.low_int64());
-  Bytes sum = output.type->kind == TypeKind::decimal ? values.exact->to_bytes() : digits.to_bytes();
-  return validate(*output.type, sum) ? std::optional(std::move(sum)) : std::nullopt;
+  if (!values.exact && !values.has_floats && type.kind != TypeKind::double_) return std::nullopt;
+  const auto sum = (values.exact ? TypedValue::of(*values.exact) : TypedValue::of(values.sum.total())).as(type);
+  return sum && validate(type, *sum) ? sum : std::nullopt;
 }
 
-// Without a tally. REQUIRES: the source has at least as many rows as the stored row has samples.
+// Without a tally. The result only counts if the source has at least as many rows as the stored row has samples.
 bool RollupWindow::seems_lost(const Rollup::Input& input, const Values& values) const {
   const uint64_t count = values.recount.counted().count, rows = rows_.counted().count;
   if (count == rows) return false;
@@ -142,22 +125,62 @@ bool RollupWindow::seems_lost(const Rollup::Input& input, const Values& values) 
   if (!values.recount.has_newer() && !has_late_rows) return true;
   return std::ranges::any_of(input.outputs, [&](const Rollup::Output& output) {
     const std::optional<Bytes>& old = stored_[output.cell];
-    if (!old || !values.min || !values.max) return false;
-    return (output.aggregate == Aggregate::min && compare_values(*input.type, *values.min, *old) > 0) ||
-           (output.aggregate == Aggregate::max && compare_values(*input.type, *values.max, *old) < 0);
+    if (!old || old->empty() || !values.min || !values.max) return false;
+    const TypedValue before{output.type.get(), *old};
+    return (output.aggregate == Aggregate::min && before.is_below(*values.min)) ||
+           (output.aggregate == Aggregate::max && values.max->is_below(before));
   });
+}
+
+std::vector<bool> RollupWindow::lost_fields(bool lost_rows, Timestamp horizon) const {
+  std::vector<bool> lost(rollup_.reads.size());
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    const Rollup::Input& input = rollup_.inputs[i];
+    if (!lost_rows && !has_stored_aggregate(input)) continue;
+    const DeletedItems deleted = deletions_.of_column(column_bit(input), counted_before(&input));
+    if (tally_ ? columns_[i].recount.has_lost_more_than(deleted, horizon) : seems_lost(input, columns_[i]))
+      lost[input.reads.front()] = true;
+  }
+  return lost;
+}
+
+// Says which aggregate no column of its field can hold, if there is one.
+std::string RollupWindow::unfit_aggregate(const Cells& row, const std::vector<bool>& lost) const {
+  std::vector<AggregateSet> held(rollup_.reads.size());
+  for (const Rollup::Input& input : rollup_.inputs)
+    for (const Rollup::Output& output : input.outputs)
+      if (row[output.cell]) held[input.reads.front()].set(static_cast<size_t>(output.aggregate));
+  const bool awaits_columns = rollup_.takes_all_columns && !rollup_.coverage.missing.empty();
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    const Rollup::Input& input = rollup_.inputs[i];
+    if (lost[input.reads.front()] || columns_[i].recount.counted().count == 0) continue;
+    for (const Rollup::Output& output : input.outputs) {
+      if (held[input.reads.front()].test(static_cast<size_t>(output.aggregate))) continue;
+      if (input.reads.size() == 1) return "the sum of " + input.name + " has too many digits, and is null";
+      if (!awaits_columns)
+        return input.name +
+               " has values of another type, so an aggregate does not fit its column and is null. Run `ringlet rollup "
+               "add` again to add columns for that type";
+    }
+  }
+  return "";
 }
 
 RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) const {
   constexpr const char* kNotAdded = "late values were not added to a window whose earlier values are gone";
   const Counted& rows = rows_.counted();
   const bool is_stored = !stored_.empty();
-  if (rows.count == 0) return {};
+  const bool lost_rows = tally_ && rows_.has_lost_more_than(deletions_.of_rows(tally_->rows), horizon);
+  const std::vector<bool> lost = lost_fields(lost_rows, horizon);
+  Outcome outcome{.has_lost = lost_rows || std::ranges::count(lost, true) > 0};
+  if (rows.count == 0) {
+    // Deleting all of several readings is housekeeping. The rows of a source that is a roll-up have passed this test already.
+    const bool is_emptied = tally_ && !outcome.has_lost && (tally_->rows.count == 1 || rollup_.source_samples);
+    return {.is_emptied = is_emptied, .has_lost = is_stored && !is_emptied};
+  }
   if (is_stored && !tally_ && (may_be_cut || static_cast<int64_t>(rows.count) < number_in(stored_.front())))
     return {.omission = rows_.has_newer() ? kNotAdded : ""};
 
-  Outcome outcome;
-  const bool lost_rows = tally_ && rows_.has_lost(horizon);
   if (lost_rows && rows_.has_newer()) outcome.omission = kNotAdded;
   Tally tally{.rows = lost_rows ? tally_->rows : rows, .columns = {}};
   // The entries of other columns stay: the source may get such a column back, or another node may know it already.
@@ -168,24 +191,28 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) c
     const Rollup::Input& input = rollup_.inputs[i];
     const Values& values = columns_[i];
     const auto is_set = [this](const Rollup::Output& output) { return stored_[output.cell].has_value(); };
-    const bool has_history = lost_rows || has_stored_aggregate(input);
-    const bool keeps = has_history && (tally_ ? values.recount.has_lost(horizon) : seems_lost(input, values));
+    const bool keeps = lost[input.reads.front()];
     bool differs = false;
     for (const Rollup::Output& output : input.outputs) {
       MUST(output.cell == row.size());
-      std::optional<Bytes> fresh = aggregate(input, values, output);
+      std::optional<Bytes> fresh = aggregate(values, output);
       // An aggregate that was added to the roll-up later has no stored value, and without a tally nothing says that it must stay null.
-      const bool is_kept = keeps && (tally_ || is_set(output));
+      const bool is_kept = keeps && (tally_ || is_set(output) || input.reads.size() > 1);
       differs |= is_kept && fresh != stored_[output.cell];
-      if (!fresh && values.recount.counted().count != 0)
-        outcome.omission = "the sum of " + input.name + " has too many digits, and is null";
       row.push_back(is_kept ? stored_[output.cell] : std::move(fresh));
     }
-    if (keeps && values.recount.has_newer()) outcome.omission = kNotAdded;
+    // To a new sibling, all values of its field look new.
+    if (keeps && values.recount.has_newer() && !is_new_column(input)) outcome.omission = kNotAdded;
     has_tally &= tally_ || !differs;  // nothing says which values the stored aggregates have
-    if (is_new_column(input) && values.recount.counted().count == 0) continue;  // no reason to rewrite the row
+    if (is_new_column(input) && (keeps || values.recount.counted().count == 0))
+      continue;  // no reason to rewrite the row
     tally.columns[input.name] = keeps && tally_ ? tally_->of(input.name) : values.recount.counted();
   }
+  // A roll-up of this one weighs v_avg by the entry of v, also if v is text.
+  for (const Rollup::Input& input : rollup_.inputs)
+    if (input.name != input.column->name && tally.columns.contains(input.name))
+      tally.columns[input.column->name].weight = tally.columns[input.name].weight;
+  if (outcome.omission.empty()) outcome.omission = unfit_aggregate(row, lost);
   row.front() = number_bytes(static_cast<int64_t>(has_tally ? tally.rows.weight : tally.rows.count));
   if (rollup_.has_tally) row.push_back(has_tally ? std::optional(encode_tally(tally)) : std::nullopt);
   for (size_t i = 0; is_stored && i < row.size(); ++i)

@@ -1,12 +1,16 @@
 // RollupWindow: computes the row of one window from its source rows and its stored row. Pure.
 //
 // Always holds
-//   - a column's stored aggregates stay as they are once a value that went into them has expired or was deleted. The tally detects that;
+//   - a field's stored aggregates stay as they are once a value that went into them is gone, unless that was a single deletion
+//     (rollup_deletions.h). The tally detects a loss;
 //     for a stored row without one, the samples, the extremes and the write timestamps are the evidence
 //   - sums of integers and decimals are exact until the result is converted to the type of its column
+//   - an aggregate is that of the whole field, or null if the type of its column cannot hold that
 #pragma once
 
 #include "core/data/decimal.h"
+#include "core/features/rollup/rollup_deletions.h"
+#include "core/features/rollup/rollup_numbers.h"
 #include "core/features/rollup/rollup_plan.h"
 #include "core/features/rollup/rollup_tally.h"
 
@@ -15,13 +19,15 @@ namespace ringlet {
 class RollupWindow {
  public:
   // `stored`: the result of Rollup::select_window, or empty. `rollup` outlives this. `time`: see Recount.
-  RollupWindow(const Rollup& rollup, Cells stored, std::optional<Seconds> time);
+  RollupWindow(const Rollup& rollup, Cells stored, std::optional<Seconds> time, SingleDeletions deletions);
   void add(const Cells& row);  // of Rollup::select_rows, in the source's order
 
   struct Outcome {
     std::optional<Cells> row;    // for Rollup::insert_window; none: the stored row stays
     std::vector<size_t> erased;  // the nulls of `row` that replace a stored value
     std::string omission;        // not empty: why the row lacks something that the source has
+    bool is_emptied = false;     // the stored row must be deleted
+    bool has_lost = false;       // the stored row counts values that are gone
   };
   // `may_be_cut`: retention may have removed rows that the stored row counts.
   Outcome finish(bool may_be_cut, Timestamp horizon) const;
@@ -33,23 +39,27 @@ class RollupWindow {
     void add(double value);
     double total() const;
   };
-  struct Values {  // of one source column
+  struct Values {  // of one input
     Recount recount;
-    std::optional<Decimal> exact;  // none: the column is a float, or its scales are too far apart to add
+    std::optional<Decimal> exact = Decimal{};  // none: there is a float, or the scales are too far apart to add
+    bool has_floats = false;
     FloatingSum sum, weighted;
-    std::optional<Bytes> min, max, last;
+    std::optional<TypedValue> min, max, last;
   };
 
   bool has_stored_aggregate(const Rollup::Input& input) const;
   bool is_new_column(const Rollup::Input& input) const;      // it joined the roll-up after the stored row was computed
   Counted counted_before(const Rollup::Input* input) const;  // null: the rows
-  void add_value(const Rollup::Input& input, Values& values, BytesView value, uint64_t weight) const;
-  static std::optional<Bytes> aggregate(const Rollup::Input& input, const Values& values, const Rollup::Output& output);
+  void add_value(Values& values, const TypedValue& value, uint64_t weight) const;
+  static std::optional<Bytes> aggregate(const Values& values, const Rollup::Output& output);
   bool seems_lost(const Rollup::Input& input, const Values& values) const;
+  std::vector<bool> lost_fields(bool lost_rows, Timestamp horizon) const;  // by the first of Input::reads
+  std::string unfit_aggregate(const Cells& row, const std::vector<bool>& lost) const;
 
   const Rollup& rollup_;
   const Cells stored_;
   std::optional<Tally> tally_;  // of the stored row
+  SingleDeletions deletions_;
   Recount rows_;
   uint64_t newer_rows_ = 0;  // with a value that is newer than the stored row
   std::vector<Values> columns_;

@@ -5,13 +5,10 @@
 
 #include "core/base/must.h"
 #include "core/catalog/catalog_retry.h"
-#include "core/data/change_log.h"
 #include "core/data/retention_limits.h"
-#include "core/data/text_value.h"
 #include "core/env/run_on.h"
 #include "core/features/retention/retention.h"
 #include "core/features/retention/scoped_hold.h"
-#include "core/features/rollup/rollup_window.h"
 #include "core/membership/repairs.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
@@ -22,26 +19,15 @@ namespace {
 constexpr std::string_view kComponent = "roll-up";
 constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
 constexpr const char* kRecordsSetting = "rollup_records";
-constexpr Duration kPassEveryMost = seconds(60);    // so long a late row waits at most
 constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
 constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows are incomplete
 constexpr Duration kRestoreCheckEvery = seconds(1);
 constexpr int kScanPagesAtOnce = 100;
-constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
-constexpr FormatVersion kTallyLimitsFormat{3};
-// Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
-constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
 constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
 // A roll-up that stays behind for longer releases its source, whose disk would otherwise fill.
 constexpr Duration kHoldForMost = seconds(21600), kHoldOnFullDiskMost = seconds(300);
-constexpr int64_t kMicrosPerSecond = 1'000'000;
-constexpr int64_t kLikelyFromMs = 31'536'000'000, kLikelyUntilMs = 253'402'300'800'000;  // the years 1971 to 9999
-// Cells of select_changes after the series.
-enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstKey };
 
 int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
-int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
-Timestamp timestamp_of(int64_t ms) { return Timestamp{std::clamp(ms, INT64_MIN / 1000, INT64_MAX / 1000) * 1000}; }
 
 // Of two rows that begin with the source's key.
 bool same_partition(const Rollup& rollup, const Cells& a, const Cells& b) {
@@ -59,9 +45,8 @@ Task<Status> Rollups::add(RollupWish wish) {
   const auto measure = [this] { return node_.env().disk.space(); };
   CO_TRY(const DiskSpace disk, co_await run_on(node_.env().local, measure));
   const FormatVersion format = node_.catalog().format();
-  CO_TRY(const RollupSetup setup,
-         rollup_setup(*node_.catalog().schema(), wish, format >= kExactFormat, disk.total_bytes));
-  if (!setup.new_feature.empty()) CO_TRY_STATUS(require_format(format, kExactFormat, setup.new_feature));
+  CO_TRY(const RollupSetup setup, rollup_setup(*node_.catalog().schema(), wish, format, disk.total_bytes));
+  if (!setup.new_feature.empty()) CO_TRY_STATUS(require_format(format, setup.new_format, setup.new_feature));
   const TableRef there = node_.catalog().schema()->table(wish.keyspace, wish.target());
   if (targets().size() >= kRollupsMax && !(there && rollup_seconds(*there) != 0))
     co_return fail(Errc::invalid,
@@ -106,8 +91,6 @@ std::vector<TableRef> Rollups::targets() const {
 TableRef Rollups::source_of(const Table& target) const {
   return node_.catalog().schema()->table(target.keyspace, rollup_source(target));
 }
-
-bool Rollups::is_exact() const { return node_.catalog().format() >= kExactFormat; }
 
 std::vector<RollupStatus> Rollups::status() const {
   std::vector<RollupStatus> all;
@@ -261,7 +244,7 @@ Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   const SchemaRef schema = node_.catalog().schema();
   const TableRef current = schema->table(target->id);  // which may have gained columns
   if (!current || rollup_seconds(*current) == 0) co_return Status{};
-  CO_TRY(const Rollup rollup, Rollup::of(*schema, current, is_exact()));
+  CO_TRY(const Rollup rollup, Rollup::of(*schema, current, node_.catalog().format()));
   work.caveat = rollup.caveat;
   CO_TRY_STATUS(co_await follow_log(rollup, work));
   if (work.has_stale_plan) co_return Status{};
@@ -327,18 +310,14 @@ Task<Status> Rollups::read_stream(const Rollup& rollup, Work& work, Cells range)
   // A new roll-up takes what was written before it from the source as it is.
   const int64_t from = work.read.log == TableId{} && !work.is_resumed ? work.new_since.raw : INT64_MIN;
   Page changes;
+  Cells range_start;
   do {
     CO_TRY(changes, co_await query(rollup.select_changes, range, changes.next, true));
-    std::erase_if(changes.rows, [&rollup, from](const Cells& row) {
-      const Bytes operation = row[rollup.series_columns + kOperation].value_or(Bytes());
-      return static_cast<ChangeOperation>(ByteReader(operation).u8()) > ChangeOperation::insert ||
-             number_in(row[rollup.series_columns + kTimestamp]) < from;
-    });
+    keep_row_changes(rollup, changes.rows, from, range_start);
     CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
     // A change without a time sets static columns. If a row of its partition follows, that row's window brings the tags.
     for (auto row = changes.rows.begin(); row != changes.rows.end(); ++row)
-      if (!(*row)[rollup.series_columns + kTicks] &&
-          (row + 1 == changes.rows.end() || !same_partition(rollup, *row, row[1])))
+      if (!(*row)[rollup.series_columns] && (row + 1 == changes.rows.end() || !same_partition(rollup, *row, row[1])))
         CO_TRY_STATUS(co_await copy_tags(rollup, *row));
   } while (changes.next);
   co_return Status{};
@@ -369,7 +348,7 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
   for (int pages = 0; work.scans && pages < kScanPagesAtOnce; ++pages) {
     CO_TRY(Page keys, co_await query(statement, {}, work.scanned));
     for (const Cells& row : keys.rows) {
-      if (rollup.tags == 0 || (!previous.empty() && same_partition(rollup, previous, row))) continue;
+      if (rollup.tags.empty() || (!previous.empty() && same_partition(rollup, previous, row))) continue;
       previous = row;
       CO_TRY_STATUS(co_await copy_tags(rollup, row));
     }
@@ -380,157 +359,6 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
     work.scanned = std::move(keys.next);
   }
   co_return Status{};
-}
-
-// --- windows ------------------------------------------------------------------------------------------------------------
-
-void Rollups::note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells,
-                          Pending& pending) {
-  const int64_t written = number_in(cells[kTimestamp]), ttl = number_in(cells[kTtl]);
-  pending.oldest = std::min(pending.oldest, written);
-  pending.newest = std::max(pending.newest, written);
-  // A write that was older than max_age when it came holds nothing back, or one writer with a wrong clock would stop retention.
-  const auto max_age = static_cast<int64_t>(retention_limits(rollup.source->options).max_age_seconds);
-  if (max_age == 0 || work.unread_from == kNoTimestamp || written >= work.unread_from.raw - max_age * kMicrosPerSecond)
-    pending.needed_from = std::min(pending.needed_from, Timestamp{written});
-  if (ttl == 0 && pending.expiring.empty()) return;
-  const int64_t now_us = node_.env().clock.wall().raw;
-  const std::span are_set = cells.subspan(kFirstKey + rollup.key_cells);
-  const auto is_set = [](const auto& cell) { return cell.has_value(); };
-  if (ttl != 0 && std::ranges::any_of(are_set.subspan(rollup.inputs.size()), is_set))
-    note_unwatched(work, expiry_of(written, ttl, now_us));
-  ExpiringValues::Write write{row_hash(cells.subspan(kFirstKey, rollup.key_cells)), 0, written, ttl};
-  for (size_t i = 0; i < rollup.inputs.size(); ++i) write.columns |= are_set[i] ? column_bit(rollup.inputs[i]) : 0;
-  if (write.columns == 0 && cells[kOperation] != Bytes(1, static_cast<char>(ChangeOperation::insert))) return;
-  work.windows_bytes -= pending.expiring.heap_bytes();
-  pending.expiring.note(write, now_us);
-  work.windows_bytes += pending.expiring.heap_bytes();
-}
-
-Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
-  const size_t bytes_max = node_.info().memory_bytes / kMemoryParts / work_.size();
-  if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, false));
-  if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, true));
-  const Instant latest = node_.env().clock.now() + millis(rollup.every_ms + kGraceMs);
-  for (const Cells& row : rows) {
-    const std::span cells = std::span(row).subspan(rollup.series_columns);
-    const std::optional<Bytes>& time = cells[kTicks];  // a static row has none
-    const std::optional<int64_t> beginning = time && !time->empty() ? rollup.window_of(number_in(time)) : std::nullopt;
-    if (!beginning) continue;
-    if (rollup.has_time_unit)
-      (*beginning < kLikelyFromMs || *beginning >= kLikelyUntilMs ? work.has_odd_times : work.has_likely_times) = true;
-    Bytes window;
-    ByteWriter out(window);
-    for (size_t i = 0; i < rollup.series_columns; ++i) out.sized_bytes(row[i].value_or(Bytes()));
-    out.big(*beginning);
-    const auto [at, is_new] = work.windows.try_emplace(window, latest);
-    if (is_new) work.windows_bytes += window.size() + kWindowBytes;
-    Pending& pending = at->second;
-    if (cells.size() > kTimestamp) {
-      note_change(rollup, work, cells, pending);
-    } else {
-      if (work.scans_for.empty())
-        pending.unlogged_from = std::min(pending.unlogged_from,
-                                         work.scan_needs_from == kNothingNeeded ? kNoTimestamp : work.scan_needs_from);
-      // A sensor's clock may be ahead, so its rows can be older than their window.
-      pending.needed_from =
-          std::min({pending.needed_from, timestamp_of(*beginning - rollup.every_ms), work.scan_needs_from});
-    }
-  }
-  co_return Status{};
-}
-
-Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_ones_too) {
-  const Clock& clock = node_.env().clock;
-  // Rows that come from now on are in the log, and are noted by a later pass.
-  const int64_t over_before_ms = clock.wall().raw / 1000 - kGraceMs - rollup.every_ms;
-  const Instant now = clock.now();
-  // A written window leaves no trace of what it lacks, so the count is stored first: once for all windows of the first round.
-  for (bool has_deferred = true; std::exchange(has_deferred, false);) {
-    for (auto at = work.windows.begin(); at != work.windows.end();) {
-      auto& [window, pending] = *at;
-      const bool is_due = open_ones_too || beginning_of(window) <= over_before_ms || pending.latest <= now;
-      Result<bool> written = false;
-      if (is_due) written = co_await write_window(rollup, work, window, pending);
-      if (!written && written.error().code != Errc::tombstones) co_return fail(written.error());
-      if (!written)
-        count_incomplete(work, window, "it was skipped: " + written.error().detail);  // no later try would read it
-      const bool stays = written && !*written;
-      has_deferred |= stays && is_due;
-      if (!stays) work.windows_bytes -= window.size() + kWindowBytes + pending.expiring.heap_bytes();
-      at = stays ? std::next(at) : work.windows.erase(at);
-    }
-    if (has_deferred) (void)co_await store();  // a full disk must not stop the windows
-  }
-  co_return Status{};
-}
-
-Task<Result<bool>> Rollups::write_window(const Rollup& rollup, Work& work, BytesView window, Pending& pending) {
-  Cells key;
-  ByteReader in(window);
-  for (size_t i = 0; i < rollup.series_columns; ++i) key.emplace_back(in.sized_bytes());
-  Cells span = key;
-  key.emplace_back(in.rest());
-  const auto [from, to] = rollup.ticks_of(beginning_of(window));
-  span.insert(span.end(), {number_bytes(from), number_bytes(to)});
-  // Taken before the reads, so that the row is older than every write that it lacks.
-  const int64_t stamp = node_.shards()[ShardId{0}].stamps.next().raw;
-  CO_TRY(Page before, co_await query(rollup.select_window, key));
-  Cells stored = before.rows.empty() ? Cells() : std::move(before.rows.front());
-  const int64_t stored_at = stored.empty() ? INT64_MIN : number_in(stored.back());
-  ExpiryCheck expiry(rollup, pending.expiring, stored);
-  const bool records_limits = node_.catalog().format() >= kTallyLimitsFormat;
-  RollupWindow sum(rollup, std::move(stored),
-                   records_limits ? std::optional(to_seconds(node_.env().clock.wall())) : std::nullopt);
-  Cells tags;
-  Page page;
-  do {
-    CO_TRY(page, co_await query(rollup.select_rows, span, page.next));
-    for (const Cells& row : page.rows) {
-      sum.add(row);
-      if (tags.empty()) tags.assign(row.end() - static_cast<ptrdiff_t>(rollup.tags), row.end());
-      expiry.add(row);
-    }
-  } while (page.next);
-
-  // Taken after the reads, because it may have risen during them.
-  const Timestamp horizon = node_.service<Retention>().holds().horizon(rollup.source->id);
-  const bool begins_below = timestamp_of(beginning_of(window)) < horizon;
-  const bool is_stored = stored_at != INT64_MIN;
-  RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw, horizon);
-  // After a restart, changes are noted again that the stored row already has.
-  const bool is_news = stored_at < pending.newest;
-  const int64_t longest_wait_ms = rollup.every_ms + kGraceMs + (kPassEveryMost.nanos / 1'000'000);
-  if (const int64_t ttl = expiry.lost_ttl(node_.env().clock.wall().raw, longest_wait_ms / 1000); ttl != 0)
-    outcome.omission = "values with a TTL of " + std::to_string(ttl) +
-                       " s expired before they were counted. Use a longer TTL or shorter windows";
-  const bool spans_horizon = begins_below && horizon < timestamp_of(beginning_of(window) + rollup.every_ms);
-  if ((is_news && pending.oldest < horizon.raw) || (pending.unlogged_from < horizon && !is_stored && spans_horizon))
-    outcome.omission =
-        "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
-        "shorter windows";
-  if (!outcome.omission.empty() && !std::exchange(pending.is_counted, true)) {
-    count_incomplete(work, window, outcome.omission);
-    if (outcome.row && has_unstored_count_) co_return false;
-  }
-  if (outcome.row) {
-    for (size_t& cell : outcome.erased) cell += key.size();
-    key.insert(key.end(), outcome.row->begin(), outcome.row->end());
-    key.insert(key.end(), tags.begin(), tags.end());  // with every window, so that they last as long as it does
-    key.emplace_back(
-        number_bytes(std::max(stamp, std::min(stored_at, INT64_MAX - 1) + 1)));  // by whatever clock that was
-    CO_TRY_STATUS(co_await write(rollup.insert_window, key, outcome.erased));
-    ++work.written;
-  } else if (pending.newest != INT64_MIN) {
-    CO_TRY_STATUS(co_await copy_tags(rollup, key));
-  }
-  co_return true;
-}
-
-void Rollups::count_incomplete(Work& work, BytesView window, const std::string& why) {
-  count_omission(
-      work, window,
-      "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) + " is incomplete: " + why);
 }
 
 void Rollups::count_omission(Work& work, BytesView key, std::string omission) {

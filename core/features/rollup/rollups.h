@@ -3,7 +3,7 @@
 //
 // Always holds
 //   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
-//   - a source may expire or be deleted, and its roll-up stays (rollup_window.h)
+//   - a source may expire or be deleted, and its roll-up stays. Only single deletions correct it (rollup_window.h)
 //   - a window that lacks samples which were written to the source is counted, logged and reported by status()
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
@@ -23,6 +23,7 @@
 
 #include "core/env/periodic_task.h"
 #include "core/features/retention/retention_hold.h"
+#include "core/features/rollup/rollup_deletions.h"
 #include "core/features/rollup/rollup_expiry.h"
 #include "core/features/rollup/rollup_plan.h"
 #include "core/features/rollup/rollup_record.h"
@@ -67,7 +68,8 @@ class Rollups final : public RetentionHold {
   bool reads_change_logs() const override { return true; }
 
  private:
-  static constexpr int64_t kGraceMs = 2000;  // for rows of a window's last moment
+  static constexpr int64_t kGraceMs = 2000;                // for rows of a window's last moment
+  static constexpr Duration kPassEveryMost = seconds(60);  // so long a late row waits at most
   static constexpr const char* kRemovedUnread =
       "windows may be missing: retention removed rows of the source before they were read";
 
@@ -79,6 +81,16 @@ class Rollups final : public RetentionHold {
     Timestamp needed_from = kNothingNeeded;
     Timestamp unlogged_from =
         kNothingNeeded;  // a scan found it, and may have found writes since then that the log lacks
+    int64_t beginning_ms = 0;
+    SingleDeletions deletions = {};
+    size_t heap_bytes() const { return expiring.heap_bytes() + deletions.heap_bytes(); }
+  };
+  // By the series' leading columns, the beginning and its trailing columns, so that windows which share a read are neighbors.
+  using Windows = std::map<Bytes, Pending>;
+  // Deletions that did not explain all that their window lacks. The log may still show the others.
+  struct Unapplied {
+    SingleDeletions deletions;
+    Instant since;
   };
   struct Work {  // of one roll-up
     RollupCursors read;
@@ -89,8 +101,11 @@ class Rollups final : public RetentionHold {
     ColumnMarks columns;                         // that are in the target, or that the scan brings there
     ColumnMarks scans_for;                       // not empty: the scan only looks for rows with these new columns
     std::string scan_statement;
-    std::optional<Bytes> scanned;      // the scan's paging state
-    std::map<Bytes, Pending> windows;  // by series and beginning
+    std::optional<Bytes> scanned;  // the scan's paging state
+    Windows windows;
+    std::map<Bytes, Unapplied> unapplied;  // by window
+    bool has_new_unapplied = false;
+    int held_passes = 0;  // in a row, in which the cursors stayed because of that
     size_t windows_bytes = 0;
     uint64_t written = 0, incomplete = 0;  // since the start
     RollupRecord record;                   // store() fills in its columns and its wait
@@ -116,6 +131,13 @@ class Rollups final : public RetentionHold {
     Timestamp dropped_from = kNothingNeeded;  // the oldest write whose change was dropped before the first pass
     std::map<ShardId, uint64_t> empty_at;     // the log's flushes on each shard, when its stream was last seen empty
   };
+  struct Write {
+    const std::string* statement = nullptr;
+    Cells values;                     // a null leaves the stored cell as it is and writes no tombstone,
+    std::vector<size_t> erased = {};  // except at these indexes
+  };
+  struct Computation;
+  struct Batch;
   struct Page {
     std::vector<Cells> rows;
     std::optional<Bytes> next;
@@ -123,7 +145,6 @@ class Rollups final : public RetentionHold {
 
   std::vector<TableRef> targets() const;
   TableRef source_of(const Table& target) const;  // null: there is none
-  bool is_exact() const;                          // format version 2 is active
   Task<Status> define(std::string keyspace, std::string target, RollupDefinition definition);
   Task<void> load();
   Work& work_for(const Table& target);
@@ -134,19 +155,26 @@ class Rollups final : public RetentionHold {
   Task<Status> read_stream(const Rollup& rollup, Work& work, Cells range);  // the markers of select_changes
   void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
-  void note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells, Pending& pending);
-  Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
-  Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
-  // Returns false, and writes nothing, if it has just counted the window as incomplete.
-  Task<Result<bool>> write_window(const Rollup& rollup, Work& work, BytesView window, Pending& pending);
-  void count_incomplete(Work& work, BytesView window, const std::string& why);
   void count_omission(Work& work, BytesView key, std::string omission);
   Task<Status> store();
 
+  // rollups_windows.cc
+  // Leaves the changes that concern single rows. `range_start` carries the first half of a range from one page to the next.
+  static void keep_row_changes(const Rollup& rollup, std::vector<Cells>& changes, int64_t from, Cells& range_start);
+  void note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells, Pending& pending);
+  Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
+  Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
+  // The windows differ only in their trailing columns.
+  Task<Status> compute_windows(const Rollup& rollup, Work& work, std::span<const Windows::iterator> windows,
+                               Batch& batch);
+  Task<Status> finish_window(const Rollup& rollup, Work& work, Computation& computed, Batch& batch);
+  Task<Status> write_batch(Work& work, Batch& batch);
+  void keep_unapplied(Work& work, const Windows::value_type& window);
+  void count_incomplete(Work& work, const Windows::value_type& window, const std::string& why);
+
   // rollups_statements.cc
-  // `values` end with the tags and the write timestamp. A null leaves the stored cell as it is and writes no tombstone, except at the
-  // indexes in `erased`.
-  Task<Status> write(const std::string& text, const Cells& values, const std::vector<size_t>& erased = {});
+  Task<Status> write(const Write& one);
+  Task<Status> write_together(std::span<const Write> writes);  // so that they share syncs of the commit log
   Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
                            bool of_log = false);
   Task<Result<Page>> execute(const std::string& text, QueryOptions options, bool of_log);

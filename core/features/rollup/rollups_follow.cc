@@ -38,7 +38,7 @@ std::string wait_outlook(Duration limit, Duration waited) {
 }  // namespace
 
 ColumnCoverage Rollups::coverage_of(const Table& source, const Table& target) const {
-  return column_coverage(source, target, is_exact());
+  return column_coverage(source, target, node_.catalog().format());
 }
 
 Task<void> Rollups::add_missing_columns(const TableRef& target, Work& work) {
@@ -71,7 +71,7 @@ bool Rollups::has_gained_columns(const Rollup& rollup) const {
 
 // A series without a window gets its tags with the first one.
 Task<Status> Rollups::copy_tags(const Rollup& rollup, Cells partition) {
-  if (rollup.tags == 0) co_return Status{};
+  if (rollup.tags.empty()) co_return Status{};
   partition.resize(rollup.source->partition_key.size());
   int64_t stamp = node_.shards()[ShardId{0}].stamps.next().raw;
   const Result<Page> stored = co_await query(rollup.select_stored_tags, partition);
@@ -81,15 +81,17 @@ Task<Status> Rollups::copy_tags(const Rollup& rollup, Cells partition) {
   // No later attempt would get past the tombstones, and the series' next window brings the tags.
   if (!current) co_return current.error().code == Errc::tombstones ? Status{} : fail(current.error());
   if (current->rows.empty()) co_return Status{};
+  rollup.complete_tags(partition, current->rows.front());
   bool differs = false;
-  for (size_t i = 0; i < rollup.tags; ++i) {
+  for (size_t i = 0; i < rollup.tags.size(); ++i) {
     const std::optional<Bytes>& tag = current->rows.front()[i];
     differs |= tag && tag != stored->rows.front()[2 * i];
     stamp = std::max(stamp, std::min(number_in(stored->rows.front()[(2 * i) + 1]), INT64_MAX - 1) + 1);
     partition.push_back(tag);
   }
   partition.emplace_back(number_bytes(stamp));
-  if (differs) CO_TRY_STATUS(co_await write(rollup.insert_tags, partition));
+  const Write tags{&rollup.insert_tags, std::move(partition)};
+  if (differs) CO_TRY_STATUS(co_await write(tags));
   co_return Status{};
 }
 

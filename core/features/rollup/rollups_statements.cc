@@ -1,6 +1,7 @@
 // The part of Rollups that runs its statements, with the node's own identity and behind the requests of clients.
 #include <algorithm>
 
+#include "core/env/task_group.h"
 #include "core/features/rollup/rollups.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
@@ -20,13 +21,27 @@ std::vector<BoundValue> bound_values(const Cells& values) {
 
 }  // namespace
 
-Task<Status> Rollups::write(const std::string& text, const Cells& values, const std::vector<size_t>& erased) {
+Task<Status> Rollups::write(const Write& one) {
+  const auto& [text, values, erased] = one;
   QueryOptions options;
   options.values = bound_values(values);
   for (size_t i = 0; i < values.size(); ++i)
     if (!values[i] && std::ranges::find(erased, i) == erased.end()) options.values[i].kind = BoundValue::Kind::unset;
-  CO_TRY_STATUS(co_await execute(text, std::move(options), false));
+  CO_TRY_STATUS(co_await execute(*text, std::move(options), false));
   co_return Status{};
+}
+
+// Unlike a CQL batch, concurrent statements are not subject to the operator's limits on batches.
+Task<Status> Rollups::write_together(std::span<const Write> writes) {
+  Status first_failure;
+  const auto send = [&](const Write& one) -> Task<void> {
+    Status written = co_await write(one);
+    if (first_failure) first_failure = std::move(written);
+  };
+  TaskGroup group;
+  for (const Write& one : writes) group.spawn(send(one));
+  co_await group.join();
+  co_return first_failure;
 }
 
 Task<Result<Rollups::Page>> Rollups::query(const std::string& text, const Cells& values,
