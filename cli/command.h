@@ -44,6 +44,7 @@ void add_mqtt(CommandLine& line);
 void add_cql(CommandLine& line);
 void add_import(CommandLine& line);
 void add_export(CommandLine& line);
+void add_report(CommandLine& line);
 void add_compare(CommandLine& line);
 void add_sstable(CommandLine& line);
 void add_inspect(CommandLine& line);

@@ -22,7 +22,7 @@ struct Group {
 const Group kGroups[] = {
     {"Run a node", {add_serve, add_invite, add_decommission}},
     {"Work with data",
-     {add_cql, add_import, add_export, add_mqtt, add_dataset, add_sstable, add_lake, add_uplink, add_rollup,
+     {add_cql, add_import, add_export, add_report, add_mqtt, add_dataset, add_sstable, add_lake, add_uplink, add_rollup,
       add_compare}},
     {"Monitor a node", {add_status, add_alert, add_ring, add_log, add_tables, add_clock, add_cert, add_inspect}},
     {"Back up and restore", {add_snapshot, add_restore, add_backup, add_job}},
@@ -81,6 +81,7 @@ Usage usage_of(const CommandLine& line) {
                     {"cql", "open a CQL shell, or run statements"},
                     {"import", "load CSV or line protocol"},
                     {"export", "write a table to a CSV file"},
+                    {"report", "print a month as CSV, with a column for each series"},
                     {"mqtt", "map MQTT topics to tables"},
                     {"alert", "send messages about readings, silent sensors and health"},
                     {"rollup", "aggregate a table by time window"},

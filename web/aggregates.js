@@ -2,19 +2,21 @@
 //
 // Names are quoted and values are bound. A window without a reading has no point, whatever the aggregate.
 import { literal } from "./cql.js";
-import { callOf, columnsOf, extentOf, isPlain, pointOf, rowsOf, slicesOf, tableOf, timeBounds } from "./readings.js";
+import { beforeTime, callOf, isText, tableOf, timeSelector } from "./layout.js";
+import { extentOf, pointOf, rowsOf, timeBounds } from "./readings.js";
 import { day, hour, intervalFor } from "./scales.js";
 import { quoted } from "./words.js";
 
 /**
  * @typedef {import("./plot.js").Range} Range
- * @typedef {import("./readings.js").Column} Column
+ * @typedef {import("./layout.js").Column} Column
+ * @typedef {import("./layout.js").Field} Field
  * @typedef {import("./readings.js").Extent} Extent
- * @typedef {import("./readings.js").Layout} Layout
+ * @typedef {import("./layout.js").Layout} Layout
  * @typedef {import("./readings.js").Series} Series
  * @typedef {{ value: string | null, name: string, first: number, last: number, latest: Series }} Group `latest` is the series that reported last
  * @typedef {[Column, string[]]} Filter a column and the values that it may have
- * @typedef {{ tag?: Column, filters: Filter[], fields: Column[], aggregate: string, interval: number, range: Range, zone: string }} Question
+ * @typedef {{ tag?: Column, filters: Filter[], fields: Field[], aggregate: string, interval: number, range: Range, zone: string }} Question
  */
 
 /** @type {Map<string, string>} the labels of CQL's aggregates */
@@ -42,10 +44,10 @@ export const isTotal = (aggregate) => ["sum", "count", "increase"].includes(aggr
  * The columns to group by, the likeliest first: a hub's `site`, static columns, the key, and other text if there are no static columns.
  * @param {Layout} layout
  */
-export function tagsOf({ table, names }) {
-  const statics = table.columns.filter((column) => column.kind === "static" && isPlain(column));
-  if (statics.length > 0) return names.toSpliced(names[0]?.name === "site" ? 1 : 0, 0, ...statics);
-  return [...names, ...table.columns.filter(({ kind, type }) => kind === "regular" && /^(ascii|text)$/.test(type))];
+export function tagsOf({ table, names, statics }) {
+  const all = [...names, ...table.columns.filter(({ name }) => table.series.undecided.includes(name))];
+  if (statics.length > 0) return all.toSpliced(table.series.site ? 1 : 0, 0, ...statics);
+  return [...all, ...table.columns.filter((column) => column.kind === "regular" && isText(column))];
 }
 
 /** @type {(range: Range, wanted: number, pace: number) => number} the wanted length unless that makes too many windows; 0 is automatic */
@@ -54,23 +56,14 @@ export const windowFor = ({ from, to }, wanted, pace) =>
     ? Math.max(wanted, intervalFor(to - from, windowsMost))
     : Math.max(intervalFor(to - from, windowsUsual), intervalFor(Math.min(pace, to - from), 1));
 
-/** @type {(layout: Layout, series: Series, range: Range) => Filter[]} */
-export function filtersOf(layout, series, range) {
-  /** @type {Filter[]} */
-  const filters = layout.names.map((column, i) => [column, [series.key[i]]]);
-  return layout.day
-    ? [
-        ...filters,
-        [layout.day, slicesOf(layout, series, range).slices.map((slice) => String(slice[series.key.length]))],
-      ]
-    : filters;
-}
+/** @type {(layout: Layout, series: Series) => Filter[]} */
+export const filtersOf = ({ names }, { key }) => names.map((column, i) => [column, [key[i]]]);
 
 /** CQL's `first` and `last` follow the clustering order. Returns the names for the oldest and the newest row. @param {Layout} layout */
 const endsOf = ({ time }) => (time.order === "desc" ? ["last", "first"] : ["first", "last"]);
 
 /** The clustering columns that order a group's rows before the time does. @type {(layout: Layout, tag: Column | undefined) => Column[]} */
-const innerNames = ({ names }, tag) => names.filter((column) => column.kind === "clustering" && column !== tag);
+const innerNames = (layout, tag) => beforeTime(layout).filter((column) => column.kind === "clustering" && column !== tag);
 
 /**
  * @param {Layout} layout
@@ -91,12 +84,9 @@ export function aggregateStatement(
     ...(tag ? [quoted(tag.name)] : []),
     `floor(${time}, ${length}${interval >= hour ? `, ${literal(zone)}` : ""})`,
   ].join(", ");
-  const columns = fields.flatMap(columnsOf),
-    figures = columns.map(
-      (column) =>
-        callOf(aggregate === "last" ? endsOf(layout)[1] : aggregate, column, !withCounts) +
-        (withCounts ? `, count(${quoted(column.name)})` : ""),
-    );
+  const figures = fields.map(
+    (field) => callOf(aggregate === "last" ? endsOf(layout)[1] : aggregate, field) + (withCounts ? `, ${callOf("count", field)}` : ""),
+  );
   const conditions = filters.map(
     ([{ name, type }, values]) => `${quoted(name)} IN (${values.map((value) => bind(value, type)).join(", ")})`,
   );
@@ -104,7 +94,7 @@ export function aggregateStatement(
     layout.time.type === "timeuuid" ? `minTimeuuid((timestamp) ${at})` : at,
   );
   const where = [...conditions, `${time} >= ${from} AND ${time} < ${to}`].join(" AND "),
-    having = columns.length === 1 && !withCounts ? ` HAVING count(${quoted(columns[0].name)}) > 0` : "";
+    having = fields.length === 1 && !withCounts ? ` HAVING ${callOf("count", fields[0])} > 0` : "";
   const inner =
     aggregate === "last"
       ? innerNames(layout, tag)
@@ -114,18 +104,15 @@ export function aggregateStatement(
   return `SELECT ${groups}, ${figures.join(", ")} FROM ${tableOf(layout)}\nWHERE ${where}\nGROUP BY ${groups}${inner}${having}${inner && ` ORDER BY max(${time}) DESC`} ALLOW FILTERING;`;
 }
 
-/** @type {(rows: string[][], fields: Column[]) => import("./plot.js").Point[][]} a row is a time, then a value and a count for each column */
+/** @type {(rows: string[][], fields: Field[]) => import("./plot.js").Point[][]} a row is a time, then a value and a count for each field */
 export function pointsOfWindows(rows, fields) {
-  const columns = fields.flatMap(columnsOf);
-  return fields.map((field) => {
-    const places = columnsOf(field).map((column) => 1 + 2 * columns.indexOf(column));
-    const pointsIn = (/** @type {string[]} */ row) =>
-      places.flatMap((i) => (Number(row[i + 1]) > 0 ? pointOf(row[0], row[i]) : []));
+  return fields.map((_, i) => {
+    const pointsIn = (/** @type {string[]} */ row) => (Number(row[2 + 2 * i]) > 0 ? pointOf(row[0], row[1 + 2 * i]) : []);
     // Of several values for one window, the first counts.
     return rows
       .flatMap(pointsIn)
       .sort((a, b) => a.at - b.at)
-      .filter(({ at }, i, all) => at !== all[i - 1]?.at);
+      .filter(({ at }, k, all) => at !== all[k - 1]?.at);
   });
 }
 
@@ -162,12 +149,10 @@ export async function listGroups(layout, tag) {
     isUuid = time.type === "timeuuid",
     end = Date.now() + day;
   const ends = innerNames(layout, tag).length > 0 ? ["min", "max"] : endsOf(layout),
-    times = ends
-      .map((which) => `${which}(${quoted(time.name)})`)
-      .map((call) => (isUuid ? `toTimestamp(${call})` : call));
+    times = ends.map((which) => timeSelector(layout, which));
   const selected = [
     ...times,
-    ...[...names, ...(layout.day ? [layout.day] : [])].map(({ name }) => `${endsOf(layout)[1]}(${quoted(name)})`),
+    ...names.map(({ name }) => `${endsOf(layout)[1]}(${quoted(name)})`),
     ...(tag ? [quoted(tag.name)] : []),
   ];
   const where = `${quoted(time.name)} < ${isUuid ? `minTimeuuid(${end})` : end}${tag ? ` GROUP BY ${quoted(tag.name)}` : ""}`;
@@ -182,13 +167,12 @@ export async function listGroups(layout, tag) {
     );
   const groups = rows.map(([first, last, ...key]) => {
     const value = tag ? (key.pop() ?? null) : null;
-    const latest = { key: key.slice(0, names.length), days: key.slice(names.length) };
     return {
       value,
       name: tag ? value || `(${value === null ? "no" : "empty"} ${tag.name})` : "all series",
       first: Date.parse(first),
       last: Date.parse(last),
-      latest,
+      latest: { key },
     };
   });
   const { compare } = new Intl.Collator("en", { numeric: true });

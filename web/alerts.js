@@ -18,11 +18,12 @@ import {
   update,
   watch,
 } from "./form.js";
+import { isText, layoutOf, listOf } from "./layout.js";
 import { ask, mayManage } from "./node.js";
-import { always, layoutOf, rowsOf, slicesOf, tableOf } from "./readings.js";
+import { always, rowsInRange } from "./readings.js";
 import { forgetSchema, tablesNamed } from "./schema.js";
 import { chartPath } from "./series_list.js";
-import { duration, many, number, quoted, when } from "./words.js";
+import { duration, many, number, when } from "./words.js";
 
 /** @import { Alerts, Attempt, Change, Destination, Rule, Tags } from "./responses.js" */
 
@@ -44,11 +45,8 @@ const countFiring = (/** @type {Alerts} */ { rules, firing }) =>
   firingText = (/** @type {number} */ count) =>
     `${count > 0 ? many(count, "alert is", "alerts are") : "No alert is"} firing.`;
 
-/** The columns by which a rule can select series. @param {import("./readings.js").Layout} layout */
-const ruleTags = ({ table, names }) => [
-  ...names,
-  ...table.columns.filter(({ kind, type }) => kind === "static" && /^(ascii|text)$/.test(type)),
-];
+/** The columns by which a rule can select series. @param {import("./layout.js").Layout} layout */
+const ruleTags = ({ names, statics }) => [...names, ...statics.filter(isText)];
 
 /** @param {Partial<Destination>} known with a name, the destination to replace */
 function destinationForm(known) {
@@ -118,11 +116,7 @@ export async function alertForm(start) {
   forgetSchema();
   const { rules, destinations } = await read();
   const rule = rules.find(({ name }) => name === start.name) ?? start,
-    tables = await userTables().then((all) =>
-      all.filter(({ columns }) =>
-        columns.some(({ kind, type }) => kind === "clustering" && /^time(stamp|uuid)$/.test(type)),
-      ),
-    );
+    tables = (await userTables()).filter(({ series }) => series.has_readings);
   // A rule's own table and column stay on offer after they were dropped, so that saving never picks others.
   /** @type {(names: string[], own?: string) => [string, string][]} */
   const offer = (names, own) =>
@@ -246,12 +240,12 @@ function conditionOf({ kind, keyspace, table, tags = {}, column, limit, clear, l
   return `${what}${for_seconds > 0 ? ` for ${duration(for_seconds)}` : ""}${typeof clear === "number" ? `; clears at ${clear}` : ""}.`;
 }
 
-/** An alert has the tags of line protocol one by one; this joins them again. @type {(tags: Tags, keyNames: string[]) => string} */
-function seriesKey(tags, keyNames) {
+/** An alert has the tags of line protocol one by one; this joins them again. @type {(tags: Tags, description: import("./responses.js").SeriesDescription) => string} */
+function seriesKey(tags, { key, tag_set }) {
   const own = Object.entries(tags)
-    .filter(([name]) => name === "series" || !keyNames.includes(name))
+    .filter(([name]) => name === tag_set || !key.includes(name))
     .map(([name, value]) => [name.replace(/::tag$/, ""), value]);
-  if (own.length === 1 && own[0][0] === "series") return own[0][1];
+  if (own.length === 1 && own[0][0] === tag_set) return own[0][1];
   return (
     own
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -264,12 +258,11 @@ function seriesKey(tags, keyNames) {
 async function openChart({ keyspace, table, column }, tags) {
   const [found] = (await tablesNamed(/** @type {string} */ (keyspace), [/** @type {string} */ (table)])).values(),
     layout = found && layoutOf(found),
-    names = /** @type {string[]} */ (layout?.names.map((/** @type {{ name: string }} */ { name }) => name) ?? []),
-    key = layout && names.map((name) => (name === "series" ? seriesKey(tags, names) : tags[name]));
+    key = layout?.names.map(({ name }) => (name === found.series.tag_set ? seriesKey(tags, found.series) : tags[name]));
   location.hash =
     "#/" +
-    (key && !key.includes(undefined) && !tags.series_hash && !String(key).includes("\\x")
-      ? chartPath(layout, [{ key, days: [] }], [/** @type {string} */ (column)])
+    (layout && key?.every((value) => value !== undefined) && !tags.series_hash && !String(key).includes("\\x")
+      ? chartPath(layout, [{ key }], [/** @type {string} */ (column)])
       : "tables/" + encodeURIComponent(JSON.stringify([keyspace, table])));
 }
 
@@ -422,7 +415,7 @@ export function firingPart() {
 
 /**
  * The limits of a table's rules. `applies` says whether a rule covers one of these series.
- * @param {import("./readings.js").Layout} layout
+ * @param {import("./layout.js").Layout} layout
  * @param {import("./readings.js").Series[]} chosen
  */
 export async function readLimits(layout, chosen) {
@@ -433,14 +426,8 @@ export async function readLimits(layout, chosen) {
     needsRows = rules.some(({ tags = {} }) => names.slice(layout.names.length).some((name) => name in tags)),
     known = chosen.map(({ key }) => key);
   for (const [i, series] of needsRows ? chosen.entries() : []) {
-    const { where, slices } = slicesOf(layout, series, always);
-    for (const values of slices)
-      if (known[i] === series.key)
-        [known[i] = series.key] = await rowsOf(
-          `SELECT ${[...names, layout.time.name].map(quoted)} FROM ${tableOf(layout)} WHERE ${where} LIMIT 1`,
-          values,
-          1,
-        );
+    const [row] = await rowsInRange(layout, series, [listOf(ruleTags(layout))], always, 1);
+    if (row) known[i] = row.slice(1);
   }
   return rules.map((rule) => ({
     ...rule,

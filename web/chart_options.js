@@ -16,7 +16,7 @@ const windows = [
 ];
 
 /**
- * @param {import("./readings.js").Layout} layout
+ * @param {import("./layout.js").Layout} layout
  * @param {boolean} hasChosen whether the address names any series
  * @param {Partial<Options>} wanted
  * @param {() => void} changed

@@ -5,7 +5,7 @@ import { ask } from "./node.js";
 import { schema } from "./schema.js";
 
 /**
- * @typedef {import("./readings.js").Table} Table
+ * @typedef {import("./layout.js").Table} Table
  * @import { TableName, Uplink } from "./responses.js"
  */
 
@@ -25,9 +25,7 @@ export async function userTables() {
 export const nameOf = ({ keyspace, table }) => `${keyspace}.${table}`;
 
 export async function addRollup() {
-  const tables = (await userTables()).filter(({ columns }) =>
-    columns.some(({ kind, type }) => kind === "clustering" && /^(timestamp|timeuuid|bigint)$/.test(type)),
-  );
+  const tables = (await userTables()).filter(({ series }) => series.has_readings || series.ticks !== null);
   const source = selectField(
       "Table",
       tables.map((table, i) => [i, nameOf(table)]),

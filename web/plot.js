@@ -1,7 +1,7 @@
 // A chart of lines or bars over time, with axes, a cursor, a legend and controls to zoom and pan. It draws what it is given and fetches nothing.
 //
 // Everything that a mouse can do has a button or a key too. A gap in the data is a gap in the line.
-import { h, icon, s, say } from "./elements.js";
+import { button, h, icon, s, say } from "./elements.js";
 import { timeText, timeTicks, valueText, valueTicks } from "./scales.js";
 import { runsOf } from "./silence.js";
 
@@ -21,6 +21,7 @@ import { runsOf } from "./silence.js";
  * @property {Point} [latest] the last reading, which the legend prefers to the last bucket
  * @property {boolean} [isMean] its values are shown with fewer digits
  * @property {boolean} [isTotal] its axis includes zero, and it is drawn as bars unless several lines leave no room for them
+ * @property {(point: Point) => unknown} [correct] its points can be selected, and a button then calls this
  */
 
 export const linesMost = 8; // one for each colour
@@ -138,6 +139,9 @@ export function plot(label, move) {
       picture,
     ),
     time = h("p", { class: "moment" }),
+    correct = button("Correct this reading…", () => selected?.line.correct?.(selected.point)),
+    selectedText = h("span", { role: "status" }),
+    selection = h("div", { class: "selected-point", hidden: true }, selectedText, correct),
     legend = h("ul", { class: "line-keys" });
   /** @type {Line[]} */
   let lines = [];
@@ -151,6 +155,8 @@ export function plot(label, move) {
   let cursor = null;
   /** @type {number | null} */
   let dragFrom = null;
+  /** @type {{ line: Line, point: Point } | undefined} */
+  let selected;
   let range = { from: 0, to: 1 },
     box = { left: 0, right: 1, bottom: 1, low: 0, high: 1 },
     barSpan = 0, // the time that a window of bars covers; 0 for lines
@@ -229,7 +235,29 @@ export function plot(label, move) {
       s("text", { class: "empty", x: width / 2, y: height / 2 }, all.length === 0 && emptyText),
       overlay,
     );
+    const former = selected;
+    select(former && selectable().find(({ line, point }) => line.name === former.line.name && point.at === former.point.at));
+  }
+
+  const selectable = () =>
+    visible().flatMap((points, i) => (lines[i].correct ? points.map((point) => ({ line: lines[i], point })) : []));
+
+  /** @param {typeof selected} chosen */
+  function select(chosen) {
+    selected = chosen;
+    selection.hidden = !chosen;
+    const text = say(chosen ? `${chosen.line.name}, ${timeText(chosen.point.at, 1)}` : "");
+    if (text.textContent !== selectedText.textContent) selectedText.replaceChildren(text);
     drawCursor();
+  }
+
+  /** A point's band counts too, so that a spike is easy to hit. @param {number} at @param {number} [top] in pixels */
+  function selectNearest(at, top) {
+    const distance = (/** @type {{ point: Point }} */ { point }) =>
+      Math.hypot(x(point.at) - x(at), top === undefined ? 0 : Math.max(0, y(point.high) - top, top - y(point.low)));
+    const [closest] = selectable().sort((a, b) => distance(a) - distance(b));
+    cursor = closest?.point.at ?? cursor;
+    select(closest);
   }
 
   // Without a cursor, the legend has the last values.
@@ -250,6 +278,7 @@ export function plot(label, move) {
         : point;
     });
     overlay.replaceChildren(
+      ...(selected ? [s("circle", { class: "selected-mark", cx: x(selected.point.at), cy: y(selected.point.value), r: 8 })] : []),
       ...(at !== null && dragFrom !== null
         ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })]
         : []),
@@ -333,6 +362,7 @@ export function plot(label, move) {
       to = timeAt(event);
     dragFrom = null;
     if (from !== null && Math.abs(x(to) - x(from)) >= dragLeast) moveTo(Math.min(from, to), Math.max(from, to));
+    else if (event.button === 0) selectNearest(to, event.clientY - area.getBoundingClientRect().top);
     drawCursor();
   });
   function leave() {
@@ -342,9 +372,14 @@ export function plot(label, move) {
   area.addEventListener("pointerleave", (event) => event.pointerType === "mouse" && leave());
   area.addEventListener("pointercancel", leave);
   area.addEventListener("blur", leave);
-  area.addEventListener("dblclick", () => move(null));
+  area.addEventListener("dblclick", () => (select(undefined), move(null)));
   area.addEventListener("keydown", (event) => {
-    if (event.key === "Escape") return leave();
+    if (event.key === "Escape") return (select(undefined), leave());
+    if (event.key === "Enter" && cursor !== null) {
+      event.preventDefault();
+      selectNearest(cursor);
+      return correct.focus();
+    }
     const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     const times = [...new Set(visible().flatMap((points) => points.map((point) => point.at + barSpan / 2)))].sort(
       (a, b) => a - b,
@@ -369,6 +404,7 @@ export function plot(label, move) {
       { class: "time-chart" },
       h("figcaption", {}, time, h("div", { class: "zoom" }, buttons)),
       area,
+      selection,
       legend,
     ),
     /**

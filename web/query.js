@@ -6,11 +6,11 @@ import { ask } from "./node.js";
 import { dialog } from "./dialog.js";
 import { draft, isDraftInfluxql, keepDraft, keepPast, past, tellPastAnew } from "./kept.js";
 import { editor } from "./editor.js";
-import { forgetSchema, namesFor, schema } from "./schema.js";
+import { forgetSchema, namesFor, schema, tablesNamed } from "./schema.js";
 import { influxql, placeOfError } from "./influxql.js";
 import { completionFor, listDatabases, runInfluxql } from "./influxql_client.js";
 import { pageRows, pages } from "./pages.js";
-import { cql, placeOf, statements, weight } from "./cql.js";
+import { cql, placeOf, statements, tokens, weight } from "./cql.js";
 import { resultChart } from "./result_chart.js";
 import { bytes, many, millis, quoted, short, when } from "./words.js";
 import { waterfall } from "./waterfall.js";
@@ -58,6 +58,14 @@ async function agreed(statement) {
     dialog(h("span", {}, `${heavy.does} `, say(heavy.table || "it"), "?"), h("p", {}, about), [
       [heavy.loses ? heavy.does : "Run anyway", () => answer(true), heavy.loses ? "danger" : "main"],
     ]).addEventListener("close", () => answer(false));
+  });
+}
+
+function agreedInInfluxql({ text }, database) {
+  if (!tokens(text, influxql).some((token) => /^(delete|drop)$/i.test(token.text))) return true;
+  return new Promise((answer) => {
+    const about = [h("pre", { class: "whole" }, say(text)), h("p", {}, "Only a snapshot can bring these readings back.")];
+    dialog(["Delete from ", say(database || "the database"), "?"], about, [["Delete", () => answer(true), "danger"]]).addEventListener("close", () => answer(false));
   });
 }
 
@@ -174,7 +182,9 @@ export async function queryView(path) {
       forgetSchema();
       learn();
     }
-    return outcome(answer, question);
+    const { source } = answer,
+      [table] = source ? (await tablesNamed(source.keyspace, [source.table]).catch(() => [])).values() : [];
+    return outcome({ ...answer, series: table?.series }, question);
   }
 
   // One after the other, until one fails or is not agreed to; each has its outcome below the editor.
@@ -197,7 +207,7 @@ export async function queryView(path) {
     const source = isCql ? undefined : database;
     for (const statement of all) {
       try {
-        if (isCql && !(await agreed(statement))) break;
+        if (!(await (isCql ? agreed(statement) : agreedInInfluxql(statement, source)))) break;
         const came = isCql ? await carryOut(statement) : outcome(await runInfluxql(statement.text, source, pageRows), statement);
         done++;
         result.append(...(several ? [amongOthers(statement.text, came, Boolean(came.tools) && done <= openMost)] : alone(came)));

@@ -1,8 +1,8 @@
 // Reads a table of readings: its series, their newest values, and any range of time in a number of points that a chart can show.
 //
-// A table of readings has a time among its clustering columns, and a number or a boolean. The key columns before the time name a series,
-// except for a date in the partition key, which splits a series into days. Keys are always bound values, and each request is short.
-import { isNumber } from "./formats.js";
+// layout.js says which columns are what. The times that a bucket's value stands for are read from its rows. Keys are always bound values,
+// and each request is short.
+import { beforeTime, callOf, equalities, layoutOf, listOf, tableOf, timeSelector, valueSelector } from "./layout.js";
 import { ask } from "./node.js";
 import { day, intervalFor } from "./scales.js";
 import { tablesNamed } from "./schema.js";
@@ -12,12 +12,14 @@ import { quoted } from "./words.js";
 /**
  * @typedef {import("./plot.js").Point} Point
  * @typedef {import("./plot.js").Range} Range
- * @typedef {{ name: string, type: string, kind: string, order: string, fractions?: Column }} Column `fractions` has an integer field's later numbers
- * @typedef {{ keyspace: string, table: string, columns: Column[] }} Table
- * @typedef {{ table: Table, names: Column[], day: Column | undefined, time: Column, fields: Column[] }} Layout
- * @typedef {{ key: string[], days: string[] }} Series `key` has a value for each of `names`; `days` begins with the newest
+ * @typedef {import("./layout.js").Column} Column
+ * @typedef {import("./layout.js").Field} Field
+ * @typedef {import("./layout.js").Layout} Layout
+ * @typedef {{ key: string[] }} Series `key` has a value for each of the layout's `names`
+ * @typedef {{ values: string[], first: number, last: number }} Stretch the rows of a series with these values of the layout's `buckets`
  * @typedef {{ first: number, last: number, newest: number, recent: number, pace: number }} Extent
- * @typedef {{ table: string, window: number }} Rollup `window` is in milliseconds
+ * @typedef {{ avg: Field, min: Field, max: Field }} Figures where a field's mean and extremes come from
+ * @typedef {{ layout: Layout, figures: Figures[], window: number }} Rollup `window` is in milliseconds
  * @typedef {{ points: Point[][], interval: number, rollup?: string }} Loaded points for each field; interval 0 means single readings
  */
 
@@ -28,44 +30,8 @@ const bucketsMost = 600,
   probesMost = 200, // to find the series within partitions
   rowsPerRequest = 200000,
   requestMicros = 300000,
+  stretchesKept = 5000, // ms, at least
   rollupLag = 3 * 60000;
-export const isPlain = (/** @type {Column} */ column) =>
-  isNumber(column.type) || /^(ascii|text|blob|boolean|date|time|timestamp|timeuuid|uuid|inet)$/.test(column.type);
-
-/**
- * The columns that can be charted, the likeliest first. An integer column and its sibling NAME::float are one field.
- * @param {Table} table
- * @returns {Column[]}
- */
-function fieldsOf(table) {
-  const rank = (/** @type {Column} */ { name, type }) => (type === "boolean" ? 2 : /^value$|_avg$/.test(name) ? 0 : 1);
-  const all = table.columns.filter(({ kind, type }) => kind === "regular" && (isNumber(type) || type === "boolean"));
-  const siblings = all.map(({ name, type }) =>
-    all.find((other) => /^(big|var)int$/.test(type) && other.type === "double" && other.name === `${name}::float`),
-  );
-  return all
-    .flatMap((column, i) => (siblings.includes(column) ? [] : [{ ...column, fractions: siblings[i] }]))
-    .sort((a, b) => rank(a) - rank(b));
-}
-
-/** The columns that hold a field; the first with a value counts. @param {Column} field */
-export const columnsOf = (field) => (field.fractions ? [field.fractions, field] : [field]);
-
-/**
- * @param {Table} table
- * @returns {Layout | null}
- */
-export function layoutOf(table, fieldsLeast = 1) {
-  const key = table.columns.filter((column) => column.kind === "partition_key" || column.kind === "clustering");
-  const time = key.find((column) => column.kind === "clustering" && /^time(stamp|uuid)$/.test(column.type));
-  const fields = fieldsOf(table);
-  if (!time || fields.length < fieldsLeast) return null;
-  const before = key.slice(0, key.indexOf(time)),
-    dayColumn = before.find((column) => column.kind === "partition_key" && column.type === "date");
-  return before.every(isPlain)
-    ? { table, names: before.filter((column) => column !== dayColumn), day: dayColumn, time, fields }
-    : null;
-}
 
 /** @param {Series} series */
 export const nameOf = (series) => series.key.join(" / ") || "all rows";
@@ -73,13 +39,6 @@ export const nameOf = (series) => series.key.join(" / ") || "all rows";
 /** A time UUID holds the years 1582 to 5236. @type {(range: Range, timeType: string) => number[]} */
 export const timeBounds = ({ from, to }, timeType) =>
   timeType === "timeuuid" ? [Math.max(from, -12e12), Math.min(to, 100e12)] : [from, to];
-
-/** @param {Column[]} columns */
-const list = (columns) => columns.map((column) => quoted(column.name)).join(", ");
-/** @param {Column[]} columns */
-const equalities = (columns) => columns.map((column) => `${quoted(column.name)} = ?`).join(" AND ");
-/** @param {Layout} layout */
-export const tableOf = (layout, name = layout.table.table) => `${quoted(layout.table.keyspace)}.${quoted(name)}`;
 
 /**
  * @param {string} text
@@ -100,7 +59,7 @@ export async function rowsOf(text, values, most) {
 }
 
 /**
- * The values of the clustering columns before the time, found by skipping from one to the next.
+ * The values of the clustering columns that name a series. Leading ones are found by skipping from one value to the next.
  * @param {Layout} layout
  * @param {Column[]} known
  * @param {string[]} values of the known columns
@@ -108,14 +67,21 @@ export async function rowsOf(text, values, most) {
  * @returns {AsyncGenerator<string[]>}
  */
 async function* keysWithin(layout, known, values, probes) {
-  const next = layout.names.find((column) => !known.includes(column));
+  const rest = layout.names.filter((column) => !known.includes(column)),
+    [next] = rest;
   if (!next) return yield values;
+  if (next !== layout.table.columns[known.length]) {
+    const text = `SELECT ${listOf(rest)} FROM ${tableOf(layout)} WHERE ${equalities(known)} GROUP BY ${listOf(rest)} LIMIT ? ALLOW FILTERING`;
+    for (const row of probes.left < 0 ? [] : await rowsOf(text, [...values, probes.left + 1], probes.left + 1))
+      if (probes.left-- > 0 && row[0] !== null) yield [...values, ...row];
+    return;
+  }
   /** @type {string[]} */
   let last = [];
   while (probes.left-- > 0) {
     const after = last.length > 0 ? ` AND ${quoted(next.name)} ${next.order === "desc" ? "<" : ">"} ?` : "";
     [last] = await rowsOf(
-      `SELECT ${list([next])} FROM ${tableOf(layout)} WHERE ${equalities(known)}${after} LIMIT 1`,
+      `SELECT ${listOf([next])} FROM ${tableOf(layout)} WHERE ${equalities(known)}${after} LIMIT 1`,
       [...values, ...last],
       1,
     );
@@ -130,49 +96,82 @@ async function* keysWithin(layout, known, values, probes) {
  */
 export async function listSeries(layout, most = partitionsMost, left = probesMost) {
   const partition = layout.table.columns.filter((column) => column.kind === "partition_key"),
-    dayAt = partition.findIndex((column) => column === layout.day),
     probes = { left };
-  const partitions = await rowsOf(`SELECT DISTINCT ${list(partition)} FROM ${tableOf(layout)}`, [], most);
+  const partitions = await rowsOf(`SELECT DISTINCT ${listOf(partition)} FROM ${tableOf(layout)}`, [], most);
   /** @type {Map<string, Series>} */
   const found = new Map();
   for (const row of partitions)
     for await (const values of keysWithin(layout, partition, row, probes)) {
-      const key = values.filter((_, i) => i !== dayAt),
-        series = found.get(JSON.stringify(key)) ?? { key, days: [] };
-      if (dayAt >= 0) series.days.push(values[dayAt]);
-      found.set(JSON.stringify(key), series);
+      const key = values.filter((_, i) => !layout.buckets.includes(partition[i]));
+      found.set(JSON.stringify(key), { key });
     }
   const { compare } = new Intl.Collator("en", { numeric: true });
-  for (const series of found.values()) series.days.sort().reverse();
   return {
     all: [...found.values()].sort((a, b) => compare(nameOf(a), nameOf(b))),
     isComplete: partitions.length < most && probes.left >= 0,
   };
 }
 
+/** Also for a timestamp that a Date cannot hold. @param {string} time */
+function millisecondsOf(time) {
+  const at = Date.parse(time);
+  return Number.isFinite(at) ? at : time.startsWith("-") ? always.from : always.to;
+}
+
+/** Each end has a statement of its own, so that the node reads only one row of a partition. @type {(layout: Layout, series: Series) => Promise<Stretch[]>} */
+async function readStretches(layout, { key }) {
+  const { names, buckets } = layout,
+    before = beforeTime(layout),
+    groups = before.slice(0, 1 + before.findLastIndex((column) => column.kind === "partition_key" || buckets.includes(column))),
+    rest = `FROM ${tableOf(layout)}${names.length > 0 ? " WHERE " : ""}${equalities(names)} GROUP BY ${listOf(groups)} ALLOW FILTERING`;
+  /** @type {Map<string, Stretch>} */
+  const found = new Map();
+  for (const end of ["first", "last"]) {
+    const most = 10 * partitionsMost,
+      rows = await rowsOf(`SELECT ${timeSelector(layout, end)}, ${listOf(buckets)} ${rest}`, key, most);
+    if (rows.length >= most) throw new Error("The series has too many buckets for a chart. Use the Query view.");
+    for (const [time, ...values] of rows.filter((row) => row[0] !== null)) {
+      const at = millisecondsOf(time),
+        other = found.get(JSON.stringify(values))?.first ?? at;
+      found.set(JSON.stringify(values), { values, first: Math.min(at, other), last: Math.max(at, other) });
+    }
+  }
+  return [...found.values()];
+}
+
+/** @type {WeakMap<Layout, Map<string, { stretches: Stretch[], until: number }>>} */
+const knownStretches = new WeakMap();
+
+/** They are read again after a pause in proportion to their cost. @type {(layout: Layout, series: Series) => Promise<Stretch[]>} */
+async function stretchesOf(layout, series) {
+  if (layout.buckets.length === 0) return [{ values: [], first: -Infinity, last: Infinity }];
+  const known = knownStretches.get(layout) ?? new Map(),
+    id = JSON.stringify(series.key),
+    started = performance.now();
+  if (known.get(id)?.until > started) return known.get(id).stretches;
+  const stretches = await readStretches(layout, series);
+  knownStretches.set(layout, known.set(id, { stretches, until: started + stretchesKept + 100 * (performance.now() - started) }));
+  return stretches;
+}
+
 /**
- * The condition for a series in a range, and its values for each partition that can have such rows, newest first. A partition's date may be
- * in any time zone, and may stand for a whole month.
+ * The condition for a series in a range, and its values for each stretch that can have such rows. It needs ALLOW FILTERING if a column
+ * after the time names the series.
  * @param {Layout} layout
  * @param {Series} series
  * @param {Range} range
  */
-export function slicesOf(layout, series, { from, to }, timeType = layout.time.type) {
+async function slicesOf(layout, series, range) {
   const time = quoted(layout.time.name),
-    bound = timeType === "timeuuid" ? "minTimeuuid((timestamp) ?)" : "?";
-  const where = `${equalities([...layout.names, ...(layout.day ? [layout.day] : [])])} AND ${time} >= ${bound} AND ${time} < ${bound}`;
-  const times = timeBounds({ from, to }, timeType);
-  if (!layout.day) return { where, slices: [[...series.key, ...times]] };
-  const today = [Date.now(), Date.now() - new Date().getTimezoneOffset() * 60000].map((at) =>
-    new Date(at).toISOString().slice(0, 10),
-  );
-  series.days = [...new Set([...series.days, ...today])].sort().reverse();
-  const overlaps = (/** @type {string} */ date, /** @type {number} */ i) =>
-    Date.parse(date) - day < to &&
-    (i === 0 ||
-      Math.min(Date.parse(series.days[i - 1]), Date.parse(date) + 31 * day) + day > from ||
-      today.includes(series.days[i - 1]));
-  return { where, slices: series.days.filter(overlaps).map((date) => [...series.key, date, ...times]) };
+    bound = layout.time.type === "timeuuid" ? "minTimeuuid((timestamp) ?)" : "?",
+    stretches = await stretchesOf(layout, series),
+    growing = stretches.reduce((most, { last }) => (last > Date.now() ? most : Math.max(most, last)), -Infinity);
+  return {
+    where: `${equalities([...layout.names, ...layout.buckets])} AND ${time} >= ${bound} AND ${time} < ${bound}`,
+    slices: stretches
+      .filter(({ first, last }) => first < range.to && last >= Math.min(range.from, growing))
+      .map((stretch) => ({ ...stretch, values: [...series.key, ...stretch.values, ...timeBounds(range, layout.time.type)] })),
+  };
 }
 
 /**
@@ -189,49 +188,43 @@ export function pointOf(time, ...figures) {
 }
 
 /**
- * A row's point for each field. In a bucket, both columns of a field bound the band, but only one gives the mean, as they share readings.
- * @param {string[]} row the time, then `width` figures for each column of each field
- * @param {Column[]} fields
- * @param {number} width
- * @returns {Point[][]}
+ * The newest rows in a range, or with `order` ASC the oldest. Stretches may overlap.
+ * @param {Layout} layout
+ * @param {Series} series
+ * @param {string[]} selected follows the time in each row
+ * @param {Range} range
+ * @param {number} most
+ * @returns {Promise<string[][]>} in the order of time
  */
-function pointsOfRow([time, ...figures], fields, width) {
-  return fields.map((field) => {
-    const [first, second] = columnsOf(field).flatMap(() => pointOf(time, ...figures.splice(0, width)));
-    if (!first) return [];
-    return [
-      second && width > 1
-        ? { ...first, low: Math.min(first.low, second.low), high: Math.max(first.high, second.high) }
-        : first,
-    ];
-  });
+export async function rowsInRange(layout, series, selected, range, most, order = "DESC") {
+  const { where, slices } = await slicesOf(layout, series, range),
+    text = `SELECT ${[timeSelector(layout), ...selected].join(", ")} FROM ${tableOf(layout)} WHERE ${where} ORDER BY ${quoted(layout.time.name)} ${order} LIMIT ? ALLOW FILTERING`;
+  const rankOf = (/** @type {string[]} */ [time]) => (order === "DESC" ? -1 : 1) * millisecondsOf(time),
+    bestOf = (/** @type {{ first: number, last: number }} */ { first, last }) => (order === "DESC" ? -last : first);
+  /** @type {string[][]} */
+  let rows = [];
+  for (const slice of slices.sort((a, b) => bestOf(a) - bestOf(b))) {
+    const wanted = most - rows.filter((row) => rankOf(row) <= bestOf(slice)).length;
+    if (wanted === 0) break;
+    rows = [...rows, ...(await rowsOf(text, [...slice.values, wanted], wanted))].sort((a, b) => rankOf(a) - rankOf(b)).slice(0, most);
+  }
+  return order === "DESC" ? rows.reverse() : rows;
 }
 
 /**
- * The newest readings in a range, or with `order` ASC the oldest.
+ * The same as points of some fields.
  * @param {Layout} layout
  * @param {Series} series
- * @param {Column[]} fields
+ * @param {Field[]} fields
  * @param {Range} range
  * @param {number} most
- * @returns {Promise<{ times: number[], points: Point[][] }>} both in the order of time
+ * @returns {Promise<{ times: number[], points: Point[][] }>}
  */
 export async function readingsOf(layout, series, fields, range, most, order = "DESC") {
-  const { where, slices } = slicesOf(layout, series, range),
-    time = quoted(layout.time.name);
-  const selected = [
-    layout.time.type === "timeuuid" ? `toTimestamp(${time})` : time,
-    ...fields.flatMap(columnsOf).map(({ name }) => quoted(name)),
-  ];
-  const text = `SELECT ${selected.join(", ")} FROM ${tableOf(layout)} WHERE ${where} ORDER BY ${time} ${order} LIMIT ?`;
-  /** @type {string[][]} */
-  const rows = [];
-  for (const values of order === "DESC" ? slices : slices.toReversed())
-    if (rows.length < most) rows.push(...(await rowsOf(text, [...values, most - rows.length], most - rows.length)));
-  if (order === "DESC") rows.reverse();
+  const rows = await rowsInRange(layout, series, fields.map(valueSelector), range, most, order);
   return {
     times: rows.map((row) => Date.parse(row[0])).filter(Number.isFinite),
-    points: fields.map((_, i) => rows.flatMap((row) => pointsOfRow(row, fields, 1)[i])),
+    points: fields.map((_, i) => rows.flatMap((row) => pointOf(row[0], row[1 + i]))),
   };
 }
 
@@ -277,41 +270,19 @@ function joined(points) {
 }
 
 /**
- * An aggregate of a column in CQL. CQL's mean and sum have their column's type, so integers would be rounded or wrap around. A cast is easy
- * to read, but keeps the node off its column blocks. The truncated mean and its remainder do not, and are exact even if the sum wraps.
- * @type {(aggregate: string, column: { name: string, type: string }, isForReading?: boolean) => string}
- */
-export function callOf(aggregate, { name, type }, isForReading = false) {
-  const value = type === "boolean" ? `blob_as_tinyint(boolean_as_blob(${quoted(name)}))` : quoted(name);
-  if (!/^(avg|sum)$/.test(aggregate) || /^(float|double)$/.test(type))
-    return `${aggregate}(${value}${aggregate === "percentile" ? ", 95" : ""})`;
-  if (isForReading || !/^(big)?int$/.test(type)) return `${aggregate}(cast(${value} AS double))`;
-  const count = `cast(count(${value}) AS double)`,
-    remainder = `(sum(${value}) - avg(${value}) * cast(count(${value}) AS ${type}))`;
-  return aggregate === "avg" ? `avg(${value}) + ${remainder} / ${count}` : `avg(${value}) * ${count} + ${remainder}`;
-}
-
-/**
- * Yields pages of rows: the bucket's time, then four figures for each column. The page size follows the time that the last page took.
- * @param {Layout} layout
+ * Yields pages of rows: the bucket's time, then the four figures of a point for each field. The page size follows the time that the last page took.
+ * @param {{ layout: Layout, figures: Figures[] }} source
  * @param {Series} series
- * @param {Column[]} fields
  * @param {Range} range
- * @param {{ interval: number, pageSize: number, rollup?: Rollup }} how
+ * @param {{ interval: number, pageSize: number }} how
  * @returns {AsyncGenerator<string[][]>}
  */
-async function* bucketPages(layout, series, fields, range, { interval, pageSize, rollup }) {
-  const { where, slices } = slicesOf(layout, series, range, rollup && "timestamp"),
-    bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`;
-  const figures = fields.flatMap(columnsOf).map(({ name, type }) => {
-    const calls = ["avg", "min", "max"].map((aggregate) =>
-      callOf(aggregate, rollup ? { name: `${name}_${aggregate}`, type: "double" } : { name, type }),
-    );
-    return `${calls.join(", ")}, count(${quoted(rollup ? `${name}_avg` : name)})`;
-  });
-  const key = layout.table.columns.slice(0, layout.table.columns.indexOf(layout.time));
-  const text = `SELECT ${bucket}, ${figures.join(", ")} FROM ${tableOf(layout, rollup?.table)} WHERE ${where} GROUP BY ${list(key)}, ${bucket}`;
-  for (const values of slices) {
+async function* bucketPages({ layout, figures }, series, range, { interval, pageSize }) {
+  const { where, slices } = await slicesOf(layout, series, range),
+    bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`,
+    calls = figures.flatMap(({ avg, min, max }) => [callOf("avg", avg), callOf("min", min), callOf("max", max), callOf("count", avg)]);
+  const text = `SELECT ${bucket}, ${calls.join(", ")} FROM ${tableOf(layout)} WHERE ${where} GROUP BY ${listOf(beforeTime(layout))}, ${bucket} ALLOW FILTERING`;
+  for (const { values } of slices.sort((a, b) => b.last - a.last)) {
     let page_state = null;
     do {
       /** @type {{ rows: string[][], page_state: string | null, micros: number }} */
@@ -331,33 +302,30 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
 /**
  * The roll-ups that can stand in for these fields, longest window first.
  * @param {Layout} layout
- * @param {Column[]} fields
+ * @param {Field[]} fields
  * @returns {Promise<Rollup[]>}
  */
 export async function rollupsOf(layout, fields) {
   /** @type {{ rollups: { keyspace: string, table: string, into: string, every_seconds: number, state: string }[] }} */
   const { rollups } = await ask("/api/v1/rollups").catch(() => ({ rollups: [] }));
-  const needed = [
-    layout.time.name,
-    ...fields.flatMap(columnsOf).flatMap(({ name }) => [`${name}_avg`, `${name}_min`, `${name}_max`]),
-  ];
   const own = rollups.filter(
     ({ keyspace, table, state }) =>
       keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date",
   );
-  /** @type {Map<string, Table>} */
-  const tables =
-    own.length > 0
-      ? await tablesNamed(
-          layout.table.keyspace,
-          own.map(({ into }) => into),
-        )
-      : new Map();
+  const tables = own.length > 0 ? [...(await tablesNamed(layout.table.keyspace, own.map(({ into }) => into))).values()] : [];
   return own
-    .filter(({ into }) =>
-      needed.every((name) => tables.get(tableOf(layout, into))?.columns.some((column) => column.name === name)),
-    )
-    .map(({ into, every_seconds }) => ({ table: into, window: every_seconds * 1000 }))
+    .flatMap(({ into, every_seconds }) => {
+      const table = tables.find((one) => one.table === into),
+        target = table && layoutOf(table);
+      if (!target || listOf(target.names) !== listOf(layout.names) || target.time.name !== layout.time.name) return [];
+      const figures = fields.flatMap(({ numbers }) => {
+        const [avg, min, max] = ["avg", "min", "max"].map((kept) =>
+          target.fields.find((field) => field.numbers.some(({ name }) => name === `${numbers[0].name}_${kept}`)),
+        );
+        return avg && min && max ? [{ avg, min, max }] : [];
+      });
+      return figures.length === fields.length ? [{ layout: target, figures, window: every_seconds * 1000 }] : [];
+    })
     .sort((a, b) => b.window - a.window);
 }
 
@@ -366,7 +334,7 @@ export async function rollupsOf(layout, fields) {
  * table itself would take several requests.
  * @param {Layout} layout
  * @param {Series} series
- * @param {Column[]} fields
+ * @param {Field[]} fields
  * @param {Range} range `to` is excluded
  * @param {{ rollups?: Rollup[], interval?: number }} known an interval continues an earlier result
  * @returns {AsyncGenerator<Loaded>}
@@ -384,31 +352,16 @@ export async function* load(layout, series, fields, range, { rollups = [], inter
   const rollup = isLarge ? rollups.find(({ window }) => interval % window === 0) : undefined;
   const from = floor(range.from),
     border = rollup ? Math.max(from, floor(Math.min(range.to, Date.now() - rollup.window - rollupLag))) : from;
+  const own = { layout, figures: fields.map((field) => ({ avg: field, min: field, max: field })) };
   const parts = [
-    ...(rollup
-      ? [
-          bucketPages(
-            layout,
-            series,
-            fields,
-            { from, to: border },
-            { interval, rollup, pageSize: (rowsPerRequest * rollup.window) / interval },
-          ),
-        ]
-      : []),
-    bucketPages(
-      layout,
-      series,
-      fields,
-      { from: border, to: range.to },
-      { interval, pageSize: rowsPerRequest / rowsPerBucket },
-    ),
+    ...(rollup ? [bucketPages(rollup, series, { from, to: border }, { interval, pageSize: (rowsPerRequest * rollup.window) / interval })] : []),
+    bucketPages(own, series, { from: border, to: range.to }, { interval, pageSize: rowsPerRequest / rowsPerBucket }),
   ];
   /** @type {Point[][]} */
   let points = fields.map(() => []);
   for (const part of parts)
     for await (const rows of part) {
-      points = points.map((known, i) => joined([...known, ...rows.flatMap((row) => pointsOfRow(row, fields, 4)[i])]));
-      yield { points, interval, rollup: rollup?.table };
+      points = points.map((known, i) => joined([...known, ...rows.flatMap((row) => pointOf(row[0], ...row.slice(1 + 4 * i, 5 + 4 * i)))]));
+      yield { points, interval, rollup: rollup?.layout.table.table };
     }
 }

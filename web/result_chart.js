@@ -1,4 +1,6 @@
-// The chart of a query's result that has a time and a number. Each number column is a line, and the text columns split the rows into series.
+// The chart of a query's result that has a time and a number. Each field or computed number is a line, and the key splits the rows into series.
+//
+// The table's description says what its own columns are. Only for other text columns, such as aliases, do the rows decide.
 import { button, h, prose } from "./elements.js";
 import { isNumber } from "./formats.js";
 import { ask } from "./node.js";
@@ -8,7 +10,8 @@ import { many } from "./words.js";
 
 /**
  * @typedef {import("./plot.js").Line} Line
- * @typedef {{ columns: { name: string, type: string }[], rows: string[][], page_state: string | null, all?: string[][], labels?: number, isCut?: boolean }} Result
+ * @typedef {import("./responses.js").SeriesDescription} Description
+ * @typedef {{ columns: { name: string, type: string }[], rows: string[][], page_state: string | null, all?: string[][], labels?: number, isCut?: boolean, series?: Description }} Result
  *   A result of InfluxQL has `all` its rows, whose first `labels` columns name the series.
  */
 
@@ -25,47 +28,42 @@ function timeOfUuid(uuid) {
 /**
  * @param {Result["columns"]} columns
  * @param {string[][]} rows
- * @param {{ labels?: number, hasWindows?: boolean }} known among windows, a null is a gap
+ * @param {{ labels?: number, hasWindows?: boolean, series?: Description }} known among windows, a null is a gap
  * @returns {(Line & import("./plot.js").Range)[]} none without a time and a number
  */
 export function linesOf(columns, rows, known = {}) {
   const indexes = columns.map((_, i) => i),
-    time = ["timestamp", "timeuuid", "date"]
-      .map((type) => columns.findIndex((column) => column.type === type))
-      .find((i) => i >= 0);
+    { series } = known,
+    placesOf = (/** @type {(string | null)[]} */ names = []) => names.map((name) => columns.findIndex((column) => column.name === name)).filter((i) => i >= 0),
+    key = placesOf(series && [...series.key, ...series.undecided]),
+    ignored = placesOf(series && [...series.buckets, ...series.ties, series.nanos]),
+    times = ["timestamp", "timeuuid", "date"].flatMap((type) => indexes.filter((i) => columns[i].type === type)),
+    time = times.find((i) => columns[i].name === series?.time) ?? times.find((i) => !ignored.includes(i)) ?? times.at(0);
   if (time === undefined) return [];
   const timeOf = (/** @type {string[]} */ row) =>
     columns[time].type === "timeuuid" && row[time] ? timeOfUuid(row[time]) : row[time];
   const nameOf = (/** @type {string[]} */ row, /** @type {number[]} */ some) => some.map((i) => row[i]).join(" / ");
   const distinct = (/** @type {number[]} */ some) => new Set(rows.map((row) => nameOf(row, some))).size;
-  // A column names a series only if it tells rows of the same time apart, or repeats like a name and precedes the time.
-  const labels = indexes.slice(0, known.labels ?? 0);
-  for (const i of indexes.slice(labels.length)) {
-    const isKey =
-      i < time && (!isNumber(columns[i].type) || /int$/.test(columns[i].type)) && distinct([i]) * 2 <= rows.length;
-    const canName =
-      /^(ascii|text|uuid|inet|boolean)$/.test(columns[i].type) ||
-      (isKey && i === 0 && columns.filter(({ type }) => isNumber(type)).length > 1);
-    if (
-      canName &&
-      ((isKey && distinct([...labels, i]) > distinct(labels)) ||
-        (isKey && labels.length === 0) ||
-        distinct([time, ...labels, i]) > distinct([time, ...labels]))
-    )
-      labels.push(i);
+  const fieldOf = (/** @type {number} */ i) => series?.fields.find(({ numbers }) => numbers.includes(columns[i].name)),
+    labels = [...indexes.slice(0, known.labels ?? 0), ...placesOf(series?.has_readings ? series.key : [])].filter((i) => i !== time),
+    isFree = (/** @type {number} */ i) => i !== time && !labels.includes(i) && !ignored.includes(i),
+    isMixed = (/** @type {number} */ i) => (fieldOf(i)?.numbers.length ?? 0) > 1;
+  // Another column names a line if it tells rows of the same time apart, or repeats like a name and precedes the time.
+  for (const i of indexes.filter(isFree)) {
+    if (!key.includes(i) && (isMixed(i) || !/^(ascii|text|uuid|inet|boolean)$/.test(columns[i].type))) continue;
+    const repeats = i < time && distinct([i]) * 2 <= rows.length && (labels.length === 0 || distinct([...labels, i]) > distinct(labels));
+    if (repeats || distinct([time, ...labels, i]) > distinct([time, ...labels])) labels.push(i);
   }
-  // `nanos` is the rest of the time in tables of the line protocol.
-  const numbers = indexes.filter(
-    (i) => isNumber(columns[i].type) && !labels.includes(i) && !(columns[i].name === "nanos" && i === time + 1),
-  );
-  if (numbers.length === 0)
-    numbers.push(...indexes.filter((i) => columns[i].type === "boolean" && !labels.includes(i)));
+  const values = indexes.filter((i) => isFree(i) && !key.includes(i)),
+    numbers = values.filter((i) => isNumber(columns[i].type)),
+    drawn = numbers.length > 0 ? numbers : values.filter((i) => columns[i].type === "boolean"),
+    fields = new Map(drawn.map((i) => [fieldOf(i)?.column ?? columns[i].name, isMixed(i) ? placesOf(fieldOf(i)?.numbers) : [i]]));
   /** @type {Map<string, Line>} */
   const lines = new Map();
   for (const row of rows)
-    for (const i of numbers) {
-      const name =
-        [nameOf(row, labels), numbers.length > 1 ? columns[i].name : ""].filter(Boolean).join(": ") || columns[i].name;
+    for (const [field, places] of fields) {
+      const name = [nameOf(row, labels), fields.size > 1 ? field : ""].filter(Boolean).join(": ") || field,
+        i = places.find((place) => row[place] !== null) ?? places[0];
       const gap =
         known.hasWindows && row[i] === null ? pointOf(timeOf(row), "0").map((point) => ({ ...point, count: 0 })) : [];
       for (const point of [...gap, ...pointOf(timeOf(row), row[i])])
@@ -87,7 +85,7 @@ export function linesOf(columns, rows, known = {}) {
  */
 export function resultChart(result, request) {
   const rows = [...(result.all ?? result.rows)],
-    known = { labels: result.labels, hasWindows: /\bgroup\s+by\b[^]*\b(time|floor)\s*\(/i.test(request.text) };
+    known = { labels: result.labels, series: result.series, hasWindows: /\bgroup\s+by\b[^]*\b(time|floor)\s*\(/i.test(request.text) };
   let lines = linesOf(result.columns, rows, known),
     state = result.all ? null : result.page_state,
     isOpened = false;

@@ -3,37 +3,22 @@
 import { ask } from "./node.js";
 import { quoted } from "./words.js";
 
-const pagesMost = 50; // of 1,000 columns: of what is beyond it no name is offered
+const pagesMost = 50; // of 256 KiB: of what is beyond it no name is offered
 let known = null;
 
-async function readFrom(keyspace, where, values) {
-  const text = `SELECT keyspace_name, table_name, column_name, type, kind, position, clustering_order FROM ${keyspace}.columns ${where}`;
-  const rows = [];
-  let state = null;
-  for (let page = 0; page < pagesMost && (page === 0 || state); page++) {
-    const answer = await ask("/api/v1/query", { text, values, page_size: 1000, page_state: state });
-    rows.push(...answer.rows);
-    state = answer.page_state;
-  }
-  return rows;
-}
-
-async function read(where = "", values = []) {
+/** @type {(wanted?: Record<string, string>) => Promise<Map<string, import("./responses.js").SchemaTable>>} by their names in CQL */
+async function read(wanted = {}) {
   const tables = new Map();
-  const rows = await Promise.all(["system_schema", "system_virtual_schema"].map((keyspace) => readFrom(keyspace, where, values)));
-  for (const [keyspace, table, name, type, kind, position, order] of rows.flat()) {
-    const key = `${quoted(keyspace)}.${quoted(table)}`;
-    if (!tables.has(key)) tables.set(key, { keyspace, table, columns: [] });
-    tables.get(key).columns.push({ name, type, kind, position: Number(position), order });
+  for (let page = 0, from = ""; page < pagesMost && from !== null; page++) {
+    const answer = await ask(`/api/v1/schema?${new URLSearchParams({ ...wanted, from })}`);
+    for (const table of answer.tables) tables.set(`${quoted(table.keyspace)}.${quoted(table.table)}`, table);
+    from = answer.next;
   }
-  const ranks = { partition_key: 0, clustering: 1, static: 2, regular: 3 };
-  for (const { columns } of tables.values())
-    columns.sort((a, b) => ranks[a.kind] - ranks[b.kind] || a.position - b.position || (a.name < b.name ? -1 : 1));
   return tables;
 }
 
 /** Some tables as they are now, without reading the others. @type {(keyspace: string, names: string[]) => ReturnType<typeof read>} */
-export const tablesNamed = (keyspace, names) => read(`WHERE keyspace_name = ? AND table_name IN (${names.map(() => "?")})`, [keyspace, ...names]);
+export const tablesNamed = (keyspace, names) => read({ keyspace, tables: names.join() });
 
 export const forgetSchema = () => (known = null);
 export function schema() {

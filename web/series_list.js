@@ -7,7 +7,7 @@ import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { ago, many, number } from "./words.js";
 
 /**
- * @typedef {import("./readings.js").Layout} Layout
+ * @typedef {import("./layout.js").Layout} Layout
  * @typedef {import("./readings.js").Series} Series
  */
 
@@ -60,7 +60,7 @@ export async function seriesList(layout) {
     ),
     compare = button("", () => (location.hash = "#/" + chartPath(layout, [...chosen.values()], [field.name])), "main"),
     grouped = button(
-      layout.names[0]?.name === "site" ? "Chart by site" : "Chart by tag",
+      layout.table.series.site ? "Chart by site" : "Chart by tag",
       () => (location.hash = "#/" + chartPath(layout, [], [field.name])),
     ),
     previous = button("Previous", () => show(first - pageSize)),
@@ -70,7 +70,7 @@ export async function seriesList(layout) {
     show(first);
   });
 
-  const textOf = (/** @type {number} */ value) => (field.type === "boolean" ? String(value === 1) : valueText(value));
+  const textOf = (/** @type {number} */ value) => (field.isState ? String(value === 1) : valueText(value));
 
   function showChosen() {
     compare.hidden = chosen.size === 0;
@@ -131,7 +131,7 @@ export async function seriesList(layout) {
       found = known.all.filter((series) => nameOf(series).toLowerCase().includes(wanted.toLowerCase()));
     // A series beyond the listed ones is found by its full name.
     if (!known.isComplete && found.length === 0 && wanted.split(" / ").length === layout.names.length)
-      found.push({ key: wanted.split(" / "), days: [] });
+      found.push({ key: wanted.split(" / ") });
     const made = found.slice(from, from + pageSize).map(rowOf);
     first = from;
     rows = made;

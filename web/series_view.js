@@ -14,24 +14,24 @@ import {
 } from "./aggregates.js";
 import { alertForm, readLimits } from "./alerts.js";
 import { chartOptions } from "./chart_options.js";
+import { correctionForm, mayCorrect } from "./correction.js";
 import { literal } from "./cql.js";
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { watch } from "./form.js";
+import { beforeTime, layoutOf, tableOf, valueSelector } from "./layout.js";
 import { ask, mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
 import {
   always,
-  columnsOf,
   extentOf,
-  layoutOf,
-  listSeries,
   load,
   nameOf,
   readingsMost,
   readingsOf,
   rollupsOf,
 } from "./readings.js";
+import { reportForm } from "./report.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
 import { tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
@@ -41,7 +41,7 @@ import { quoted, span as spanText } from "./words.js";
 /**
  * @typedef {import("./plot.js").Range} Range
  * @typedef {import("./readings.js").Extent} Extent
- * @typedef {import("./readings.js").Layout} Layout
+ * @typedef {import("./layout.js").Layout} Layout
  * @typedef {import("./readings.js").Loaded} Loaded
  * @typedef {import("./readings.js").Series} Series
  */
@@ -84,18 +84,19 @@ function firstSpan({ first, last, newest, recent }, end) {
 /**
  * @param {Layout} layout
  * @param {Series} series
- * @param {string[]} fields
+ * @param {Layout["fields"]} fields
  * @param {Range} range
  */
-function statementFor({ table, names, day: dayColumn, time }, series, fields, { from, to }) {
+function statementFor(layout, series, fields, { from, to }) {
+  const { names, buckets, time } = layout,
+    filters = buckets.length > 0 || names.length > beforeTime(layout).length;
   const bound = (/** @type {number} */ at) =>
     (time.type === "timeuuid" ? "minTimeuuid(%)" : "%").replace("%", literal(new Date(at).toISOString()));
   const conditions = [
     ...names.map(({ name, type }, i) => `${quoted(name)} = ${literal(series.key[i], type)}`),
-    ...(dayColumn ? [`${quoted(dayColumn.name)} = ${literal(new Date(to).toISOString().slice(0, 10))}`] : []),
     `${quoted(time.name)} >= ${bound(from)} AND ${quoted(time.name)} < ${bound(to + 1)}`,
   ];
-  return `SELECT ${[time.name, ...fields].map(quoted).join(", ")} FROM ${quoted(table.keyspace)}.${quoted(table.table)}\nWHERE ${conditions.join("\n  AND ")};`;
+  return `SELECT ${[quoted(time.name), ...fields.map(valueSelector)].join(", ")} FROM ${tableOf(layout)}\nWHERE ${conditions.join("\n  AND ")}${filters ? " ALLOW FILTERING" : ""};`;
 }
 
 /**
@@ -129,18 +130,16 @@ export async function seriesView(path) {
   /** @type {Layout} */
   const layout = found;
   const original = await originalNames(keyspace, name);
-  const listed = layout.day && keys.length > 0 ? (await listSeries(layout)).all : [];
-  const chosen = keys
-    .slice(0, linesMost)
-    .map((key) => listed.find((series) => JSON.stringify(series.key) === JSON.stringify(key)) ?? { key, days: [] });
+  const chosen = keys.slice(0, linesMost).map((key) => ({ key }));
   const controls = chartOptions(layout, chosen.length > 0, wanted ?? {}, restart),
     { options } = controls,
     zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const isGrouped = () => options.by !== null,
     isAggregated = () => isGrouped() || options.aggregate !== "avg" || options.window > 0,
+    isCorrectable = () => mayCorrect(layout) && !isAggregated(),
     tagOf = () => tagsOf(layout).find((column) => column.name === options.by),
     fieldsMost = () => (isGrouped() ? 1 : Math.floor(linesMost / chosen.length)),
-    named = layout.fields.filter((field) => fieldNames.includes(field.name));
+    named = layout.fields.filter((field) => [field, ...field.numbers].some((column) => fieldNames.includes(column.name)));
   let fields = named.length > 0 ? named.slice(0, fieldsMost()) : [layout.fields[0]],
     span = 0, // until the extent is known
     turn = 0, // of loading: an earlier one stops
@@ -205,10 +204,11 @@ export async function seriesView(path) {
         `Each ${isTotal(options.aggregate) ? "value" : "point"} is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
       options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
       isGrouped() && `A group covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
-      options.aggregate === "increase" && "A drop counts as a reset to zero.",
-      fields.some(({ type }) => type === "boolean") && "True is 1 and false is 0.",
+      options.aggregate === "increase" && "A drop of a tenth or more counts as a reset to zero.",
+      fields.some(({ numbers }) => numbers.some(({ type }) => type === "boolean")) && "True is 1 and false is 0.",
       rollup && `Older points come from the roll-up ${rollup}.`,
       `Times are in ${zone}.`,
+      isCorrectable() && "Click a point to correct it.",
     ];
     return sentences.filter(Boolean).join(" ");
   }
@@ -220,24 +220,29 @@ export async function seriesView(path) {
     return (isTotal(options.aggregate) ? [] : rules)
       .filter(
         ({ column, tags, applies }) =>
-          fields.some((field) => field.name === column) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
+          fields.some((field) => [field, ...field.numbers].some((one) => one.name === column)) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
       )
       .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: Number(rule.limit) }));
   }
 
-  // The rule starts with the parts of the key that all lines share, except time buckets, which would end it.
+  // The rule starts with the parts of the key that all lines share.
   function addAlert() {
-    const isBucket = (/** @type {Layout["time"]} */ column) =>
-      column.type === "timestamp" || /^(date|day|hour|month|week|year|(.*_)?bucket)$/.test(column.name);
     const shared = isGrouped()
       ? []
       : layout.names.flatMap((column, i) =>
-          !isBucket(column) && chosen.every(({ key }) => key[i] === chosen[0].key[i])
+          chosen.every(({ key }) => key[i] === chosen[0].key[i])
             ? [[column.name, chosen[0].key[i]]]
             : [],
         );
     return alertForm({ keyspace, table: name, column: fields[0].name, tags: Object.fromEntries(shared) });
   }
+
+  const report = () =>
+    reportForm(layout, { chosen: isGrouped() ? [] : chosen, field: fields[0].name, aggregate: options.aggregate, zone, range: range() });
+
+  /** @type {(series: Series, field: string, interval: number) => import("./plot.js").Line["correct"]} */
+  const correctorOf = (series, field, interval) => ({ at, value }) =>
+    correctionForm(layout, { series, name: field, range: { from: at, to: at + (interval || 1) }, mean: value }, restart);
 
   /** @param {string} [activity] */
   function draw(activity) {
@@ -256,6 +261,7 @@ export async function seriesView(path) {
         latest: isAggregated() || !loaded[i]?.interval ? undefined : subject.recent?.[k].at(-1),
         isMean: isAggregated() && options.aggregate === "avg",
         isTotal: isTotal(options.aggregate),
+        correct: isCorrectable() ? correctorOf(chosen[i], field.name, loaded[i]?.interval) : undefined,
       })),
     );
     const { from, to } = range(),
@@ -335,8 +341,7 @@ export async function seriesView(path) {
   }
 
   /**
-   * One question for each series, or one for all groups. They reach beyond the range, so that the outer windows are whole and an increase
-   * has the reading before.
+   * One question for each series, or one for all groups. They reach beyond the range, so that the outer windows are whole.
    * @returns {import("./aggregates.js").Question[]}
    */
   function questions() {
@@ -349,9 +354,9 @@ export async function seriesView(path) {
       aggregate: options.aggregate,
       interval,
       zone,
-      range: { from: from - 2 * interval - Math.min(3 * pace, to - from), to: to + 2 * interval },
+      range: { from: from - 2 * interval, to: to + 2 * interval },
     };
-    if (!isGrouped()) return chosen.map((series) => ({ ...common, filters: filtersOf(layout, series, common.range) }));
+    if (!isGrouped()) return chosen.map((series) => ({ ...common, filters: filtersOf(layout, series) }));
     const values = subjects.flatMap(({ value }) => value ?? []); // no condition selects a missing tag
     return [
       {
@@ -467,13 +472,12 @@ export async function seriesView(path) {
   markFields();
 
   function toQuery() {
-    const names = fields.flatMap(columnsOf).map((column) => column.name),
-      { from, to } = range();
+    const { from, to } = range();
     const start = Math.min(from, ...loaded.flatMap(({ points }) => points.map((line) => line[0]?.at ?? from)));
     const aggregated = () =>
       questions().map((question) => aggregateStatement(layout, { ...question, range: { from: start, to: to + 1 } }));
     openQuery(
-      (isAggregated() ? aggregated() : chosen.map((series) => statementFor(layout, series, names, { from, to }))).join(
+      (isAggregated() ? aggregated() : chosen.map((series) => statementFor(layout, series, fields, { from, to }))).join(
         "\n",
       ),
     );
@@ -498,7 +502,7 @@ export async function seriesView(path) {
       { class: "chart-heading" },
       headline,
       state,
-      h("div", { class: "actions" }, mayManage() && button("Add an alert…", addAlert), button("Query", toQuery)),
+      h("div", { class: "actions" }, mayManage() && button("Add an alert…", addAlert), button("Report…", report), button("Query", toQuery)),
     ),
     h("div", { class: "tools" }, ranges, ending),
     failure,

@@ -1,13 +1,14 @@
 // How many rows a table has and when its newest reading was taken, for the rows of the list that are in sight.
 //
 // Only a small table is read whole. Of a large one, at most one row of each series is read, and the node's estimate stands for the count.
+import { layoutOf, timeSelector } from "./layout.js";
 import { ask } from "./node.js";
-import { always, layoutOf, listSeries, readingsOf } from "./readings.js";
+import { always, listSeries, readingsOf } from "./readings.js";
 import { tablesNamed } from "./schema.js";
 import { quoted } from "./words.js";
 
 /**
- * @typedef {import("./readings.js").Table} Table
+ * @typedef {import("./layout.js").Table} Table
  * @typedef {{ id: string, keyspace: string, table: string, rows_estimate: number, sstable_bytes: number, tombstones: number }} Listed
  * @typedef {{ rows?: number, newest?: number, isPartial?: boolean, hasFailed?: boolean }} Extent `isPartial`: some series were not read
  */
@@ -24,8 +25,8 @@ const countedRowsMost = 30000,
  */
 async function extentOf(listed, table) {
   const from = `FROM ${quoted(table.keyspace)}.${quoted(table.table)}`,
-    time = table.columns.find(({ kind, type }) => kind === "clustering" && /^time(stamp|uuid)$/.test(type)),
-    selected = time && (time.type === "timeuuid" ? `toTimestamp(${quoted(time.name)})` : quoted(time.name));
+    time = table.columns.find(({ name }) => table.series.has_readings && name === table.series.time),
+    selected = time && timeSelector({ time });
   /** @type {(text: string) => Promise<{ rows: string[][], page_state: string | null }>} */
   const query = (text) => ask("/api/v1/query", { text, page_size: 1000 });
   if (listed.rows_estimate + listed.tombstones <= countedRowsMost && listed.sstable_bytes <= countedBytesMost) {

@@ -4,7 +4,7 @@ import { ask, mayCreate, mayManage } from "./node.js";
 import { copy, dialog } from "./dialog.js";
 import { openQuery } from "./query.js";
 import { pageRows, pages } from "./pages.js";
-import { layoutOf } from "./readings.js";
+import { layoutOf } from "./layout.js";
 import { seriesList } from "./series_list.js";
 import { setRetention } from "./retention.js";
 import { forgetSchema, tablesNamed } from "./schema.js";

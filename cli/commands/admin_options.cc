@@ -6,14 +6,14 @@
 
 namespace ringlet::cli {
 
-void add_admin_options(Verb& command, AdminOptions& options) {
+void add_admin_options(Verb& command, AdminOptions& options, bool has_json) {
   command.add_option("--host", &options.address.host, "address or host name of the node, optionally with :PORT")
       ->type_name("HOST");
   command.add_option("--http-port", &options.address.port, "HTTP port of the node")->type_name("PORT");
   add_login_flags(command, options.login);
   add_tls_options(command, options.address.tls);
   add_profile_flag(command);
-  command.add_flag("--json", options.json, "print the node's response as JSON");
+  if (has_json) command.add_flag("--json", options.json, "print the node's response as JSON");
   command.checks([&options]() -> Status {
     auto password = password_of(options.login);
     if (!password) return fail(Errc::config, password.error().detail);

@@ -12,6 +12,6 @@ struct AdminOptions {
   LoginFlags login = {};  // of which the address gets what it needs once all flags are read
   bool json = false;
 };
-void add_admin_options(Verb& command, AdminOptions& options);
+void add_admin_options(Verb& command, AdminOptions& options, bool has_json = true);
 
 }  // namespace ringlet::cli

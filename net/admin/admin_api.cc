@@ -18,9 +18,11 @@
 #include "net/admin/reference_requests.h"
 #include "net/admin/rejection_requests.h"
 #include "net/admin/remote_backup_requests.h"
+#include "net/admin/report/report_requests.h"
 #include "net/admin/ring_requests.h"
 #include "net/admin/rollout_requests.h"
 #include "net/admin/rollup_requests.h"
+#include "net/admin/schema_requests.h"
 #include "net/admin/session_requests.h"
 #include "net/admin/site_requests.h"
 #include "net/admin/status_requests.h"
@@ -51,9 +53,11 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Queries");
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
+  add_schema_requests(routes_, node);
+  const auto pace = std::make_shared<ReadPace>();
+  add_report_requests(routes_, pace, node);
   routes_.begin_section("Line protocol and MQTT");
   add_mqtt_listener_requests(routes_, mqtt);
-  const auto pace = std::make_shared<ReadPace>();
   add_write_requests(routes_, pace, node);
   add_influxql_requests(routes_, pace, node);
   add_influx_startup_requests(routes_, node);
@@ -103,6 +107,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
                           "this node is a witness and stores no rows: send the request to a data node");
   } else if (node.info().is_export_only) {
     without_rows.emplace_back("/query");
+    without_rows.emplace_back("/api/v1/report");
     routes_.limit_changes(std::move(without_rows), "this node runs with --export-only and accepts no changes");
   }
 

@@ -62,6 +62,9 @@ void append_rows(const RowsResult& rows, RowFormat format, std::string& out) {
     out += as_objects ? '}' : ']';
   }
   out += "], \"page_state\": " + (rows.paging_state ? json_quoted(to_hex(*rows.paging_state)) : "null");
+  if (columns.empty()) return;
+  out += ", \"source\": " +
+         JsonObject(JsonObject::kSpaced).text("keyspace", columns[0].keyspace).text("table", columns[0].table).done();
 }
 
 void append_trace(const Trace& trace, std::string& out) {
@@ -291,6 +294,7 @@ void add_query_requests(Routes& routes, Node& node) {
                    "string as `ringlet export` writes it, so that no number loses precision. The other formats have "
                    "the values of `SELECT JSON`, in which NaN and the infinities are null, with timestamp columns in "
                    "ISO 8601. `page_state` is null on the last page. Also `warnings`, `micros` (execution time), "
+                   "`source` (the `keyspace` and `table` of the rows), "
                    "`trace`, `changed` (the schema change, if any) and, after USE, `keyspace`. A syntax error has "
                    "status 400 and adds `line` (from 1) and `column` (from 0) to `error`. An error in a field of the "
                    "body adds `field`, such as `values[2]`."),

@@ -3,7 +3,7 @@ import { base, cql, must, open, same, test } from "./browser.mjs";
 import { inspect, onDarkPhone, query } from "./nodes.mjs";
 import { pointsOfWindows, windowFor } from "./web/aggregates.js";
 import { literal } from "./web/cql.js";
-import { callOf } from "./web/readings.js";
+import { callOf } from "./web/layout.js";
 import { day, hour, minute } from "./web/scales.js";
 import { paceOf, runsOf, silenceOf } from "./web/silence.js";
 
@@ -37,7 +37,7 @@ test("A window without readings has no point, windows are bounded, and a constan
 test("A chart's mean and sum of integers are neither rounded nor wrapped around", async () => {
   await cql(`CREATE TABLE ${space}.large (k int PRIMARY KEY, i int, b bigint)`);
   for (const k of [1, 2]) await cql(`INSERT INTO ${space}.large (k, i, b) VALUES (${k}, -200000000${k}, ${9e18})`);
-  const calls = [{ name: "i", type: "int" }, { name: "b", type: "bigint" }].flatMap((column) => [callOf("avg", column), callOf("sum", column)]);
+  const calls = [{ name: "i", type: "int" }, { name: "b", type: "bigint" }].flatMap((column) => [callOf("avg", { numbers: [column] }), callOf("sum", { numbers: [column] })]);
   same((await query(`SELECT ${calls} FROM ${space}.large`)).rows, [[-2000000001.5, -4000000003, 9e18, 18e18]]);
 });
 

@@ -7,6 +7,7 @@ import "./api.mjs";
 import "./scripts.mjs";
 import "./charts.mjs";
 import "./aggregates.mjs";
+import "./series.mjs";
 import "./influxql.mjs";
 import "./forms.mjs";
 import "./imports.mjs";
@@ -221,7 +222,7 @@ test("A link brings a text into the editor, and nothing runs before the reader s
   await page.getByText("This text came from a link.").waitFor();
   same(await page.getByRole("textbox", { name: "CQL" }).inputValue(), text);
   await page.waitForResponse("**/api/v1/history*"); // the page has had the time to do more
-  same(asked.filter((body) => !body.includes("system_schema")), []);
+  same(asked, []);
   await page.goto(`${base}/#/health`);
   await page.goto(`${base}/#/query`);
   same(await page.getByRole("textbox", { name: "CQL" }).inputValue(), "SELECT my_own_text");

@@ -1,0 +1,133 @@
+// ringlet report: copies the node's report to stdout. Output that is incomplete has only whole lines, and the last one says so.
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/client/admin_response.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "core/base/json.h"
+#include "core/base/utf8.h"
+#include "net/admin/report/report_failure.h"
+#include "net/admin/report/report_period.h"
+#include "net/admin/report/report_plan.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct ReportWork {
+  AdminOptions admin;
+  http::PeriodText period{.every = "1d", .zone = "UTC"};
+  std::string table, column, aggregate = "avg", consistency = "quorum";
+  std::vector<std::string> tags;
+};
+
+// A series needs one of the values of each tag, so the node gets every combination.
+Result<Json> selected_series(const std::vector<std::string>& tags) {
+  std::map<std::string, std::set<std::string>> values;
+  for (const std::string& tag : tags) {
+    const std::string name = tag.substr(0, tag.find('='));
+    if (name.empty() || name == tag) return fail(Errc::config, "--tag '" + printable(tag) + "': write TAG=VALUE");
+    values[name].insert(tag.substr(name.size() + 1));
+  }
+  Json all = tags.empty() ? Json::array() : Json::array({Json::object()});
+  for (const auto& [name, choices] : values) {
+    if (all.size() * choices.size() > http::kReportSeriesMax)
+      return fail(Errc::config, "--tag: the values have more than 2,000 combinations: give fewer");
+    for (Json& one : std::exchange(all, Json::array()))
+      for (const std::string& value : choices) {
+        one["tags"][name] = value;
+        all.push_back(one);
+      }
+  }
+  return all;
+}
+
+Result<std::string> report_body(const ReportWork& work) {
+  const auto [keyspace, table] = split_name(work.table);
+  if (keyspace.empty() || table.empty()) return fail(Errc::config, "a table is required: specify it as KEYSPACE.TABLE");
+  if (work.period.month.empty() && work.period.from.empty())
+    return fail(Errc::config, "a period is required: use --month, or --from and --to");
+  if (const auto period = http::ReportPeriod::parse(work.period, 0); !period)
+    return fail(Errc::config, period.error().detail);
+  Json body = {{"keyspace", keyspace},        {"table", table},
+               {"column", work.column},       {"month", work.period.month},
+               {"from", work.period.from},    {"to", work.period.to},
+               {"every", work.period.every},  {"time_zone", work.period.zone},
+               {"aggregate", work.aggregate}, {"consistency", work.consistency}};
+  TRY(body["series"], selected_series(work.tags));
+  return body.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+Status print_report_lines(std::string_view lines) {
+  if (std::fwrite(lines.data(), 1, lines.size(), stdout) == lines.size() && std::fflush(stdout) == 0) return {};
+  return fail(Errc::io, std::string("the report is incomplete, because writing it failed: ") + std::strerror(errno));
+}
+
+Status copy_report(const ReportWork& work) {
+  TRY(const std::string body, report_body(work));
+  TRY(AdminResponse response, AdminResponse::open(work.admin.address, "POST", "/api/v1/report", body));
+  std::string pending;
+  while (true) {
+    const Result<Bytes> piece = response.read();
+    if (piece && piece->empty() && pending.empty()) return {};
+    if (piece && !piece->empty() && pending.size() < kAnswerBytesMax)
+      pending += *piece;
+    else
+      pending = std::string(http::kReportFailure) + "the transfer was broken off: check the node's log\n";
+    const std::string_view lines = std::string_view(pending).substr(0, pending.rfind('\n') + 1);
+    if (lines.empty()) continue;
+    TRY_STATUS(print_report_lines(lines));
+    std::string_view last = lines.substr(0, lines.size() - 1);
+    last.remove_prefix(last.rfind('\n') + 1);
+    if (last.starts_with(http::kReportFailure)) return fail(Errc::io, std::string(last.substr(last.find(' ') + 1)));
+    pending.erase(0, lines.size());
+  }
+}
+
+}  // namespace
+
+void add_report(CommandLine& line) {
+  Verb* command = line.add_verb("report", "print a period as CSV, with a column for each series");
+  auto work = std::make_shared<ReportWork>();
+  command->add_option("table", &work->table, "a table of readings")->type_name("KEYSPACE.TABLE")->required();
+  command->add_option("--column", &work->column, "the field to report, if the table has several")->type_name("COLUMN");
+  const Argument* month =
+      command->add_option("--month", &work->period.month, "the period: a month such as 2026-12, or last")
+          ->type_name("MONTH");
+  Argument* from =
+      command->add_option("--from", &work->period.from, "the start, such as 2026-12-01 or 2026-12-01T06:00");
+  Argument* to = command->add_option("--to", &work->period.to, "the end, which is excluded");
+  from->type_name("TIME")->excludes(month)->needs(to);
+  to->type_name("TIME")->needs(from);
+  command->add_option("--every", &work->period.every, "the window of each line, such as 15m, 1h, 1w or 1mo")
+      ->type_name("TIME");
+  command->add_option("--aggregate", &work->aggregate, "what to compute for each window")
+      ->type_name("NAME")
+      ->one_of({"avg", "mean", "min", "max", "sum", "count", "first", "last", "increase", "time_weighted_avg"});
+  command->add_option("--time-zone", &work->period.zone, "the zone of the period, the windows and the printed times")
+      ->type_name("ZONE");
+  command
+      ->add_option("--tag", &work->tags,
+                   "only series with this tag; repeat it to require other tags or allow other values")
+      ->type_name("TAG=VALUE");
+  command->add_option("--consistency", &work->consistency, "how many replicas must respond")
+      ->type_name("LEVEL")
+      ->one_of({"one", "local_quorum", "quorum", "all"});
+  add_admin_options(*command, work->admin, /*has_json=*/false);
+  command->add_examples({{"ringlet report plant.meters --month last --aggregate increase --time-zone Europe/Berlin",
+                          "print what each meter counted on each day of last month"}});
+  command->runs([work] {
+    const Status done = copy_report(*work);
+    return done ? kDone : fail_with(done.error());
+  });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,194 @@
+// One statement reads one series in one block. CQL's totals look back before their range, so the blocks add up.
+#include "net/admin/report/report_plan.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "core/base/must.h"
+#include "core/base/utf8.h"
+#include "core/data/identifier.h"
+#include "core/data/value.h"
+
+namespace ringlet::http {
+namespace {
+
+constexpr size_t kReportKeyBytesMax = 1U << 20, kReportBucketsMax = 1000, kReportBucketBytesMax = 64U << 10;
+
+void add_to_cql_list(std::string& list, const std::string& item) { list += (list.empty() ? "" : ", ") + item; }
+
+// As in line protocol, except that spaces need no escape.
+std::string report_series_name(const series::TagList& tags) {
+  std::string name;
+  const auto append = [&name](const std::string& text, char end) {
+    for (const char c : text) name.append(c == ',' || c == '=' ? 1 : 0, '\\') += c;
+    name += end;
+  };
+  for (const auto& [tag, value] : tags) {
+    append(tag, '=');
+    append(value, ',');
+  }
+  name.pop_back();
+  return printable(name);
+}
+
+std::string report_time_term(const Column& time, series::Time ms) {
+  return time.type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) " + std::to_string(ms) + ")"
+                                               : std::to_string(ms);
+}
+
+std::string report_floor(const std::string& time, const series::WindowRule& rule) {
+  return "floor(" + time + ", " +
+         (rule.months != 0 ? std::to_string(rule.months) + "mo" : std::to_string(rule.length) + "ms") + ", " +
+         to_literal(*native_type(TypeKind::text), rule.zone) + ")";
+}
+
+}  // namespace
+
+Result<ReportPlan> ReportPlan::make(TableRef table, const std::string& column, const std::string& aggregate,
+                                    std::vector<series::TagList> selection) {
+  ReportPlan plan;
+  plan.table_ = std::move(table);
+  plan.description_ = series::describe(*plan.table_);
+  plan.aggregate_ = aggregate.empty() || aggregate == "mean" ? "avg" : aggregate;
+  plan.selection_ = std::move(selection);
+  const series::Description& description = plan.description_;
+  if (!description.has_readings())
+    return fail(Errc::invalid, plan.table_name() +
+                                   " has no clustering column of type timestamp or timeuuid, so it has no series to "
+                                   "report: use `ringlet export` for its rows");
+  TRY_STATUS(plan.choose_field(column));
+  for (const Column* one : plan.table_->star()) {
+    const bool is_key = description.is_key(*one) || std::ranges::count(description.undecided, one) > 0;
+    if (is_key) plan.key_.push_back(one);
+    if (is_key || one->kind == ColumnKind::partition_key) plan.listed_.push_back(one);
+    if (!is_key && one->kind == ColumnKind::partition_key) plan.buckets_[one->position] = {};
+  }
+  for (const series::TagList& tags : plan.selection_)
+    for (const auto& [name, value] : tags) TRY_STATUS(plan.add_selecting_column(name));
+  return plan;
+}
+
+Status ReportPlan::choose_field(const std::string& column) {
+  std::string names;
+  size_t matches = 0;
+  const series::Field* named = description_.field(column);
+  for (const series::Field& one : description_.fields) {
+    if (one.numbers.empty()) continue;
+    add_to_cql_list(names, printable(one.name));
+    if (!column.empty() && &one != named) continue;
+    field_ = one;
+    ++matches;
+  }
+  if (matches == 1) return {};
+  return fail(Errc::invalid, "a report needs one column of " + table_name() + " with numbers or booleans" +
+                                 (names.empty() ? ", but it has none" : ": choose one of " + names));
+}
+
+Status ReportPlan::add_selecting_column(const std::string& tag_name) {
+  const series::Tag* tag = description_.tag(tag_name);
+  if (tag == nullptr && description_.tag_set != nullptr) return {};
+  if (tag == nullptr || (tag->column->kind != ColumnKind::static_ && std::ranges::count(key_, tag->column) == 0))
+    return fail(Errc::invalid, "the series of " + table_name() + " have no tag '" + printable(tag_name) +
+                                   "': name a static column or a column of their key");
+  if (std::ranges::count(listed_, tag->column) == 0) listed_.push_back(tag->column);
+  return {};
+}
+
+std::string ReportPlan::table_name() const {
+  return quote_if_needed(table_->keyspace) + '.' + quote_if_needed(table_->name);
+}
+
+ReportStatement ReportPlan::listing() const {
+  std::string selected, groups;
+  for (const Column* column : listed_) {
+    add_to_cql_list(selected, quote_if_needed(column->name));
+    if (column->kind == ColumnKind::clustering) groups = selected;
+  }
+  if (groups.empty()) return {"SELECT DISTINCT " + selected + " FROM " + table_name()};
+  return {"SELECT " + selected + " FROM " + table_name() + " GROUP BY " + groups + " ALLOW FILTERING"};
+}
+
+Status ReportPlan::add_listed(Row row) {
+  MUST(row.size() == listed_.size());
+  std::vector<BytesView> partition_key;
+  for (const auto& part : row.first(table_->partition_key.size())) partition_key.push_back(part.value_or(""));
+  series::TagList naming = series::identifying_tags(description_, partition_key), selectable = naming;
+  Key key;
+  for (size_t i = 0; i < row.size(); ++i) {
+    const Column& column = *listed_[i];
+    if (!row[i] && column.kind != ColumnKind::static_) return {};  // a partition with only a static row
+    if (!row[i] || description_.is_bucket(column)) continue;
+    if (column.kind != ColumnKind::static_) key.emplace_back(*row[i]);
+    selectable.emplace_back(column.name, series::text_of(*column.type, *row[i]));
+    if (column.kind == ColumnKind::clustering) naming.push_back(selectable.back());
+  }
+  add_buckets(row);
+  const auto has_tag = [&](const auto& tag) { return std::ranges::count(selectable, tag) > 0; };
+  const auto has_all = [&](const series::TagList& tags) { return std::ranges::all_of(tags, has_tag); };
+  if (!selection_.empty() && std::ranges::none_of(selection_, has_all)) return {};
+  const auto [added, is_new] =
+      series_.emplace(naming.empty() ? printable(field_.name) : report_series_name(naming), std::move(key));
+  if (is_new) series_bytes_ += 2 * added->first.size();  // the key is about as long as the name
+  if (series_.size() <= kReportSeriesMax && series_bytes_ <= kReportKeyBytesMax) return {};
+  return fail(Errc::invalid,
+              "the report has more than 2,000 series, or 512 KiB of their names: select fewer by their tags, or set "
+              "the table option `series` if a column of the key does not identify a series");
+}
+
+void ReportPlan::add_buckets(Row row) {
+  uint64_t partitions = 1;
+  for (auto& [place, values] : buckets_) {
+    if (values.emplace(*row[place]).second) bucket_bytes_ += row[place]->size();
+    partitions = std::min<uint64_t>(partitions * values.size(), UINT32_MAX);
+  }
+  if (partitions > kReportBucketsMax || bucket_bytes_ > kReportBucketBytesMax) buckets_.clear();
+}
+
+std::string ReportPlan::call() const {
+  const std::string column = quote_if_needed(field_.numbers[0]->name);
+  if (aggregate_ == "increase" || aggregate_ == "time_weighted_avg") return aggregate_ + '(' + column + ')';
+  // CQL's first and last follow the clustering order.
+  std::string function = aggregate_;
+  if (description_.time->descending && (function == "first" || function == "last"))
+    function = function == "first" ? "last" : "first";
+  return function + "(reading(" + column + "))";
+}
+
+ReportStatement ReportPlan::values_of(const Key& key, const ReportBlock& block, const series::WindowRule& rule) const {
+  const std::string time = quote_if_needed(description_.time->name), value = call();
+  std::string groups = block.starts.size() > 1 ? report_floor(time, rule) : "";
+  ReportStatement statement{
+      "SELECT " + value + (groups.empty() ? "" : ", " + groups) + " FROM " + table_name() + " WHERE ",
+      {key.begin(), key.end()}};
+  std::string& text = statement.text;
+  for (const Column* column : key_) text += quote_if_needed(column->name) + " = ? AND ";
+  for (const auto& [place, values] : buckets_) {
+    std::string markers;
+    for (const Bytes& bucket : values) {
+      add_to_cql_list(markers, "?");
+      statement.values.emplace_back(bucket);
+    }
+    text += quote_if_needed(listed_[place]->name) + " IN (" + markers + ") AND ";
+  }
+  text += time + " >= " + report_time_term(*description_.time, block.starts[0]) + " AND " + time + " < " +
+          report_time_term(*description_.time, block.end);
+  // A bucket among the clustering columns may sort against the time, so each one gives its own first or last value.
+  std::string order;
+  for (const Column* bucket : description_.buckets) {
+    if (bucket->kind != ColumnKind::clustering || (aggregate_ != "first" && aggregate_ != "last")) continue;
+    add_to_cql_list(groups, quote_if_needed(bucket->name));
+    order = aggregate_ == "last" ? " ORDER BY max(" + time + ")" : " ORDER BY min(" + time + ") DESC";
+  }
+  if (!groups.empty()) text += " GROUP BY " + groups;
+  // Without HAVING, the sum and the mean of no values would be zero, as in Cassandra.
+  const bool holds = aggregate_ == "time_weighted_avg" && !groups.empty();
+  text += (holds ? " FILL(previous)" : " HAVING " + value + " IS NOT NULL") + order + " ALLOW FILTERING";
+  return statement;
+}
+
+double ReportPlan::value_without_row() const {
+  return aggregate_ == "count" ? 0 : std::numeric_limits<double>::quiet_NaN();
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,67 @@
+// ReportPlan: the series of a report, and the CQL that lists them and computes their values. It aggregates nothing itself. Pure.
+//
+// Always holds
+//   - names are quoted, and the values of keys are bound
+//   - it holds at most kReportSeriesMax series, and a bounded number of bytes for their keys and buckets
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/series/description.h"
+#include "core/series/tags.h"
+#include "net/admin/report/report_period.h"
+
+namespace ringlet::http {
+
+inline constexpr size_t kReportSeriesMax = 2000;
+inline constexpr const char* kReportAggregates = "avg|mean|min|max|sum|count|first|last|increase|time_weighted_avg";
+
+struct ReportStatement {
+  std::string text;
+  std::vector<BytesView> values = {};  // point into the plan
+};
+
+class ReportPlan {
+ public:
+  using Row = std::span<const std::optional<BytesView>>;
+  using Key = std::vector<Bytes>;
+  using Series = std::pair<std::string, Key>;  // with its name
+
+  // A series is selected if it has all tags of any one list, or if there is no list. `column` may be empty if there is only one choice.
+  static Result<ReportPlan> make(TableRef table, const std::string& column, const std::string& aggregate,
+                                 std::vector<series::TagList> selection);
+
+  ReportStatement listing() const;
+  Status add_listed(Row row);
+  const std::set<Series>& all_series() const { return series_; }
+
+  // A row has the value, and then the window's start if the block has several. Of several rows for a window, the last one counts.
+  ReportStatement values_of(const Key& key, const ReportBlock& block, const series::WindowRule& rule) const;
+  double value_without_row() const;  // NaN: none
+
+ private:
+  Status choose_field(const std::string& column);
+  Status add_selecting_column(const std::string& tag_name);
+  void add_buckets(Row row);
+  std::string call() const;
+  std::string table_name() const;
+
+  TableRef table_;
+  series::Description description_;
+  series::Field field_;
+  std::string aggregate_;
+  std::vector<series::TagList> selection_;
+  series::Columns key_;     // with the undecided columns, which queries keep apart
+  series::Columns listed_;  // the partition key, the rest of key_, and the static columns that select series
+  std::set<Series> series_;
+  // The values of each bucket by its place in the partition key. If there are too many, this is empty and statements filter instead.
+  std::map<size_t, std::set<Bytes>> buckets_;
+  size_t series_bytes_ = 0, bucket_bytes_ = 0;
+};
+
+}  // namespace ringlet::http

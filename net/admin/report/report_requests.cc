@@ -1,0 +1,247 @@
+// Lists the series, and then reads and sends one block of windows after the other.
+#include "net/admin/report/report_requests.h"
+
+#include <algorithm>
+#include <cmath>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/ascii.h"
+#include "core/base/formula_text.h"
+#include "core/base/json.h"
+#include "core/base/utf8.h"
+#include "core/data/original_names.h"
+#include "core/env/event.h"
+#include "core/query/processor.h"
+#include "core/series/field_value.h"
+#include "core/storage/log/commit_log.h"
+#include "net/admin/answers.h"
+#include "net/admin/influxql/value_text.h"
+#include "net/admin/json_body.h"
+#include "net/admin/report/report_failure.h"
+#include "net/admin/report/report_plan.h"
+#include "net/http/limits.h"
+#include "net/http/responder.h"
+#include "net/transport/peer_host.h"
+
+namespace ringlet::http {
+namespace {
+
+constexpr size_t kReportsRunningMax = 2, kReportsMax = 16;  // the others wait
+constexpr size_t kReportBlockValuesMax = 64U << 10, kReportBlockWindowsMax = 1000, kReportPieceBytes = 32U << 10;
+constexpr int32_t kReportPageRows = 1024;
+constexpr Duration kReportPageTimeMax = seconds(120);
+
+constexpr Field kReportSeriesMembers[] = {{"tags", field::string.map().required(), "The value of each tag."}};
+constexpr Shape kReportSeriesShape{"ReportSeries", kReportSeriesMembers};
+
+struct ReportQueue {
+  explicit ReportQueue(std::shared_ptr<ReadPace> shared) : pace(std::move(shared)) {}
+  std::shared_ptr<ReadPace> pace;
+  Semaphore places{kReportsRunningMax};
+  size_t requests = 0;
+};
+
+std::vector<series::TagList> report_selection(const JsonBody& body) {
+  std::vector<series::TagList> selection;
+  for (const JsonBody& one : member_of(body, "series")) {
+    series::TagList& tags = selection.emplace_back();
+    for (const auto& tag : member_of(one, "tags").items()) tags.emplace_back(tag.key(), tag.value().get<std::string>());
+  }
+  return selection;
+}
+
+Consistency report_level(const std::string& name) {
+  for (const Consistency level : {Consistency::one, Consistency::local_quorum, Consistency::all})
+    if (equal_ignoring_case(name, to_string(level))) return level;
+  return Consistency::quorum;
+}
+
+void append_report_value(std::string& out, double value) {
+  char text[kValueTextBytesMax];
+  out += ',';
+  if (std::isfinite(value))
+    out.append(text, put_real(text, value, true));
+  else if (std::isinf(value))
+    out += without_formula(value < 0 ? "-Infinity" : "Infinity");
+}
+
+class ReportRun {
+ public:
+  ReportRun(Node& node, ReadPace& pace, const Call& call, const Identity& who)
+      : node_(node),
+        pace_(pace),
+        body_(call.body),
+        responder_(*call.request.responder),
+        client_{.identity = who, .address = host_of(call.request.peer)},
+        context_{.clock = node.env().clock, .cancelled = &responder_.watch_client(), .memory = &memory_} {}
+
+  Task<Response> respond() {
+    Status done = co_await write_all();
+    if (done) co_return std::move(response_);
+    if (done.error().code == Errc::unavailable)
+      done.error().detail +=
+          ": start the nodes that are down, or use `ringlet report --consistency one`, which may miss readings";
+    if (!has_sent_) co_return refuse(done.error());
+    std::string reason = printable(done.error().detail);
+    std::erase_if(reason, [](char c) { return c == ',' || c == ';'; });  // it may quote a name, so it stays one cell
+    response_.body.append(kReportFailure).append(reason) += '\n';
+    response_.status = 500;
+    co_return std::move(response_);
+  }
+
+ private:
+  using TakeRow = std::function<Status(ReportPlan::Row, const ResultMetadata&)>;
+
+  std::string text(const char* member) const { return string_of(body_, member); }
+
+  Status find_table() {
+    const SchemaRef schema = node_.catalog().schema();
+    table_ = schema->table(text("keyspace"), text("table"));
+    if (table_) return {};
+    return fail(Errc::not_found, "the table " + printable(text("keyspace") + '.' + text("table")) + " does not exist" +
+                                     original_name_hint(*schema, text("keyspace"), text("table")));
+  }
+
+  Task<Status> write_all() {
+    const PeriodText wanted{text("month"), text("from"), text("to"), text("every"), text("time_zone")};
+    CO_TRY(ReportPeriod period, ReportPeriod::parse(wanted, context_.clock.wall().raw / 1000));
+    CO_TRY_STATUS(find_table());
+    CO_TRY(ReportPlan plan, ReportPlan::make(table_, text("column"), text("aggregate"), report_selection(body_)));
+    const TakeRow list = [&plan](ReportPlan::Row row, const ResultMetadata&) { return plan.add_listed(row); };
+    CO_TRY_STATUS(co_await read(plan.listing(), list));
+    if (plan.all_series().empty())
+      co_return fail(Errc::not_found, member_of(body_, "series").empty()
+                                          ? "the table has no readings to report"
+                                          : "no series has these tags: omit them to see the names of all series");
+    response_.body = "time (" + period.rule().zone + ")";
+    for (const auto& [name, key] : plan.all_series()) append_csv_text(response_.body += ',', without_formula(name));
+    response_.body += '\n';
+    while (!period.has_ended()) CO_TRY_STATUS(co_await write_block(plan, period));
+    co_return Status{};
+  }
+
+  Task<Status> write_block(const ReportPlan& plan, ReportPeriod& period) {
+    const size_t width = plan.all_series().size();
+    const ReportBlock block = period.take_block(std::min(kReportBlockWindowsMax, kReportBlockValuesMax / width));
+    std::vector<double> values(width * block.starts.size(), plan.value_without_row());
+    size_t column = 0;
+    const TakeRow place = [&](ReportPlan::Row row, const ResultMetadata& metadata) {
+      const series::Time start = row.size() > 1 && row[1] ? ByteReader(*row[1]).big<int64_t>() : INT64_MIN;
+      const auto line = static_cast<size_t>(std::ranges::lower_bound(block.starts, start) - block.starts.begin());
+      if (row[0] && line < block.starts.size())
+        values[line * width + column] = series::number_of(*metadata.columns[0].type, *row[0]);
+      return Status{};
+    };
+    for (const ReportPlan::Series& one : plan.all_series()) {
+      CO_TRY_STATUS(co_await read(plan.values_of(one.second, block, period.rule()), place));
+      ++column;
+    }
+    for (size_t line = 0; line < block.starts.size(); ++line) {
+      response_.body += period.local_text(block.starts[line]);
+      for (size_t i = 0; i < width; ++i) append_report_value(response_.body, values[line * width + i]);
+      response_.body += '\n';
+      if (response_.body.size() < kReportPieceBytes && line + 1 < block.starts.size()) continue;
+      has_sent_ = true;
+      CO_TRY_STATUS(co_await responder_.send(response_));
+      response_.body.clear();
+      co_await Executor::current()->yield_if_due();
+    }
+    co_return Status{};
+  }
+
+  Task<Status> read(ReportStatement statement, const TakeRow& take) {
+    QueryOptions options{.consistency = report_level(text("consistency")), .page_size = kReportPageRows};
+    for (const BytesView value : statement.values) options.values.push_back({BoundValue::Kind::bytes, value});
+    std::optional<Bytes> state;
+    do {
+      options.paging_state = state;
+      CO_TRY(RowsResult page, co_await read_page(statement.text, options));
+      ByteReader in(page.cells);
+      std::vector<std::optional<BytesView>> row(page.metadata->columns.size());
+      for (uint32_t i = 0; i < page.row_count; ++i) {
+        for (std::optional<BytesView>& cell : row) {
+          const auto bytes = static_cast<int32_t>(in.big<uint32_t>());
+          cell = bytes < 0 ? std::nullopt : std::optional(in.bytes(static_cast<size_t>(bytes)));
+        }
+        CO_TRY_STATUS(take(row, *page.metadata));
+      }
+      state = std::move(page.paging_state);
+    } while (state);
+    co_return Status{};
+  }
+
+  Task<Result<RowsResult>> read_page(const std::string& statement, const QueryOptions& options) {
+    co_await Executor::current()->yield_if_due();
+    const Clock& clock = context_.clock;
+    if (const Instant until = pace_.pause_until(clock.now(), node_.log().counts().records); until > clock.now())
+      co_await Executor::current()->sleep_until(until);
+    const Instant began = clock.now();
+    context_.deadline = began + kReportPageTimeMax;
+    CO_TRY_STATUS(context_.check());
+    CO_TRY(QueryResult result, co_await node_.processor(ShardId{0}).query(statement, options, client_, context_));
+    pace_.charge(began, clock.now());
+    const TableRef current = node_.catalog().schema()->table(table_->keyspace, table_->name);
+    if (!current || current->id != table_->id)
+      co_return fail(Errc::schema_conflict, "the table was replaced while it was read: run the report again");
+    co_return std::get<RowsResult>(std::move(result.body));
+  }
+
+  Node& node_;
+  ReadPace& pace_;
+  const JsonBody& body_;
+  Responder& responder_;
+  ClientState client_;
+  MemoryBudget memory_{kQueryBytes};
+  RequestContext context_;
+  TableRef table_;
+  Response response_{.content_type = "text/csv; charset=utf-8"};
+  bool has_sent_ = false;
+};
+
+Task<Response> run_report(Node& node, ReportQueue& queue, const Call& call, const Identity& who) {
+  MUST(call.request.responder != nullptr);
+  if (queue.requests == kReportsMax)
+    co_return refuse(503, "the queue of reports is full: try again when one has ended");
+  ReportRun run(node, *queue.pace, call, who);
+  ++queue.requests;
+  co_await queue.places.acquire();
+  Response response = co_await run.respond();
+  queue.places.release();
+  --queue.requests;
+  co_return response;
+}
+
+}  // namespace
+
+void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, Node& node) {
+  routes.add_for_caller(
+      RouteSpec("POST", "/api/v1/report", Need::login,
+                "Streams a [report](report.md) of one period, with the permissions of the caller's role.")
+          .field("keyspace", field::string.required(), "The table's keyspace.")
+          .field("table", field::string.required(), "A table of readings.")
+          .field("column", field::string, "The field to report. Required if the table has several.")
+          .field("month", field::string, "A month such as `2026-12`, or `last`. It replaces `from` and `to`.")
+          .field("from", field::string, "The start, such as `2026-12-01` or `2026-12-01T06:00`.")
+          .field("to", field::string, "The end, which is excluded.")
+          .field("every", field::string, "The window, such as `15m`, `1w` or `1mo`. Default: `1d`.")
+          .field("aggregate", field::string.one_of(kReportAggregates),
+                 "`avg` (the default) or `mean`, `min`, `max`, `sum`, `count`, `first`, `last`, `increase` or "
+                 "`time_weighted_avg`.")
+          .field("time_zone", field::string, "The zone of the period, the windows and the times. Default: `UTC`.")
+          .field("series", field::object(kReportSeriesShape).list(),
+                 "Only the series that have all `tags` of any one element. Default: all series.")
+          .field("consistency", field::string.one_of("one|local_quorum|quorum|all"), "Default: `quorum`.")
+          .strict()
+          .example(R"({"keyspace": "plant", "table": "readings", "month": "2026-01", "time_zone": "Europe/Berlin"})")
+          .succeeds_with({{200, "text/csv"}})
+          .returns("CSV with a line for each window and a column for each series. After a late failure, the last line "
+                   "begins with `ERROR:` and the transfer is broken off."),
+      [&node, queue = std::make_shared<ReportQueue>(pace)](const Call& call, const Identity& who) {
+        return run_report(node, *queue, call, who);
+      });
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,121 @@
+// Charts follow the node's description of a table, correct its readings and save reports.
+import { readFileSync } from "node:fs";
+import { base, cql, open, same, test } from "./browser.mjs";
+import { call, inspect, onDarkPhone, press, query, submit } from "./nodes.mjs";
+import { cellFor } from "./web/correction.js";
+import { day, hour } from "./web/scales.js";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const space = "compat_console",
+  start = Date.UTC(2025, 0, 1);
+const address = (/** @type {string} */ view, /** @type {unknown[]} */ ...parts) => `${base}/#/${view}/${encodeURIComponent(JSON.stringify([space, ...parts]))}`;
+const settled = (/** @type {Page} */ page) => page.locator(".chart-state", { hasText: "Last reading" }).waitFor();
+const pointsDrawn = async (/** @type {Page} */ page) => (await page.locator(".canvas .trace").first().getAttribute("d")).split(/[ML]/).length - 1;
+
+test("The schema describes each table's readings, and continues from a name", async () => {
+  await cql(`CREATE TABLE ${space}.described (id int, month int, at timestamp, n int, v boolean, "v::float" double, PRIMARY KEY ((id, month), at, n))`);
+  const [{ table, series }] = (await call(base, `/api/v1/schema?from=${space}.described`)).tables;
+  same([table, series.key, series.buckets, series.time, series.undecided], ["described", ["id"], ["month"], "at", ["n"]]);
+  same(series.fields, [{ name: "v", column: "v", numbers: ["v::float", "v"], others: [] }]);
+});
+
+test("A hub's chart joins overlapping buckets and all columns of a field, and keeps channels apart", async () => {
+  await cql(`CREATE TABLE ${space}.sharded (site text, shard int, at timestamp, channel int, v text, "v::boolean" boolean, "v::float" double,
+    PRIMARY KEY ((site, shard), at, channel)) WITH series = {'key': 'site, channel'}`);
+  const rows = Array.from({ length: 1200 }, (_, n) => [n % 3, start + n * hour, 1, ...(n < 1190 ? [true, null] : [null, n])]);
+  await query(`INSERT INTO ${space}.sharded (site, shard, at, channel, "v::boolean", "v::float") VALUES ('north', ?, ?, ?, ?, ?)`, { values_list: [...rows, [0, start, 2, null, -5]] });
+  const page = await open(address("tables", "sharded"));
+  await page.getByRole("row", { name: /north \/ 2 -5/ }).waitFor();
+  await page.getByRole("row", { name: /north \/ 1 1,199/ }).getByRole("link").click();
+  for (const [name, points] of [["All", 400], ["1 d", 25]]) {
+    await page.getByRole("radio", { name, exact: true }).check();
+    await settled(page);
+    same([name, await pointsDrawn(page)], [name, points]);
+  }
+  await press(page, "Query");
+  await press(page, "Run");
+  await page.getByText("The chart has all 25 rows").waitFor();
+  await page.getByRole("textbox", { name: "CQL" }).fill(`SELECT * FROM ${space}.sharded`);
+  await press(page, /^Run/);
+  await page.getByText("The chart has all 1,201 rows").waitFor();
+  same([await page.locator(".line-keys bdi").allTextContents(), await pointsDrawn(page)], [["north / 1", "north / 2"], 1200]);
+});
+
+test("A corrected value goes only into columns that can hold it", () => {
+  const cells = (/** @type {string} */ typed) => ["double", "float", "tinyint", "boolean"].map((type) => cellFor({ type }, typed) ?? "-").join(" ");
+  same(["1.0", "false", "128", "2.5", "1e60", "1,5", ""].map(cells), ["1.0 1.0 1 true", "0 0 0 false", "128 128 - -", "2.5 2.5 - -", "1e60 - - -", "- - - -", "- - - -"]);
+});
+
+test("A chart changes a spike, and deletes a reading from all columns of its field and nothing else", async () => {
+  const table = `${space}.spiky`,
+    spike = start + 601 * hour,
+    last = start + 1199 * hour;
+  await cql(`CREATE TABLE ${table} (series text, time timestamp, nanos int, temp bigint, "temp::float" double, volt double, PRIMARY KEY (series, time, nanos))`);
+  const values_list = Array.from({ length: 1200 }, (_, n) => [start + n * hour, ...Array(2).fill(n === 601 ? 85 : -20 + (n % 2)), n === 601 ? 3 : null]);
+  await query(`INSERT INTO ${table} (series, time, nanos, temp, "temp::float", volt) VALUES ('room=it''s', ?, 7, ?, ?, ?) USING TTL 9000`, { values_list });
+  const rowAt = async (/** @type {number} */ at, more = "") => (await query(`SELECT temp, "temp::float", volt${more} FROM ${table} WHERE series = 'room=it''s' AND time = ${at}`)).rows;
+  const page = await open(address("chart", "spiky", [["room=it's"]], ["temp"]));
+  async function openSpike() {
+    await settled(page);
+    const { width } = await page.locator(".canvas").boundingBox();
+    await page.locator(".canvas").click({ position: { x: width / 2, y: 30 } });
+    await press(page, "Correct this reading");
+  }
+  await openSpike();
+  same(await page.getByLabel("Value", { exact: true }).inputValue(), "85.0");
+  await inspect(page, "correction");
+  await page.getByLabel("Value", { exact: true }).fill("40.5");
+  await submit(page, "Save");
+  const [[whole, fraction, volt, ttl]] = await rowAt(spike, ', ttl("temp::float")');
+  same([whole, fraction, volt, ttl > 0], [null, 40.5, 3, true]);
+  await openSpike();
+  await submit(page, "Delete");
+  same(await rowAt(spike), [[null, null, 3]]);
+
+  await page.getByRole("radio", { name: "1 d", exact: true }).check();
+  await settled(page);
+  for (const key of ["Escape", "ArrowLeft", "Enter"]) await page.locator(".canvas").press(key);
+  await onDarkPhone(page, "selected-point");
+  await page.keyboard.press("Enter");
+  await submit(page, "Delete");
+  same([await rowAt(last), (await query(`SELECT count(*) FROM ${table}`)).rows], [[], [[1199]]]);
+});
+
+test("A chart saves a month's report, and no file if the report fails halfway", async () => {
+  const body = ["küche", "shop"].flatMap((room, i) => Array.from({ length: 45 }, (_, n) => `billed,room=${room} kwh=${100 + n * (i + 2)} ${start + n * day}`)).join("\n");
+  await fetch(`${base}/write?db=${space}&precision=ms`, { method: "POST", body });
+  const page = await open(address("chart", "billed", [["room=küche"]], [], { aggregate: "increase" }), { zone: "Europe/Berlin" });
+  async function saved() {
+    const [file] = await Promise.all([page.waitForEvent("download"), submit(page, "Save CSV")]);
+    return [file.suggestedFilename(), readFileSync(await file.path(), "utf8")];
+  }
+  await settled(page);
+  await press(page, "Report…");
+  await page.getByLabel("One line per").selectOption("Month");
+  await inspect(page, "report");
+  same(await saved(), ["billed-kwh-increase-2025-02.csv", "\uFEFFtime (Europe/Berlin),room=küche\n2025-02-01 00:00:00,28\n"]);
+
+  await press(page, "Report…");
+  await page.getByLabel("Period").selectOption("Other dates");
+  for (const label of ["First day", "Last day"]) await page.getByLabel(label).fill("2025-01-31");
+  await page.getByLabel("Series", { exact: true }).selectOption("All of the table");
+  await onDarkPhone(page, "report");
+  await page.route("**/api/v1/report", (route) => route.fulfill({ body: "time (UTC),a\nERROR: the report is incomplete: no quorum\n" }), { times: 1 });
+  await press(page, "Save CSV");
+  await page.getByText("was not saved: no quorum").waitFor();
+  same((await saved())[1], "\uFEFFtime (Europe/Berlin),room=küche,room=shop\n2025-01-31 00:00:00,2,3\n");
+});
+
+test("The Query view asks before InfluxQL deletes", async () => {
+  await fetch(`${base}/write?db=${space}`, { method: "POST", body: "doomed v=1" });
+  const page = await open("/#/query");
+  await page.getByRole("radio", { name: "InfluxQL" }).check();
+  await page.getByLabel("Database").selectOption(space);
+  await page.getByRole("textbox", { name: "InfluxQL" }).fill("/* old */ delete FROM doomed");
+  await press(page, /^Run/);
+  await page.getByRole("dialog").waitFor();
+  same((await query(`SELECT v FROM ${space}.doomed`)).rows, [[1]]);
+  await Promise.all([page.waitForResponse((response) => /delete/.test(response.request().postData() ?? "")), submit(page, "Delete")]);
+  same((await query(`SELECT v FROM ${space}.doomed`)).rows, []);
+});
