@@ -108,6 +108,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "writers", {"cql", "line protocol", "mqtt", "all", "all"}},
       {kScene, "requests", {"one series", "several series"}},
       {kScene, "payloads", {"plain", "as devices send them"}},
+      {kScene, "shared topic", {kUnset, kUnset, "with device times", "with arrival times"}},
       {kScene, "meter", {kUnset, kUnset, "yes", "with keyspace retention"}},
       {kScene, "series", {"long", "short", "long and short"}},
       {kScene, "rows", {"dense", "sparse", "large"}},

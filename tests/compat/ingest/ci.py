@@ -12,9 +12,11 @@ import mqtt
 import mqtt_setup
 import query_route
 import ring
+import shared_topics
 from suite import run_all
 
 # Importing them registers their tests.
-MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, home_assistant, device_access, ring, query_route, kills)
+MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, shared_topics,
+           home_assistant, device_access, ring, query_route, kills)
 
 run_all()

@@ -24,6 +24,8 @@ MESSAGES = [
     ("shelly/pump/status/switch:0", {"id": 0, "source": "init", "output": True, "apower": 8.9,
                                      "aenergy": {"total": 6.5, "by_minute": [45.1, 47.2, 0.0], "minute_ts": 1767614400}}),
     ("shelly/pump/status/sys", {"time": "10:53", "unixtime": 1767610380, "uptime": 5}),
+    ("rtl_433/pi/events", {"time": "2026-01-05 12:00:00", "model": "Nexus-TH", "id": 12, "temperature_C": 4.5}),
+    ("iotgateway", {"timestamp": 1767614400500, "values": [{"id": "press.rpm", "v": 1450, "q": True, "t": 1767614400000}]}),
 ]
 
 
@@ -51,6 +53,8 @@ def recipes() -> None:
         assert sorted(node.values("SELECT name, value FROM home.esphome")) == [("relay", 1.0), ("temperature", 19.5)]
         assert sorted(node.values("SELECT component, apower, aenergy_total, uptime FROM home.shelly")) == [
             ("switch:0", 8.9, 6.5, None), ("sys", None, None, 5.0)]
+        assert node.values('SELECT model, id, "temperature_C" FROM home.radio') == [("Nexus-TH", "12", 4.5)]
+        assert node.values("SELECT id, v, toUnixTimestamp(time) FROM plant.kepware") == [("press.rpm", 1450, 1767614400000)]
         assert "value" not in node.rows("SELECT * FROM home.zigbee")[0]
 
 
