@@ -153,7 +153,8 @@ def commands_page(commands: list[Json]) -> Iterator[str]:
 
 def configuration_page(serve: Json, sample: str) -> Iterator[str]:
     flags = {argument["names"][-1][2:]: argument for argument in serve["arguments"]}
-    yield ("Each setting is both a flag of `ringlet serve` and a key in the TOML file given by `--config`. A flag overrides the file. "
+    yield ("Each setting is both a flag of `ringlet serve` and a key in the TOML file given by `--config`. "
+           "It is also an [environment variable](containers.md#settings-from-the-environment), which overrides the file. A flag overrides both. "
            "Settings are read at startup; an unknown or invalid one stops the node with exit code 2. "
            "`ringlet config` prints a file with all of them.")
     yield block("toml", 'data = "/var/lib/ringlet"\nmemory = "512M"   # the same as --memory 512M\ntelemetry = false')

@@ -99,9 +99,10 @@ std::string sample_config(const ServeConfig& config) {
   for (const Setting& setting : serve_settings())
     if (std::ranges::find(groups, setting.group) == groups.end()) groups.push_back(setting.group);
   std::string text;
-  add_comment(text,
-              "Settings for ringlet serve --config FILE. Each setting has a flag of the same name, and flags override "
-              "this file. Commented-out settings show their defaults.");
+  add_comment(
+      text,
+      "Settings for ringlet serve --config FILE. Each setting has a flag of the same name, and a variable such as "
+      "RINGLET_SERVE_CQL_PORT. Both override this file. Commented-out settings show their defaults.");
   for (const std::string_view group : groups) {
     text.append("\n\n## ").append(group).append("\n");
     for (const Setting& setting : serve_settings())
