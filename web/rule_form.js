@@ -5,7 +5,7 @@ import { ask } from "./node.js";
 import { many } from "./words.js";
 
 /**
- * @typedef {{ filter: string, keyspace: string, table: string | null, flatten: boolean, time_member: string, time_zone: string, unknown_members: string }} Settings
+ * @typedef {{ filter: string, keyspace: string, table: string | null, flatten: boolean, time_member: string, time_zone: string, unknown_members: string, key: string[], points: string, arrival_time: boolean }} Settings
  * @typedef {{ table: string, columns: { name: string, type: string, value: string, new: boolean }[] }} Row
  */
 
@@ -19,6 +19,9 @@ const defaults = {
   time_member: "time",
   time_zone: "UTC",
   unknown_members: "",
+  key: [],
+  points: "",
+  arrival_time: false,
 };
 
 /** A topic that the filter matches. @param {string} filter */
@@ -37,14 +40,15 @@ function rowTable({ table, columns }) {
   return h("table", { class: "list sample" }, h("caption", {}, say(`A row of ${table}`)), h("tbody", {}, lines));
 }
 
-/** @param {{ points: number, rows: Row[], rejection: string, skipped: string[] }} preview */
-function outcomeOf({ points, rows, rejection, skipped }) {
+/** @param {{ points: number, rows: Row[], rejection: string, skipped: string[], suggestions?: string[] }} preview */
+function outcomeOf({ points, rows, rejection, skipped, suggestions = [] }) {
   return h(
     "div",
     { class: "fields" },
     rejection !== "" &&
       h("p", { class: "failed" }, prose(`${points > 0 ? "Partly rejected" : "Rejected"}: ${rejection}`)),
     skipped.map((reason) => h("p", { class: "warned" }, prose(`Skipped: ${reason}`))),
+    suggestions.map((text) => h("p", { class: "warned" }, prose(text))),
     points > 1 && h("p", {}, `The message has ${many(points, "point")}.`),
     rows.map(rowTable),
   );
@@ -85,7 +89,7 @@ function samplePart(request) {
 
 /** @param {Settings} [rule] the one to edit */
 export function ruleForm(rule) {
-  const before = rule ?? defaults;
+  const before = { ...defaults, ...rule };
   /** @type {[string, string][]} */
   const policies = [
     ["add", "Add a column"],
@@ -112,6 +116,13 @@ export function ruleForm(rule) {
     ),
     table = textField("Table", { required: true, value: before.table }),
     flatten = checkField("Give each value in nested JSON its own column", before.flatten),
+    key = textField(
+      "Members that identify a series",
+      { value: before.key.join(", ") },
+      "For devices that share a topic (--key). Separate several with commas.",
+    ),
+    points = textField("Array with the points", { value: before.points }, "Each object in it is a row (--points)."),
+    arrival = checkField("Ignore the device's clock, and store the time of arrival", before.arrival_time),
     member = textField(
       "JSON member with the time",
       { required: true, value: before.time_member },
@@ -133,20 +144,27 @@ export function ruleForm(rule) {
       ["UTC", ...Intl.supportedValuesOf("timeZone")].map((value) => h("option", { value })),
     );
   const enable = () =>
-    [table, flatten, member, zone, unknown].forEach(({ control }) => (control.disabled = payload.value() === "line"));
+    [table, flatten, key, points, member, zone, unknown].forEach(
+      ({ control }) => (control.disabled = payload.value() === "line"),
+    );
   payload.control.addEventListener("change", enable);
   enable();
 
   // An edit sends only what it changes, so that it undoes nobody else's change.
   function request() {
     const target = { keyspace: keyspace.value(), table: table.control.disabled ? "" : table.value() };
+    const always = { arrival_time: arrival.control.checked };
+    const names = key.value().split(",");
     const settings = {
+      ...always,
+      key: key.value() === before.key.join(", ") ? before.key : names.map((name) => name.trim()).filter(Boolean),
+      points: points.value(),
       flatten: flatten.control.checked,
       time_member: member.value(),
       time_zone: zone.value(),
       unknown_members: unknown.value(),
     };
-    const changed = Object.entries(target.table ? settings : {}).filter(
+    const changed = Object.entries(target.table ? settings : always).filter(
       ([name, value]) => value !== rule?.[/** @type {keyof Settings} */ (name)],
     );
     const isMoved = target.keyspace !== rule?.keyspace || target.table !== (rule.table ?? "");
@@ -158,7 +176,9 @@ export function ruleForm(rule) {
     !rule && payload,
     sideBySide(keyspace, table),
     flatten,
+    sideBySide(key, points),
     sideBySide(member, zone),
+    arrival,
     zones,
     unknown,
     sample,

@@ -15,8 +15,10 @@ namespace {
 struct MqttWork {
   AdminOptions admin;
   std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
-              consistency, time_zone;
-  bool flatten = false, no_flatten = false;
+              consistency, time_zone, points;
+  std::vector<std::string> keys;
+  bool flatten = false, no_flatten = false, arrival_time = false, no_arrival_time = false, no_key = false,
+       no_points = false;
 };
 
 Json settings_of(const MqttWork& work) {
@@ -30,6 +32,9 @@ Json settings_of(const MqttWork& work) {
         Member{"unknown_members", &work.unknown_members}, Member{"consistency", &work.consistency}})
     if (!value->empty()) body[name] = *value;
   if (work.flatten || work.no_flatten) body["flatten"] = work.flatten;
+  if (work.arrival_time || work.no_arrival_time) body["arrival_time"] = work.arrival_time;
+  if (!work.keys.empty() || work.no_key) body["key"] = work.keys;
+  if (!work.points.empty() || work.no_points) body["points"] = work.points;
   return body;
 }
 
@@ -47,6 +52,13 @@ std::string notes_on(const Json& rule) {
   std::string text;
   if (const Json zone = rule.value("time_zone", Json()); zone.is_string() && zone != "" && zone != "UTC")
     text += filter + " reads the member " + text_of(rule, "time_member") + " in " + text_of(rule, "time_zone") + "\n";
+  std::string keys;
+  for (const Json& key : rule.value("key", Json::array()))
+    keys += (keys.empty() ? "" : ", ") + printable(key.get<std::string>());
+  if (!keys.empty()) text += filter + " tells series apart by " + keys + "\n";
+  if (rule.contains("points") && rule.at("points") != "")
+    text += filter + " takes its points from " + text_of(rule, "points") + "\n";
+  if (rule.value("arrival_time", false)) text += filter + " stores the time of arrival\n";
   if (rule.value("stores_objects_as_text", false))
     text += filter + " stores nested objects as text. For a column per value, run: ringlet mqtt set " +
             shell_quoted(filter) + " --flatten\n";
@@ -69,6 +81,8 @@ void print_rules(const Json& json) {
   text += rows.empty() ? "there are no MQTT rules\n"
                        : text_table({"filter", "table", "format", "stored", "rejected", "consistency"}, rows);
   for (const Json& rule : json.at("rules")) text += notes_on(rule);
+  for (const Json& suggestion : json.value("suggestions", Json::array()))
+    text += printable(suggestion.get<std::string>()) + "\n";
   if (json.at("port").is_null())
     text += "this node does not listen for MQTT: start it with --mqtt-port 1883, or use the console\n";
   else
@@ -110,22 +124,27 @@ bool has_one_target(const MqttWork& work) {
                                : work.table.empty() && !work.keyspace.contains('.');
 }
 
+// An older node would ignore the settings that it does not know, and store other columns.
+Status check_release(const MqttWork& work) {
+  const bool names_series = work.arrival_time || !work.keys.empty() || !work.points.empty();
+  if (!names_series && !work.flatten && work.time_zone.empty()) return {};
+  TRY(const auto rules, ask_admin(work.admin.address, "GET", "/api/v1/mqtt"));
+  if (Json::parse(rules, nullptr, false).contains(names_series ? "suggestions" : "skipped_members")) return {};
+  return fail(Errc::invalid, names_series
+                                 ? "the node's release lacks --key, --points and --arrival-time: upgrade it first"
+                                 : "the node's release has neither --flatten nor --time-zone: upgrade it first");
+}
+
 int add(const MqttWork& work) {
   if (!has_one_target(work)) return wrong_usage(kOneTarget);
-  // An older node would ignore the settings that it does not know, and store other columns.
-  if (work.flatten || !work.time_zone.empty()) {
-    const auto rules = ask_admin(work.admin.address, "GET", "/api/v1/mqtt");
-    if (!rules) return fail_with(rules.error());
-    if (!Json::parse(*rules, nullptr, false).contains("skipped_members"))
-      return fail_with(
-          {Errc::invalid, "the node's release has neither --flatten nor --time-zone: upgrade it first", {}});
-  }
+  if (const Status known = check_release(work); !known) return fail_with(known.error());
   return send_rule(work, "POST", "/api/v1/mqtt");
 }
 
 int set(const MqttWork& work) {
   if (settings_of(work).size() == 1) return wrong_usage("specify what to change, such as --flatten");
   if (!(work.table + work.keyspace).empty() && !has_one_target(work)) return wrong_usage(kOneTarget);
+  if (const Status known = check_release(work); !known) return fail_with(known.error());
   return send_rule(work, "POST", "/api/v1/mqtt/change");
 }
 
@@ -153,6 +172,17 @@ void add_mqtt(CommandLine& line) {
   const Argument* flatten = command->add_flag(
       "--flatten", work->flatten, "give each leaf of nested JSON a column, named by its path joined with _");
   command->add_flag("--no-flatten", work->no_flatten, "store nested JSON as text again")->excludes(flatten);
+  const Argument* key =
+      command->add_option("--key", &work->keys, "a JSON member that identifies a series; repeat it for several")
+          ->type_name("MEMBER");
+  command->add_flag("--no-key", work->no_key, "name no key members")->excludes(key);
+  const Argument* points =
+      command->add_option("--points", &work->points, "the JSON member whose array holds the points")
+          ->type_name("MEMBER");
+  command->add_flag("--no-points", work->no_points, "store each message as one point again")->excludes(points);
+  const Argument* arrival = command->add_flag("--arrival-time", work->arrival_time,
+                                              "store the time of arrival, and ignore the device's clock");
+  command->add_flag("--no-arrival-time", work->no_arrival_time, "use the device's clock again")->excludes(arrival);
   command
       ->add_option("--time-zone", &work->time_zone,
                    "the zone of times that name none, such as Europe/Berlin (default: UTC)")
@@ -178,18 +208,19 @@ void add_mqtt(CommandLine& line) {
   command->add_examples(
       {{"ringlet mqtt add 'plant/{site}/{sensor}' --table plant.readings",
         "store what is published to topics such as plant/north/temperature"},
+       {"ringlet mqtt add meters --table plant.meters --key id", "keep devices that share a topic apart"},
        {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
        {"ringlet mqtt rejected", "show why messages were not stored"}});
   const std::string settings =
       "--table --keyspace --format --column --time-zone --time-member --time-unit --unknown-members --consistency "
-      "--flatten";
-  command->add_actions(
-      work,
-      {{"list", "", "list the rules", list},
-       {"add", "FILTER [" + settings + "]", "add a rule for the whole ring, creating its table if it is missing", add},
-       {"set", "FILTER [" + settings + " --no-flatten]", "change the given settings of a rule", set},
-       {"remove", "FILTER", "remove a rule, leaving its table", remove},
-       {"rejected", "", "show the last messages that this node rejected", list_rejected}});
+      "--flatten --key --points --arrival-time";
+  command->add_actions(work, {{"list", "", "list the rules", list},
+                              {"add", "FILTER [" + settings + "]",
+                               "add a rule for the whole ring, creating its table if it is missing", add},
+                              {"set", "FILTER [" + settings + " --no-flatten --no-key --no-points --no-arrival-time]",
+                               "change the given settings of a rule", set},
+                              {"remove", "FILTER", "remove a rule, leaving its table", remove},
+                              {"rejected", "", "show the last messages that this node rejected", list_rejected}});
   command->tolerate(kEveryArgument);
 }
 

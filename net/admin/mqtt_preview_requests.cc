@@ -24,6 +24,7 @@ Result<std::string> preview_json(Node& node, const JsonBody& sample, const Ident
   json["points"] = preview.points;
   json["rejection"] = preview.rejection;
   json["skipped"] = preview.skipped;
+  json["suggestions"] = preview.suggestions;
   JsonBody& rows = json["rows"] = JsonBody::array();
   for (const ingest::Preview::Row& row : preview.rows) {
     JsonBody& one = rows.emplace_back();
@@ -54,7 +55,8 @@ void add_mqtt_preview_requests(Routes& routes, Node& node) {
                              .field("topic", field::string.required(), "Of the sample message.")
                              .field("payload", field::string, "Up to 16 KiB."))
           .example(R"({"filter": "lines/#", "keyspace": "plant", "topic": "lines/a", "payload": "boiler temp=71.5"})")
-          .returns("`points`, `rejection` (empty if there is none), the reasons for `skipped` members, and the first "
+          .returns("`points`, `rejection` (empty if there is none), the reasons for `skipped` members, `suggestions`, "
+                   "and the first "
                    "20 `rows`. Each has `table` and `columns`, with `name`, `type`, `new` and `value` (JSON text)."),
       [&node](const Call& call, const Identity& who) { return show_preview(node, call, who); });
 }

@@ -54,6 +54,9 @@ ingest::RuleChange read_rule_change(const JsonBody& json) {
   change.time_unit_ns = choice_of(json, "time_unit", kTimeUnits);
   const auto level = choice_of(json, "consistency", kLevels);
   change.flatten = flag_of(json, "flatten");
+  change.arrival_time = flag_of(json, "arrival_time");
+  if (json.contains("key")) change.keys = strings_of(json, "key");
+  if (json.contains("points")) change.points = string_of(json, "points");
   if (format) change.format = static_cast<ingest::PayloadFormat>(*format);
   if (unknown) change.unknown = static_cast<ingest::UnknownNames>(*unknown);
   if (level) change.level = static_cast<Consistency>(*level);
@@ -74,6 +77,7 @@ std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
   json["port"] = mqtt.listener().port ? Json(*mqtt.listener().port) : Json();
   json["connections"] = mqtt.listener().connections;
   add_counts(mqtt.counts(), json);
+  json["suggestions"] = mqtt.suggestions();
   Json& list = json["rules"] = Json::array();
   const ingest::MqttIngest::Rules rules = mqtt.rules();
   for (const MqttRule& rule : *rules) {
@@ -88,6 +92,9 @@ std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
     one["unknown_members"] = name_of(kUnknownMembers, static_cast<int64_t>(rule.unknown));
     one["consistency"] = name_of(kLevels, static_cast<int64_t>(rule.level));
     one["flatten"] = rule.flatten;
+    one["key"] = rule.keys;
+    one["points"] = rule.points;
+    one["arrival_time"] = rule.arrival_time;
     one["time_zone"] = rule.time_zone.empty() ? "UTC" : rule.time_zone;
     add_counts(mqtt.counts_of(rule), one);
     one["stores_objects_as_text"] = !rule.flatten && mqtt.counts_of(rule).has_objects_as_text;
@@ -122,6 +129,9 @@ RouteSpec with_rule_settings(RouteSpec spec) {
              "Of payloads: `auto` (the default), `value`, `json` or `line`.")
       .field("column", field::string, "Column for a bare value. Default: the only regular column, or `value`.")
       .field("flatten", field::boolean, "Each leaf of nested JSON gets a column, named by its path joined with `_`.")
+      .field("key", field::string.list(), "JSON members that identify a series. They join a new table's partition key.")
+      .field("points", field::string, "JSON member whose array holds the points. Empty: none.")
+      .field("arrival_time", field::boolean, "Readings get their time of arrival, whatever time they state.")
       .field("time_member", field::string, "JSON member that holds the time. Default: `time`.")
       .field("time_unit", field::string.one_of("auto|s|ms|us|ns"), "`auto` (the default), `s`, `ms`, `us` or `ns`.")
       .field("time_zone", field::string, "Of times that name none, such as `Europe/Berlin`. Default: `UTC`.")
@@ -135,7 +145,8 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
   const auto handler = [&mqtt](const Call& call, const Identity& who) { return change_rules(call, who, mqtt); };
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/mqtt", Need::login, "Lists the MQTT rules, in the order in which they are tried.")
-          .returns("`port` (null without a listener), `connections`, and `rules`, each with the fields of POST and "
+          .returns("`port` (null without a listener), `connections`, `suggestions` for rules, and `rules`, each with "
+                   "the fields of POST and "
                    "`stores_objects_as_text`. The node and each rule have counts since this node's start: the messages "
                    "`stored` and `rejected`, `skipped_members`, and `repeats` of retained messages."),
       handler);

@@ -58,7 +58,10 @@ void check_preview(const ingest::MqttRule& rule, const std::string& table, const
                                   .column = rule.column,
                                   .time_zone = rule.time_zone,
                                   .unknown = rule.unknown,
-                                  .flatten = rule.flatten};
+                                  .flatten = rule.flatten,
+                                  .arrival_time = rule.arrival_time,
+                                  .keys = rule.keys,
+                                  .points = rule.points};
   if (const auto preview = ingest::preview_message(fuzz::ingest_schema(), {}, {}, change, message))
     MUST(preview->rows.size() <= std::min(preview->points, ingest::kPreviewRowsMax));
 }
@@ -86,7 +89,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
        .column = "f",
        .unknown = ingest::UnknownNames::add,
        .flatten = true,
-       .time_zone = "Europe/Berlin"},
+       .time_zone = "Europe/Berlin",
+       .keys = {"id"},
+       .points = "a_b",
+       .arrival_time = data[0] % 3 == 0},
       {.filter = "g/{a}",
        .keyspace = "k",
        .table = "own",

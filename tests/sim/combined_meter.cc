@@ -1,5 +1,5 @@
 // A meter beside k.t, in a keyspace of its own. Its measurement has a name that CQL cannot hold, and its field begins as an integer.
-// Whole numbers and fractions then overwrite each other, and each request has a bad line. The keyspace may have retention, which must
+// Whole numbers, fractions and booleans then overwrite each other, and each request has a bad line. The keyspace may have retention, which must
 // remove an ancient row of the meter's table, and neither its readings nor such a row of another table.
 #include "core/data/original_names.h"
 #include "core/features/ingest/service/ingest.h"
@@ -21,6 +21,10 @@ class MeterFeature final : public Feature {
     const size_t second = scene_.below(4);
     last_line_ = "°C v=" + std::to_string(round) + (is_whole ? "i " : ".5 ") + std::to_string(second);
     readings_[static_cast<int64_t>(second) * 1000] = round + (is_whole ? 0 : 0.5);
+    if (round % 5 == 1) {
+      last_line_ = "°C v=true " + std::to_string(second);
+      readings_[static_cast<int64_t>(second) * 1000] = 1;
+    }
     co_await scene_.insist("the meter writes", [this](Node& node) { return write(node); });
     co_await scene_.sleep(millis(2));  // two nodes may give writes within one millisecond the same timestamp
     if (is_limited()) co_await change_limits(round);
@@ -37,7 +41,8 @@ class MeterFeature final : public Feature {
     for (const auto& row : records)
       found[load_big<int64_t>(row.at("time").data())] =
           row.contains("v::float") ? std::bit_cast<double>(load_big<uint64_t>(row.at("v::float").data()))
-                                   : static_cast<double>(load_big<int64_t>(row.at("v").data()));
+          : row.contains("v")      ? static_cast<double>(load_big<int64_t>(row.at("v").data()))
+                                   : row.at("v::boolean").front();
     if (found != readings_ && !scene_.may_have_lost_unsynced)
       scene_.violate("a field and its sibling give the last value", "after " + last_line_);
     co_await scene_.insist("the meter's table learns its name", [this](Node& node) { return check_table(node); });
@@ -69,7 +74,7 @@ class MeterFeature final : public Feature {
   Task<Status> write(Node& node) const {
     auto& service = node.service<ingest::Ingest>();
     ingest::LineSource lines("meter", 1'000'000'000, service.arrival_ns());
-    const std::string text = last_line_ + "\n°C stray=1,v=true 0";
+    const std::string text = last_line_ + "\n°C stray=1,v=\"x\" 0";
     lines.feed(text, true);
     const ingest::Writer writer{.level = Consistency::quorum};
     CO_TRY_STATUS(co_await service.store(lines, writer));

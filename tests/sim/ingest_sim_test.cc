@@ -493,7 +493,7 @@ TEST_SUITE("ingest") {
     });
   }
 
-  TEST_CASE("sim: a double column rounds a floating-point number, and rejects an integer that it would round") {
+  TEST_CASE("sim: a double column rounds a floating-point number, and leaves a long integer to a sibling") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       IngestNode node(world);
       co_await node.start();
@@ -507,8 +507,9 @@ TEST_SUITE("ingest") {
       for (const std::string integer : {R"({"value": 9007199254740993})", "9007199254740993",
                                         "m value=9007199254740993i", "m value=9007199254740993u"})
         co_await node.publish("r/a", integer);
-      CHECK_EQ(node.rejections.size(), 4);
-      co_await node.expect("count(*) AS n, max(value) AS v FROM k.t", "{n:4,v:9.007199254740992E15}");
+      co_await node.expect(R"(count("value::bigint") AS n, min("value::bigint") AS v FROM k.t)",
+                           "{n:4,v:9007199254740993}");
+      co_await node.expect("count(value) AS n, max(value) AS v FROM k.t", "{n:4,v:9.007199254740992E15}");
       require_ok(co_await node.driver.stop());
     });
   }

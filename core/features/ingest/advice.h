@@ -8,5 +8,7 @@ inline constexpr const char* kUnknownMemberAdvice =
     ": add it, or run `ringlet mqtt set` with --unknown-members ignore or add";
 inline constexpr const char* kCreationLimitAdvice = ": drop some, or create further ones with CQL";
 inline constexpr const char* kCollisionAdvice = ": rename one on the device";
+inline constexpr const char* kSameRowAdvice =
+    ": use a table whose key ends with `nanos`, or has the member that tells them apart";
 
 }  // namespace ringlet::ingest

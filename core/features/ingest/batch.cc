@@ -23,7 +23,7 @@ constexpr size_t kCopies = 3;  // of a row: here with a vector's spare capacity,
 constexpr size_t kPartitionBytes = 160;         // here and as a series of a block
 constexpr size_t kMutationOverheadBytes = 352;  // more for a write in flight, unless the series is plain
 constexpr size_t kTableBytes = 2048, kNameBytes = 64, kRejectionBytes = 256, kContestedBytes = 256;
-constexpr size_t kNamesSearchedMax = 64;
+constexpr size_t kNamesSearchedMax = 64, kLayoutsKept = 32;
 constexpr int64_t kMillisPerDay = 86'400'000;
 
 int64_t divide_down(int64_t number, int64_t by) { return number / by - (number % by < 0 ? 1 : 0); }
@@ -85,6 +85,9 @@ struct Batch::RowTime {
 };
 
 void Batch::begin(Context context) {
+  for (TableUse& use : tables_)
+    if (!use.needs.is_missing && layouts_.size() < kLayoutsKept) layouts_.push_back(std::move(use.layout));
+  if (context.schema != context_.schema) layouts_.clear();
   context_ = std::move(context);
   if (context_.guardrails != nullptr && context_.guardrails->bounds(Guardrail::column_value_size))
     context_.series = nullptr;  // its tags were not measured for this writer
@@ -105,9 +108,11 @@ void Batch::begin(Context context) {
   possible_repeats_.clear();
   repeats_.clear();
   order_.clear();
-  replaced_integers_.clear();
+  replaced_cells_.clear();
   other_bytes_ = next_partition_ = next_row_ = 0;
-  fractions_.clear();
+  replacements_.clear();
+  watched_.clear();
+  notices_.clear();
   points_ = kept_bytes_ = used_blocks_ = 0;
   conflicts_ = {};
   lacks_arrivals_ = false;
@@ -150,11 +155,16 @@ void Batch::skip_member(uint32_t source, Error error) {
 }
 
 bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
-  if (context_.series != nullptr && add_plain(to, point, arrival_ns, source)) return true;
+  const bool is_watched =
+      point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && *point.time_ns < kUnsetClockNanosMax));
+  if (context_.series != nullptr && add_plain(to, point, arrival_ns, source))
+    return !is_watched || check_own_time(to, arrival_ns);
+  const uint32_t points_before = points_;  // a point that needs columns gets no row yet
   if (Status added = try_add(to, point, arrival_ns, source); !added) [[unlikely]] {
     reject(source, std::move(added).error(), table_);
     return false;
   }
+  if (is_watched && points_ > points_before && !check_own_time(to, arrival_ns)) return false;
   for (Error& misfit : misfits_) skip_member(source, std::move(misfit));
   return true;
 }
@@ -163,6 +173,7 @@ void Batch::begin_point() {
   regulars_.clear();
   statics_.clear();
   missing_.clear();
+  wanted_.clear();
   misfits_.clear();
   table_ = nullptr;
 }
@@ -179,7 +190,7 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
     other_bytes_ += kCopies * regulars_.back().value.size;
   }
   fields_name_key_ = false;
-  const size_t bytes_before = kept_bytes_, cells_before = regulars_.size(), fractions_before = fractions_.size();
+  const size_t bytes_before = kept_bytes_, cells_before = regulars_.size(), replacements_before = replacements_.size();
   TRY_STATUS(take_fields(use, to, point));
   if (!missing_.empty()) [[unlikely]] {
     TRY_STATUS(check_key(use.layout));
@@ -196,7 +207,12 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
     return fail(Errc::invalid, "the point has no value for any column of " + full_name(*use.layout.table));
   if (!point.time_ns && use.layout.merges_milliseconds) arrival_ns = in_free_millisecond(*table_, arrival_ns);
   TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
-  partitions_[last_partition_].fits_block &= fractions_.size() == fractions_before;  // it may need tombstones
+  if (!wanted_.empty() && !use.needs.add(wanted_)) [[unlikely]]
+    note(Notice::numbers_as_text, use);
+  if (!point.time_ns && to.is_only_point && use.layout.ends_with_time &&
+      key_[use.layout.key_index(*use.layout.time)].at == kNone)
+    replacements_.resize(replacements_before);                                             // its row is new
+  partitions_[last_partition_].fits_block &= replacements_.size() == replacements_before;  // it may need tombstones
   if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
   if (to.may_repeat && to.is_only_point && !point.time_ns) note_possible_repeat(series, to.may_be_outdated);
   return {};
@@ -269,9 +285,10 @@ void Batch::note_contested(const Destination& to, const Point& point, const Seri
 }
 
 Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
-  const uint64_t hash = hash64(point.series) ^ (to.topic.empty() ? 0 : hash64(to.topic, 1));
-  uint32_t& slot = series_index_.slot(
-      series_, hash, [&](const Series& known) { return known.text == point.series && known.topic == to.topic; });
+  const uint64_t hash = hash64(point.series) ^ (to.topic.empty() ? 0 : hash64(to.topic, hash64(to.key_values)));
+  uint32_t& slot = series_index_.slot(series_, hash, [&](const Series& known) {
+    return known.text == point.series && known.topic == to.topic && view(known.key_values) == to.key_values;
+  });
   if (slot != kNone && series_[slot].is_complete) return slot;
   Series series{hash, to.topic, point.series};
   TRY_STATUS(take_tags(to, series));
@@ -279,6 +296,7 @@ Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
   for (const Tag& tag : series_parser_.tags())
     if (std::ranges::find(to.tags, tag.name, &Tag::name) == to.tags.end())
       series.origin += hash_of(tag.name, tag.value);
+  series.key_values = keep(to.key_values);
   series.first_key = static_cast<uint32_t>(keys_.size());
   for (const Slice slice : key_) keys_.push_back(slice);
   series.regulars = keep(regulars_);
@@ -329,10 +347,18 @@ Batch::TableUse& Batch::table_of(const Destination& to, std::string_view measure
   return *(last_table_ = &open_table(to.keyspace, name, is_measured));
 }
 
+Layout Batch::layout_of(TableRef table) {
+  const auto known = std::ranges::find(layouts_, table, &Layout::table);
+  if (known == layouts_.end()) return Layout(std::move(table));
+  Layout layout = std::move(*known);
+  layouts_.erase(known);
+  return layout;
+}
+
 Batch::TableUse& Batch::open_table(std::string_view keyspace, std::string_view name, bool is_measured) {
   const std::string in_cql = is_measured ? table_name(name) : std::string(name);
   const TableRef existing = schema().table(keyspace, in_cql);
-  TableUse& use = tables_.emplace_back(existing ? existing : standard_table(std::string(keyspace), in_cql));
+  TableUse& use = tables_.emplace_back(layout_of(existing ? existing : standard_table(std::string(keyspace), in_cql)));
   use.index = static_cast<uint32_t>(tables_.size() - 1);
   use.keyspace = keyspace;
   use.measurement = name;
@@ -354,8 +380,10 @@ Status Batch::place_name(TableUse& use, std::string_view name, size_t place, boo
   TRY_STATUS(check_name(name, is_tag ? "tag" : "field"));
   if (place >= names.size()) other_bytes_ += (place + 1 - names.size()) * (kNameBytes + name.size());
   names.resize(std::max(names.size(), place + 1));
-  names[place] = {std::string(name), use.layout.table->find(use.layout.column_name(name, is_tag))};
-  if (!is_tag && names[place].column != nullptr) names[place].sibling = use.layout.sibling_of(*names[place].column);
+  const std::string column = use.layout.column_name(name, is_tag);
+  TableUse::Name& placed = names[place] = {std::string(name), use.layout.table->find(column)};
+  if (!is_tag) placed.numbers = use.layout.numbers_of(column);
+  placed.is_outranked = !placed.numbers.empty() && placed.numbers.front() != placed.column;
   return {};
 }
 
@@ -366,18 +394,16 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     TRY_STATUS(place_name(use, field.name, place, is_tag));
   const Column* const column = names[place].column;
   if (column == nullptr) [[unlikely]]
-    return take_unknown(use, to, field, is_tag);
+    return take_unknown(use, to, field, names[place], is_tag);
   const Value& value = field.value;
-  if (names[place].sibling != nullptr) [[unlikely]]
-    return take_with_sibling(value, *column, *names[place].sibling);
+  if (names[place].is_outranked) [[unlikely]]
+    return take_with_siblings(use, to, field, names[place]);
   Slice kept = keep_unconverted(value, column->type->kind, is_tag);
   if (kept.at == kNone) {
     if (is_missing_value(value, *column->type)) return {};
+    if (!is_tag && is_number_in_text(*column, to, field)) return take_with_siblings(use, to, field, names[place]);
     Result<Bytes> bytes = convert(value, *column);
-    if (!bytes && value.kind == Value::Kind::real && to.unknown == UnknownNames::add)
-      return need_sibling(use.layout, *column, std::move(bytes).error());
-    if (!bytes && value.kind == Value::Kind::real && use.layout.may_have_sibling(*column))
-      bytes.error().detail += ", or let the rule add a column for fractions with `--unknown-members add`";
+    if (!bytes && !is_tag && may_have_siblings(*column)) return take_with_siblings(use, to, field, names[place]);
     if (!bytes) return fail(std::move(bytes).error());
     kept = keep(*bytes);
   }
@@ -392,36 +418,8 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
   return {};
 }
 
-// The sibling may round an integer only if the column itself has the exact one.
-Status Batch::take_with_sibling(const Value& value, const Column& column, const Column& sibling) {
-  if (is_missing_value(value, *column.type)) return {};
-  Result<Bytes> whole = convert(value, column), real = convert(value, sibling);
-  if (!real && (value.kind == Value::Kind::real || (whole && whole->size() <= sizeof(uint64_t) + 1)))
-    real = parse_text(TypeKind::double_, value.text);
-  if (!real) return fail(std::move(whole ? real : whole).error());
-  if (whole) regulars_.push_back({column.id, keep(*whole)});
-  regulars_.push_back({sibling.id, keep(*real)});
-  if (!whole) {
-    fractions_.push_back({column.id, regulars_.back().value});
-    other_bytes_ += 2 * (sizeof(Cell) + sizeof(ReplacedCell));
-  }
-  return {};
-}
-
-// Without the permission to add it, the error remains a type conflict. Telegraf would repeat its batch for ever after a 403.
-Status Batch::need_sibling(const Layout& layout, const Column& column, Error conflict) {
-  const std::string name = sibling_name(column);
-  if (!layout.may_have_sibling(column) || layout.table->find(name) != nullptr) return fail(std::move(conflict));
-  if (const auto refused = context_.refusals->find(full_name(*layout.table)); refused != context_.refusals->end()) {
-    conflict.detail +=
-        ", or add the double column " + excerpt(name) + ", which this write could not: " + refused->second.detail;
-    return fail(std::move(conflict));
-  }
-  missing_.push_back({name, TypeKind::double_});
-  return {};
-}
-
-Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag) {
+Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, const TableUse::Name& name,
+                           bool is_tag) {
   if (to.unknown == UnknownNames::ignore) {
     note_unstored(field);
     return {};
@@ -434,6 +432,7 @@ Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& fi
   const bool is_per_series = layout.keys.front().source == KeySource::series && layout.table->has_clustering();
   const TypeKind type = to.charts_states ? natural_type_with_states(field.value) : natural_type(field.value);
   NeededColumn needed{layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : type, is_tag && is_per_series};
+  if (!is_tag && !can_add_column(*layout.table, needed.name, type)) return take_with_siblings(use, to, field, name);
   TRY_STATUS(check_planned(use, needed, field.value));
   missing_.push_back(std::move(needed));
   return {};
@@ -448,7 +447,8 @@ Status Batch::check_planned(const TableUse& use, const NeededColumn& needed, con
     if (found != earlier->end() && found->is_static == needed.is_static) type = found->type;
   }
   const Column column{.name = needed.name, .type = native_type(type), .kind = ColumnKind::regular};
-  if (value.kind == Value::Kind::real && (type == TypeKind::double_ || use.layout.may_have_sibling(column))) return {};
+  if (!needed.is_static && needed.type != TypeKind::text && reading_type(value, false))
+    return {};  // it fits, or gets a sibling
   if (is_missing_value(value, *column.type)) return {};
   TRY(const Bytes bytes, convert(value, column));
   return context_.guardrails == nullptr ? Status{} : check_value_size(column, bytes.size());

@@ -7,7 +7,8 @@
 // Always holds
 //   - a point is accepted whole or not at all, except that a JSON member outside the key is skipped if it does not fit
 //   - a rejected point changes nothing for the others
-//   - points of the same series and time are one row, in which the later value of each column wins
+//   - points of the same series and time are one row, in which the later value of each field wins, unless they are
+//     objects of one message
 //   - points of different series are different rows, if the table's key holds the series or ends with `nanos`
 //   - each partition's first write carries its tags, so they outlive its rows under TTLs, retention and deletions
 //   - a point is accepted only for a table that the writer may modify
@@ -22,7 +23,9 @@
 #include "core/features/ingest/history.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/overwrites.h"
+#include "core/features/ingest/recent_notices.h"
 #include "core/features/ingest/schema/layout.h"
+#include "core/features/ingest/schema/placement.h"
 #include "core/features/ingest/schema/schema_needs.h"
 #include "core/features/ingest/series_cache.h"
 #include "core/features/ingest/shared_time.h"
@@ -33,7 +36,14 @@ namespace ringlet::ingest {
 
 enum class UnknownNames : uint8_t { reject = 0, ignore = 1, add = 2 };  // frozen values: MQTT rules store them
 
-// Where a point goes. Except for `tags`, the views outlive the batch.
+// The last row that the objects of one message have filled for some key, time and labels.
+struct ObjectRow {
+  uint32_t ordinal = 0;                                    // so many came before it
+  std::vector<std::pair<ColumnId, uint64_t>> values = {};  // as hashes
+};
+using ObjectRows = std::map<uint64_t, ObjectRow>;
+
+// Where a point goes. Except for `tags` and `key_values`, the views outlive the batch.
 struct Destination {
   // A broker may restrict each device to its own topics, so a payload must not override them.
   bool sets_by_topic(std::string_view name) const {
@@ -42,13 +52,15 @@ struct Destination {
 
   std::string_view keyspace;
   std::string_view table = {};     // empty: the measurement names it, and it is created if it is missing
-  std::string_view topic = {};     // points with the same topic have the same destination
+  std::string_view topic = {};     // points with the same topic and key_values have the same destination
   std::span<const Tag> tags = {};  // besides the point's own
   UnknownNames unknown = UnknownNames::add;
-  bool is_only_point = false;    // no other point has its time of arrival
-  bool may_repeat = false;       // an only point without a time is dropped if it equals the newest one of its series
-  bool charts_states = false;    // new columns get natural_type_with_states()
-  bool may_be_outdated = false;  // with may_repeat: it is also dropped if it equals an older one
+  bool is_only_point = false;     // no other point has its time of arrival
+  bool may_repeat = false;        // an only point without a time is dropped if it equals the newest one of its series
+  bool charts_states = false;     // new columns get natural_type_with_states()
+  bool may_be_outdated = false;   // with may_repeat: it is also dropped if it equals an older one
+  BytesView key_values = {};      // those of `tags` that are from the payload
+  ObjectRows* objects = nullptr;  // of the point's message, if that has several
 };
 
 struct Rejection {
@@ -94,7 +106,7 @@ class Batch {
     uint32_t rows_max = 0;
   };
   struct TableUse {
-    explicit TableUse(TableRef table) : layout(std::move(table)) {}
+    explicit TableUse(Layout its_layout) : layout(std::move(its_layout)) {}
 
     Layout layout;
     uint32_t points = 0;
@@ -105,10 +117,12 @@ class Batch {
     struct Name {
       std::string name;
       const Column* column = nullptr;
-      const Column* sibling = nullptr;
+      std::span<const Column* const> numbers = {};  // see Layout::numbers_of()
+      bool is_outranked = false;                    // readers prefer a sibling to `column`
     };
     uint32_t index = 0;
     Status usable;
+    std::optional<Status> alterable;  // known once a sibling was needed
     BlockPlan blocks;
     TableNeeds needs;
     std::vector<Name> tag_names,
@@ -125,7 +139,7 @@ class Batch {
   // A point needed Context::arrivals, so the batch must be filled again with them.
   bool lacks_arrivals() const { return lacks_arrivals_; }
   bool needs_reads() const {
-    return !contested_.empty() || !possible_repeats_.empty() || !fractions_.empty() || context_.reads_all_partitions;
+    return !contested_.empty() || !possible_repeats_.empty() || !replacements_.empty() || context_.reads_all_partitions;
   }
   const Schema& schema() const { return *context_.schema; }
 
@@ -134,6 +148,9 @@ class Batch {
   const std::vector<Rejection>& rejections() const { return rejections_; }
   const std::vector<Rejection>& skipped_members() const { return skipped_members_; }
   const std::vector<uint32_t>& repeats() const { return repeats_; }  // the sources of the points that were dropped
+  // For the points that no lookup compares with stored rows. `readings` keeps hashes of their values from batch to batch.
+  void compare_with_recent(RecentOrigins& readings);
+  const std::vector<TableNotice>& notices() const { return notices_; }
   uint32_t points() const { return points_; }
   template <class Visit>
   void visit_partitions(Visit visit) const {
@@ -157,7 +174,7 @@ class Batch {
   // The other partitions. Overwrites `mutation`, reusing its buffers.
   bool next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history = {});
   // Of the last mutation, in the order of rows and columns.
-  std::span<const ReplacedCell> replaced_integers() const { return replaced_integers_; }
+  std::span<const ReplacedCell> replaced_cells() const { return replaced_cells_; }
   ImportConflicts& conflicts() { return conflicts_; }  // of points()
   const ImportConflicts& conflicts() const { return conflicts_; }
   void reject_last_mutation(const Error& error);
@@ -203,6 +220,7 @@ class Batch {
     bool has_hidden_tag = false;  // a level of the topic replaces one of its tags
     bool is_in_key = false;       // a key column holds all its tags
     uint64_t origin = 0;          // see PointValues
+    Slice key_values = {0, 0};
   };
   enum class Labels : uint8_t {
     own_tags,  // the point's tags
@@ -215,6 +233,12 @@ class Batch {
     Cells static_tags;  // its tags and labels in static columns, which no row stores
     Labels labels;
     uint64_t origin;
+    uint32_t ordinal = 0;  // see ObjectRow
+    std::optional<Notice> if_replacing = {};
+  };
+  struct Watched {
+    uint32_t row, partition;
+    Notice if_replacing;
   };
   enum class Likeness : uint8_t { unrelated, different, same };
   struct PossibleRepeat {
@@ -248,9 +272,19 @@ class Batch {
   }
   Status place_name(TableUse& use, std::string_view name, size_t place, bool is_tag);
   Status take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag);
-  Status take_with_sibling(const Value& value, const Column& column, const Column& sibling);
-  Status need_sibling(const Layout& layout, const Column& column, Error conflict);
-  Status take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag);
+  static bool is_number_in_text(const Column& column, const Destination& to, const Field& field);
+  Status take_with_siblings(TableUse& use, const Destination& to, const Field& field, const TableUse::Name& name);
+  bool take_plain_with_siblings(TableUse& use, const Destination& to, const Point& point, size_t place);
+  Status plan_sibling(TableUse& use, const Destination& to, const Field& field, TypeKind type,
+                      std::vector<NeededColumn>& planned);
+  Status keep_placement();
+  std::span<const Cell> replaced_by(const Cell& cell) const;
+  bool check_own_time(const Destination& to, int64_t arrival_ns);
+  bool keep_object_apart(ObjectRows& objects, Contested* contested);
+  void note(Notice notice, const TableUse& use, const Column* column = nullptr);
+  Layout layout_of(TableRef table);
+  Status take_unknown(TableUse& use, const Destination& to, const Field& field, const TableUse::Name& name,
+                      bool is_tag);
   int64_t in_free_millisecond(const Table& table, int64_t arrival_ns);
   Status take_fields(TableUse& use, const Destination& to, const Point& point);
   void note_unstored(const Field& field);
@@ -288,6 +322,8 @@ class Batch {
 
   Context context_;
   std::deque<TableUse> tables_;
+  std::vector<Layout>
+      layouts_;  // of earlier batches with this schema, because describing a wide table takes longer than a point
   TableUse* last_table_ = nullptr;
   std::vector<Series> series_;
   std::vector<Partition> partitions_;
@@ -302,8 +338,10 @@ class Batch {
   uint32_t points_ = 0;
   ImportConflicts conflicts_;
   bool lacks_arrivals_ = false;
-  std::vector<Cell>
-      fractions_;  // values that only a sibling holds, each with its integer column, in the order of bytes_
+  // Values, each with another column of its field that must lose an older value, in the order of bytes_.
+  std::vector<Cell> replacements_;
+  std::vector<Watched> watched_;
+  std::vector<TableNotice> notices_;
   std::vector<Rejection> rejections_, skipped_members_;
   std::vector<PossibleRepeat> possible_repeats_;
   std::vector<uint32_t> repeats_;
@@ -319,6 +357,8 @@ class Batch {
   uint32_t last_partition_ = 0;  // once it is added
   Cells static_fields_;          // likewise
   std::vector<NeededColumn> missing_;
+  std::vector<NeededColumn> wanted_;  // siblings without which it is still stored
+  Placement placement_;
   std::vector<BytesView> components_;
   Bytes scratch_, series_text_;
 
@@ -329,7 +369,7 @@ class Batch {
   int64_t part_ = 0;  // of the partition
   std::vector<uint32_t> order_;
   std::vector<std::pair<uint64_t, Slice>> sorted_cells_;
-  std::vector<ReplacedCell> replaced_integers_;
+  std::vector<ReplacedCell> replaced_cells_;
 };
 
 // The steps that every point takes.

@@ -85,12 +85,11 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
       const uint64_t rank = uint64_t{cell.column.raw} << 32 | sorted_cells_.size();
       is_sorted = is_sorted && (sorted_cells_.empty() || sorted_cells_.back().first < rank);
       sorted_cells_.emplace_back(rank, cell.value);
-      if (fractions_.empty() || cell.value.size == 0) continue;
-      const auto fraction =
-          std::ranges::lower_bound(fractions_, cell.value.at, {}, [](const Cell& one) { return one.value.at; });
-      if (fraction == fractions_.end() || fraction->value.at != cell.value.at) continue;
-      sorted_cells_.emplace_back(uint64_t{fraction->column.raw} << 32 | sorted_cells_.size(), Slice{});
-      is_sorted = false;
+      if (replacements_.empty()) continue;
+      for (const Cell& replaced : replaced_by(cell)) {
+        sorted_cells_.emplace_back(uint64_t{replaced.column.raw} << 32 | sorted_cells_.size(), Slice{});
+        is_sorted = false;
+      }
     }
   if (!is_sorted) std::ranges::sort(sorted_cells_, {}, &std::pair<uint64_t, Slice>::first);
   out.clear();
@@ -104,7 +103,7 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
     if (i + 1 < sorted_cells_.size() && sorted_cells_[i + 1].first >> 32 == column) continue;
     cell.column = ColumnId{static_cast<uint32_t>(column)};
     if (sorted_cells_[i].second.at == kNone) [[unlikely]] {
-      replaced_integers_.push_back({index, cell.column});
+      replaced_cells_.push_back({index, cell.column});
       continue;
     }
     cell.value = view(sorted_cells_[i].second);
@@ -132,7 +131,7 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation, const std::optio
     return history ? liveness_in(table, timestamp_of(rows, table, *history, liveness.at), now) : liveness;
   };
   mutation.marks = {};
-  replaced_integers_.clear();
+  replaced_cells_.clear();
   mutation.static_row.clear();
   if (begins_partition) {
     list_rows(partition);

@@ -58,12 +58,13 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
     partitions_[entry->partition].tags = {name.at + entry->key_bytes + 1, name.size - entry->key_bytes - 1};
   }
   table_ = use.layout.table.get();
+  last_partition_ = entry->partition;
   const int64_t time_ns = point.time_ns.value_or(arrival_ns);
   const Slice position = make_room(use.layout.epoch_position.size());
   use.layout.store_time_position(time_ns, bytes_.data() + position.at);
   link_point(use, partitions_[entry->partition],
              {.position = position,
-              .cells = {first_cell, static_cast<uint32_t>(point.fields.size())},
+              .cells = {first_cell, static_cast<uint32_t>(cells_.size()) - first_cell},
               .source = source,
               .time_ns = time_ns});
   return true;
@@ -74,10 +75,15 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
     const Field& field = point.fields[i];
     if (!is_at(use.field_names, i, field.name) && !place_name(use, field.name, i, false)) return false;
     const Column* const column = use.field_names[i].column;
-    if (column == nullptr || column->kind != ColumnKind::regular || use.field_names[i].sibling != nullptr) return false;
+    if (column == nullptr || column->kind != ColumnKind::regular) return false;
     if (to.sets_by_topic(field.name)) return false;
-    Slice kept = keep_unconverted(field.value, column->type->kind, false);
+    const bool is_outranked = use.field_names[i].is_outranked;
+    Slice kept = is_outranked ? Slice{} : keep_unconverted(field.value, column->type->kind, false);
     if (kept.at == kNone) [[unlikely]] {
+      if (is_outranked || is_number_in_text(*column, to, field)) {
+        if (!take_plain_with_siblings(use, to, point, i)) return false;
+        continue;
+      }
       const Result<Bytes> bytes = convert(field.value, *column);
       if (!bytes || is_missing_value(field.value, *column->type)) return false;
       kept = keep(*bytes);
@@ -85,6 +91,19 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
     cells_.emplace_back() = {column->id, kept};
   }
   return true;
+}
+
+// Beside a numeric column, most values need a read, so they are not converted twice.
+bool Batch::take_plain_with_siblings(TableUse& use, const Destination& to, const Point& point, size_t place) {
+  const TableUse::Name& name = use.field_names[place];
+  if (!is_text(name.column->type->kind) && name.column->type->kind != TypeKind::boolean) return false;
+  begin_point();
+  const size_t before = replacements_.size();
+  const bool is_taken = take_with_siblings(use, to, point.fields[place], name) && !regulars_.empty() && wanted_.empty();
+  const bool needs_read = replacements_.size() > before && (point.time_ns || !to.is_only_point);
+  replacements_.resize(before);
+  keep(regulars_);
+  return is_taken && !needs_read;
 }
 
 // Null: the series is rejected or lacks columns.

@@ -73,7 +73,9 @@ uint64_t Batch::key_of(const Partition& partition, BytesView millisecond) {
 PointValues Batch::values_of(const Contested& point, BytesView stored_statics) const {
   const Layout& layout = partitions_[point.partition].table->layout;
   const bool is_json = point.labels == Labels::members;
-  PointValues values{.origin = point.origin, .names_all_labels = point.labels != Labels::own_tags};
+  PointValues values{.origin = point.origin + point.ordinal,
+                     .names_all_labels = point.labels != Labels::own_tags,
+                     .follows_object = point.ordinal > 0};
   const Cells cells = rows_[point.row].cells;
   for (uint32_t i = 0; i < cells.count; ++i) {
     const Cell& cell = cells_[cells.first + i];
@@ -112,8 +114,10 @@ void Batch::separate(const Lookup& lookup, const FragmentPage& stored, RecentOri
     const BytesView position = view(rows_[point.row].position);
     const std::optional<int32_t> sent = nanos_of(table, position);
     MUST(sent.has_value());
-    if (const auto placed = time_of(position).place(*sent, values_of(point, statics)); placed != sent)
+    SharedTime& time = time_of(position);
+    if (const auto placed = time.place(*sent, values_of(point, statics)); placed != sent)
       moves.emplace_back(point.row, placed);
+    if (time.has_replaced() && point.if_replacing) note(*point.if_replacing, *partition.table);
   }
   for (const auto& [row, nanos] : moves) {
     if (!nanos) {

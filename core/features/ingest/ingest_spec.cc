@@ -19,6 +19,43 @@ std::optional<Finding> find_points_rejected(Node& node) {
   return points_rejected(node.service<Ingest>().recent_rejections().causes(node.env().clock.now()));
 }
 
+std::string places_of(Node& node, Notice notice) {
+  return node.service<Ingest>().recent_notices().places(notice, node.env().clock.now());
+}
+
+std::optional<Finding> find_readings_replaced(Node& node) {
+  const std::string by_clock = places_of(node, Notice::replaced_by_clock),
+                    at_once = places_of(node, Notice::replaced_at_once);
+  if (by_clock.empty() && at_once.empty()) return {};
+  std::string means = "The earlier values are lost.";
+  if (!by_clock.empty()) means += " A device's clock seems to be unset or stuck: " + by_clock + ".";
+  if (!at_once.empty()) means += " A device sent a current time more than once: " + at_once + ".";
+  return make_finding(by_clock.empty() ? HealthLevel::note : HealthLevel::warn,
+                      "Readings replaced different ones with the same time in the last hour.", means,
+                      "Unless these were corrections, set the device's clock, send no time, or run `ringlet mqtt set "
+                      "FILTER --arrival-time`. If devices share a topic, name them with `--key`.");
+}
+
+std::optional<Finding> find_numbers_as_text(Node& node) {
+  const std::string places = places_of(node, Notice::numbers_as_text);
+  if (places.empty()) return {};
+  return make_finding(
+      HealthLevel::note, "Numbers or booleans were stored only as text in the last hour.",
+      "Charts, roll-ups and alerts cannot use them, because no column could be added for " + places + ".",
+      "Grant the role `ALTER` and give the rule `--unknown-members add`, or add the double column `\"NAME::float\"` "
+      "with CQL.");
+}
+
+std::optional<Finding> find_mqtt_suggestions(Node& node) {
+  const std::vector<std::string> all = node.service<MqttIngest>().suggestions();
+  if (all.empty()) return {};
+  std::string means = all.front();
+  for (size_t i = 1; i < std::min(all.size(), kRejectionCausesKept); ++i) means += " " + all[i];
+  return make_finding(HealthLevel::note, "An MQTT rule may not suit its messages.", means,
+                      "Change the rule with `ringlet mqtt set FILTER`. A table's key cannot change, so `--key` usually "
+                      "needs a new `--table` too.");
+}
+
 void per_protocol(Samples& m, uint64_t IngestCounts::* count) {
   const auto& service = m.node.service<Ingest>();
   m.add(service.counts(Protocol::http).*count, {"http"});
@@ -67,7 +104,10 @@ FeatureSpec ingest_spec() {
       .add_services = add_ingest,
       .add_passive_services = add_idle_ingest,
       .entry_kinds = {rule_entries()},
-      .health = {.findings = {{"points_rejected", find_points_rejected}}},
+      .health = {.findings = {{"points_rejected", find_points_rejected},
+                              {"readings_replaced", find_readings_replaced},
+                              {"numbers_as_text", find_numbers_as_text},
+                              {"mqtt_suggestions", find_mqtt_suggestions}}},
       .metrics = {{.heading = "Line protocol and MQTT", .metrics = kIngest, .after = "Statements"}},
   };
 }

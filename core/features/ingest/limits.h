@@ -36,6 +36,8 @@ inline constexpr size_t kReadBytesMax = 2u << 20;  // of one partition: beyond i
 
 // --- MQTT ----------------------------------------------------------------------------------------------------------------
 inline constexpr size_t kRulesMax = 256;
+inline constexpr size_t kKeyMembersMax = 8;
+inline constexpr size_t kSharedMemberBytesMax = 4u << 20;  // of the members beside an array, times its points
 inline constexpr size_t kPacketBytesMax = 256u << 10;
 inline constexpr size_t kTopicBytesMax = 1024;
 inline constexpr size_t kJsonMemoryBytesMax = 2u << 20;  // of one parsed payload
@@ -50,5 +52,9 @@ inline constexpr uint32_t kRepeatRowsReadMax =
 // --- health --------------------------------------------------------------------------------------------------------------
 inline constexpr size_t kRejectionCausesKept = 8;
 inline constexpr int64_t kRejectionRecentSeconds = 3600;
+inline constexpr int64_t kDeviceClockSecondsMax = 60;  // a time further from its arrival is not current
+// Over HTTP, an overwrite is the usual way to correct a point. Only a batch's first points are watched, and only those before 2001.
+inline constexpr int64_t kUnsetClockNanosMax = 978'307'200'000'000'000;
+inline constexpr uint32_t kWatchedLinesMax = 64;
 
 }  // namespace ringlet::ingest

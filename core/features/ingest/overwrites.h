@@ -1,4 +1,4 @@
-// What the stored rows mean for a mutation of points: which integers its fractions replace, and which imported points win. Pure.
+// What the stored rows mean for a mutation of points: which values of another type it replaces, and which imported points win. Pure.
 //
 // Always holds
 //   - only a stored value gets a tombstone, because one for every fraction would make reads of the series fail

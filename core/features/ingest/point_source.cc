@@ -23,21 +23,30 @@ bool is_doubtful_guess(int64_t time_ns, int64_t arrival_ns) {
 bool add_lines(LinePosition& position, const Destination& to, const LineFormat& format, std::optional<uint32_t> message,
                LineParser& parser, Batch& batch, bool* has_doubtful_unit) {
   Point point;
+  const int64_t unit_ns = format.ignores_times ? 1 : std::max<int64_t>(format.unit_ns, 1);
   std::string_view line;
   do {
     const LineSplitter::Next next = position.splitter.next(position.rest, format.is_last, line);
     if (next == LineSplitter::Next::end_of_text) return true;
     const uint32_t source = message.value_or(position.splitter.line_number());
     Status parsed = next == LineSplitter::Next::line
-                        ? parser.parse(line, std::max<int64_t>(format.unit_ns, 1), point)
+                        ? parser.parse(line, unit_ns, point)
                         : fail(Errc::invalid, "the line is longer than " + byte_size(kLineBytesMax));
+    int64_t arrival_ns = format.arrival_ns;
+    if (format.ignores_times && parsed && point.time_ns) [[unlikely]] {
+      point.time_ns.reset();
+      arrival_ns += position.splitter.line_number() - 1;
+      if (position.splitter.line_number() > kArrayPointsMax)
+        parsed = fail(Errc::invalid, "with --arrival-time, a message has at most " + counted(kArrayPointsMax, "line") +
+                                         ": send smaller ones");
+    }
     if (parsed && format.unit_ns == 0 && point.time_ns && unit_by_magnitude(*point.time_ns) != 1) {
       parsed = parser.parse(line, unit_by_magnitude(*point.time_ns), point);
       if (has_doubtful_unit != nullptr)  // the second parse fails only if the time is out of range
         *has_doubtful_unit |= !parsed || is_doubtful_guess(point.time_ns.value_or(0), format.arrival_ns);
     }
     if (parsed)
-      batch.add(to, point, format.arrival_ns, source);
+      batch.add(to, point, arrival_ns, source);
     else
       batch.reject(source, std::move(parsed).error());
   } while (!batch.is_full());

@@ -28,7 +28,8 @@ class PointSource {
 struct LineFormat {
   int64_t unit_ns = 1;  // 0: a time's magnitude decides
   int64_t arrival_ns = 0;
-  bool is_last = true;  // no more text follows
+  bool is_last = true;         // no more text follows
+  bool ignores_times = false;  // a line with a time gets its own nanosecond after the arrival instead
 };
 
 // Adds lines until the batch is full, and returns true if no complete line is left. Their source is `message`, or else their number.

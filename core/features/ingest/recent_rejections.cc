@@ -30,6 +30,8 @@ constexpr std::array kKinds{
     Kind{kCreationLimitAdvice, Errc::invalid, "writes may create no more keyspaces, tables or columns",
          "Drop some, or create further ones with CQL. For more tables, raise `--ingest-tables-max` and `--memory`."},
     Kind{kCollisionAdvice, Errc::invalid, "two members get the same name when flattened", "Rename one on the device."},
+    Kind{kSameRowAdvice, Errc::invalid, "objects of one message have the same key and time",
+         "Give the rule a new table, and name what tells them apart with `--key`."},
     Kind{"", Errc::unavailable, "the node could not store at the time, and QoS 0 is not sent again",
          "Publish at QoS 1."},
     Kind{"", Errc::invalid, "the data is malformed or does not suit the table", "Correct the sender or its rule."}};

@@ -22,9 +22,15 @@ bool is_label(const Column& column) {
   const TypeKind kind = column.type->kind;
   if (kind == TypeKind::text || kind == TypeKind::ascii || kind == TypeKind::uuid || kind == TypeKind::inet)
     return true;
-  const std::string name = lower_case(column.name);
-  return name.ends_with("_id") || column.name.ends_with("Id") || column.name.ends_with("ID") ||
-         std::ranges::find(kIdentifyingWords, name) != kIdentifyingWords.end();
+  return is_identifier(std::string_view(column.name).substr(0, column.name.find("::"))) || is_identifier(column.name);
+}
+
+bool is_identifier(std::string_view name) {
+  const auto is_word = [name](std::string_view word) {
+    return name.size() == word.size() && (name.front() | ' ') == word.front() && lower_case(name) == word;
+  };
+  return name.ends_with("_id") || name.ends_with("Id") || name.ends_with("ID") ||
+         std::ranges::any_of(kIdentifyingWords, is_word);
 }
 
 std::optional<uint64_t> RecentOrigins::find(uint64_t row) const {
@@ -70,7 +76,7 @@ SharedTime::Match SharedTime::match(const Row& row, const PointValues& point) co
     return stored != row.columns.end() && stored->second == cell.second.bytes;
   };
   if (std::ranges::all_of(point.columns, is_stored)) return Match::certain;
-  return point.changes_static_tag ? Match::none : Match::possible;
+  return point.changes_static_tag || point.follows_object ? Match::none : Match::possible;
 }
 
 std::optional<int32_t> SharedTime::choose(int32_t nanos, const PointValues& point) const {
@@ -97,10 +103,15 @@ uint64_t SharedTime::hash_of(int32_t nanos) const {
 std::optional<int32_t> SharedTime::place(int32_t nanos, const PointValues& point) {
   MUST(nanos >= 0 && nanos < kNanosPerMilli);
   const std::optional<int32_t> at = choose(nanos, point);
+  has_replaced_ = false;
   if (!at) return std::nullopt;
   Row& row = rows_[*at];
   row.origin = point.origin;
-  for (const auto& [id, value] : point.columns) row.columns[id] = value.bytes;
+  for (const auto& [id, value] : point.columns) {
+    BytesView& stored = row.columns.try_emplace(id, value.bytes).first->second;
+    has_replaced_ |= stored != value.bytes;
+    stored = value.bytes;
+  }
   origins_.remember(hash_of(*at), point.origin);
   return at;
 }

@@ -21,6 +21,7 @@ namespace ringlet::ingest {
 
 // True for a column whose value, as a JSON member, says who sent a message or what it is about: text, or a name such as `device_id`.
 bool is_label(const Column& column);
+bool is_identifier(std::string_view name);  // the test of the name alone
 
 struct PointValues {
   struct Value {
@@ -31,6 +32,7 @@ struct PointValues {
   uint64_t origin = 0;              // a hash of the series as it was sent, including the parts that no column stores
   bool names_all_labels = true;     // a row with a further column that is_label() belongs to another series
   bool changes_static_tag = false;  // so the stored rows may belong to the series with the former value
+  bool follows_object = false;      // of its message with the same labels and time, whose row it must not take
 };
 
 // The origins of recently written rows, by a hash of their keys. A newer row may displace an older one.
@@ -55,6 +57,7 @@ class SharedTime {
   void add_stored(int32_t nanos, BytesView row, const Deletion& of_partition);
   // The `nanos` of the point's row. nullopt: kSeriesAtOneTimeMax other series are in the way.
   std::optional<int32_t> place(int32_t nanos, const PointValues& point);
+  bool has_replaced() const { return has_replaced_; }  // the last point that was placed changed a value of its row
 
  private:
   struct Row {
@@ -71,6 +74,7 @@ class SharedTime {
   const uint64_t key_hash_;
   RecentOrigins& origins_;
   std::map<int32_t, Row> rows_;
+  bool has_replaced_ = false;
 };
 
 }  // namespace ringlet::ingest

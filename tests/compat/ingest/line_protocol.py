@@ -57,7 +57,7 @@ def points_become_rows():
 def bad_lines():
     """Of a batch with bad lines the good ones are stored, and a 400 names the first bad one."""
     with Server() as node:
-        reply = node.write('m v=1 1\nm v=true 2\nm v=nan 3\nm,t= v=1\nm\nm v="x" 4\nm v=1x,s="\nm v=666 6\n"\nm v=5 5\n')
+        reply = node.write('m v=1 1\nm v="on" 2\nm v=nan 3\nm,t= v=1\nm\nm v="x" 4\nm v=1x,s="\nm v=666 6\n"\nm v=5 5\n')
         reply.has(400, "partial write: line 2: field type conflict", "6 lines rejected, 2 stored")
         assert node.values("SELECT v FROM plant.m") == [(1.0,), (5.0,)]
         assert node.metric('ringlet_ingest_rejected_points_total{protocol="http"}') == 6

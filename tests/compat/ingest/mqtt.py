@@ -46,13 +46,13 @@ def rejections_survive_a_restart():
     """One route lists rejected lines, messages and members, also after a restart."""
     with Server() as node:
         node.mqtt(*RULE)
-        node.write(b"m v=1 1\n\nm v=true 2\n" + b"\xff" * 200_000).has(400)
+        node.write(b'm v=1 1\n\nm v="x" 2\n' + b"\xff" * 200_000).has(400)
         with Publisher(node) as sensor:
             sensor.publish("plant/a/b", {"value": "high", "other": 1})
         before = node.request("GET", "/api/v1/rejections").json()
         member, long, line = before["rejections"]
         assert (member["protocol"], member["table"], member["skipped_members"]) == ("mqtt", "plant.readings", 1), member
-        assert (line["protocol"], line["table"], line["line"], line["payload"]) == ("line", "plant.m", 3, "m v=true 2"), line
+        assert (line["protocol"], line["table"], line["line"], line["payload"]) == ("line", "plant.m", 3, 'm v="x" 2'), line
         assert "longer than" in long["reason"] and len(long["payload"]) == 256, long
         node.process.terminate()
         assert node.process.wait(PATIENCE) == 0
@@ -163,7 +163,7 @@ def no_value_is_invented_or_merged():
         for payload in ['{"time": 1.7676144e9, "value": 20, "big": 18446744073709551615}',
                         '{"ts": 1767614401, "time": 86, "value": "", "big": 1}']:
             assert publisher.publish("plant/a/x", payload) == 0, node.mqtt("rejected")
-        for payload in ['{"value": ""}', '{"value": "NaN"}', "9007199254740993"]:
+        for payload in ['{"value": ""}', '{"value": "NaN"}', '{"value": "9007199254740993"}']:
             assert publisher.publish("plant/a/x", payload) == BAD_PAYLOAD, payload
         assert node.values("SELECT toUnixTimestamp(time), value, big FROM plant.readings") == [
             (1767614400000, 20.0, 2**64 - 1), (1767614401000, None, 1)]

@@ -1,4 +1,4 @@
-// Named levels become tags, and the payload becomes fields.
+// Named levels and key members become tags, and the rest of the payload becomes fields.
 #include "core/features/ingest/mqtt/message_source.h"
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 #include "core/base/blanks.h"
 #include "core/base/error_payload.h"
 #include "core/base/numbers.h"
+#include "core/base/utf8.h"
 #include "core/data/json.h"
 #include "core/features/ingest/advice.h"
 #include "core/features/ingest/limits.h"
@@ -28,10 +29,14 @@ bool is_text(const Column* column) {
   return column != nullptr && (column->type->kind == TypeKind::text || column->type->kind == TypeKind::ascii);
 }
 
+bool is_in_key(const Column* column) {
+  return column != nullptr && (column->kind == ColumnKind::partition_key || column->kind == ColumnKind::clustering);
+}
+
 // Unless the rule flattens, it stays a bare value wherever the column for those can take it.
 bool is_array_of_points(const MqttRule& rule, const Table* table, std::string_view payload) {
   if (!payload.starts_with('[') || !trimmed_payload(payload.substr(1)).starts_with('{')) return false;
-  if (rule.flatten) return true;
+  if (rule.flatten || !rule.keys.empty() || !rule.points.empty()) return true;
   const Column* const column = table == nullptr ? nullptr : table->find(rule.column);
   if (column == nullptr) return rule.unknown != UnknownNames::add;
   return !is_text(column) && column->type->kind != TypeKind::blob;
@@ -41,7 +46,8 @@ bool is_array_of_points(const MqttRule& rule, const Table* table, std::string_vi
 PayloadFormat format_of(const MqttRule& rule, const Table* table, std::string_view payload) {
   if (rule.table.empty()) return PayloadFormat::line;
   if (rule.format != PayloadFormat::automatic) return rule.format;
-  const Column* const only = table != nullptr && table->regulars.size() == 1 ? table->find(rule.column) : nullptr;
+  const Column* only = table != nullptr ? only_column(*table) : nullptr;
+  if (only != nullptr && only->name != rule.column) only = nullptr;
   if (only != nullptr && only->type->kind == TypeKind::blob) return PayloadFormat::value;
   if (payload.starts_with('{') || is_array_of_points(rule, table, payload)) return PayloadFormat::json;
   if (only != nullptr && only->type->kind == TypeKind::text && !payload.contains(rule.column + "=\""))
@@ -51,9 +57,18 @@ PayloadFormat format_of(const MqttRule& rule, const Table* table, std::string_vi
                                                                                 : PayloadFormat::value;
 }
 
-bool is_time(const MqttRule& rule, const Layout& layout, const std::string& name) {
-  if (layout.time == nullptr) return false;
-  return name == layout.time->name || (name == rule.time_member && takes_time_member(rule, *layout.table));
+// Without a time member, the point gets no time.
+Status read_time(const MqttRule& rule, const JsonValue* member, Message& message, Point& point) {
+  if (member == nullptr || rule.arrival_time) return {};
+  point.time_ns = parse_message_time(member->text, {rule.time_unit_ns, rule.time_zone, message.arrival_ns});
+  // The unit was guessed if the same text means another time in nanoseconds.
+  if (rule.time_unit_ns == 0 && (!point.time_ns || is_doubtful_guess(*point.time_ns, message.arrival_ns)))
+    message.has_doubtful_unit |=
+        point.time_ns != parse_message_time(member->text, {1, rule.time_zone, message.arrival_ns});
+  if (point.time_ns) return {};
+  return fail(Errc::invalid,
+              "the time " + excerpt(member->text) +
+                  " is neither a count since 1970 nor like 2026-01-31T12:00:00Z, in the years 1677 to 2262");
 }
 
 Error collision_of(const JsonMember& member) {
@@ -116,8 +131,8 @@ void MessageSource::commit(const Batch& batch) {
 
 void MessageSource::open_table(const MqttRule& rule, const Schema& schema) {
   if (std::exchange(opened_, &rule) == &rule) return;
-  layout_.reset();
-  if (TableRef table = schema.table(rule.keyspace, rule.table)) layout_.emplace(std::move(table));
+  table_ = schema.table(rule.keyspace, rule.table);
+  time_ = table_ ? series::time_column(*table_) : nullptr;
 }
 
 bool MessageSource::add_message(Message& message, Batch& batch) {
@@ -125,12 +140,12 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   const auto source = static_cast<uint32_t>(filled_.message);
   open_table(rule, batch.schema());
   match_topic(rule.filter, message.topic, tags_);
-  if (layout_ && layout_->table->find("topic") != nullptr && std::ranges::count(tags_, "topic", &Tag::name) == 0)
+  if (table_ && table_->find("topic") != nullptr && std::ranges::count(tags_, "topic", &Tag::name) == 0)
     tags_.push_back({"topic", message.topic});
   Destination to{rule.keyspace, rule.table, message.topic, tags_, rule.unknown};
   const std::string_view payload = trimmed_payload(message.payload);
-  const PayloadFormat format = format_of(rule, layout_ ? layout_->table.get() : nullptr, payload);
-  const Column* column = format == PayloadFormat::value && layout_ ? layout_->table->find(rule.column) : nullptr;
+  const PayloadFormat format = format_of(rule, table_.get(), payload);
+  const Column* column = format == PayloadFormat::value && table_ ? table_->find(rule.column) : nullptr;
   const bool is_binary = column != nullptr && column->type->kind == TypeKind::blob;
   to.is_only_point = format != PayloadFormat::line || !payload.contains('\n');
   to.may_repeat = message.may_repeat;
@@ -142,15 +157,16 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   } else if (format == PayloadFormat::line) {
     if (to.unknown == UnknownNames::reject || rule.table.empty()) to.unknown = UnknownNames::add;
     if (!filled_.lines) filled_.lines = LinePosition{payload, {}};
-    return add_lines(*filled_.lines, to, {rule.time_unit_ns, message.arrival_ns}, source, parser_, batch,
-                     &message.has_doubtful_unit);
+    return add_lines(*filled_.lines, to, {rule.time_unit_ns, message.arrival_ns, true, rule.arrival_time}, source,
+                     parser_, batch, &message.has_doubtful_unit);
   } else if (format == PayloadFormat::json) {
     Result<bool> is_done = add_json(message, to, batch);
     if (is_done) return *is_done;
     added = fail(std::move(is_done).error());
   } else {
     const Field field{rule.column, {.text = is_binary ? message.payload : payload}};
-    batch.add(to, {.fields = {&field, 1}}, message.arrival_ns, source);
+    added = add_keys(rule, {}, to, message.clues);
+    if (added) batch.add(to, {.fields = {&field, 1}}, message.arrival_ns, source);
   }
   if (!added) batch.reject(source, std::move(added).error());
   return true;
@@ -159,59 +175,82 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
 Result<bool> MessageSource::add_json(Message& message, Destination to, Batch& batch) {
   const std::string_view payload = trimmed_payload(message.payload);
   if (json_memory(payload) > kJsonMemoryBytesMax) return fail(Errc::invalid, "the JSON has too many values");
-  TRY(const JsonValue json, parse_json(payload));
-  const std::span<const JsonValue> objects =
-      json.kind == JsonValue::Kind::array ? std::span(json.items) : std::span(&json, 1);
-  if (objects.empty() || objects.size() > kArrayPointsMax)
-    return fail(Errc::invalid, "an array must have 1 to " + std::to_string(kArrayPointsMax) + " objects");
+  TRY(JsonValue json, parse_json(payload));
+  const MqttRule& rule = rules_[message.rule];
+  JsonPoints objects;
+  TRY_STATUS(objects.find(json, rule.points));
+  if (filled_.objects == 0 && table_) {
+    message.clues = {.is_json = true, .has_points = objects.has_member()};
+    if (rule.points.empty()) message.clues.note_array(*table_, *objects[0].own);
+  }
+  if (objects.size() > 1) to.objects = &filled_.rows;
   to.is_only_point = objects.size() == 1;
   do {
-    if (Status added = add_object(message, objects[filled_.objects], to, batch); !added)
+    if (Status added = add_object(message, objects, to, batch); !added)
       batch.reject(static_cast<uint32_t>(filled_.message), std::move(added).error());
   } while (++filled_.objects < objects.size() && !batch.is_full());
   return filled_.objects == objects.size();
 }
 
-Status MessageSource::add_object(Message& message, const JsonValue& object, const Destination& to, Batch& batch) {
+// A key member that is missing is empty in a text column of the key, and left out of a tag set.
+Status MessageSource::add_keys(const MqttRule& rule, std::span<const JsonMember> members, Destination& to,
+                               PayloadClues& clues) {
+  if (rule.keys.empty() || !table_) return {};
+  tags_with_keys_ = tags_;
+  key_values_.clear();
+  for (size_t i = 0; i < rule.keys.size(); ++i) {
+    const std::string& name = rule.keys[i];
+    std::string_view value;
+    if (const auto member = std::ranges::find(members, name, &JsonMember::name); member != members.end()) {
+      value = member->value->text;
+      clues.keys |= 1U << i;
+      if (!member->value->items.empty() || !is_valid_utf8(value))
+        return fail(Errc::invalid,
+                    "the key member " + excerpt(name) + " is neither text nor a number: name another with --key");
+    }
+    ByteWriter(key_values_).sized_bytes(value);
+    const Column* const column = value.empty() ? table_->find(name) : nullptr;
+    if (!value.empty() || (is_text(column) && is_in_key(column))) tags_with_keys_.push_back({name, value});
+  }
+  to.tags = tags_with_keys_;
+  to.key_values = key_values_;
+  return {};
+}
+
+Status MessageSource::add_object(Message& message, const JsonPoints& points, Destination to, Batch& batch) {
   const MqttRule& rule = rules_[message.rule];
-  if (object.kind != JsonValue::Kind::object)
-    return fail(Errc::invalid, "the payload is not a JSON object or an array of objects");
-  const Table* const table = layout_ ? layout_->table.get() : nullptr;
+  const Table* const table = table_.get();
   const auto column_of = [table](const JsonMember& member) {
     return table == nullptr ? nullptr : table->find(member.name);
   };
-  TRY(const std::vector<JsonMember> members, rule.flatten ? leaves_of(object, table) : members_of(object));
+  TRY(const std::vector<JsonMember> members, points.members(filled_.objects, rule.flatten, table));
+  TRY_STATUS(add_keys(rule, members, to, message.clues));
   const JsonValue* time_member = nullptr;
   bool is_rules_member = false;
   fields_.clear();
   for (const JsonMember& member : members) {
-    const bool holds_time = layout_ && is_time(rule, *layout_, member.name);
-    if (member.is_collision) {
-      const Column* const column = column_of(member);
-      if (holds_time ||
-          (column != nullptr && column->kind != ColumnKind::regular && column->kind != ColumnKind::static_))
-        return fail(collision_of(member));
-    } else if (!holds_time) {
+    const bool is_named = member.name == rule.time_member, is_key = std::ranges::count(rule.keys, member.name) > 0;
+    const bool holds_time =
+        time_ != nullptr && (member.name == time_->name || (is_named && takes_time_member(rule, *table)));
+    message.clues.has_time |= is_named;
+    if (member.is_collision && (holds_time || is_key || is_in_key(column_of(member))))
+      return fail(collision_of(member));
+    if (member.is_collision || is_key) continue;
+    if (!holds_time) {
       fields_.push_back({member.name, {.kind = Value::Kind::json, .text = member.value->text, .json = member.value}});
       message.has_object_as_text |= member.value->kind == JsonValue::Kind::object && is_text(column_of(member));
-    } else if (!is_rules_member || member.name == rule.time_member) {
+    } else if (!is_rules_member || is_named) {
       // The member that the rule names wins over one that merely has the name of the time column.
       time_member = member.value;
-      is_rules_member = member.name == rule.time_member && member.name != MqttRule().time_member;
+      is_rules_member = is_named && member.name != MqttRule().time_member;
     }
   }
   Point point{.fields = fields_};
-  if (time_member != nullptr)
-    point.time_ns = parse_message_time(time_member->text, {rule.time_unit_ns, rule.time_zone, message.arrival_ns});
-  // The unit was guessed if the same text means another time in nanoseconds.
-  if (time_member != nullptr && rule.time_unit_ns == 0 &&
-      (!point.time_ns || is_doubtful_guess(*point.time_ns, message.arrival_ns)))
-    message.has_doubtful_unit |=
-        point.time_ns != parse_message_time(time_member->text, {1, rule.time_zone, message.arrival_ns});
-  if (time_member != nullptr && !point.time_ns)
-    return fail(Errc::invalid,
-                "the time " + excerpt(time_member->text) +
-                    " is neither a count since 1970 nor like 2026-01-31T12:00:00Z, in the years 1677 to 2262");
+  TRY_STATUS(read_time(rule, time_member, message, point));
+  if (table != nullptr) message.clues.note_identifiers(*table, fields_, to.key_values);
+  if (table != nullptr && filled_.objects == 1)
+    if (const auto first = points.members(0, rule.flatten, table))
+      message.clues.compare(rule, *table, *first, members, time_member);
   const auto source = static_cast<uint32_t>(filled_.message);
   if (!batch.add(to, point, message.arrival_ns + static_cast<int64_t>(filled_.objects), source)) return {};
   for (const JsonMember& member : members)

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "core/features/ingest/mqtt/mqtt_rule.h"
+#include "core/features/ingest/mqtt/suggestions.h"
 #include "core/features/ingest/point_source.h"
 
 namespace ringlet::ingest {
@@ -25,6 +26,7 @@ struct Message {
   bool is_repeat = false;        // so it was not stored
   bool has_object_as_text = false;
   bool has_doubtful_unit = false;  // of a time: see is_doubtful_guess()
+  PayloadClues clues = {};
 };
 
 class MessageSource final : public PointSource {
@@ -44,11 +46,13 @@ class MessageSource final : public PointSource {
     size_t message = 0;
     std::optional<LinePosition> lines;  // set if a batch ended within the message
     size_t objects = 0;                 // likewise: so many of its array are done
+    ObjectRows rows = {};               // of those objects
   };
   // These two return false if the batch is full before the message's end.
   bool add_message(Message& message, Batch& batch);
   Result<bool> add_json(Message& message, Destination to, Batch& batch);
-  Status add_object(Message& message, const JsonValue& object, const Destination& to, Batch& batch);
+  Status add_object(Message& message, const JsonPoints& points, Destination to, Batch& batch);
+  Status add_keys(const MqttRule& rule, std::span<const JsonMember> members, Destination& to, PayloadClues& clues);
   void open_table(const MqttRule& rule, const Schema& schema);
 
   const std::span<Message> messages_;
@@ -56,8 +60,10 @@ class MessageSource final : public PointSource {
   Consistency level_ = Consistency::one;
   Position committed_, filled_;
   const MqttRule* opened_ = nullptr;
-  std::optional<Layout> layout_;  // of that rule's table, if it exists
-  std::vector<Tag> tags_;
+  TableRef table_;                // of that rule, if it exists
+  const Column* time_ = nullptr;  // of that table
+  std::vector<Tag> tags_, tags_with_keys_;
+  Bytes key_values_;
   std::vector<Field> fields_;
   LineParser parser_;
 };

@@ -12,7 +12,7 @@
 namespace ringlet::ingest {
 namespace {
 
-constexpr FormatVersion kSecondVersionFormat{3};
+constexpr FormatVersion kSecondVersionFormat{3}, kThirdVersionFormat{4};
 constexpr size_t kFilterBytesMax = kCatalogEntryNameBytesMax - kMqttEntryPrefix.size();
 
 class Levels {
@@ -46,9 +46,12 @@ std::string precedence_of(std::string_view filter) {
 }
 
 bool needs_second_version(const MqttRule& rule) { return rule.flatten || !rule.time_zone.empty(); }
+bool needs_third_version(const MqttRule& rule) {
+  return rule.arrival_time || !rule.keys.empty() || !rule.points.empty();
+}
 
 void rule_fields(Fields& f, MqttRule& rule) {
-  const uint8_t version = f.version(needs_second_version(rule) ? 2 : 1, 1, 2);
+  const uint8_t version = f.version(needs_third_version(rule) ? 3 : needs_second_version(rule) ? 2 : 1, 1, 3);
   f(rule.keyspace, rule.table, rule.column, rule.time_member);
   f.choice(rule.format, PayloadFormat::line);
   f.choice(rule.unknown, UnknownNames::add);
@@ -59,6 +62,52 @@ void rule_fields(Fields& f, MqttRule& rule) {
   if (version < 2) return;
   f.flags({&rule.flatten});
   f(rule.time_zone);
+  if (version < 3) return;
+  f.flags({&rule.arrival_time});
+  f(rule.keys, rule.points);
+  f.require(rule.keys.size() <= kKeyMembersMax);
+}
+
+Status check_members(const MqttRule& rule) {
+  if (rule.keys.empty() && rule.points.empty()) return {};
+  if (rule.table.empty() || rule.format == PayloadFormat::value || rule.format == PayloadFormat::line)
+    return fail(Errc::invalid, "--key and --points name members of JSON: specify a table, and the format auto or json");
+  if (!rule.points.empty()) TRY_STATUS(check_name(rule.points, "points member"));
+  if (rule.keys.size() > kKeyMembersMax)
+    return fail(Errc::invalid, "a rule has at most " + std::to_string(kKeyMembersMax) + " key members: name fewer");
+  std::vector<std::string_view> taken = named_levels(rule.filter);
+  taken.insert(taken.end(),
+               {"topic", series::kTimeColumn, series::kNanosColumn, rule.time_member, rule.column, rule.points});
+  for (const std::string& key : rule.keys) {
+    TRY_STATUS(check_name(key, "key member"));
+    if (std::ranges::count(taken, key) > 0)
+      return fail(
+          Errc::invalid,
+          "the member " + excerpt(key) +
+              " cannot be a key, because the rule already uses that name: choose another member, or rename the level");
+    taken.emplace_back(key);
+  }
+  return {};
+}
+
+Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
+  const Table& table = *layout.table;
+  const std::string name = table.keyspace + "." + table.name;
+  for (const std::string& key : rule.keys) {
+    const Column* const column = table.find(layout.column_name(key, true));
+    if (layout.is_standard) {
+      if (column != nullptr || rule.unknown == UnknownNames::add) continue;
+      return fail(Errc::invalid, name + " has no tag " + excerpt(key) + " yet: add `--unknown-members add`");
+    }
+    if (column == nullptr || column->kind == ColumnKind::regular || column->kind == ColumnKind::static_)
+      return fail(Errc::invalid, "the primary key of " + name + " has no column " + excerpt(key) +
+                                     ", and cannot change: name a new table with --table, which the rule then creates");
+    if (!series::describe(table).is_key(*column))
+      return fail(Errc::invalid,
+                  "the column " + excerpt(key) + " does not identify a series of " + name +
+                      ": create or alter that table with the option `series`, as `ringlet manual series` shows");
+  }
+  return {};
 }
 
 void restore_rules(const EntryRestore& restore) {
@@ -88,6 +137,9 @@ MqttRule RuleChange::applied_to(MqttRule rule) const {
   rule.time_unit_ns = time_unit_ns.value_or(rule.time_unit_ns);
   rule.level = level.value_or(rule.level);
   rule.flatten = flatten.value_or(rule.flatten);
+  rule.arrival_time = arrival_time.value_or(rule.arrival_time);
+  rule.keys = keys.value_or(rule.keys);
+  rule.points = points.value_or(rule.points);
   return rule;
 }
 
@@ -161,6 +213,7 @@ bool match_topic(std::string_view filter, std::string_view topic, std::vector<Ta
 Result<TableNeeds> table_for(const MqttRule& rule) {
   std::vector<std::string_view> keys = named_levels(rule.filter);
   if (keys.empty() || has_unnamed_wildcard(rule.filter)) keys.emplace_back("topic");
+  keys.insert(keys.end(), rule.keys.begin(), rule.keys.end());
   auto table = std::make_shared<Table>(*standard_table(rule.keyspace, rule.table));
   table->partition_key.clear();
   for (const std::string_view name : keys) {
@@ -171,10 +224,25 @@ Result<TableNeeds> table_for(const MqttRule& rule) {
     table->partition_key.push_back(
         {{}, std::string(name), native_type(TypeKind::text), ColumnKind::partition_key, position});
   }
+  TRY_STATUS(check_holds_keys(rule, Layout(table)));
   TableNeeds needs{std::move(table), true};
   if ((rule.format == PayloadFormat::automatic && !rule.flatten) || rule.format == PayloadFormat::value)
     needs.columns.push_back({rule.column, TypeKind::double_});
   return needs;
+}
+
+const Column* only_column(const Table& table) {
+  if (table.regulars.empty()) return nullptr;
+  const Column& first = table.regulars.front();
+  const auto is_sibling = [&first](const Column& other) {
+    return other.name.starts_with(first.name) && other.name == series::sibling_name(first.name, *other.type);
+  };
+  return std::ranges::all_of(std::span(table.regulars).subspan(1), is_sibling) ? &first : nullptr;
+}
+
+std::string default_column(const TableRef& table) {
+  const Column* const only = table ? only_column(*table) : nullptr;
+  return only != nullptr && only->name != series::kTimeColumn ? only->name : "value";
 }
 
 bool takes_time_member(const MqttRule& rule, const Table& table) {
@@ -213,9 +281,11 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
   if (!rule.time_zone.empty() && !zone_offset_seconds(rule.time_zone, 0))
     return fail(Errc::invalid,
                 "the time zone " + excerpt(rule.time_zone) + " is unknown: write a name such as Europe/Berlin");
+  TRY_STATUS(check_members(rule));
   if (!table) return {};
   TRY_STATUS(check_takes_points(*table));
   const Layout layout(table);
+  TRY_STATUS(check_holds_keys(rule, layout));
   if (layout.is_standard) return {};
   const std::string name = table->keyspace + "." + table->name;
   const std::vector<std::string_view> levels = named_levels(rule.filter);
@@ -235,6 +305,8 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
 }
 
 Status check_rule_format(const MqttRule& rule, FormatVersion active) {
+  if (needs_third_version(rule))
+    return require_format(active, kThirdVersionFormat, "an MQTT rule with --key, --points or --arrival-time");
   if (!needs_second_version(rule)) return {};
   return require_format(active, kSecondVersionFormat, "an MQTT rule that flattens or has a time zone");
 }

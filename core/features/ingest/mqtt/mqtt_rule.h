@@ -3,6 +3,8 @@
 // The catalog entry "mqtt/FILTER", version 1: u8 version; keyspace, table, column and time member, each sized; u8 format; u8 policy for
 // unknown members; vint nanoseconds per unit of time, or 0; u8 consistency level. Version 2 appends a byte of flags (1: flatten) and the sized
 // time zone. It needs format version 3, and is written only for a rule that has one of these.
+// Version 3 appends another byte of flags (1: arrival time), the count of key members, each sized, and the sized member with the points. It
+// needs format version 4, and is likewise written only where it is needed.
 #pragma once
 
 #include <vector>
@@ -29,7 +31,10 @@ struct MqttRule {
   int64_t time_unit_ns = 0;  // 0: a time's magnitude decides
   Consistency level = Consistency::one;
   bool flatten = false;
-  std::string time_zone = {};  // of times that name none; empty: UTC
+  std::string time_zone = {};          // of times that name none; empty: UTC
+  std::vector<std::string> keys = {};  // members that identify a series
+  std::string points = {};             // the member whose array holds the points; empty: none
+  bool arrival_time = false;           // times in payloads are ignored
 
   friend bool operator==(const MqttRule&, const MqttRule&) = default;
 };
@@ -45,7 +50,9 @@ struct RuleChange {
   std::optional<UnknownNames> unknown;
   std::optional<int64_t> time_unit_ns;
   std::optional<Consistency> level;
-  std::optional<bool> flatten;
+  std::optional<bool> flatten, arrival_time;
+  std::optional<std::vector<std::string>> keys;
+  std::optional<std::string> points;
 };
 
 EntryKind rule_entries();
@@ -61,8 +68,11 @@ bool has_unnamed_wildcard(std::string_view filter);
 // `tags` becomes the named levels. As in a subscription, a topic that starts with $ matches no leading wildcard.
 bool match_topic(std::string_view filter, std::string_view topic, std::vector<Tag>& tags);
 
-// The table that a rule creates: its named levels are the partition key, followed by `topic` unless they identify the topic.
+// The table that a rule creates: its named levels are the partition key, followed by `topic` unless they identify the topic,
+// and by the key members.
 Result<TableNeeds> table_for(const MqttRule& rule);
+const Column* only_column(const Table& table);      // the only regular one apart from its siblings, or null
+std::string default_column(const TableRef& table);  // for a bare value
 // A column of the member's name takes it as a value instead, unless the rule flattens and that column is outside the key.
 bool takes_time_member(const MqttRule& rule, const Table& table);
 // Errc::invalid if the rule could store no message. `table` is null if it does not exist yet.

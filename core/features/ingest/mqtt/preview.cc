@@ -39,10 +39,7 @@ Result<MqttRule> previewed_rule(const Schema& schema, const CatalogEntries& entr
   const Result<MqttRule> before = find_rule(entries, change.filter);
   MqttRule rule = change.applied_to(before.value_or(MqttRule()));
   const TableRef table = schema.table(rule.keyspace, rule.table);
-  if (rule.column.empty()) {
-    const bool has_one_value = table && table->regulars.size() == 1 && table->regulars.front().name != "time";
-    rule.column = has_one_value ? table->regulars.front().name : "value";
-  }
+  if (rule.column.empty()) rule.column = default_column(table);
   const bool starts_flattening = rule.flatten && !(before && before->flatten) && rule.unknown == UnknownNames::reject;
   if (!change.unknown && (!table || starts_flattening)) rule.unknown = UnknownNames::add;
   if (before) TRY_STATUS(change.check(rule, table));
@@ -120,6 +117,7 @@ Result<Preview> preview_message(const SchemaRef& schema, const CatalogEntries& e
   source.commit(batch);
   if (source.bytes_left() > 0) return fail(too_large);
   if (message.rejection) preview.rejection = message.rejection->detail;
+  preview.suggestions = Suggestions::for_sample(rule, message.clues);
   return preview;
 }
 

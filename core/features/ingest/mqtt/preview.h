@@ -23,6 +23,7 @@ struct Preview {
   std::vector<Row> rows = {};  // the first kPreviewRowsMax
   std::string rejection = {};
   std::vector<std::string> skipped = {};  // why members would be left out
+  std::vector<std::string> suggestions = {};
 };
 
 // `change` applies to the stored rule with its filter, or else describes a new rule. Errc::invalid if that rule would be refused.

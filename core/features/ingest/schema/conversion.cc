@@ -31,7 +31,6 @@ bool is_integer(TypeKind kind) {
 bool is_number(TypeKind kind) {
   return is_integer(kind) || kind == TypeKind::float_ || kind == TypeKind::double_ || kind == TypeKind::decimal;
 }
-bool is_text(TypeKind kind) { return kind == TypeKind::text || kind == TypeKind::ascii; }
 
 std::string_view without_sign(std::string_view number) {
   return number.substr(number.starts_with('-') || number.starts_with('+') ? 1 : 0);
@@ -51,21 +50,6 @@ std::string_view without_zero_fraction(std::string_view number) {
   const bool is_whole =
       point != std::string_view::npos && number.find_first_not_of('0', point + 1) == std::string_view::npos;
   return is_whole ? number.substr(0, point) : number;
-}
-
-bool takes(TypeKind column, const Value& value) {
-  switch (value.kind) {
-    case Kind::real:
-    case Kind::integer:
-    case Kind::unsigned_integer:
-      return is_number(column) || (column == TypeKind::timestamp && value.kind != Kind::real);
-    case Kind::boolean:
-      return column == TypeKind::boolean;
-    case Kind::string:
-      return !is_number(column) && column != TypeKind::boolean;
-    default:
-      return true;
-  }
 }
 
 // Programs print a large double either with all its digits, or with the shortest ones that identify it and then zeros.
@@ -141,8 +125,16 @@ Status check_elements(const Type& type, const JsonValue& json) {
   return {};
 }
 
+// No program prints a number like "00123e45".
+bool is_hexadecimal(std::string_view text) {
+  if (!text.starts_with('0')) return false;
+  const size_t mark = text.find_first_of("eE");
+  return mark != text.npos && mark > 1 && is_digits(text.substr(0, mark)) && is_digits(text.substr(mark + 1));
+}
+
 Result<Bytes> from_member(const Type& type, const JsonValue& json) {
   if (is_text(type.kind) && json.kind != JsonValue::Kind::string) return to_text(json);
+  if (is_number(type.kind) && is_hexadecimal(json.text)) return fail(Errc::invalid, "it is hexadecimal text");
   if (is_number(type.kind) && is_scalar_text(json)) return from_text(type, json.text);
   TRY(std::optional<Bytes> bytes, from_json(type, json));
   MUST(bytes.has_value());  // null members are skipped
@@ -159,6 +151,29 @@ Result<Bytes> bytes_of(const Value& value, const Type& type) {
   return from_text(type, value.text);
 }
 
+bool is_plain_number(std::string_view text) {
+  text = without_sign(text);
+  const std::string_view whole = text.substr(0, text.find('.'));
+  return is_digits(whole) && (whole.size() == 1 || whole.front() != '0');
+}
+
+}  // namespace
+
+bool takes(TypeKind column, const Value& value) {
+  switch (value.kind) {
+    case Kind::real:
+    case Kind::integer:
+    case Kind::unsigned_integer:
+      return is_number(column) || (column == TypeKind::timestamp && value.kind != Kind::real);
+    case Kind::boolean:
+      return column == TypeKind::boolean;
+    case Kind::string:
+      return !is_number(column) && column != TypeKind::boolean;
+    default:
+      return true;
+  }
+}
+
 std::optional<bool> state_of(const Value& value) {
   constexpr std::string_view kOn[] = {"on", "open", "opened", "true", "yes", "online", "1"};
   constexpr std::string_view kOff[] = {"off", "close", "closed", "false", "no", "offline", "0"};
@@ -171,7 +186,21 @@ std::optional<bool> state_of(const Value& value) {
   return std::nullopt;
 }
 
-}  // namespace
+std::optional<TypeKind> reading_type(const Value& value, bool with_states) {
+  if (value.kind == Kind::string) return std::nullopt;
+  if (value.kind == Kind::real || value.kind == Kind::boolean) return natural_type(value);
+  const std::string_view text = value.text;
+  const bool is_quoted = value.kind == Kind::json && value.json->kind == JsonValue::Kind::string;
+  if (!is_quoted && (text == "true" || text == "false")) return TypeKind::boolean;
+  if (with_states && (text == "ON" || text == "OFF")) return TypeKind::double_;
+  if (text.empty() || ((is_quoted || value.kind == Kind::untyped) && !is_plain_number(text))) return std::nullopt;
+  const bool is_whole = is_digits(without_sign(text));
+  if (is_whole && text.size() <= kExactDigitsMax) return TypeKind::double_;
+  if (is_whole && is_quoted) return std::nullopt;  // such as a serial number
+  if (from_text(*native_type(TypeKind::double_), text)) return TypeKind::double_;
+  const TypeKind exact = is_whole ? type_of_text(text) : TypeKind::text;
+  return is_integer(exact) ? std::optional(exact) : std::nullopt;
+}
 
 bool is_missing_value(const Value& value, const Type& type) {
   return value.kind == Kind::json && value.json->kind == JsonValue::Kind::string && value.text.empty() &&

@@ -19,6 +19,14 @@ TypeKind natural_type(const Value& value);  // of a column that is created for t
 // other words for states as one choice among many, so those get text.
 TypeKind natural_type_with_states(const Value& value);
 
+// The type of a sibling column for this value, or nullopt if it is neither a number nor a boolean. A JSON string or a bare value is a
+// number only in its plain form, so "007" and "12e45" stay text. `with_states`: "ON" and "OFF" count too.
+std::optional<TypeKind> reading_type(const Value& value, bool with_states);
+
+std::optional<bool> state_of(const Value& value);  // of a JSON member or bare value such as ON or closed
+bool takes(TypeKind column, const Value& value);   // false: convert() fails for every value of this kind
+inline bool is_text(TypeKind kind) { return kind == TypeKind::text || kind == TypeKind::ascii; }
+
 // True for the JSON member "" in a column that is not text. Devices send it when they have no reading, so it counts as null.
 bool is_missing_value(const Value& value, const Type& type);
 

@@ -1,4 +1,4 @@
-// Recognizes the columns that hold a point's series and time.
+// Chooses what fills each key column, and which fast paths the key allows.
 #include "core/features/ingest/schema/layout.h"
 
 #include <algorithm>
@@ -11,40 +11,41 @@
 namespace ringlet::ingest {
 namespace {
 
-constexpr std::string_view kTagSuffix = "::tag", kFieldSuffix = "::field";
+using series::kFieldSuffix;
+using series::kTagSuffix;
 
-const Column* time_column(const Table& table) {
-  for (const TypeKind kind : {TypeKind::timestamp, TypeKind::timeuuid})
-    for (const Column& column : table.clustering)
-      if (column.type->kind == kind) return &column;
-  const Column* named = table.find("time");
-  const bool fits = named != nullptr && named->kind == ColumnKind::regular && named->type->kind == TypeKind::timestamp;
-  return fits ? named : nullptr;
-}
-
-KeySource source_of(const Column& column, const Column* time) {
+// A date and a `nanos` are filled wherever the key has them, even where readers take them for a part of the series.
+KeySource source_of(const Column& column, const series::Description& description) {
+  if (&column == description.time) return KeySource::time;
+  if (&column == description.tag_set) return KeySource::series;
   const TypeKind kind = column.type->kind;
-  if (&column == time) return KeySource::time;
-  if (column.name == "series" && kind == TypeKind::text) return KeySource::series;
   if (column.kind == ColumnKind::partition_key) return kind == TypeKind::date ? KeySource::day : KeySource::name;
-  return column.name == "nanos" && kind == TypeKind::int_ && time != nullptr ? KeySource::nanos : KeySource::name;
+  return column.name == series::kNanosColumn && kind == TypeKind::int_ && description.time != nullptr ? KeySource::nanos
+                                                                                                      : KeySource::name;
 }
 
 }  // namespace
 
-Layout::Layout(TableRef its_table) : table(std::move(its_table)), time(time_column(*table)) {
+Layout::Layout(TableRef its_table) : table(std::move(its_table)) {
+  series::Description description = series::describe(*table);
+  time = description.time;
+  is_standard = description.is_standard && description.site == nullptr;
+  for (series::Field& field : description.fields) {
+    if (field.numbers.size() + field.others.size() == 1 && field.column->name == field.name) continue;
+    if (field.column->name.starts_with(field.name + std::string(kFieldSuffix))) field.name += kFieldSuffix;
+    split_fields.push_back(std::move(field));
+  }
   bool has_nanos = false;
   for (const auto* columns : {&table->partition_key, &table->clustering})
     for (const Column& column : *columns) {
-      const KeySource source = source_of(column, time);
+      const KeySource source = source_of(column, description);
       keys.push_back({&column, source});
       has_day |= source == KeySource::day;
       has_nanos |= source == KeySource::nanos;
       has_named_clustering |= source == KeySource::name && column.kind == ColumnKind::clustering;
     }
-  merges_milliseconds =
-      time != nullptr && time->kind == ColumnKind::clustering && time->type->kind == TypeKind::timestamp && !has_nanos;
-  ends_with_nanos = keys.back().source == KeySource::nanos && time->kind == ColumnKind::clustering;
+  merges_milliseconds = description.has_readings() && time->type->kind == TypeKind::timestamp && !has_nanos;
+  ends_with_nanos = keys.back().column == description.nanos;
   const size_t time_keys = ends_with_nanos ? 2 : 1;
   ends_with_time = keys[keys.size() - time_keys].column == time && time->type->kind == TypeKind::timestamp;
   if (ends_with_time && table->clustering.size() == time_keys) {
@@ -53,8 +54,6 @@ Layout::Layout(TableRef its_table) : table(std::move(its_table)), time(time_colu
     epoch.resize(time_keys);
     append_position(*table, epoch, epoch_position);
   }
-  is_standard = keys.size() == 3 && table->partition_key.size() == 1 && keys[0].source == KeySource::series &&
-                keys[1].source == KeySource::time && keys[2].source == KeySource::nanos;
   for (const auto* columns : {&table->statics, &table->regulars})
     for (const Column& column : *columns)
       if (column.type->kind == TypeKind::text || column.type->kind == TypeKind::ascii) texts.push_back(column.id);
@@ -70,16 +69,10 @@ std::string Layout::column_name(std::string_view name, bool is_tag) const {
   return column;
 }
 
-bool Layout::may_have_sibling(const Column& column) const {
-  return ends_with_nanos && column.kind == ColumnKind::regular &&
-         (column.type->kind == TypeKind::bigint || column.type->kind == TypeKind::varint);
-}
-
-const Column* Layout::sibling_of(const Column& column) const {
-  const Column* const sibling = may_have_sibling(column) ? table->find(sibling_name(column)) : nullptr;
-  const bool fits =
-      sibling != nullptr && sibling->kind == ColumnKind::regular && sibling->type->kind == TypeKind::double_;
-  return fits ? sibling : nullptr;
+std::span<const Column* const> Layout::numbers_of(std::string_view column) const {
+  const auto field = std::ranges::find(split_fields, column, &series::Field::name);
+  if (field == split_fields.end()) return {};
+  return field->numbers;
 }
 
 size_t Layout::key_index(const Column& column) const {
@@ -92,9 +85,12 @@ TableRef standard_table(std::string keyspace, std::string name) {
   auto table = std::make_shared<Table>();
   table->keyspace = std::move(keyspace);
   table->name = std::move(name);
-  table->partition_key.push_back({ColumnId{1}, "series", native_type(TypeKind::text), ColumnKind::partition_key, 0});
-  table->clustering.push_back({ColumnId{2}, "time", native_type(TypeKind::timestamp), ColumnKind::clustering, 0});
-  table->clustering.push_back({ColumnId{3}, "nanos", native_type(TypeKind::int_), ColumnKind::clustering, 1});
+  table->partition_key.push_back(
+      {ColumnId{1}, series::kTagSetColumn, native_type(TypeKind::text), ColumnKind::partition_key, 0});
+  table->clustering.push_back(
+      {ColumnId{2}, series::kTimeColumn, native_type(TypeKind::timestamp), ColumnKind::clustering, 0});
+  table->clustering.push_back(
+      {ColumnId{3}, series::kNanosColumn, native_type(TypeKind::int_), ColumnKind::clustering, 1});
   return table;
 }
 

@@ -1,4 +1,4 @@
-// Layout: how one table takes points. Pure.
+// Layout: how one table takes points, which follows from its series::Description. Pure.
 //
 // The standard layout is the one that writes create:
 //   series text, time timestamp, nanos int, TAG text STATIC..., FIELD TYPE..., PRIMARY KEY (series, time, nanos)
@@ -6,17 +6,19 @@
 // possible: see KeySource.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "core/base/result.h"
 #include "core/data/schema.h"
+#include "core/series/description.h"
 
 namespace ringlet::ingest {
 
 enum class KeySource : uint8_t {
   name,    // only a tag or a field of the column's name
   series,  // a text column `series`: the tag set
-  time,    // the first clustering column of the type timestamp, or else timeuuid
+  time,    // the description's time
   nanos,   // an int clustering column `nanos`: the nanoseconds within the millisecond
   day,     // a partition key column of the type date: the day in UTC
 };
@@ -32,11 +34,9 @@ struct Layout {
   // The column for a tag or a field. In the standard layout, a name that a column of another kind has gets the suffix `::tag` or
   // `::field`, and so does a name that ends with one of these.
   std::string column_name(std::string_view name, bool is_tag) const;
-  // Whether fractions for this integer column go into a double column with its sibling_name(). Once that exists it gets the whole
-  // numbers too. So it is never older than the integer in the same row, and its aggregates cover all readings.
-  bool may_have_sibling(const Column& column) const;
-  const Column* sibling_of(const Column& column) const;  // null: it has none
-  size_t key_index(const Column& column) const;          // REQUIRES: it is a key column
+  // series::Field::numbers of the field whose own column has or had this name. Empty unless it has siblings.
+  std::span<const Column* const> numbers_of(std::string_view column) const;
+  size_t key_index(const Column& column) const;  // REQUIRES: it is a key column
 
   // REQUIRES: ends_with_time. The parts of a position, as in reading_block.h.
   uint8_t tail_bytes() const { return ends_with_nanos ? 1 + sizeof(int32_t) : 0; }
@@ -56,8 +56,9 @@ struct Layout {
   }
 
   TableRef table;
-  std::vector<Key> keys;         // the partition key, then the clustering columns
-  std::vector<ColumnId> texts;   // the text columns outside the key, any of which may hold a tag
+  std::vector<Key> keys;                    // the partition key, then the clustering columns
+  std::vector<ColumnId> texts;              // the text columns outside the key, any of which may hold a tag
+  std::vector<series::Field> split_fields;  // those with siblings, named as their own columns
   const Column* time = nullptr;  // a key column, or else a regular timestamp column `time`; null: times are not stored
   bool is_standard = false;
   bool has_day = false;
@@ -67,8 +68,6 @@ struct Layout {
   bool ends_with_time = false;   // the key ends with a timestamp `time`, or with that and `nanos`
   Bytes epoch_position;          // of the time 0, if those are the only clustering columns; otherwise empty
 };
-
-inline std::string sibling_name(const Column& column) { return column.name + "::float"; }  // frozen
 
 TableRef standard_table(std::string keyspace, std::string name);  // with only the key columns, and without an ID
 

@@ -184,6 +184,10 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
     keep_rejected_lines(*batch, source.position(), writer);
   source.commit(*batch);
   count(*batch, writer.protocol);
+  if (!writer.history) {  // an import reports its own conflicts
+    batch->compare_with_recent(recent_readings_);
+    for (const TableNotice& notice : batch->notices()) recent_notices_.note(notice, clock.now());
+  }
   for (const Batch::TableUse& use : batch->tables())
     if (use.points > 0) names_.note(*use.layout.table, writer.database, use.measurement);
   spare_batch_ = std::move(batch);
@@ -414,7 +418,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
-    if (admitted && (writer.history || !batch.replaced_integers().empty())) [[unlikely]]
+    if (admitted && (writer.history || !batch.replaced_cells().empty())) [[unlikely]]
       admitted = co_await meet_stored_rows(batch, mutation, writer, now, start, context);
     if (admitted && reads_first(mutation.table)) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);

@@ -70,6 +70,7 @@ class Ingest final : public Service {
   Bytes& spare_text() { return spare_text_; }  // one request's buffer, kept so that the next one need not map its own
   const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
   RecentRejections& recent_rejections() { return recent_rejections_; }
+  const RecentNotices& recent_notices() const { return recent_notices_; }
   IngestSettings& settings() { return settings_; }
   SharedSyncs& shared_syncs() { return shared_syncs_; }  // the listeners take their turn before store()
   SenderPace& http_pace() { return http_pace_; }
@@ -114,7 +115,7 @@ class Ingest final : public Service {
   Bytes spare_text_;
   DataClock data_clock_;
   ArrivalTimes arrivals_;
-  RecentOrigins origins_;
+  RecentOrigins origins_, recent_readings_;
   std::set<uint64_t>
       claimed_;  // the keys of the lookups of all batches that are between their read and the end of their write
   Event released_;
@@ -124,6 +125,7 @@ class Ingest final : public Service {
   Timestamp last_timestamp_{0};
   std::array<IngestCounts, 2> counts_;
   RecentRejections recent_rejections_;
+  RecentNotices recent_notices_;
   KeptRejections kept_rejections_;
   NameLearner names_;
   IngestSettings settings_;

@@ -15,11 +15,6 @@ namespace {
 constexpr const char* kFeature = "an MQTT rule";
 constexpr Duration kBetweenWarnings = seconds(60);
 
-std::string default_column(const TableRef& table) {
-  return table && table->regulars.size() == 1 && table->regulars.front().name != "time" ? table->regulars.front().name
-                                                                                        : "value";
-}
-
 void count(const Message& message, MessageCounts& counts) {
   if (message.is_repeat) {
     ++counts.repeats;
@@ -40,7 +35,10 @@ std::string target_of(const MqttRule* rule) {
 MqttIngest::Rules MqttIngest::rules() {
   if (entries_ == node_.catalog().entries()) return rules_;
   entries_ = node_.catalog().entries();
-  rules_ = std::make_shared<const std::vector<MqttRule>>(rules_in(*entries_));
+  const Rules before = std::exchange(rules_, std::make_shared<const std::vector<MqttRule>>(rules_in(*entries_)));
+  if (before)
+    for (const MqttRule& rule : *before)
+      if (std::ranges::count(*rules_, rule) == 0) suggestions_.erase(rule.filter);
   std::erase_if(by_filter_,
                 [this](const auto& entry) { return std::ranges::count(*rules_, entry.first, &MqttRule::filter) == 0; });
   return rules_;
@@ -51,6 +49,16 @@ MessageCounts MqttIngest::counts_of(const MqttRule& rule) const {
   return found == by_filter_.end() ? MessageCounts{} : found->second;
 }
 
+std::vector<std::string> MqttIngest::suggestions() {
+  std::vector<std::string> all;
+  const Rules current = rules();
+  for (const MqttRule& rule : *current)
+    if (const auto found = suggestions_.find(rule.filter); found != suggestions_.end())
+      for (const std::string& text : found->second.texts(rule, node_.env().clock.now()))
+        all.push_back(rule.filter + ": " + text);
+  return all;
+}
+
 Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& publisher, size_t& done) {
   const Rules current = rules();
   MessageSource source(messages, *current);
@@ -58,11 +66,14 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   writer.level = source.level();
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
+  const Instant now = node_.env().clock.now();
   for (const Message& message : messages.first(done)) {
     if (message.is_skipped) continue;
     const MqttRule* const rule = message.rule < current->size() ? &(*current)[message.rule] : nullptr;
     count(message, counts_);
     if (rule != nullptr) count(message, by_filter_[rule->filter]);
+    if (rule != nullptr && message.clues.is_json && current == rules_)
+      suggestions_[rule->filter].note(message.topic, message.clues, now);
     if (rule != nullptr && message.has_doubtful_unit) warn_of_doubtful_unit(message, *rule);
     if (message.is_repeat && !message.has_marked_rounds) warn_of_unmarked_bridge(publisher);
     if (message.rejection) {

@@ -49,6 +49,7 @@ class MqttIngest final : public Service {
   ListenerState& listener() { return listener_; }
   const MessageCounts& counts() const { return counts_; }
   MessageCounts counts_of(const MqttRule& rule) const;
+  std::vector<std::string> suggestions();  // each begins with its rule's filter
 
  private:
   void keep(const Message& message, const Publisher& publisher, const std::string& table, const std::string& reason,
@@ -64,6 +65,7 @@ class MqttIngest final : public Service {
   ListenerState listener_;
   MessageCounts counts_;
   std::map<std::string, MessageCounts> by_filter_;
+  std::map<std::string, Suggestions> suggestions_;  // by filter
   Instant next_warning_{}, next_bridge_warning_{};
 };
 

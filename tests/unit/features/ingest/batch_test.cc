@@ -96,7 +96,7 @@ std::string random_line(SeededRng& rng) {
   line += any({"", "", "", ",e=x", ",e=y\\ z", ",e=x,e=y"});
   for (uint64_t i = 0, fields = 1 + rng.below(3); i < fields; ++i) {
     line += i == 0 ? " " : ",";
-    line += rng.below(30) == 0 ? any({"i=2.5", "v=true", "d=\"1\"", "e=\"x\"", "nanos=3i"})
+    line += rng.below(30) == 0 ? any({"i=2.5", "v=\"x\"", "b=2.5", "d=\"1\"", "e=\"x\"", "nanos=3i"})
                                : any({"v=1.5", "v=-2i", "i=-7i", "i=8", "b=t", "s=\"\"", "s=\"text\""});
   }
   if (rng.below(60) == 0) line += ",s=\"" + std::string(kReadingValueBytesMax + 1, 'x') + '"';
@@ -200,7 +200,7 @@ TEST_SUITE("ingest batches") {
   TEST_CASE("one statement creates a table, one adds all new columns, and a rejected line adds none") {
     BatchRun run;
     run.store("m,t=1 v=1 1\nm v=2,w=2 2");
-    run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=true 5");
+    run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=\"x\" 5");
     const std::vector<std::string> expected = {
         R"(CREATE TABLE IF NOT EXISTS k.m (series text, time timestamp, nanos int, t text STATIC, )"
         R"(v double, w double, PRIMARY KEY ((series), time, nanos)) )"
@@ -212,7 +212,7 @@ TEST_SUITE("ingest batches") {
   TEST_CASE("a line adds no column if it lacks a key, or conflicts with a column that its own request adds") {
     BatchRun run;
     run.schema = schema_of({"CREATE TABLE k.own (d text, time timestamp, v double, PRIMARY KEY (d, time))"});
-    run.store("own extra=1 1\nm v=1 1\nm,tag=a extra=1,v=true 2\nn v=1,v=true 3");
+    run.store("own extra=1 1\nm v=1 1\nm,tag=a extra=1,v=\"x\" 2\nn v=1,v=\"x\" 3");
     CHECK_EQ(run.rejected, 3);
     CHECK_EQ(run.schema->table("k", "own")->star().size(), 3);
     CHECK_EQ(run.schema->table("k", "m")->star().size(), 4);
@@ -226,7 +226,8 @@ TEST_SUITE("ingest batches") {
     CHECK_EQ(run.cells.at("-/2/v"), 2);
     CHECK_EQ(std::bit_cast<int64_t>(run.cells.at("-/3/count")), 5);
     run.store("m v=9007199254740993i 4\nn count=true 5\nn count=18446744073709551615u 6");
-    CHECK_EQ(run.rejected, 3);
+    for (const char* sibling : {"-/4/v::bigint", "-/5/count::boolean", "-/6/count::varint"})
+      CHECK(run.cells.contains(sibling));
   }
   TEST_CASE("a fraction in an integer field adds a sibling column, which then gets every number") {
     BatchRun run;
@@ -239,7 +240,9 @@ TEST_SUITE("ingest batches") {
     CHECK_EQ(std::bit_cast<int64_t>(run.cells.at("-/4/v")), 9007199254740993);
     CHECK_EQ(run.cells.at("-/6/u::float"), 0.5);
     run.store("m v=true 7\nm v=\"1.5\" 8\nm v=18446744073709551615u 9");
-    CHECK_EQ(run.rejected, 3);
+    CHECK_EQ(run.rejected, 1);
+    CHECK_EQ(run.cells.at("-/7/v::float"), 1);
+    CHECK_EQ(run.cells.at("-/9/v::float"), 0x1p64);
   }
   TEST_CASE("a fraction is a type conflict if the sibling may not be added, or its name is taken") {
     BatchRun run;
@@ -249,6 +252,15 @@ TEST_SUITE("ingest batches") {
     REQUIRE_EQ(run.rejected, 2);
     CHECK(run.batch.rejections().front().error.code == Errc::invalid);
     CHECK(run.batch.rejections().front().error.detail.contains("add the double column 'v::float'"));
+  }
+  TEST_CASE("numbers are written as blocks and without a read, whatever other types their field has had") {
+    BatchRun run;
+    run.store("m a=\"unavailable\",b=true,c=1 1\nm a=1,b=1,c=true 2");
+    run.mutations = 0;
+    run.store("m a=1.5,b=2.5,c=3.5 3");
+    CHECK_FALSE(run.batch.needs_reads());
+    CHECK_EQ(run.mutations, 0);
+    CHECK_EQ(run.cells.at("-/3/a::float") + run.cells.at("-/3/b::float") + run.cells.at("-/3/c"), 7.5);
   }
   TEST_CASE("a refused change of the schema rejects only the lines that need it") {
     BatchRun run;

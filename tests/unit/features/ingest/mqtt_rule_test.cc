@@ -35,6 +35,22 @@ TEST_SUITE("mqtt rules") {
       CHECK_EQ(notes.at(0).contains("was not restored"), active == 2);
     }
   }
+  TEST_CASE("a rule with keys, points or arrival times has version 3, which waits for format version 4") {
+    const MqttRule plain{
+        "a", "k", "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum};
+    MqttRule rule = plain;
+    for (const RuleChange& change : {RuleChange{.filter = "a", .arrival_time = true},
+                                     RuleChange{.filter = "a", .keys = std::vector<std::string>{"id", "c"}},
+                                     RuleChange{.filter = "a", .points = "p"}}) {
+      CHECK_FALSE(check_rule_format(change.applied_to(plain), FormatVersion{3}));
+      rule = change.applied_to(rule);
+    }
+    CHECK(check_rule_format(rule, FormatVersion{4}));
+    const Bytes bytes = encode_rule(rule);
+    CHECK_EQ(to_hex(bytes), "03016b01740176027473020183e8040000010202696401630170");
+    CHECK(decode_rule("a", bytes) == rule);
+    for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a", bytes.substr(0, size)));
+  }
   TEST_CASE("filters match as subscriptions do, and named levels become tags") {
     std::vector<Tag> tags;
     REQUIRE(match_topic("plant/{site}/+/{sensor}/#", "plant/a/b/c", tags));
