@@ -3,7 +3,7 @@
 // An import goes on when the dialog is closed, and the dialog finds it again.
 import { dialog } from "./dialog.js";
 import { button, download, h, notice, prose, say } from "./elements.js";
-import { refresh, sideBySide, textField } from "./form.js";
+import { checkField, refresh, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
 import { forgetSchema } from "./schema.js";
 import { adviceIn, uploadOptions } from "./upload_options.js";
@@ -121,10 +121,11 @@ function chooseFile(ownKeyspace) {
   const file = textField(
       "File",
       { type: "file", required: true },
-      "CSV, line protocol or an export of InfluxDB, also gzipped. Times without a zone are UTC.",
+      "CSV, JSON, line protocol or an export of InfluxDB, also gzipped.",
     ),
     keyspace = textField("Keyspace", { ...nameField, value: ownKeyspace }),
     table = textField("Table", nameField),
+    asPoints = checkField("Store each measurement by itself, as live writes do"),
     options = uploadOptions(replan),
     rows = h("tbody", {}),
     statement = h("pre", { class: "whole" }),
@@ -149,6 +150,8 @@ function chooseFile(ownKeyspace) {
       "fieldset",
       { class: "upload-details", hidden: true },
       sideBySide(keyspace, table),
+      asPoints.element,
+      options.zone.element,
       proposal,
       options.element,
     );
@@ -201,10 +204,16 @@ function chooseFile(ownKeyspace) {
     ];
   };
 
+  /** @param {boolean} has */
+  function setPoints(has) {
+    hasPoints = table.element.hidden = table.control.disabled = has;
+  }
+
   /** @param {Plan} found */
   function showPlan(found) {
-    hasPoints = table.element.hidden = table.control.disabled = found.format === "line protocol";
-    options.showFor(found.format);
+    asPoints.element.hidden = found.format !== "annotated CSV";
+    setPoints(found.format === "line protocol" || asPoints.control.checked);
+    options.showFor(hasPoints ? "line protocol" : found.format);
     const flags = options.flags().join(" "),
       focused = document.activeElement?.getAttribute("aria-label");
     state.replaceChildren(
@@ -242,7 +251,9 @@ function chooseFile(ownKeyspace) {
     if (!chosen) return;
     options.reset();
     stem = chosen.name.replace(/(\.[^.]*)?(\.gz)?$/, "") || "readings";
-    hasPoints = table.element.hidden = table.control.disabled = /\.(lp|line)(\.gz)?$/i.test(chosen.name);
+    asPoints.control.checked = false;
+    asPoints.element.hidden = true;
+    setPoints(/\.(lp|line)(\.gz)?$/i.test(chosen.name));
     table.control.value = stem.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/\W+/g, "_").slice(0, 48);
     ({ id } = await ask(`${path}?bytes=${Math.min(chosen.size, 2 ** 32 - 1)}`, {}));
     for (let at = 0; at < chosen.size && isWanted(); at += partBytes) {
@@ -296,6 +307,11 @@ function chooseFile(ownKeyspace) {
   file.control.addEventListener("change", () => {
     details.hidden = proposal.hidden = true;
     schedule(send);
+  });
+  asPoints.control.addEventListener("change", () => {
+    setPoints(asPoints.control.checked);
+    options.showFor(hasPoints ? "line protocol" : "annotated CSV");
+    replan();
   });
   for (const { control } of [keyspace, table]) control.addEventListener("change", replan);
   const made = dialog(title, [file.element, state, facts, details], [["Import", importFile, "main"]]);

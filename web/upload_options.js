@@ -17,6 +17,7 @@ import { checkField, sideBySide, textField } from "./form.js";
  */
 
 const textFlags = {
+  "time-zone": "Time zone",
   "max-errors": "Rejected lines to tolerate",
   "skip-lines": "Lines to skip at the top",
   encoding: "Encoding",
@@ -36,15 +37,19 @@ const textFlags = {
 const switchFlags = {
   "decimal-comma": "Numbers have a decimal comma",
   "skip-header": "Replace the header by those names",
+  "short-rows": "Rows may leave out their last fields",
   overwrite: "The file also wins over deletions and later edits",
 };
 const anyFormat = ["max-errors", "skip-lines", "encoding"],
+  plainFormats = ["CSV", "JSON"],
   onlyLines = ["precision", "default-policy"];
 /** @type {(flag: string, format: string) => boolean} */
 const appliesTo = (flag, format) =>
   flag === "overwrite"
-    ? format !== "CSV"
-    : anyFormat.includes(flag) || onlyLines.includes(flag) === (format === "line protocol");
+    ? !plainFormats.includes(format)
+    : flag === "time-zone"
+      ? plainFormats.includes(format)
+      : anyFormat.includes(flag) || onlyLines.includes(flag) === (format === "line protocol");
 const types = {
     text: "text",
     double: "number",
@@ -62,8 +67,8 @@ const types = {
  */
 export function adviceIn(message) {
   const pattern =
-    /(?:add|or|try|as) --(?:decimal-comma|(date-format|thousands|null|encoding|precision|delimiter|skip-lines) (?:'([^']+)'|"(')"|(%[%\w]+|\d+|windows-1252|[num]?s\b)))/g;
-  return [...message.matchAll(pattern)].map(([, flag = "decimal-comma", ...values]) => ({
+    /(?:add|or|try|as) --(?:(decimal-comma|short-rows)|(date-format|time-zone|thousands|null|encoding|precision|delimiter|skip-lines) (?:'([^']+)'|"(')"|(%[%\w]+|\d+|windows-1252|[num]?s\b)))/g;
+  return [...message.matchAll(pattern)].map(([, alone, flag = alone, ...values]) => ({
     flag,
     value: values.find(Boolean) ?? "",
   }));
@@ -71,8 +76,17 @@ export function adviceIn(message) {
 
 /** @param {() => void} changed */
 export function uploadOptions(changed) {
+  const zone = textField(
+      "Time zone",
+      { placeholder: "UTC", list: "upload-zones", onchange: changed },
+      "For times that state none, such as Europe/Berlin or UTC-07:00",
+    ),
+    zones = new Set([Intl.DateTimeFormat().resolvedOptions().timeZone, ...Intl.supportedValuesOf("timeZone")]);
   const texts = Object.fromEntries(
-      Object.entries(textFlags).map(([flag, label]) => [flag, textField(label, {}, `--${flag}`)]),
+      Object.entries(textFlags).map(([flag, label]) => [
+        flag,
+        flag === "time-zone" ? zone : textField(label, {}, `--${flag}`),
+      ]),
     ),
     switches = Object.fromEntries(
       Object.entries(switchFlags).map(([flag, label]) => [flag, checkField(`${label} (--${flag})`)]),
@@ -84,7 +98,12 @@ export function uploadOptions(changed) {
     "details",
     { class: "upload-options", onchange: changed },
     h("summary", {}, "Options"),
-    sideBySide(...all.map(([, field]) => field)),
+    sideBySide(...all.map(([, field]) => field).filter((field) => field !== zone)),
+    h(
+      "datalist",
+      { id: "upload-zones" },
+      [...zones].map((value) => h("option", { value })),
+    ),
   );
   const listed = (/** @type {string} */ flag) =>
     texts[flag]
@@ -170,7 +189,7 @@ export function uploadOptions(changed) {
         h(
           "td",
           {},
-          format === "CSV" && type in types && name !== constant
+          plainFormats.includes(format) && type in types && name !== constant
             ? select(`Type of ${name}`, types, type, (value) => chosenTypes.set(name, value))
             : type,
         ),
@@ -183,5 +202,5 @@ export function uploadOptions(changed) {
     );
   }
 
-  return { element, apply, flags, showFor, reset, columnRows };
+  return { element, zone, apply, flags, showFor, reset, columnRows };
 }

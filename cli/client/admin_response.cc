@@ -1,6 +1,7 @@
 // Turns the failures of a request into advice about the node and the flags.
 #include "cli/client/admin_response.h"
 
+#include "cli/client/login_advice.h"
 #include "core/base/json.h"
 #include "core/base/must.h"
 #include "net/client/http_client.h"
@@ -57,7 +58,7 @@ Result<AdminResponse> AdminResponse::open(const AdminAddress& address, const std
   TRY(const std::string content, opened.read_all());
   if (status == 401 && address.user.empty() && path != "/api/v1/claim")
     return fail(Errc::io, "the node at " + where + " requires a login: use --user NAME --password-file FILE");
-  const std::string error = error_of(content);
+  const std::string error = error_of(content) + (status == 401 ? advice_on_password(address.password) : "");
   // Both releases report an unknown route with this text, and nothing else in their response identifies the case.
   if (status == 404 && error == "there is nothing at this path")
     return fail(Errc::not_found, "the node at " + where + " runs an older release that does not support " + method +

@@ -3,6 +3,7 @@
 #include "cli/client/cql_client.h"
 
 #include <cstdio>
+#include "cli/client/login_advice.h"
 
 namespace ringlet::cli {
 
@@ -24,6 +25,7 @@ Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds
                                              " requires a login: use --user NAME --password-file FILE");
     append_auth_response(0, target.user, target.password, response);
     TRY(answer, client.ask(response));
+    if (auto* error = std::get_if<CqlError>(&answer.body)) error->message += advice_on_password(target.password);
   }
   if (const auto* error = std::get_if<CqlError>(&answer.body)) return fail(as_error(*error));
   return client;

@@ -34,6 +34,7 @@ class CqlPipeline {
     ids_ = std::move(prepared_ids);
     level_ = &level;
   }
+  void leave_nulls_unset() { options_.leaves_nulls_unset = true; }
 
   bool has_room(uint64_t lane) const;  // by the rows of its connection, and by the bytes of all
   void push(Row row);                  // MUST has_room(row.lane)

@@ -9,6 +9,7 @@
 #include "cli/transfer/importer.h"
 #include "cli/transfer/line_importer.h"
 #include "core/base/numbers.h"
+#include "core/data/time_text.h"
 #include "core/features/ingest/line_protocol.h"
 
 namespace ringlet::cli {
@@ -26,14 +27,26 @@ struct ImportCommand {
 };
 
 void print_json(const ImportSummary& summary) {
+  const auto time = [&](int64_t ms) { return summary.times.any() ? '"' + timestamp_text(ms, 'T') + '"' : "null"; };
   std::printf(
       "{\"rows\": %llu, \"refused\": %llu, \"resumed_at_row\": %llu, \"seconds\": %.3f, \"replaced\": %llu, "
-      "\"edited\": %llu, \"deleted\": %llu, \"below_quorum\": %s}\n",
+      "\"edited\": %llu, \"deleted\": %llu, \"below_quorum\": %s, \"first_time\": %s, \"last_time\": %s}\n",
       static_cast<unsigned long long>(summary.rows), static_cast<unsigned long long>(summary.refused),
       static_cast<unsigned long long>(summary.resumed_at_row), summary.seconds,
       static_cast<unsigned long long>(summary.conflicts.replaced),
       static_cast<unsigned long long>(summary.conflicts.edited),
-      static_cast<unsigned long long>(summary.conflicts.deleted), summary.is_below_quorum ? "true" : "false");
+      static_cast<unsigned long long>(summary.conflicts.deleted), summary.is_below_quorum ? "true" : "false",
+      time(summary.times.first_ms).c_str(), time(summary.times.last_ms).c_str());
+}
+
+std::string range_text(const ImportedTimes& times) {
+  const auto text = [](int64_t ms) {
+    const std::string time = timestamp_text(ms);
+    return time.substr(0, time.rfind('.'));
+  };
+  if (!times.any()) return {};
+  const std::string first = text(times.first_ms), last = text(times.last_ms);
+  return ", dated " + first + (first == last ? "" : " to " + last) + " UTC";
 }
 
 int report(const ImportSummary& summary, const char* unit, const std::string& into, bool json) {
@@ -44,6 +57,7 @@ int report(const ImportSummary& summary, const char* unit, const std::string& in
   const double rate = static_cast<double>(summary.rows) / std::max(0.001, summary.seconds);
   std::printf("imported %s into %s in %s (%s %ss/s)", counted(summary.rows, unit).c_str(), into.c_str(),
               time_span(summary.seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str(), unit);
+  std::fputs(range_text(summary.times).c_str(), stdout);
   if (summary.resumed_at_row > 0)
     std::printf(", after %s in an earlier run", counted(summary.resumed_at_row, unit).c_str());
   if (summary.refused > 0)
@@ -64,11 +78,19 @@ bool has_csv_flags(const ImportCommand& command) {
          !command.types.empty() || options.ttl_seconds;
 }
 
+bool is_plain_csv(const FileOptions& file) {
+  if (!file.path.ends_with(".csv")) return false;
+  const auto input = TextInput::open(file.path, file.encoding, {}, true);
+  return !input || (*input)->bytes() == 0 || !(*input)->skip_lines(file.lines_skipped) ||
+         !is_annotated((*input)->peek(1).value_or(""));
+}
+
 int run_line_import(const ImportCommand& command) {
   const ImportOptions& options = command.options;
   if (has_csv_flags(command))
-    return wrong_usage("--key, --set, --ttl and the flags that describe CSV need a table, given as KEYSPACE.TABLE");
-  if (options.file.path.ends_with(".csv"))
+    return wrong_usage(
+        "--key, --set, --ttl, --time-zone and the flags that describe CSV need a table, given as KEYSPACE.TABLE");
+  if (is_plain_csv(options.file))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   if (const Status named = ingest::check_name(options.table, "keyspace"); !named)
     return wrong_usage(named.error().detail);
@@ -82,8 +104,9 @@ int run_line_import(const ImportCommand& command) {
       .timeout_s = kResponseSecondsMax};
   // The default HTTP port could be that of another node.
   if (!command.http_port && target->port != CqlFlags{}.port)
-    return wrong_usage("for line protocol, add --http-port; for CSV, give the table as KEYSPACE.TABLE, not '" +
-                       options.table + "'");
+    return wrong_usage(
+        "for line protocol or annotated CSV, add --http-port; for other CSV, give the table as KEYSPACE.TABLE, not '" +
+        options.table + "'");
   const auto summary =
       import_lines({std::move(node), options.table, command.default_policy, command.precision, options.file,
                     options.errors_max, options.errors_file, command.json, options.consistency, options.overwrites});
@@ -115,6 +138,12 @@ int run_import(ImportCommand command) {
   const auto level = chosen_consistency(command.consistency);
   if (!level) return wrong_usage(level.error().detail);
   options.consistency = *level;
+  if (const std::string& zone = options.file.zone_name; !zone.empty()) {
+    options.file.zone = FileZone::named(zone);
+    if (!options.file.zone)
+      return wrong_usage("--time-zone must be a name such as Europe/Berlin or an offset such as UTC-07:00, not '" +
+                         zone + "'");
+  }
   if (!command.is_dry_run) {
     if (!options.table.contains('.')) return run_line_import(command);
     if (!command.precision.empty() || !command.default_policy.empty())
@@ -128,7 +157,7 @@ int run_import(ImportCommand command) {
     if (!type) return fail_with(type.error());
     options.types.push_back(*type);
   }
-  options.proposes_table = options.file.reads_annotations = true;
+  options.proposes_table = options.file.reads_annotations = options.file.reads_json = true;
   options.key = names_in(command.key);
   for (const std::string& constant : command.constants) {
     const size_t equals = constant.find('=');
@@ -149,9 +178,12 @@ int run_import(ImportCommand command) {
 
 void add_import(CommandLine& line) {
   Verb* command = line.add_verb(
-      "import", "load CSV into a table, or line protocol into a keyspace; an interrupted import can be run again");
+      "import",
+      "load CSV or JSON into a table, or line protocol into a keyspace; an interrupted import can be run again");
   auto import = std::make_shared<ImportCommand>();
-  command->add_option("table", &import->options.table, "KEYSPACE.TABLE, or only KEYSPACE for line protocol")
+  command
+      ->add_option("table", &import->options.table,
+                   "KEYSPACE.TABLE, or only KEYSPACE for line protocol and annotated CSV")
       ->required()
       ->type_name("TABLE");
   command
@@ -175,6 +207,10 @@ void add_import(CommandLine& line) {
                    "give a column that the file lacks this value in every row; can be repeated")
       ->type_name("COLUMN=VALUE");
   add_file_flags(*command, import->options.file);
+  command
+      ->add_option("--time-zone", &import->options.file.zone_name,
+                   "zone of the times that state none, such as Europe/Berlin or UTC-07:00 (default: UTC)")
+      ->type_name("ZONE");
   command->add_option("--ttl", &import->options.ttl_seconds,
                       "time to live of the rows in seconds (default: the table's default_time_to_live)");
   command->add_option("--max-errors", &import->options.errors_max,
@@ -209,6 +245,7 @@ void add_import(CommandLine& line) {
        {"ringlet import shop.orders sales.csv --columns id,total --skip-header",
         "import a file whose header has other names"},
        {"ringlet import shop.orders - --columns id,total < rows.csv", "import a stream that has no header"},
+       {"ringlet import plant.readings logger.csv --time-zone Europe/Berlin", "import a logger's local times"},
        {"ringlet import home export.lp.gz", "import line protocol, or an export of InfluxDB"}});
   command->runs([import] { return run_import(*import); });
 }

@@ -65,6 +65,8 @@ void add_file_flags(Verb& command, FileOptions& into, const std::string& prefix)
   add("--skip-rows", &into.rows_skipped,
       "number of data rows to skip at the start; to skip a header, use --skip-header");
   add("--skip-columns", &texts->columns_left, "comma-separated names of the file's columns to ignore");
+  command.add_flag("--short-rows", into.has_short_rows,
+                   prefix + "read the fields that a row leaves out at its end as null");
   add("--delimiter", &texts->delimiter,
       "field delimiter: one character or the word tab (default: comma, semicolon, tab or |, detected from the first "
       "row)");

@@ -8,6 +8,7 @@
 #include "cli/transfer/foreign_forms.h"
 #include "core/base/numbers.h"
 #include "core/data/time_text.h"
+#include "core/series/description.h"
 
 namespace ringlet::cli {
 namespace {
@@ -149,7 +150,7 @@ Result<std::vector<FileField>> AnnotatedCsv::map_to(std::span<const TableColumn>
     mapped.push_back({column});
   }
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (!columns[i].is_key() || columns[i].name == kNanosColumn || is_mapped(i)) continue;
+    if (!columns[i].is_key() || columns[i].name == series::kNanosColumn || is_mapped(i)) continue;
     fields_.push_back({.name = columns[i].name, .fallback = ""});
     mapped.push_back({i});
   }

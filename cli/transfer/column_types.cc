@@ -78,7 +78,7 @@ bool has_digits(const SurveyedColumn& sample, size_t count) {
 }
 
 TypeKind type_of(const SurveyedColumn& sample, const FileOptions& options) {
-  if (sample.all([](std::string_view) { return false; })) return TypeKind::text;
+  if (sample.may_be_absent || sample.all([](std::string_view) { return false; })) return TypeKind::text;
   if (is_time(sample, options)) return TypeKind::timestamp;
   const bool has_code = !sample.all([](std::string_view text) { return !is_code(text); });
   const char point = options.forms.decimal_comma ? ',' : '.';
@@ -117,9 +117,9 @@ Status check_notation(const SurveyedColumn& sample, const FileOptions& options) 
 }
 
 // Numbers with fractions are readings, unless the others are versions such as 1.2.3. The two words are Home Assistant's.
-Status check_label(const SurveyedColumn& sample, const FileOptions& options) {
-  if (sample.type != TypeKind::text || names_identifier(sample.name)) return {};
-  const std::string* misfit = nullptr;
+bool holds_odd_readings(const SurveyedColumn& sample, const FileOptions& options) {
+  if (sample.type != TypeKind::text || names_identifier(sample.name)) return false;
+  bool has_misfit = false;
   size_t numbers = 0;
   bool is_reading = false;
   for (const auto& text : sample.values) {
@@ -129,11 +129,10 @@ Status check_label(const SurveyedColumn& sample, const FileOptions& options) {
       is_reading |= text->find_first_of(".,") != text->npos;
     } else if (text->find_first_not_of("0123456789.") != text->npos) {
       is_reading |= text->ends_with('-') || text->starts_with('(') || text == "unknown" || text == "unavailable";
-      if (misfit == nullptr) misfit = &*text;
+      has_misfit = true;
     }
   }
-  if (misfit == nullptr || !is_reading || 2 * numbers < sample.values.size()) return {};
-  return refusal(problem_of(sample.name, *misfit, TypeKind::double_, options));
+  return has_misfit && is_reading && 2 * numbers >= sample.values.size();
 }
 
 std::optional<OddValue> odd_value_of(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options) {

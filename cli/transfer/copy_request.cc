@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cli/transfer/import_columns.h"
 #include "cli/words/nearest.h"
 #include "core/base/ascii.h"
 
@@ -285,6 +286,8 @@ std::string in_words_of_copy(std::string text) {
       {"; if this line is a header, add --skip-header", ""},
       {" (use --cqlsh for files written by cqlsh's COPY TO)", ""},
       {" (use --max-errors N to tolerate N rejected rows)", ""},
+      {kShortRowsAdvice, ""},
+      {"add --time-zone", "use ringlet import with --time-zone"},
       {"--skip-columns NAME", "SKIPCOLS = 'NAME'"},
       {"--skip-lines ", "SKIPLINES = "},
       {"--delimiter ", "DELIMITER = "},

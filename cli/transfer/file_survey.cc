@@ -1,7 +1,9 @@
 // Each pass opens the file again, so a gzipped one is never stored uncompressed.
 #include "cli/transfer/file_survey.h"
 
+#include "cli/transfer/column_types.h"
 #include "cli/transfer/import_values.h"
+#include "cli/transfer/local_times.h"
 #include "cli/transfer/repeat_counter.h"
 #include "core/base/checksum.h"
 #include "core/base/numbers.h"
@@ -65,7 +67,7 @@ class Rows {
     for (const std::string& name : source_.header()) text += ',' + column_name_of(name);
     return text.empty() ? text : text.substr(1);
   }
-  uint64_t line() const { return source_.reader().record().line; }
+  uint64_t line() const { return source_.line(); }
   uint64_t rejected() const { return rejected_; }
   const std::string& first_problem() const { return first_problem_; }
   const ImportSource& source() const { return source_; }
@@ -109,13 +111,21 @@ bool is_short_number(std::string_view text, bool may_have_fraction) {
   return true;
 }
 
-void add_new_columns(const ImportSource& source, Survey& survey) {
+void add_new_columns(const ImportSource& source, const FileOptions& options, Survey& survey) {
   for (size_t i = survey.columns.size(); i < source.columns().size(); ++i) {
     SurveyedColumn& column = survey.columns.emplace_back(SurveyedColumn{.name = source.columns()[i].name});
+    column.nulls = survey.rows;
+    if (source.is_json()) {
+      column.may_be_absent = names_identifier(column.name);
+      // A member that first appears after the sample has only this value to show its type.
+      if (i < source.record().fields.size()) column.values = {source.record().fields[i]};
+      column.type = type_of(column, options);
+      column.values.assign(survey.lines.size(), column.may_be_absent ? std::optional<std::string>("") : std::nullopt);
+      if (column.may_be_absent) column.nulls = 0;
+    }
     if (!source.annotated()) continue;
     column.declared = source.annotated()->added()[i];
     column.type = column.declared->type;
-    column.nulls = survey.rows;
   }
 }
 
@@ -140,11 +150,18 @@ std::optional<uint64_t> hash_with(uint64_t hash, KeyPart part, const Rows& rows,
   const SurveyedColumn& column = survey.columns[part.column];
   const std::optional<std::string>& field = rows.field(part.column);
   if (part.is_nanos) return hash64(std::to_string(field ? nanos_of(options.forms, *field) : 0), hash);
-  if (column.type == TypeKind::text && !field && survey.is_annotated) return hash64({}, hash);
+  if (column.type == TypeKind::text && !field && (survey.is_annotated || column.may_be_absent)) return hash64({}, hash);
   if (column.type == TypeKind::text && field && !options.of_cqlsh && !options.is_null(*field))
     return hash64(*field, hash);
   const auto value = value_as(column.type, field, options);
   if (!value || !*value) return std::nullopt;
+  if (const auto time = column.type == TypeKind::timestamp ? zoned_time_of(field, options) : std::nullopt) {
+    // The import keeps the rows of a repeated hour apart, or rejects them.
+    if (time->kind == ZonedTime::Kind::repeated) hash += rows.source().record().end;
+    Bytes utc;
+    ByteWriter(utc).big(time->first_ms);
+    return hash64(utc, hash);
+  }
   return hash64(**value, hash);
 }
 
@@ -188,6 +205,9 @@ Status take_row(const Rows& rows, Survey& survey, const KeyParts& key, bool does
     SurveyedColumn& column = survey.columns[i];
     const std::optional<std::string>& field = rows.field(i);
     if (column.declared && describes_query(column.name)) continue;
+    if (column.may_be_absent && column.type == TypeKind::text && !field) continue;
+    if (const auto time = column.type == TypeKind::timestamp ? zoned_time_of(field, options) : std::nullopt)
+      TRY_STATUS(check_not_skipped(*field, *time));
     const bool is_key = std::ranges::find(key, KeyPart{i}) != key.end();
     if (!field || options.is_null(*field) || (column.type != TypeKind::text && without_blanks(*field).empty())) {
       if (is_key)
@@ -224,7 +244,7 @@ Result<Survey> read_sample(const SurveyInput& input) {
     TRY(const bool has_row, rows.next());
     if (!has_row || (rows.source().record().end > kSampleBytesMax && !survey.lines.empty())) break;
     if (survey.is_annotated) return survey;
-    add_new_columns(rows.source(), survey);
+    add_new_columns(rows.source(), input.options, survey);
     if (survey.lines.empty() && repeats_header(rows, survey)) continue;
     TRY_STATUS(check_index(rows));
     survey.has_row_numbers |= rows.source().fields().front().is_index && rows.source().record().fields.front();
@@ -233,6 +253,7 @@ Result<Survey> read_sample(const SurveyInput& input) {
       const std::optional<std::string>& field = rows.field(i);
       const bool is_null = !field || input.options.is_null(*field) || without_blanks(*field).empty();
       survey.columns[i].values.push_back(is_null ? std::nullopt : field);
+      if (!field && survey.columns[i].may_be_absent) survey.columns[i].values.back() = "";
     }
   }
   if (!survey.lines.empty()) return survey;
@@ -249,7 +270,7 @@ Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const KeyP
   while (true) {
     TRY(const bool has_row, rows.next());
     if (!has_row) break;
-    add_new_columns(rows.source(), survey);
+    add_new_columns(rows.source(), input.options, survey);
     ++survey.rows;
     const auto hash = hash_of_key(key, rows, survey, input.options);
     if (const Status taken = take_row(rows, survey, key, hash.has_value(), input.options); !taken) {
@@ -258,7 +279,7 @@ Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const KeyP
       keys.add(*hash);
     }
   }
-  add_new_columns(rows.source(), survey);  // of a last block without rows
+  add_new_columns(rows.source(), input.options, survey);  // of a last block without rows
   survey.rejected_rows = rows.rejected();
   if (const auto& annotated = rows.source().annotated())
     for (size_t i = 0; i < survey.columns.size(); ++i) survey.columns[i].declared = annotated->added()[i];

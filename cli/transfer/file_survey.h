@@ -25,12 +25,18 @@ struct OddValue {
   std::string text;
 };
 
+// Whether a column may join the key of a time series.
+enum class KeyUse : uint8_t { by_position, if_needed, never };
+
 struct SurveyedColumn {
   std::string name;
   std::vector<std::optional<std::string>> values;  // one for each row of the sample
   TypeKind type = TypeKind::text;
   std::optional<AnnotatedField> declared;  // in annotated CSV, which needs no sample
   bool is_chosen = false;                  // the user has named its type
+  KeyUse key_use = KeyUse::by_position;
+  bool may_be_absent = false;          // an identifier in JSON, which is then the empty text in a key
+  std::vector<bool> is_repeated_time;  // by row of the sample, if there is a time zone
 
   // Of all rows, after check_rows().
   uint64_t nulls = 0, misfits = 0;

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "cli/shell/cql_words.h"
+#include "cli/transfer/file_zone.h"
 #include "core/base/ascii.h"
 #include "core/data/time_text.h"
 
@@ -62,8 +63,48 @@ bool is_a_day(const tm& parts) {
   return day.tm_mday == parts.tm_mday;
 }
 
-Result<std::string> date_of(const std::string& formats, const std::string& text, bool with_time) {
+// strptime() only skips the word at %Z.
+Result<int64_t> apply_zone_name(const std::string& format, const std::string& text, int64_t local_ms) {
+  tm ignored{};
+  const char* rest = ::strptime(text.c_str(), format.substr(0, format.find("%Z")).c_str(), &ignored);
+  std::string_view name = without_blanks(rest == nullptr ? "" : rest);
+  name = without_blanks(name.substr(0, name.find_first_of(" \t")), "()[]");
+  if (const auto offset = fixed_offset_of(name)) return local_ms - (*offset * 1000);
+  const auto zone = FileZone::named(name);
+  const ZonedTime time = zone ? zone->resolve(local_ms) : ZonedTime{};
+  if (zone && time.kind == ZonedTime::Kind::unique) return time.first_ms;
+  return fail(Errc::invalid, "'" + text + (zone ? "' is repeated or skipped by its zone" : "' has an unknown zone") +
+                                 ": write its name instead of %Z in --date-format, and add --time-zone");
+}
+
+// CQL does not read GMT+02:00, and takes both CET and CEST for the first of the two hours that they tell apart.
+std::string with_exact_zone(std::string text) {
+  const std::string_view time = without_blanks(text);
+  const size_t space = time.rfind(' ');
+  if (space == time.npos || time[space + 1] < 'A') return text;
+  const std::string_view name = time.substr(space + 1);
+  const auto offset = fixed_offset_of(name);
+  const auto local = offset ? local_time_ms({}, std::string(time.substr(0, space))) : std::nullopt;
+  if (!local) return text;
+  const auto zone = FileZone::named(name);
+  if (zone && !zone->is_fixed() && zone->resolve(*local).kind != ZonedTime::Kind::repeated) return text;
+  return timestamp_text(*local - (*offset * 1000));
+}
+
+struct FormattedTime {
+  int64_t ms = 0;
+  bool is_local = false;
+};
+
+bool states_zone(std::string_view format) {
+  return format.contains("%z") || format.contains("%s") || format.contains("%Z") || format.ends_with("%SZ") ||
+         format.ends_with("%MZ") || format.ends_with("%TZ") || format.ends_with(".Z") || format.ends_with("UTC");
+}
+
+Result<FormattedTime> date_of(const std::string& formats, const std::string& text, bool with_time) {
+  constexpr int kNoYear = -2000;
   bool any = false;
+  std::optional<Error> zone_problem;
   for (size_t at = 0; at <= formats.size();) {
     const size_t end = std::min(formats.find('|', at), formats.size());
     std::string format = formats.substr(at, end - at), seconds(without_blanks(text));
@@ -77,6 +118,7 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
     if (!fraction) continue;
     tm parts{};
     parts.tm_mday = 1;
+    parts.tm_year = kNoYear;
     const char* rest = ::strptime(seconds.c_str(), format.c_str(), &parts);
     if (rest == nullptr || *rest != '\0') continue;
     if (parts.tm_hour == 0 && format.contains("%I") && !format.contains("%p") && !format.contains("%P"))
@@ -88,12 +130,19 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
       if (format.find(field) != format.rfind(field))
         return fail(Errc::invalid,
                     std::string("--date-format has ") + field + " twice: %m is the month and %M the minute");
+    if (parts.tm_year == kNoYear)
+      return fail(Errc::invalid, "'" + text + "' has no year: add it to the file, and %Y to --date-format");
     any = true;
     if (!is_a_day(parts)) continue;
     const long east = parts.tm_gmtoff;  // timegm() forgets it
     const int64_t ms = (static_cast<int64_t>(::timegm(&parts)) - east) * 1000 + *fraction;
-    return timestamp_text(ms, 'T').substr(0, with_time ? std::string::npos : std::string_view("2026-12-31").size());
+    if (!with_time || !format.contains("%Z") || format.contains("%z") || format.contains("%s"))
+      return FormattedTime{ms, !states_zone(format)};
+    const Result<int64_t> utc = apply_zone_name(format, seconds, ms);
+    if (utc) return FormattedTime{*utc};
+    zone_problem = utc.error();
   }
+  if (zone_problem) return fail(*zone_problem);
   if (any)
     return fail(Errc::invalid,
                 "'" + text + "' is not a valid date: the day does not exist, or the year is implausible");
@@ -195,6 +244,13 @@ int32_t nanos_of(const ForeignForms& forms, std::string_view time) {
   return nanos;
 }
 
+std::optional<int64_t> local_time_ms(const ForeignForms& forms, const std::string& text) {
+  // Only a date without a zone can take another one.
+  if (forms.dates.empty()) return parse_timestamp_ms(std::string(without_blanks(text)) + " +00");
+  const auto time = date_of(forms.dates, text, true);
+  return time && time->is_local ? std::optional(time->ms) : std::nullopt;
+}
+
 std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text) {
   const std::string format = forms.dates.substr(0, forms.dates.find('|'));
   if (type.kind == TypeKind::timestamp && !format.empty() && bytes.size() == 8)
@@ -212,8 +268,11 @@ std::string ForeignForms::as_text() const { return dates + (decimal_comma ? "," 
 
 Result<std::string> as_cql_writes(const ForeignForms& forms, const Type& type, std::string text) {
   const bool is_date = type.kind == TypeKind::date;
-  if (!forms.dates.empty() && (is_date || type.kind == TypeKind::timestamp))
-    return date_of(forms.dates, text, !is_date);
+  if (!forms.dates.empty() && (is_date || type.kind == TypeKind::timestamp)) {
+    TRY(const FormattedTime time, date_of(forms.dates, text, !is_date));
+    return timestamp_text(time.ms, 'T').substr(0, is_date ? std::string_view("2026-12-31").size() : std::string::npos);
+  }
+  if (type.kind == TypeKind::timestamp) return with_exact_zone(std::move(text));
   if (is_number(type.kind)) text = with_ascii_marks(std::move(text));
   if ((forms.decimal_comma || forms.thousands != '\0') && is_number(type.kind)) return as_number(forms, text);
   if (!forms.yes.empty() && type.kind == TypeKind::boolean) return as_truth(forms, std::string(without_blanks(text)));

@@ -1,6 +1,7 @@
 // How a file writes dates, numbers and truth, where it is not as CQL writes them: 31.12.2026 10:00, 1.234,5 and yes. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "core/base/result.h"
@@ -9,7 +10,7 @@
 namespace ringlet::cli {
 
 struct ForeignForms {
-  // As strptime() has it: "%d.%m.%Y %H:%M", "%s" for seconds since 1970, and %f for a fraction of a second; in UTC.
+  // As strptime() has it: "%d.%m.%Y %H:%M", "%s" for seconds since 1970, and %f for a fraction of a second; in UTC without %z or %Z.
   // "%s%f" is a count of seconds, milliseconds, microseconds or nanoseconds: 10, 13, 16 or 19 digits.
   // Several with | between them: the first that fits.
   std::string dates;                          // empty: as CQL
@@ -25,6 +26,9 @@ bool is_number(TypeKind kind);
 
 // The nanoseconds within the millisecond of a time, which a timestamp does not store.
 int32_t nanos_of(const ForeignForms& forms, std::string_view time);
+
+// What the clock showed, as if in UTC. nullopt if the text is no time, states its zone, or counts from 1970.
+std::optional<int64_t> local_time_ms(const ForeignForms& forms, const std::string& text);
 
 // The other way: a value's text as CQL writes it, as the file has it. `bytes`: the value itself.
 std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text);

@@ -18,6 +18,7 @@ struct TableColumn {
   bool is_counter = false;
   bool is_descending = false;  // clustering
   uint32_t position = 0;       // among the clustering columns
+  bool is_constant = false;    // --set gives its value
 
   bool is_key() const { return role == ColumnRole::partition_key || role == ColumnRole::clustering; }
 };
@@ -29,9 +30,7 @@ struct FileField {
   bool is_index = false;         // the header's first field, if it has no name
 };
 
-// A clustering column of this name gets the nanoseconds within the millisecond of the time before it, unless the file has the column.
-inline constexpr std::string_view kNanosColumn = "nanos";
-
+inline constexpr std::string_view kShortRowsAdvice = "; if the last fields are only left out, add --short-rows";
 inline constexpr std::string_view kSkipColumnsAdvice = "; to ignore a column, add --skip-columns NAME";
 
 // A header's name finds the column of that very name, else the one that differs in case, blanks or dashes alone: "Sensor ID" is

@@ -19,6 +19,13 @@ Status plan_lines(const LineImportOptions& options, Json& plan) {
   return {};
 }
 
+// The import reports a file that cannot be read.
+std::string header_note(const FileOptions& options) {
+  auto source = ImportSource::open(options);
+  if (!source || !source->find_own_columns(options) || source->next() != CsvReader::Next::record) return {};
+  return note_on_header_zone(*source, options);
+}
+
 Status plan_table(const ImportOptions& options, Json& plan) {
   const auto table = TableName::parse(options.table);
   if (!table) return fail(Errc::config, "this is not line protocol, so its table must be given as KEYSPACE.TABLE");
@@ -64,10 +71,11 @@ Result<std::string> import_plan(const ImportOptions& options, const std::string&
   TRY_STATUS(input->skip_lines(options.file.lines_skipped));
   TRY(const BytesView head, input->peek(kHeadBytes));
   const size_t dot = options.table.find('.');
-  const bool has_points =
-      dot == std::string::npos ? may_be_line_protocol(head) : !refuse_line_protocol(head, options.file.columns.empty());
+  const bool has_points = dot == std::string::npos ? may_be_line_protocol(head) || is_annotated(head)
+                                                   : !refuse_line_protocol(head, options.file.columns.empty());
+  const bool is_json = options.file.columns.empty() && JsonRecords::of_file(head, 1);
   Json plan;
-  plan["format"] = has_points ? "line protocol" : is_annotated(head) ? "annotated CSV" : "CSV";
+  plan["format"] = is_annotated(head) ? "annotated CSV" : has_points ? "line protocol" : is_json ? "JSON" : "CSV";
   plan["notes"] = Json::array();
   const Status planned = has_points ? plan_lines({.keyspace = options.table.substr(0, dot),
                                                   .default_policy = default_policy,
@@ -76,6 +84,8 @@ Result<std::string> import_plan(const ImportOptions& options, const std::string&
                                                  plan)
                                     : plan_table(options, plan);
   if (!planned) return fail(planned.error().code, printable(planned.error().detail));
+  if (const std::string note = has_points ? "" : header_note(options.file); !note.empty())
+    plan["notes"].push_back(note);
   return as_json ? plan.dump(-1, ' ', true, Json::error_handler_t::replace) : text_of(plan);
 }
 

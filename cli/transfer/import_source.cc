@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/transfer/json_rows.h"
 #include "cli/transfer/line_protocol_file.h"
 
 namespace ringlet::cli {
@@ -32,6 +33,8 @@ std::string FileOptions::as_text() const {
   text += std::to_string(rows_skipped);
   if (lines_skipped > 0) text += '+' + std::to_string(lines_skipped);
   for (const std::string& column : columns_left) text += '\n' + column;
+  if (has_short_rows) text += "\nshort rows";
+  if (zone) text += "\nzone " + zone_name;
   return text;
 }
 
@@ -66,11 +69,22 @@ Status ImportSource::find_own_columns(const FileOptions& options) {
   return find_columns(options, {});
 }
 
-Status ImportSource::find_columns(const FileOptions& options, std::span<const TableColumn> columns) {
+Status ImportSource::find_columns(const FileOptions& given, std::span<const TableColumn> columns) {
+  FileOptions options = given;
+  // Campbell Scientific's loggers describe the station above the header, and the units and the processing below it.
+  TRY(const BytesView head, input_->peek(1));
+  is_toa5_ = options.lines_skipped == 0 && (options.columns.empty() || options.rows_skipped == 0) &&
+             (head.starts_with("\"TOA5\"") || head.starts_with("TOA5,") || head.starts_with("TOA5;") ||
+              head.starts_with("TOA5\t"));
+  if (is_toa5_) {
+    options.lines_skipped = 1;
+    options.passes_header = true;
+  }
+  has_short_rows_ = options.has_short_rows;
   columns_.assign(columns.begin(), columns.end());
   skipped_ = options.columns_left;
   TRY_STATUS(read_head(options));
-  if (!annotated_) TRY_STATUS(skip_columns());
+  if (!annotated_ && !json_) TRY_STATUS(skip_columns());
   for (uint64_t row = 0; row < options.rows_skipped; ++row) {
     TRY(const CsvReader::Next skipped, next());
     if (skipped == CsvReader::Next::end) break;
@@ -103,6 +117,14 @@ Status ImportSource::read_head(const FileOptions& options) {
   if (format_.escape == format_.quote) format_.escape = '\0';
   TRY(const uint64_t skipped_bytes, input_->skip_lines(options.lines_skipped));
   TRY(const Bytes text, first_lines(format_));
+  if (options.reads_json && fields_.empty()) json_ = JsonRecords::of_file(text, options.lines_skipped + 1);
+  if (json_) {
+    json_->feed(text);
+    fields_ = fields_for_json(columns_, skipped_, text);
+    row_.emplace();
+    if (!options.forms.decimal_comma) return {};
+    return wrong("the numbers of JSON have a decimal point; leave out --decimal-comma");
+  }
   if (const Status is_csv = refuse_line_protocol(text, fields_.empty()); !is_csv) return wrong(is_csv.error().detail);
   const bool says_delimiter = text.starts_with("sep=");
   const BytesView rows = BytesView(text).substr(says_delimiter ? text.find('\n') + 1 : 0);
@@ -121,6 +143,7 @@ Status ImportSource::read_head(const FileOptions& options) {
   const bool says_the_same = first && is_header_of(*first, fields_, columns_);  // given twice: no row of data
   if (!options.passes_header && !says_the_same) return {};
   TRY(const CsvReader::Next header, next());
+  for (const auto& name : reader_.record().fields) titles_.push_back(name.value_or(""));
   return header == CsvReader::Next::end ? Status{} : check_line_ends();
 }
 
@@ -152,7 +175,8 @@ Status ImportSource::read_header(const FileOptions& options, BytesView text) {
   auto fields = fields_of_header(reader_.record(), columns, skipped_);
   const bool is_wrong = first == CsvReader::Next::bad || !fields;
   if (is_wrong && may_be_other_format)
-    return wrong("this is not CSV; ringlet dataset build reads Parquet, and JSON whose rows are objects");
+    return wrong(
+        "this is not CSV; ringlet import reads JSON whose rows are objects, and ringlet dataset build also Parquet");
   if (is_wrong && !has_own_columns_ && reader_.record().fields.size() < CsvReader::kFieldsMax) {
     TRY_STATUS(check_line_ends());
     if (const char other = delimiter_of(format_, reader_.text(), columns, 0);
@@ -175,6 +199,7 @@ Status ImportSource::read_header(const FileOptions& options, BytesView text) {
                  "; to rename or skip fields, use --columns NAME,,NAME --skip-header");
   fields_ = std::move(*fields);
   for (const auto& name : reader_.record().fields) header_.push_back(name.value_or(""));
+  titles_ = header_;
   return {};
 }
 
@@ -202,10 +227,46 @@ Result<bool> ImportSource::take_annotated() {
   return false;
 }
 
+Result<CsvReader::Next> ImportSource::next_object() {
+  while (true) {
+    const auto object = json_->next();
+    if (!object) return wrong("line " + std::to_string(json_->line()) + ": " + object.error().detail);
+    if (*object) {
+      object_ = **object;
+      break;
+    }
+    if (has_json_ended_) return CsvReader::Next::end;
+    TRY(const Bytes piece, input_->read());
+    if (piece.empty() && is_cut_) return CsvReader::Next::end;
+    has_json_ended_ = piece.empty();
+    json_->feed(piece);
+  }
+  row_ = CsvRecord{.line = json_->line(), .begin = row_->end, .end = row_->end + object_.size()};
+  const size_t known = columns_.size();
+  const Status read = read_json_row(object_, skipped_, has_own_columns_, columns_, fields_, *row_);
+  if (columns_.size() > known) ++block_;
+  if (read) return CsvReader::Next::record;
+  problem_ = read.error().detail;
+  return CsvReader::Next::bad;
+}
+
+void ImportSource::complete_row() {
+  auto& texts = row_.emplace(reader_.record()).fields;
+  if (has_short_rows_ && texts.size() < fields_.size()) texts.resize(fields_.size());
+  for (std::optional<std::string>& text : texts)
+    if (is_toa5_ && text == "NAN") text.reset();
+}
+
 Result<CsvReader::Next> ImportSource::next() {
   problem_.clear();
+  if (json_) return next_object();
+  row_.reset();
   while (true) {
     TRY(const CsvReader::Next next, next_record());
+    if (next == CsvReader::Next::record) {
+      if (const uint64_t line = reader_.record().line; is_toa5_ && (line == 3 || line == 4)) continue;
+      if (has_short_rows_ || is_toa5_) complete_row();
+    }
     if (!annotated_ || next != CsvReader::Next::record) return next;
     const auto is_row = take_annotated();
     if (!is_row) return wrong("line " + std::to_string(reader_.record().line) + ": " + is_row.error().detail);

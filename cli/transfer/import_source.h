@@ -6,6 +6,8 @@
 
 #include "cli/client/text_input.h"
 #include "cli/transfer/annotated_csv.h"
+#include "cli/transfer/dataset/json_records.h"
+#include "cli/transfer/file_zone.h"
 #include "cli/transfer/foreign_forms.h"
 #include "cli/transfer/import_columns.h"
 
@@ -27,6 +29,10 @@ struct FileOptions {
   uint64_t rows_skipped = 0;              // at the beginning, besides a header
   std::vector<std::string> columns_left;  // columns that the file has and that are not to be written
   bool reads_annotations = false;         // of InfluxDB; the caller then follows ImportSource::block()
+  bool reads_json = false;
+  bool has_short_rows = false;  // the fields that a row leaves out at its end are null
+  std::string zone_name;
+  std::optional<FileZone> zone;  // of that name. Values are read as UTC, and local_times.h moves them
 
   bool is_null(std::string_view text) const;
   std::string as_text() const;  // equal where a file is read alike
@@ -43,14 +49,18 @@ class ImportSource {
   const std::vector<TableColumn>& columns() const { return columns_; }
   const std::vector<FileField>& fields() const { return fields_; }
   const std::vector<std::string>& header() const { return header_; }
+  const std::vector<std::string>& titles() const { return titles_; }  // the header, even if --columns replaces it
+  bool is_json() const { return json_.has_value(); }                  // any row can then add to the file's own columns
 
   // In annotated CSV, each block has its own fields(), and can add to the file's own columns.
   const std::optional<AnnotatedCsv>& annotated() const { return annotated_; }
   uint64_t block() const { return block_; }
 
   Result<CsvReader::Next> next();  // never more_bytes; lines of blanks alone are passed over
-  const CsvRecord& record() const { return annotated_ ? annotated_->row() : reader_.record(); }
+  const CsvRecord& record() const { return annotated_ ? annotated_->row() : row_ ? *row_ : reader_.record(); }
+  BytesView text() const { return json_ ? BytesView(object_) : reader_.text(); }                  // of that record
   const std::string& problem() const { return problem_.empty() ? reader_.problem() : problem_; }  // after `bad`
+  uint64_t line() const { return json_ ? row_->line : reader_.record().line; }                    // also after `bad`
   const CsvReader& reader() const { return reader_; }
   const TextInput& input() const { return *input_; }
   Status go_on_at(uint64_t offset, uint64_t line);
@@ -67,6 +77,8 @@ class ImportSource {
   Result<Bytes> first_lines(CsvFormat format);
   Result<CsvReader::Next> next_record();
   Result<bool> take_annotated();
+  Result<CsvReader::Next> next_object();
+  void complete_row();
 
   std::unique_ptr<TextInput> input_;
   CsvFormat format_;
@@ -76,6 +88,12 @@ class ImportSource {
   std::vector<FileField> fields_;
   std::vector<std::string> header_;  // empty where --columns names the fields
   std::optional<AnnotatedCsv> annotated_;
+  std::vector<std::string> titles_;
+  std::optional<JsonRecords> json_;
+  Bytes object_;
+  std::optional<CsvRecord>
+      row_;  // if it is not the reader's. For JSON, `begin` and `end` count only the objects' bytes
+  bool has_short_rows_ = false, is_toa5_ = false, has_json_ended_ = false;
   uint64_t block_ = 0;
   std::string problem_;  // of a record that is valid CSV
   bool has_own_columns_ = false, is_cut_ = false;

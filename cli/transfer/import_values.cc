@@ -8,6 +8,20 @@
 #include "core/base/utf8.h"
 
 namespace ringlet::cli {
+namespace {
+
+std::string advice_on_width(const CsvRecord& record, size_t expected) {
+  for (const char other : {';', '\t', '|', ','}) {
+    size_t count = 0;
+    for (const auto& text : record.fields) count += text ? static_cast<size_t>(std::ranges::count(*text, other)) : 0;
+    if (count > 0 && count + 1 >= record.fields.size() && (record.fields.size() == 1 || count + 1 >= expected))
+      return "; if the file has another delimiter, add --delimiter '" +
+             (other == '\t' ? "tab" : std::string(1, other)) + "'";
+  }
+  return std::string(record.fields.size() < expected ? kShortRowsAdvice : "");
+}
+
+}  // namespace
 
 Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, const TableColumn& column,
                                       const Type& type, const FileOptions& options, bool gives_advice) {
@@ -35,7 +49,8 @@ Status check_fields(const CsvRecord& record, std::span<const FileField> fields) 
   const bool has_more = std::any_of(texts.begin() + static_cast<ptrdiff_t>(std::min(texts.size(), fields.size())),
                                     texts.end(), [](const auto& text) { return text.has_value(); });
   if (texts.size() < fields.size() || has_more)
-    return fail(Errc::invalid, counted(texts.size(), "field") + " for " + counted(fields.size(), "column"));
+    return fail(Errc::invalid, counted(texts.size(), "field") + " for " + counted(fields.size(), "column") +
+                                   advice_on_width(record, fields.size()));
   for (size_t i = 0; i < fields.size(); ++i)
     if (!fields[i].column && texts[i] && !texts[i]->empty() && !fields[i].may_hold_text)
       return fail(Errc::invalid, "field " + std::to_string(i + 1) + " contains " + quoted_excerpt(*texts[i]) +

@@ -8,17 +8,18 @@
 #include "cli/client/cell_text.h"
 #include "cli/client/text_table.h"
 #include "cli/transfer/missing_table.h"
+#include "cli/transfer/pipe_copy.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
 #include "core/data/json.h"
-#include "core/data/time_text.h"
 #include "core/data/value.h"
+#include "core/series/description.h"
 #include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr uint64_t kProblemsShown = 10, kRowsPerHorizon = 8192;
+constexpr uint64_t kProblemsShown = 10;
 constexpr size_t kNotesMax = 32;
 // A node whose log syncs periodically may lose what it acknowledged less than a period (of 1 s, by default) before it died.
 constexpr auto kTrustAfter = std::chrono::seconds(3);
@@ -33,12 +34,23 @@ bool is_fault_of_row(const CqlError& error) {
 
 // The column `nanos` and the one before it, if the table sorts by both.
 std::optional<std::pair<size_t, size_t>> nanos_and_time(std::span<const TableColumn> columns) {
-  const auto nanos = find_column(kNanosColumn, columns);
+  const auto nanos = find_column(series::kNanosColumn, columns);
   if (!nanos || columns[*nanos].role != ColumnRole::clustering) return std::nullopt;
   for (size_t i = 0; i < columns.size(); ++i)
     if (columns[i].role == ColumnRole::clustering && columns[i].position + 1 == columns[*nanos].position)
       return std::pair(*nanos, i);
   return std::nullopt;
+}
+
+// The timestamp that sorts the rows, or else the first.
+std::optional<size_t> reported_time(const FileColumns& file) {
+  std::optional<size_t> found;
+  for (size_t i = 0; i < file.types.size(); ++i) {
+    if (file.types[i]->kind != TypeKind::timestamp) continue;
+    if (file.columns[i].role == ColumnRole::clustering) return i;
+    if (!found) found = i;
+  }
+  return found;
 }
 
 }  // namespace
@@ -50,7 +62,10 @@ Result<ImportSummary> Importer::run(const ImportOptions& options) {
   return summary;
 }
 
-Result<ImportSummary> Importer::import_file(const ImportOptions& options) {
+Result<ImportSummary> Importer::import_file(ImportOptions options) {
+  if (options.file.zone && !options.file.zone->is_fixed()) {
+    TRY(options.file, rereadable(options.file));
+  }
   const auto table = TableName::parse(options.table);
   if (!table) return fail(Errc::invalid, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   TRY(ImportSource source, ImportSource::open(options.file));
@@ -62,6 +77,8 @@ Result<ImportSummary> Importer::import_file(const ImportOptions& options) {
   if (sent) sent = importer.drain();
   importer.progress_.clear();
   const Status kept = importer.refused_rows_->finish();
+  if (importer.local_times_ && importer.acknowledged_ > 0)
+    for (const std::string& note : importer.local_times_->notes()) importer.tell(note);
   const Status distinct = importer.report_repeats();
   if (!sent && !distinct) importer.tell(distinct.error().detail);
   if (!sent) return fail(importer.interrupted(sent.error()).error());
@@ -72,8 +89,13 @@ Result<ImportSummary> Importer::import_file(const ImportOptions& options) {
     importer.tell("each row was written at its own time, so any later DELETE of that row in " + options.table +
                   " wins over it, unless you add --overwrite");
   TRY_STATUS(distinct);
-  return ImportSummary{importer.acknowledged_,       importer.refused_,   resumed_at,
-                       importer.progress_.seconds(), importer.conflicts_, importer.level_.has_fallen_back()};
+  return ImportSummary{importer.acknowledged_,
+                       importer.refused_,
+                       resumed_at,
+                       importer.progress_.seconds(),
+                       importer.conflicts_,
+                       importer.level_.has_fallen_back(),
+                       importer.times_};
 }
 
 void Importer::tell(const std::string& text) {
@@ -97,7 +119,8 @@ Status Importer::report_repeats() {
                                    " was chosen from the first rows: " + repeats_text(counts->repeats, counts->rows) +
                                    " or from a file");
   if (!counts) tell(counts.error().detail);
-  if (counts && counts->repeats > 0) tell(repeats_text(counts->repeats, counts->rows));
+  if (counts && (options_.creates_table ? counts->repeats : counts->differing) > 0)
+    tell(repeats_text(counts->repeats, counts->rows));
   return {};
 }
 
@@ -122,7 +145,8 @@ Status Importer::prepare() {
   TRY_STATUS(prepare_constants());
   TRY_STATUS(source_.find_columns(options_.file, source_columns_));
   // What a keyspace without durable writes acknowledged may be gone after the node's end: then begin anew.
-  keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on() && !source_.annotated();
+  keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on() && !source_.annotated() &&
+                 !source_.is_json();
   mark_.table = options_.table;
   mark_.table_id = facts.id;
   mark_.read_as = options_.file.as_text() + constant_names_ + constant_terms_;
@@ -139,6 +163,11 @@ Status Importer::prepare() {
     compares_rows_ = options_.overwrites || (any && !any->rows.empty());
   }
   const bool has_counters = std::ranges::any_of(facts.columns, &TableColumn::is_counter);
+  if (source_.annotated() && options_.file.zone)
+    return fail(Errc::invalid, "the times of annotated CSV state their zone; leave out --time-zone");
+  if (source_.is_json() && has_counters)
+    return fail(Errc::invalid, "JSON cannot be imported into a counter table; use CSV");
+  if (options_.file.zone) local_times_.emplace(options_.file, source_columns_, file_);
   if (source_.annotated())
     return has_counters ? fail(Errc::invalid, "annotated CSV cannot be imported into a counter table")
                         : check_file_against_horizon();
@@ -148,6 +177,7 @@ Status Importer::prepare() {
   if (!options_.constants.empty()) return fail(Errc::invalid, "--set does not support counter tables");
   TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, level_));
   file_.types = counters_->types();
+  time_value_ = reported_time(file_);
   return {};
 }
 
@@ -170,6 +200,7 @@ Status Importer::prepare_constants() {
     if (!column) return fail(Errc::invalid, "--set: " + column.error().detail);
     const std::string& name = facts_.columns[*column].name;
     source_columns_[*column].role = ColumnRole::regular;  // the file need not have it
+    source_columns_[*column].is_constant = true;
     constant_names_ += ", " + quote_if_needed(name);
     const std::string term = "fromJson(" + to_literal(*native_type(TypeKind::text), json_quoted(constant.value)) + ")";
     constant_terms_ += ", " + term;
@@ -189,7 +220,7 @@ Status Importer::use_fields() {
     if (std::ranges::find(file_.columns, name, &TableColumn::name) != file_.columns.end())
       return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
   }
-  if (const auto pair = nanos_and_time(source_columns_); pair && !find_column(kNanosColumn, file_.columns)) {
+  if (const auto pair = nanos_and_time(source_columns_); pair && !find_column(series::kNanosColumn, file_.columns)) {
     const auto time = std::ranges::find(fields, std::optional(pair->second), &FileField::column);
     if (time != fields.end()) {
       nanos_field_ = static_cast<size_t>(time - fields.begin());
@@ -199,108 +230,6 @@ Status Importer::use_fields() {
   }
   parts_ = parts_of(file_.columns, facts_.is_dense);
   return {};
-}
-
-// Each block of annotated CSV has its own statement, so that it writes no null into the columns of other blocks.
-Status Importer::begin_block() {
-  block_ = source_.block();
-  TRY_STATUS(drain());
-  TRY_STATUS(use_fields());
-  TRY_STATUS(prepare_rows(*client_));
-  if (compares_rows_) {
-    TRY(stored_points_, StoredPoints::prepare(*client_, table_, file_.columns, fixed_keys_));
-  }
-  const AnnotatedCsv& annotated = *source_.annotated();
-  std::string skipped;
-  integers_as_doubles_.clear();
-  for (size_t i = 0, value = 0; i < source_.fields().size(); ++i) {
-    const AnnotatedField& field = annotated.fields()[i];
-    if (!source_.fields()[i].column) {
-      if (describes_query(field.name)) skipped += (skipped.empty() ? "" : ", ") + source_.header()[i];
-      continue;
-    }
-    const Type& type = *file_.types[value++];
-    if (type.kind == TypeKind::double_ && (field.type == TypeKind::bigint || field.type == TypeKind::varint))
-      integers_as_doubles_.push_back(i);
-    if (i >= annotated.width())
-      tell_once("rows without " + field.name + " get an empty text in that key column");
-    else if (type.kind != field.type)
-      tell_once(to_cql(*native_type(field.type)) + " values of " + field.name +
-                " have no column of their own, and must fit " + to_cql(type));
-  }
-  if (!skipped.empty()) tell_once("the fields that describe the query are not imported: " + skipped);
-  return {};
-}
-
-Status Importer::check_integers() const {
-  for (const size_t i : integers_as_doubles_) {
-    const std::optional<std::string>& text = source_.record().fields[i];
-    if (!text || is_exact_as_double(*text)) continue;
-    const AnnotatedField& field = source_.annotated()->fields()[i];
-    const std::string type = to_cql(*native_type(field.type));
-    return fail(Errc::invalid,
-                source_.input().name() + ": line " + std::to_string(source_.record().line) + ": a double would round " +
-                    quoted_excerpt(*text) + ". The import stopped there; add the " + type + " column " +
-                    quote_if_needed(column_name_of(field.name) + '_' + type) + " to the table, and repeat it");
-  }
-  return {};
-}
-
-Status Importer::check_horizon(const ImportSource& source) const {
-  const auto time = source.annotated()->time_micros();
-  if (!time || !(horizon_ > Timestamp{*time})) return {};
-  return fail(Errc::invalid, source.input().name() + ": line " + std::to_string(source.record().line) +
-                                 " is older than the retention horizon of " + options_.table + " (" +
-                                 timestamp_text(horizon_->raw / 1000) + "), so it would not be kept. " +
-                                 (next_row_ == 0 ? "Nothing was imported" : "The import stopped there") +
-                                 ": export only newer rows, or use a table without retention");
-}
-
-// A pipe can only be checked row by row.
-Status Importer::check_file_against_horizon() const {
-  if (!(horizon_ > kNoTimestamp) || source_.input().bytes() == 0) return {};
-  TRY(ImportSource source, ImportSource::open(options_.file));
-  TRY_STATUS(source.find_columns(options_.file, source_columns_));
-  while (!was_interrupted()) {
-    TRY(const CsvReader::Next next, source.next());
-    if (next == CsvReader::Next::end) return {};
-    if (next == CsvReader::Next::record) TRY_STATUS(check_horizon(source));
-  }
-  return fail(Errc::cancelled, "interrupted");
-}
-
-Result<int64_t> Importer::timestamp_of(uint64_t row) {
-  const auto time = source_.annotated() ? source_.annotated()->time_micros() : std::nullopt;
-  if (!time) return mark_.first_timestamp + static_cast<int64_t>(row);
-  if (horizon_ && row % kRowsPerHorizon == kRowsPerHorizon - 1)
-    horizon_ = std::max(horizon_, retention_horizon_of(*client_, table_));
-  Status kept = check_horizon(source_);
-  if (kept) kept = check_integers();
-  if (!kept) {
-    TRY_STATUS(drain());
-    return fail(kept.error());
-  }
-  oldest_timestamp_ = std::min(oldest_timestamp_, *time);
-  return std::min(*time, node_time());
-}
-
-int64_t Importer::node_time() const {
-  return mark_.first_timestamp +
-         std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began_).count();
-}
-
-// Only a write shows whether a deletion hides a row, and not when that deletion was made. Such a row gets the present time.
-Result<int64_t> Importer::correct(const CqlValues& values, int64_t at) {
-  TRY(auto found, stored_points_->compare(*client_, level_, values, at, options_.overwrites));
-  if (found.lacks_values && options_.overwrites) {
-    CqlValues stamped = values;
-    ByteWriter(stamped.emplace_back(Bytes()).value()).big(found.timestamp);
-    TRY_STATUS(level_.run({}, [&](const CqlOptions& options) { return client_->execute(insert_, stamped, options); }));
-    TRY(const auto again, stored_points_->compare(*client_, level_, values, at, true));
-    if (again.lacks_values) found = {std::max(found.timestamp, node_time()), {.replaced = 1}};
-  }
-  conflicts_.add(found.conflicts);
-  return found.timestamp;
 }
 
 Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vector<size_t>& values) const {
@@ -341,6 +270,12 @@ Status Importer::prepare_rows(CqlClient& client) {
   if (!pipeline_) {
     TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
   }
+  if (source_.is_json()) pipeline_->leave_nulls_unset();
+  time_value_ = reported_time(file_);
+  // Local times without their zone repeat an hour each year.
+  if (options_.proposes_table && had_table_ && !repeated_keys_ && !source_.annotated() && time_value_ &&
+      file_.columns[*time_value_].is_key())
+    repeated_keys_.emplace();
   insert_ = statements.front();
   pipeline_->use(std::move(statements), level_);
   return {};
@@ -378,8 +313,8 @@ Status Importer::send_rows() {
     if (next == CsvReader::Next::end) return {};
     if (block_ != source_.block()) TRY_STATUS(begin_block());
     const CsvReader& reader = source_.reader();
-    pending_.push_back({reader.record().line, reader.offset(), reader.line()});
-    if (refused_rows_->are_kept()) pending_.back().text = reader.text();
+    pending_.push_back({source_.line(), reader.offset(), reader.line()});
+    if (refused_rows_->are_kept()) pending_.back().text = source_.text();
     if (next == CsvReader::Next::record) {
       TRY_STATUS(send(source_.record()));
     } else {
@@ -397,6 +332,10 @@ Status Importer::send(const CsvRecord& record) {
   TRY(int64_t at, timestamp_of(next_row_));
   const uint64_t row = next_row_++;
   auto values = values_of(record, source_.fields(), file_, options_.file);
+  if (values && local_times_) {
+    TRY(const Status moved, local_times_->move_to_utc(source_, *values));
+    if (!moved) values = fail(moved.error());
+  }
   if (values && nanos_field_) {
     const int32_t nanos = nanos_of(options_.file.forms, record.fields[*nanos_field_].value_or(""));
     TRY(values->emplace_back(), parse_cell(*file_.types.back(), std::to_string(nanos)));
@@ -409,6 +348,11 @@ Status Importer::send(const CsvRecord& record) {
   }
   for (const std::string& note : notes_on(record, source_.fields(), file_, options_.file, notes_))
     tell("line " + std::to_string(record.line) + ": " + printable(note));
+  if (time_value_ && (*values)[*time_value_].value_or("").size() == sizeof(int64_t)) {
+    pending_.back().time_ms = load_big<int64_t>((*values)[*time_value_]->data());
+    if (!std::exchange(has_checked_header_, true))
+      if (const std::string note = note_on_header_zone(source_, options_.file); !note.empty()) tell(printable(note));
+  }
   if (repeated_keys_) repeated_keys_->add(*values, file_.columns);
   if (counters_) {
     TRY_STATUS(send_counters(row, *values, *part));
@@ -505,6 +449,7 @@ void Importer::acknowledge(uint64_t row, const CqlError* error) {
   pending.done = true;
   std::string().swap(pending.text);  // an assignment would keep the memory
   ++acknowledged_;
+  if (pending.time_ms) times_.add(*pending.time_ms);
 }
 
 void Importer::refuse(Pending& pending, const std::string& problem) {
@@ -535,7 +480,8 @@ void Importer::keep_first_mark() {
 // The source has read ahead, by megabytes if a table was proposed from it.
 void Importer::show_progress() {
   const TextInput& input = source_.input();
-  progress_.update(input.can_go_on() ? mark_.offset : input.bytes_read(), input.bytes(), acknowledged_);
+  progress_.update(input.can_go_on() && !source_.is_json() ? mark_.offset : input.bytes_read(), input.bytes(),
+                   acknowledged_);
 }
 
 Status Importer::keep_mark() {

@@ -9,6 +9,7 @@
 // Counters have no timestamps: counter_writer.h.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <string>
 
@@ -19,6 +20,7 @@
 #include "cli/transfer/import_mark.h"
 #include "cli/transfer/import_source.h"
 #include "cli/transfer/import_values.h"
+#include "cli/transfer/local_times.h"
 #include "cli/transfer/refused_rows.h"
 #include "cli/transfer/repeated_keys.h"
 #include "cli/transfer/rows_under_way.h"
@@ -53,11 +55,22 @@ struct ImportOptions {
   std::string (*worded)(std::string text) = nullptr;  // how problems are told where it is not by the flags of `import`
 };
 
+struct ImportedTimes {
+  int64_t first_ms = INT64_MAX, last_ms = INT64_MIN;
+
+  bool any() const { return first_ms <= last_ms; }
+  void add(int64_t ms) {
+    first_ms = std::min(first_ms, ms);
+    last_ms = std::max(last_ms, ms);
+  }
+};
+
 struct ImportSummary {
   uint64_t rows = 0, refused = 0, resumed_at_row = 0;
   double seconds = 0;
   ingest::ImportConflicts conflicts;
   bool is_below_quorum = false;
+  ImportedTimes times;  // of the rows that this run has stored
 };
 
 class Importer {
@@ -70,6 +83,7 @@ class Importer {
     std::string text = {};  // as the file has it, until its fate is known; only where refused rows are kept
     bool done = false, refused = false;
     std::vector<PlaceWritten> written = {};
+    std::optional<int64_t> time_ms = {};
   };
   struct Settled {
     std::chrono::steady_clock::time_point at;
@@ -78,7 +92,7 @@ class Importer {
 
   Importer(const ImportOptions& options, TableName table, ImportSource source)
       : options_(options), table_(std::move(table)), source_(std::move(source)), progress_("import", options.quiet) {}
-  static Result<ImportSummary> import_file(const ImportOptions& options);
+  static Result<ImportSummary> import_file(ImportOptions options);
   void tell(const std::string& text);
   Status prepare();
   Result<TableFacts> find_table(CqlClient& client);
@@ -150,6 +164,10 @@ class Importer {
   std::vector<std::string> told_;
   bool keeps_marks_ = true, has_mark_ = false;
   ValueNotes notes_;
+  std::optional<LocalTimes> local_times_;
+  std::optional<size_t> time_value_;  // the one that times_ covers
+  ImportedTimes times_;
+  bool has_checked_header_ = false;
   std::string first_problem_;
   std::string node_problem_;  // why the node takes no rows, such as a full disk; it ends the run
   std::optional<RefusedRows> refused_rows_;

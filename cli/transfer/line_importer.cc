@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "cli/client/text_table.h"
+#include "cli/transfer/annotated_points.h"
 #include "cli/transfer/influx_keyspaces.h"
 #include "cli/transfer/line_protocol_file.h"
 #include "cli/transfer/point_repeats.h"
@@ -36,18 +37,33 @@ struct Points {
     TRY(input, TextInput::open(options.file.path, options.file.encoding, {}, true));
     TRY_STATUS(input->skip_lines(options.file.lines_skipped));
     reader = LineProtocolReader(ingest::time_unit_ns(options.precision).value_or(0), options.file.lines_skipped + 1);
+    TRY(const BytesView head, input->peek(kHeadBytes));
+    if (!is_annotated(head)) return {};
+    if (!options.precision.empty()) return fail(Errc::config, "annotated CSV has dates; leave out --precision");
+    annotated.emplace(head, options.file.lines_skipped + 1);
+    reader = LineProtocolReader(1);
     return {};
+  }
+
+  Result<Next> next_annotated() {
+    TRY(const CsvReader::Next next, annotated->next());
+    if (next == CsvReader::Next::more_bytes) return Next::more_bytes;
+    if (next == CsvReader::Next::end) return Next::end;
+    return reader.take(annotated->line(), annotated->text(), annotated->problem());
   }
 
   // Never more_bytes.
   Result<Next> next() {
     while (true) {
-      const Result<Next> next = reader.next();
+      const Result<Next> next = annotated ? next_annotated() : reader.next();
       if (!next) return fail(Errc::invalid, input->name() + ": " + next.error().detail);
       if (*next == Next::end) return next;
       if (*next == Next::more_bytes) {
         TRY(const Bytes piece, input->read());
-        piece.empty() ? reader.finish() : reader.feed(piece);
+        if (annotated)
+          annotated->feed(piece);
+        else
+          piece.empty() ? reader.finish() : reader.feed(piece);
         continue;
       }
       is_new_origin = origin != reader.origin();
@@ -63,6 +79,7 @@ struct Points {
 
   std::unique_ptr<TextInput> input;
   LineProtocolReader reader;
+  std::optional<AnnotatedPoints> annotated;  // it makes the reader's lines
   InfluxKeyspaces keyspaces;
   std::optional<InfluxOrigin> origin;
   std::string keyspace;  // empty: the points are skipped
@@ -73,6 +90,7 @@ struct Request {
   struct Line {
     uint64_t in_file, in_body;
     size_t begin, size;
+    int64_t time_ns;
   };
   std::string body;
   std::vector<Line> lines;
@@ -99,9 +117,9 @@ class LineImporter {
                   "cannot write rejected lines to " + options_.errors_file + ", which is being imported");
     TRY_STATUS(points_.open(options_));
     TRY(const BytesView head, points_.input->peek(kHeadBytes));
-    if (!may_be_line_protocol(head))
+    if (!points_.annotated && !may_be_line_protocol(head))
       return fail(Errc::config, points_.input->name() +
-                                    " is not line protocol, so its table must be given as "
+                                    " is not line protocol or annotated CSV, so its table must be given as "
                                     "KEYSPACE.TABLE, not '" +
                                     options_.keyspace + "'");
     if (points_.input->bytes() > 0)
@@ -113,6 +131,8 @@ class LineImporter {
     const Status kept = refused_rows_.finish();
     if (!done) return stopped(done.error());
     TRY_STATUS(kept);
+    if (points_.annotated && points_.annotated->empty_rows() > 0)
+      tell("skipped " + counted(points_.annotated->empty_rows(), "row") + " without a value");
     if (announced_.empty())
       return fail(Errc::invalid, points_.input->name() + " has no points; check the command that wrote it");
     TRY_STATUS(warn_of_retention());
@@ -238,7 +258,8 @@ class LineImporter {
       }
       TRY_STATUS(check_horizon(points_));
       Request& request = repeats_.may_repeat(keyspace_, reader.series(), reader.point()) ? later_ : first_;
-      request.lines.push_back({reader.line(), request.newlines + 1, request.body.size(), reader.text().size()});
+      request.lines.push_back(
+          {reader.line(), request.newlines + 1, request.body.size(), reader.text().size(), *reader.point().time_ns});
       request.body.append(reader.text()).push_back('\n');
       request.newlines += 1 + static_cast<uint64_t>(std::ranges::count(reader.text(), '\n'));
       if (request.body.size() >= kRequestBytes || request.lines.size() == kRequestLines) TRY_STATUS(flush());
@@ -295,14 +316,19 @@ class LineImporter {
     summary_.points.rows += static_cast<uint64_t>(integer_at(response, "stored", 0));
     const auto count = [&response](const char* name) { return static_cast<uint64_t>(integer_at(response, name, 0)); };
     summary_.points.conflicts.add({count("replaced"), count("edited"), count("deleted")});
+    std::vector<bool> is_rejected(request.lines.size());
     for (const Json& rejection : response["rejections"]) {
       const auto number = static_cast<uint64_t>(integer_at(rejection, "line", 0));
       const auto line = std::ranges::lower_bound(request.lines, number, {}, &Request::Line::in_body);
       if (line == request.lines.end()) return fail(Errc::protocol, "the node rejected a line that was not sent");
+      is_rejected[static_cast<size_t>(line - request.lines.begin())] = true;
       const auto error = rejection.find("error");
       reject(line->in_file, std::string_view(request.body).substr(line->begin, line->size),
              error != rejection.end() && error->is_string() ? error->get<std::string>() : "");
     }
+    for (size_t i = 0; i < request.lines.size(); ++i)
+      if (const int64_t ns = request.lines[i].time_ns; !is_rejected[i])
+        summary_.points.times.add((ns / 1'000'000) - (ns % 1'000'000 < 0 ? 1 : 0));
     return {};
   }
 

@@ -29,7 +29,7 @@ struct LineImportSummary {
   std::string keyspaces;  // that got them, as a list for people
 };
 
-// Errc::config: the file is not line protocol.
+// Errc::config: the file is neither line protocol nor annotated CSV.
 Result<LineImportSummary> import_lines(const LineImportOptions& options);
 
 // A line for each database and policy, with its keyspace and its number of points. Does not ask the node.

@@ -76,16 +76,31 @@ std::string LineProtocolReader::default_policy() const {
   return found == default_policies_.end() ? "" : found->second;
 }
 
-Result<LineProtocolReader::Next> LineProtocolReader::parse() {
+Result<LineProtocolReader::Next> LineProtocolReader::take(uint64_t line, std::string_view text,
+                                                          const std::string& problem) {
+  line_ = line;
+  text_ = text;
+  problem_ = problem;
+  return problem.empty() ? parse(false) : Next::bad;
+}
+
+Result<LineProtocolReader::Next> LineProtocolReader::parse(bool may_be_cut) {
   if (!origins_.contains(origin_)) TRY_STATUS(add_origin(origin_));
   Status valid = parser_.parse(text_, std::max<int64_t>(unit_ns_, 1), point_);
   has_lost_lines_ = !valid && text_.contains('\n');
   if (valid) valid = series_.parse(point_.series);
   if (valid && !point_.time_ns) valid = fail(Errc::invalid, "the point has no time: add one after its fields");
+  // A lost digit divides a time by ten, and so moves a recent one into the 1970s.
+  if (valid && may_be_cut && previous_ns_ > 0 && ingest::unit_by_magnitude(previous_ns_) == 1 &&
+      *point_.time_ns < previous_ns_ / 8)
+    valid = fail(Errc::invalid,
+                 "the file seems to be cut off within the time of its last line; copy it again, or add a line end if "
+                 "that time is right");
   if (!valid) {
     problem_ = std::move(valid).error().detail;
     return Next::bad;
   }
+  previous_ns_ = *point_.time_ns;
   if (unit_ns_ != 0) return Next::point;
   if (const int64_t unit_ns = ingest::unit_by_magnitude(*point_.time_ns); unit_ns != 1 && origin_.database.empty())
     return fail(Errc::invalid, "line " + std::to_string(line_) + ": the time " + std::to_string(*point_.time_ns) +
@@ -123,7 +138,7 @@ Result<LineProtocolReader::Next> LineProtocolReader::next() {
     const Split split = splitter_.next(rest, is_finished_, text_);
     consume(size - rest.size());
     if (split == Split::end_of_text) break;
-    if (split == Split::line) return parse();
+    if (split == Split::line) return parse(buffer_[begin_ - 1] != '\n');
     has_lost_lines_ = next_line_ - line_ > (splitter_.is_skipping() ? 0 : 1);
     text_ = {};
     problem_ = "the line is longer than " + byte_size(ingest::kLineBytesMax) + ", or a string has no closing quote";

@@ -31,6 +31,8 @@ class LineProtocolReader {
   void feed(BytesView bytes);
   void finish() { is_finished_ = true; }  // nothing more will be fed
   Result<Next> next();                    // after `bad` it goes on with the next line, but not after an error
+  // Instead of those three, for a line that another reader made or, with a `problem`, rejected. `text` must outlive its use.
+  Result<Next> take(uint64_t line, std::string_view text, const std::string& problem);
 
   // Of the last point or bad line, until the next call of feed() or next().
   uint64_t line() const { return line_; }
@@ -49,9 +51,9 @@ class LineProtocolReader {
   void consume(size_t bytes);
   Result<bool> take_remark(std::string_view line);
   Status add_origin(InfluxOrigin origin);
-  Result<Next> parse();
+  Result<Next> parse(bool may_be_cut);
 
-  int64_t unit_ns_;
+  int64_t unit_ns_, previous_ns_ = 0;
   Bytes buffer_;
   size_t begin_ = 0;
   uint64_t next_line_, line_ = 0;

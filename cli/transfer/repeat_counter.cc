@@ -15,6 +15,13 @@ namespace {
 
 constexpr size_t kWindowHashesMin = 16;
 
+struct RunCursor {
+  uint64_t next = 0, end = 0;  // in the file, counted in hashes
+  size_t at = 0, filled = 0;   // in the run's window
+};
+
+}  // namespace
+
 // /var/tmp comes before /tmp, which is often memory.
 std::FILE* open_temporary_file() {
   for (const char* folder : {static_cast<const char*>(std::getenv("TMPDIR")), "/var/tmp", "/tmp", "."}) {
@@ -27,13 +34,6 @@ std::FILE* open_temporary_file() {
   }
   return nullptr;
 }
-
-struct RunCursor {
-  uint64_t next = 0, end = 0;  // in the file, counted in hashes
-  size_t at = 0, filled = 0;   // in the run's window
-};
-
-}  // namespace
 
 void RepeatCounter::add(uint64_t hash) {
   if (run_.size() == run_hashes_) write_run();

@@ -14,6 +14,8 @@
 
 namespace ringlet::cli {
 
+std::FILE* open_temporary_file();  // without a name; null on failure
+
 class RepeatCounter {
  public:
   static constexpr size_t kRunHashes = 512u << 10;

@@ -8,7 +8,8 @@ namespace ringlet::cli {
 
 std::string repeats_text(uint64_t repeats, uint64_t rows) {
   return "the primary key repeats in " + grouped(repeats) + " of " + counted(rows, "row") +
-         ", and the table keeps one row per key. To keep all rows, import into a new table with --key NAME,...";
+         ", and the table keeps one row per key. To keep all rows, import into a new table with --key NAME,..., or add "
+         "--time-zone if local times repeat an hour";
 }
 
 void RepeatedKeys::add(const CqlValues& values, std::span<const TableColumn> columns) {

@@ -6,9 +6,11 @@
 #include <set>
 
 #include "cli/transfer/column_types.h"
+#include "cli/transfer/local_times.h"
 #include "cli/transfer/value_advice.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
+#include "core/series/description.h"
 
 namespace ringlet::cli {
 namespace {
@@ -36,7 +38,11 @@ size_t count_replaced(const Columns& columns, const KeyParts& key) {
   std::set<std::string> seen;
   for (size_t row = 0; row < rows; ++row) {
     std::string text;
-    for (const KeyPart part : key) text += columns[part.column].values[row].value_or("") + '\0';
+    for (const KeyPart part : key) {
+      const SurveyedColumn& column = columns[part.column];
+      const bool is_apart = row < column.is_repeated_time.size() && column.is_repeated_time[row];
+      text += (is_apart ? std::to_string(row) : column.values[row].value_or("")) + '\0';
+    }
     seen.insert(std::move(text));
   }
   return rows - seen.size();
@@ -47,12 +53,29 @@ bool is_unique(const Columns& columns, size_t column) {
 }
 
 bool can_name_series(const SurveyedColumn& sample) {
-  return sample.is_complete() && (sample.type == TypeKind::text || sample.type == TypeKind::uuid ||
-                                  (sample.type == TypeKind::bigint && names_identifier(sample.name)));
+  return sample.key_use != KeyUse::never && sample.is_complete() &&
+         (sample.type == TypeKind::text || sample.type == TypeKind::uuid ||
+          (sample.type == TypeKind::bigint && names_identifier(sample.name)));
 }
 
 bool is_row_number(const Columns& columns, size_t column) {
   return columns[column].type == TypeKind::bigint && is_unique(columns, column);
+}
+
+// A reading may be text, like the state in Home Assistant's history. Beside other readings, it could still be a label.
+void find_key_uses(Columns& columns, const FileOptions& options) {
+  constexpr std::string_view kRemarks[] = {"note", "notes", "comment", "comments", "remark", "remarks", "message"};
+  bool has_identifier = false, has_measurement = false;
+  for (const SurveyedColumn& column : columns) {
+    has_identifier |= names_identifier(column.name) && can_name_series(column);
+    has_measurement |= is_number(column.type) && !names_identifier(column.name);
+  }
+  for (SurveyedColumn& column : columns) {
+    if (has_identifier && std::ranges::count(kRemarks, column.name) > 0) column.key_use = KeyUse::if_needed;
+    if (column.name == "value" || holds_odd_readings(column, options))
+      column.key_use = has_measurement ? KeyUse::if_needed : KeyUse::never;
+    if (column.name == "state" && index_of(columns, "entity_id")) column.key_use = KeyUse::never;
+  }
 }
 
 // Labels before the first measurement name the series. A later one, such as a status, joins only if it tells rows apart.
@@ -63,13 +86,17 @@ KeyParts series_key(const Columns& columns, size_t time, bool has_constants) {
   for (size_t i = 0; i < columns.size(); ++i) {
     const SurveyedColumn& sample = columns[i];
     is_past_measurement |= is_number(sample.type) && !can_name_series(sample);
-    if (!can_name_series(sample) || is_row_number(columns, i)) continue;
+    if (sample.key_use != KeyUse::by_position || !can_name_series(sample) || is_row_number(columns, i)) continue;
     key.insert(key.end() - 1, KeyPart{i});
     const size_t with_it = replaced == 0 ? 0 : count_replaced(columns, key);
     const bool is_only_name = key.size() == 2 && !has_constants && names_identifier(sample.name);
     if (is_past_measurement && with_it == replaced && !is_only_name) key.erase(key.end() - 2);
     replaced = with_it;
   }
+  // Something must be the reading. It returns to the key if rows would replace each other.
+  if (key.size() == columns.size() && key.size() > (has_constants ? 1u : 2u) &&
+      !names_identifier(columns[key[key.size() - 2].column].name))
+    key.erase(key.end() - 2);
   return key;
 }
 
@@ -79,7 +106,7 @@ Result<KeyParts> named_key(const Columns& columns, const ProposalWishes& wishes)
     if (is_among(name, wishes.constants)) continue;
     const auto column = index_of(columns, column_name_of(name));
     const auto time = time_of(columns, key);
-    if (!column && !(name == kNanosColumn && &name == &wishes.key.back() && time))
+    if (!column && !(name == series::kNanosColumn && &name == &wishes.key.back() && time))
       return fail(Errc::invalid, "--key names " + name + ", which the file does not have");
     const KeyPart part = column ? KeyPart{*column} : KeyPart{*time, true};
     if (is_in(key, part)) return fail(Errc::invalid, "--key names " + name + " twice");
@@ -123,7 +150,7 @@ Result<KeyParts> annotated_key(const Columns& columns) {
   if (!time) time = index_of(columns, "_stop");
   if (time) key.push_back({*time});
   if (time && columns[*time].has_nanos) {
-    if (index_of(columns, kNanosColumn))
+    if (index_of(columns, series::kNanosColumn))
       return fail(
           Errc::invalid,
           "its times need the column nanos, which is also a field's name; rename that field in the export's query");
@@ -142,7 +169,6 @@ Status check_series(const Columns& columns, const KeyParts& key, const ProposalW
       columns[*time].all([](std::string_view text) { return !text.contains(':') || text.contains("00:00:00"); });
   for (const KeyPart part : key) {
     const SurveyedColumn& label = columns[part.column];
-    TRY_STATUS(check_label(label, options));
     const auto is_clock = [&](std::string_view text) {
       return text.contains(':') && fits(std::string(text.substr(0, text.find(' '))), TypeKind::time, options);
     };
@@ -157,14 +183,17 @@ Status check_series(const Columns& columns, const KeyParts& key, const ProposalW
   return {};
 }
 
-// As a number in the partition key, such a time would give each reading a partition of its own.
-bool has_fine_time_in_partition(const Columns& columns, const KeyParts& key, const ProposalWishes& wishes) {
-  return std::ranges::any_of(key, [&](KeyPart part) {
-    const SurveyedColumn& column = columns[part.column];
-    const bool sorts = part == key.back() && key.size() + wishes.constants.size() > 1;
-    return !sorts && names_time(column.name) &&
-           (has_digits(column, kMicrosecondsDigits) || has_digits(column, kNanosecondsDigits));
-  });
+// The CSV of /query has such a time. Empty if there is none, or if the table has a timestamp.
+std::string note_on_fine_time(const Columns& columns, const FileOptions& options) {
+  if (!options.forms.dates.empty() || std::ranges::count(columns, TypeKind::timestamp, &SurveyedColumn::type) > 0)
+    return {};
+  for (const SurveyedColumn& column : columns)
+    if (column.type == TypeKind::bigint && !column.is_chosen && names_time(column.name) &&
+        (has_digits(column, kMicrosecondsDigits) || has_digits(column, kNanosecondsDigits)))
+      return "column " + column.name +
+             " is a number, which charts and InfluxQL cannot read as a time; add --date-format %s%f to make it a "
+             "timestamp";
+  return {};
 }
 
 // Readings that are whole numbers so far often have fractions later.
@@ -218,7 +247,7 @@ KeyParts key_candidates(const Survey& survey, const KeyParts& key) {
   const Columns& columns = survey.columns;
   const auto time = time_of(columns, key);
   KeyParts more;
-  if (time && columns[*time].has_nanos && !is_in(key, {*time, true}) && !index_of(columns, kNanosColumn))
+  if (time && columns[*time].has_nanos && !is_in(key, {*time, true}) && !index_of(columns, series::kNanosColumn))
     more.push_back({*time, true});
   for (size_t i = 0; i < columns.size(); ++i) {
     const SurveyedColumn& column = columns[i];
@@ -259,7 +288,7 @@ std::vector<std::string> key_names(const Columns& columns, const KeyParts& key,
   std::vector<std::string> names;
   if (wishes.key.empty()) {
     names = constants;
-    for (const KeyPart part : key) names.emplace_back(part.is_nanos ? kNanosColumn : columns[part.column].name);
+    for (const KeyPart part : key) names.emplace_back(part.is_nanos ? series::kNanosColumn : columns[part.column].name);
   }
   for (const std::string& name : wishes.key) {
     const auto constant = std::ranges::find(constants, column_name_of(name), column_name_of);
@@ -281,7 +310,7 @@ Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& opt
     if (index_of(columns, name))
       return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
   if (time_of(columns, key) && key.size() == sorting && constants.empty() && wishes.key.empty()) {
-    constants = {"series"};
+    constants = {series::kTagSetColumn};
     need("--set series=NAME");
   }
   for (const std::string& name : constants) proposal.columns.push_back({name, TypeKind::text});
@@ -299,7 +328,7 @@ Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& opt
                                to_cql(*native_type(column.type)) + " values go to the column " + column.name);
     proposal.columns.push_back(
         {column.name, is_whole_reading(columns, i, key) ? TypeKind::double_ : column.type, example_of(column)});
-    if (is_in(key, {i, true})) proposal.columns.push_back({std::string(kNanosColumn), TypeKind::int_});
+    if (is_in(key, {i, true})) proposal.columns.push_back({std::string(series::kNanosColumn), TypeKind::int_});
     has_seconds |= column.type == TypeKind::timestamp && !column.declared && has_digits(column, kSecondsDigits);
   }
   if (has_seconds && options.forms.dates.empty()) need("--date-format %s");
@@ -332,10 +361,18 @@ Result<KeyParts> draft(Columns& columns, const FileOptions& options, const Propo
     columns[*column].type = type;
     columns[*column].is_chosen = true;
   }
+  for (SurveyedColumn& column : columns)
+    for (size_t row = 0; options.zone && column.type == TypeKind::timestamp && row < column.values.size(); ++row)
+      column.is_repeated_time.push_back(zoned_time_of(column.values[row], options).value_or(ZonedTime{}).kind ==
+                                        ZonedTime::Kind::repeated);
   if (!wishes.key.empty()) return named_key(columns, wishes);
   for (const SurveyedColumn& column : columns)
     if (!column.is_chosen) TRY_STATUS(check_notation(column, options));
-  return sampled_key(columns, wishes);
+  find_key_uses(columns, options);
+  Result<KeyParts> key = sampled_key(columns, wishes);
+  if (const std::string note = note_on_fine_time(columns, options); !key && !note.empty())
+    return fail(Errc::invalid, note);
+  return key;
 }
 
 }  // namespace
@@ -366,10 +403,9 @@ Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wis
   if (wishes.key.empty()) {
     if (const Status sensible = check_series(survey.columns, key, wishes, input.options); !sensible)
       proposal.notes.push_back(sensible.error().detail);
-    if (input.options.forms.dates.empty() && has_fine_time_in_partition(survey.columns, key, wishes))
-      proposal.notes.emplace_back(
-          "the time is a number in the partition key; add --date-format %s%f to make it sort a series");
   }
+  if (std::string note = note_on_fine_time(survey.columns, input.options); !note.empty())
+    proposal.notes.push_back(std::move(note));
   const auto key_types = [&] {
     std::vector<TypeKind> types;
     for (const KeyPart part : key) types.push_back(survey.columns[part.column].type);

@@ -2,12 +2,13 @@
 #include "cli/transfer/value_advice.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "cli/client/cell_text.h"
 #include "cli/shell/cql_words.h"
+#include "cli/transfer/file_zone.h"
 #include "core/base/ascii.h"
 #include "core/data/time_text.h"
-#include "core/data/time_zone.h"
 
 namespace ringlet::cli {
 namespace {
@@ -28,34 +29,26 @@ bool may_mean_null(std::string_view text) {
 
 // The day format with the first time format under which it reads `text`; empty if there is none.
 std::string date_format_for(const std::string& day, const Type& type, const std::string& text) {
-  for (const char* time : {"", " %H:%M", " %H:%M:%S", " %H:%M:%S.%f", " %H:%M:%S,%f", " %H:%M:%S%z", ", %H:%M",
-                           ", %H:%M:%S", " %I:%M %p", " %I:%M:%S %p", "T%H%M%S", "T%H%M%S%z"})
+  for (const char* time :
+       {"", " %H:%M", " %H:%M:%S", " %H:%M:%S.%f", " %H:%M:%S,%f", " %H:%M:%S%z", ", %H:%M", ", %H:%M:%S", " %I:%M %p",
+        " %I:%M:%S %p", "T%H%M%S", "T%H%M%S%z", " %H:%M %Z", " %H:%M:%S %Z", " %I:%M %p %Z", " %I:%M:%S %p %Z"})
     if (is_read_with({.dates = day + time}, type, text)) return day + time;
   return {};
 }
 
-struct DateFormats {
-  std::string format{};  // empty: none reads the text
-  std::string other{};   // if two do: `format` has the day first, and this one has `other_first`
-  const char* other_first = "";
-};
-
-DateFormats date_formats_for(const Type& type, const std::string& text) {
-  for (const char* separator : {"/", "-"}) {
-    for (const char* year : {"%Y", "%y"}) {
-      const std::string end = std::string(separator) + year;
-      const std::string day_first = date_format_for(std::string("%d") + separator + "%m" + end, type, text);
-      const std::string month_first = date_format_for(std::string("%m") + separator + "%d" + end, type, text);
-      const std::string year_first =
-          date_format_for(std::string("%y") + separator + "%m" + separator + "%d", type, text);
-      if (!day_first.empty() && month_first.empty() && !year_first.empty() && *separator == '-')
-        return {day_first, year_first, "year"};
-      if (!day_first.empty() && !month_first.empty()) return {day_first, month_first, "month"};
-      if (!day_first.empty() || !month_first.empty()) return {day_first + month_first};
+// One for each order of day, month and year that reads the text. With periods and a full year, the day is first if it can be.
+std::vector<std::string> date_formats_for(const Type& type, const std::string& text) {
+  std::vector<std::string> found;
+  for (const char separator : {'/', '-', '.'}) {
+    if (!text.contains(separator)) continue;
+    for (std::string day : {"%d/%m/%Y", "%m/%d/%Y", "%d/%m/%y", "%m/%d/%y", "%y/%m/%d"}) {
+      if (!found.empty() && found.front().contains("%Y") && (separator == '.' || day.contains("%y"))) break;
+      std::ranges::replace(day, '/', separator);
+      if (std::string format = date_format_for(day, type, text); !format.empty()) found.push_back(std::move(format));
     }
+    if (!found.empty()) return found;
   }
-  for (const char* day : {"%d.%m.%Y", "%d.%m.%y", "%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d", "%d %b %Y", "%d-%b-%Y",
-                          "%b %d, %Y", "%Y%m%d", "%s.%f"})
+  for (const char* day : {"%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d", "%d %b %Y", "%d-%b-%Y", "%b %d, %Y", "%Y%m%d", "%s.%f"})
     if (const std::string format = date_format_for(day, type, text); !format.empty()) return {format};
   return {};
 }
@@ -70,12 +63,16 @@ std::string date_advice(const Type& type, const std::string& text) {
   if (is_day_number(text))
     return "; if this is a spreadsheet's day number, format the column as a date and save the file again";
   const auto flag = [](const std::string& format) { return "--date-format '" + format + "'"; };
-  const DateFormats found = date_formats_for(type, text);
-  if (found.format.empty())
-    return "; write dates as 2026-12-31 23:59:00, or describe the file's format with --date-format";
-  if (found.other.empty()) return "; add " + flag(found.format);
-  return "; add " + flag(found.format) + " if the day comes first, or " + flag(found.other) + " if the " +
-         found.other_first + " does";
+  const std::vector<std::string> found = date_formats_for(type, text);
+  if (found.empty()) return "; write dates as 2026-12-31 23:59:00, or describe the file's format with --date-format";
+  if (found.size() == 1) return "; add " + flag(found.front());
+  std::string advice;
+  for (const std::string& format : found) {
+    const char* const first = format.starts_with("%d") ? "day" : format.starts_with("%m") ? "month" : "year";
+    advice += advice.empty() ? "; add " + flag(format) + " if the " + first + " comes first"
+                             : ", or " + flag(format) + " if the " + first + " does";
+  }
+  return advice;
 }
 
 std::string number_advice(const Type& type, const std::string& text) {
@@ -103,17 +100,21 @@ bool may_be_thousands(const ForeignForms& forms, const Type& type, std::string_v
          text.size() <= std::string_view("-999.000").size();
 }
 
-// The zone is an abbreviation that several countries use, or its clocks skip that time or show it twice.
-bool has_ambiguous_zone(std::string_view text) {
+// The zone is an abbreviation that several countries use or that is out of season, or its clocks skip that time or show it twice.
+bool has_ambiguous_zone(std::string_view text, bool is_plain) {
   constexpr std::string_view kShared[] = {"CST", "CDT", "IST", "BST", "AST"};
-  constexpr int64_t kHourSeconds = 3600;
   const size_t space = text.rfind(' ');
   if (space == text.npos || text.back() < 'A' || text[space + 1] < 'A') return false;
   const std::string_view zone = text.substr(space + 1);
   if (std::ranges::any_of(kShared, [zone](std::string_view name) { return equal_ignoring_case(zone, name); }))
     return true;
-  const auto local = parse_timestamp_ms(text.substr(0, space));
-  return local && zone_offset_seconds(zone, *local / 1000) != zone_offset_seconds(zone, *local / 1000 + kHourSeconds);
+  const auto local = is_plain ? local_time_ms({}, std::string(text.substr(0, space))) : std::nullopt;
+  const auto region = local ? FileZone::named(zone) : std::nullopt;
+  if (!region) return false;
+  const ZonedTime time = region->resolve(*local);
+  const auto offset = fixed_offset_of(zone);
+  if (time.kind == ZonedTime::Kind::unique) return offset && time.first_ms != *local - (*offset * 1000);
+  return time.kind == ZonedTime::Kind::skipped || !offset;
 }
 
 bool overflows(const ForeignForms& forms, const Type& type, const std::string& text) {
@@ -133,7 +134,8 @@ bool holds_numbers(const Type& type) {
 
 bool is_date_with_full_year(const std::string& text) {
   const std::string word(without_blanks(text));
-  return !is_day_number(word) && date_formats_for(*native_type(TypeKind::timestamp), word).format.contains("%Y");
+  const std::vector<std::string> found = date_formats_for(*native_type(TypeKind::timestamp), word);
+  return !is_day_number(word) && !found.empty() && found.front().contains("%Y");
 }
 
 std::string advice_for(const ForeignForms& forms, const Type& type, const std::string& text) {
@@ -187,10 +189,19 @@ std::string ValueNotes::note_for(const ForeignForms& forms, const TableColumn& c
     return note(far_future, text +
                                 " is read as milliseconds, which is a time after the year 30000. If the values are "
                                 "microseconds or nanoseconds, import them with --date-format %s%f");
-  if (!given_[ambiguous_zone] && is_plain_time && has_ambiguous_zone(word))
-    return note(ambiguous_zone, text + " is ambiguous, and is read as " +
-                                    timestamp_text(parse_timestamp_ms(word).value_or(0)) +
-                                    ". To be exact, write an offset such as +01:00");
+  if (!given_[ambiguous_zone] && type.kind == TypeKind::timestamp && (is_plain_time || forms.dates.contains("%Z")) &&
+      has_ambiguous_zone(word, is_plain_time))
+    return note(
+        ambiguous_zone,
+        text + " is ambiguous, and is read as " +
+            timestamp_text(parse_timestamp_ms(as_cql_writes(forms, type, std::string(word)).value_or("")).value_or(0)) +
+            ". To be exact, write an offset such as +01:00");
+  if (!given_[not_a_number] && (type.kind == TypeKind::double_ || type.kind == TypeKind::float_) &&
+      equal_ignoring_case(word, "nan"))
+    return note(not_a_number, text +
+                                  " is stored as a value, which makes CQL's sums and means NaN; if it stands for a "
+                                  "missing value, add --null '" +
+                                  text + "'");
   if (!given_[overflow] && overflows(forms, type, text))
     return note(overflow,
                 text + " is too large for a " + to_cql(type) + " and is stored as infinity. Use a decimal column");

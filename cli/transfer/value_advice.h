@@ -35,6 +35,7 @@ class ValueNotes {
     far_future,
     ambiguous_zone,
     overflow,
+    not_a_number,
     nested_comma,
     unnamed_index,
     kinds

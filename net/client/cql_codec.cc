@@ -60,13 +60,13 @@ void message(uint8_t opcode, int16_t stream, Bytes& out, Body body, uint8_t flag
   store_big(out.data() + begin + 5, static_cast<uint32_t>(out.size() - begin - kCqlHeaderBytes));
 }
 
-void append_values(const CqlValues& values, ByteWriter& out) {
+void append_values(const CqlValues& values, ByteWriter& out, bool leaves_nulls_unset = false) {
   short_(values.size(), out);
   for (const auto& value : values) {
     if (value)
       long_string(*value, out);
     else
-      out.big(int32_t{-1});
+      out.big(int32_t{leaves_nulls_unset ? -2 : -1});
   }
 }
 
@@ -79,7 +79,7 @@ void parameters(const CqlOptions& options, const CqlValues* values, ByteWriter& 
   if (options.serial_consistency) flags |= 0x10;
   if (options.timestamp) flags |= 0x20;
   out.u8(flags);
-  if (flags & 0x01) append_values(*values, out);
+  if (flags & 0x01) append_values(*values, out, options.leaves_nulls_unset);
   if (flags & 0x04) out.big(options.page_size);
   if (flags & 0x08) long_string(*options.paging_state, out);
   if (flags & 0x10) out.big(*options.serial_consistency);

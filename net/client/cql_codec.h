@@ -71,6 +71,7 @@ struct CqlOptions {
   std::optional<uint16_t> serial_consistency;
   std::optional<int64_t> timestamp;  // microseconds
   bool trace = false;
+  bool leaves_nulls_unset = false;  // so they delete nothing
 };
 using CqlValues = std::vector<std::optional<Bytes>>;  // nullopt is null
 

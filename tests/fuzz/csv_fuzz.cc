@@ -1,13 +1,15 @@
 // Any bytes as a CSV file. The first byte chooses the format and the size of the pieces that the reader is fed.
 //
 // The records do not depend on the pieces, a reader that resumes at a record finds the same rest, and the records read back the
-// same after they are written.
+// same after they are written. A row of annotated CSV becomes exactly one line of line protocol.
 #include <algorithm>
 #include <cstdint>
 #include <span>
 
+#include "cli/transfer/annotated_points.h"
 #include "cli/transfer/csv.h"
 #include "core/base/must.h"
+#include "core/features/ingest/line_protocol.h"
 
 using namespace ringlet;
 using namespace ringlet::cli;
@@ -48,12 +50,26 @@ void check_round_trip(const Row& row, CsvFormat format) {
   MUST(again.size() == 1 && again.front().fields == row.fields);
 }
 
+void check_points(BytesView file) {
+  AnnotatedPoints points(file, 1);
+  points.feed(file);
+  points.feed({});
+  for (auto next = points.next(); next && *next != CsvReader::Next::end; next = points.next()) {
+    const std::string body = points.text() + '\n';
+    std::string_view rest = body, line;
+    const auto split = ingest::LineSplitter().next(rest, false, line);
+    if (split == ingest::LineSplitter::Next::too_long) continue;
+    MUST(rest.empty() && (split == ingest::LineSplitter::Next::line) == (*next == CsvReader::Next::record));
+  }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const unsigned choice = data[0];
   const BytesView file(reinterpret_cast<const char*>(data) + 1, size - 1);
+  check_points(file);
   const CsvFormat format{.delimiter = ",;\t|"[choice & 3u],
                          .escape = (choice & 4u) != 0 ? '\\' : '\0',
                          .blank_after_delimiter = (choice & 8u) != 0};

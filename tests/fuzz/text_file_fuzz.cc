@@ -4,6 +4,7 @@
 
 #include "cli/client/text_decoder.h"
 #include "cli/transfer/dataset/json_records.h"
+#include "cli/transfer/json_rows.h"
 #include "core/base/must.h"
 
 using namespace ringlet;
@@ -26,6 +27,9 @@ std::vector<Bytes> records_in(BytesView text, size_t piece) {
   std::vector<Bytes> found;
   std::optional<JsonRecords> records = JsonRecords::of_file(text, 1);
   if (!records) return found;
+  std::vector<TableColumn> columns;
+  std::vector<FileField> fields;
+  CsvRecord row;
   for (bool ended = false; !ended;) {
     records->feed(text.substr(0, piece));
     ended = text.empty();
@@ -35,6 +39,7 @@ std::vector<Bytes> records_in(BytesView text, size_t piece) {
       if (!next) return found;
       const std::optional<BytesView>& record = *next;
       if (!record) break;
+      if (read_json_row(*record, {}, true, columns, fields, row)) MUST(row.fields.size() == fields.size());
       found.push_back(std::to_string(records->line()) + (parse_record(*record) ? "+" : "-") + Bytes(*record));
     }
   }

@@ -54,7 +54,7 @@ class InputFile {
     while (true) {
       TRY(const CsvReader::Next next, source.next());
       if (next == CsvReader::Next::end) return {};
-      const CsvRecord& record = source.reader().record();
+      const CsvRecord& record = source.record();
       place_ = {"line", record.line, source.input().bytes_read()};
       if (next != CsvReader::Next::record) {
         TRY_STATUS(rows_.take(fail(Errc::invalid, source.reader().problem()), place_));

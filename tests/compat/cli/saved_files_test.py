@@ -91,6 +91,10 @@ def settings_and_passwords_from_windows():
             for file in files[1:]:
                 answer = node.cql("SELECT data_center FROM system.local", "--json", "--user", "admin", "--password-file", file)
                 assert done(answer).rows() == [{"data_center": "north"}]
+            files[2].write_text("sécret-word \n")
+            login = ("--user", "admin", "--password-file", files[2])
+            refused(node.cql("SELECT key FROM system.local", *login), "ends with a space")
+            refused(ringlet("tables", "--http-port", node.http_port, *login), "ends with a space")
 
 
 @test
@@ -114,7 +118,8 @@ def advice_works():
         refused(load(folder, PLAIN.replace("1234.5", "n/a")), "--null 'n/a'")
         refused(load(folder, PLAIN.replace("2026-03-24", "03/04/2026")), "'%d/%m/%Y %H:%M:%S' if the day", "'%m/%d/%Y %H:%M:%S' if the month")
         refused(load(folder, PLAIN.replace("1234.5", '"1,234"')), "--decimal-comma if", "--thousands ',' if")
-        refused(load(folder, json.dumps(ROW)), "not CSV")
+        refused(load(folder, "PAR1"), "not CSV")
+        cases.append((json.dumps(ROW), []))
         for flags in ((), ("--columns", "site,ts,n,ok,value", "--skip-header")):
             refused(load(folder, PLAIN.replace("\n", "\r", 1), *flags), "one kind of line end")
         cases += [(extra, ["--skip-columns", "remark"]), (PLAIN.replace("true", "an"), ["--booleans", "an,aus"])]

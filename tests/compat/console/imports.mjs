@@ -60,6 +60,14 @@ test("InfluxDB's gzipped exports are imported with their own times, show their r
     await press(page, "Done");
     same(String(await rowsOf('SELECT writetime("_value") FROM shed.flux', url)), "1767571200000000,1767571200000000");
 
+    await choose(page, "flux.csv", annotated);
+    await page.getByLabel("Store each measurement by itself").check();
+    await page.getByText(/gets 2 points/).waitFor();
+    await page.getByLabel("Keyspace").fill("shed");
+    await press(page, "Import");
+    await page.getByText("Imported 2 points").waitFor();
+    same(await rowsOf("SELECT temp, humidity FROM shed.room", url), [[21.5, 40]]);
+
     await query("ALTER TABLE shed.climate WITH retention = {'max_age': '1d'}", {}, url);
     await choose(page, "old.lp", `climate,room=b temp=1 ${Math.floor(Date.now() / 1000)}\nclimate,room=b temp=2 1700000000\n`);
     await press(page, "Use --precision s");
@@ -91,6 +99,16 @@ test("The console reads a CSV file however it was saved, asks where a value has 
     await press(page, "Import");
     await page.getByText("Imported 2 rows").waitFor();
     same(await rowsOf("SELECT n FROM data.two WHERE k = 'a' AND zone = 'x' AND ts = '2026-01-03'", url), [[2]]);
+
+    await choose(page, "hobo.csv", '"Date Time, GMT-07:00",temp\n2026-01-05 12:00:00,20.5\n');
+    await press(page, "Use --time-zone GMT-07:00");
+    await page.getByText("--time-zone=GMT-07:00").waitFor();
+    await page.getByLabel("Time zone").fill("Europe/Berlin");
+    await page.getByLabel("Time zone").blur();
+    await page.getByText("--time-zone=Europe/Berlin").waitFor();
+    await inspect(page, "import-zone-phone");
+    await press(page, "Import");
+    await page.getByText("dated 2026-01-05 11:00:00 UTC").waitFor();
 
     await choose(page, "pandas.csv", ",Year,temp\n2026-01-05 10:00:00,2026,20.5\n");
     await page.getByText(/Field 1 has values .* but no name/).waitFor();

@@ -44,6 +44,26 @@ TEST_SUITE("foreign forms") {
     CHECK_EQ(read({"%m/%Y"}, TypeKind::date, "02/2026"), "2026-02-01");
   }
 
+  TEST_CASE("a zone that a value names is applied, or the value is rejected") {
+    const ForeignForms named{"%d.%m.%Y %H:%M %Z"};
+    CHECK_EQ(read(named, TypeKind::timestamp, "26.10.2025 02:30 CEST"), "2025-10-26T00:30:00.000Z");
+    CHECK_EQ(read(named, TypeKind::timestamp, "26.10.2025 02:30 CET"), "2025-10-26T01:30:00.000Z");
+    CHECK_EQ(read(named, TypeKind::timestamp, "26.10.2025 02:30 GMT-7"), "2025-10-26T09:30:00.000Z");
+    CHECK_EQ(read(named, TypeKind::timestamp, "26.10.2025 06:30 Asia/Kolkata"), "2025-10-26T01:00:00.000Z");
+    for (const char* time : {"26.10.2025 02:30 IST", "26.10.2025 02:30 Europe/Berlin"})
+      CHECK(read(named, TypeKind::timestamp, time).contains("--time-zone"));
+    CHECK_EQ(read({}, TypeKind::timestamp, "2025-10-26 02:30 CET"), "2025-10-26 01:30:00.000Z");
+    CHECK_EQ(read({}, TypeKind::timestamp, "2025-10-26 02:30 GMT+02:00"), "2025-10-26 00:30:00.000Z");
+  }
+
+  TEST_CASE("a date needs its year, and the advice offers each order that a short year allows") {
+    CHECK(read({"%m/%d %H:%M"}, TypeKind::timestamp, "01/05 12:00").contains("has no year"));
+    CHECK_EQ(advice_for({}, Type{TypeKind::date}, "21.04.08"),
+             "; add --date-format '%d.%m.%y' if the day comes first, or --date-format '%y.%m.%d' if the year does");
+    for (const char* order : {"'%d/%m/%y'", "'%m/%d/%y'", "'%y/%m/%d'"})
+      CHECK(advice_for({}, Type{TypeKind::date}, "01/02/03").contains(order));
+  }
+
   TEST_CASE("a date format that would drop a field is rejected") {
     CHECK(read({"%m/%d/%Y %H:%M %p"}, TypeKind::timestamp, "3/4/2026 1:05 PM").contains("write %I"));
     CHECK(read({"%d.%m.%Y %H:%m"}, TypeKind::timestamp, "04.03.2026 10:05").contains("%m twice"));

@@ -59,8 +59,14 @@ TEST_SUITE("line protocol files") {
   TEST_CASE("a point needs a time, whose unit is not guessed") {
     CHECK_EQ(read("m v=1\nm,t v=1 1\nCREATE DATABASE=1 5\nDROP DATABASE a"), "1:bad 2:bad 3:k 4:bad");
     CHECK(read("m v=1 1767571200000", "k", "", 0).contains("--precision ms"));
-    CHECK_EQ(read("m v=1 1767571200000000000\nm v=1 5", "k", "", 0), "1:k 2:k");
+    CHECK_EQ(read("m v=1 1767571200000000000\nm v=1 5\n", "k", "", 0), "1:k 2:k");
     CHECK_EQ(read(export_of({{"a", "autogen"}}), "k", "", 0), "5:k");
+  }
+
+  TEST_CASE("a file that is cut off within its last time does not store that point in the 1970s") {
+    CHECK_EQ(read("m v=1 1767614400000000000\nm v=2 17676144600", "k", "", 0), "1:k 2:bad");
+    CHECK_EQ(read("m v=1 1767614400\nm v=2 176761446", "k", "", 1'000'000'000), "1:k 2:bad");
+    CHECK_EQ(read("m v=1 1767614400\nm v=2 967614460", "k", "", 1'000'000'000), "1:k 2:k");
   }
 
   TEST_CASE("each database and policy of an export gets its own keyspace") {

@@ -100,11 +100,29 @@ TEST_SUITE("table_proposal") {
     CHECK(proposed(",Year,temp\n2026-01-05 10:00:00-07:00,2026,20.5\n").contains("--columns 'NAME,year,temp'"));
     CHECK_EQ(propose_table({.text = ",k,v\n0,a,1\n"}, {}).value().notes.size(), 1);
   }
-  TEST_CASE("a time of day or an odd reading in the partition key gets a note") {
+  TEST_CASE("a time of day in the partition key, or an odd reading, gets a note") {
     const auto note = [](const std::string& text) { return propose_table({.text = text}, {}).value().notes.at(0); };
     CHECK(note("day,clock,temp\n2026-01-05,10:00,20.5\n").contains("--key 'day,clock'"));
     for (const std::string odd : {"3.5-", "(3.5)", "off"})
       CHECK(note("ts,sensor,temp\n2026-01-05,a,1.5\n2026-01-06,a,2.5\n2026-01-07,a," + odd).contains("'" + odd));
+  }
+  TEST_CASE("readings and remarks stay outside the key, even as text") {
+    CHECK(proposed("entity_id,state,last_changed,target\na,on,2026-01-05,\na,off,2026-01-05,21\n")
+              .ends_with("KEY (entity_id, last_changed)"));
+    CHECK(proposed("door,position,ts\na,open,2026-01-05\na,shut,2026-01-06\n").ends_with("KEY (door, ts)"));
+    CHECK(proposed("ts,sensor,temp\n2026-01-05,a,1.5\n2026-01-06,a,2.5\n2026-01-07,a,(2.25)")
+              .ends_with("KEY (sensor, ts)"));
+    CHECK(proposed("note,count,value,time,sensor\nx,1,1.5,2026-01-05,a\ny,2,2.5,2026-01-05,b\n")
+              .ends_with("KEY (sensor, time)"));
+    CHECK(proposed("state,city,ts\nOR,a,2026-01-05\nOR,b,2026-01-05\n").ends_with("KEY ((state, city), ts)"));
+  }
+  TEST_CASE("the CSV of /query is told which flag makes its time a timestamp") {
+    CHECK(proposed("name,tags,time,v\nm,,1767571200000000000,1\nm,,1767571201000000000,1\n")
+              .contains("add --date-format %s%f"));
+    CHECK(propose_table({.text = "name,tags,time,v\nm,a=1,1767571200000000000,1\n"}, {})
+              .value()
+              .notes.at(0)
+              .contains("add --date-format %s%f"));
   }
   TEST_CASE("numbers with units or with no-break spaces do not become text in silence") {
     CHECK_EQ(propose_table({.text = "k,v\na,21.5 kWh\n"}, {}).value().notes.size(), 1);

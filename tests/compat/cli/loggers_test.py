@@ -1,0 +1,144 @@
+"""The files of loggers and other programs get the right times and tables. Run by cli_test.py."""
+
+import datetime
+import json
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from create_test import CQL, block, cql, load, rows  # noqa: E402
+from suite import HTTP_PORT, Folder, done, refused, ringlet, test  # noqa: E402
+
+BERLIN = ("--time-zone", "Europe/Berlin")
+CHANGE = 1761440400  # Berlin's clocks went back
+MOMENTS = range(CHANGE - 7200, CHANGE + 7200, 1200)
+HEADER = "sensor,time,utc,status\n"
+
+
+def logged(sensor: str, utc: int) -> str:
+    local = datetime.datetime.fromtimestamp(utc + (7200 if utc < CHANGE else 3600), datetime.timezone.utc)
+    return f"{sensor},{local:%Y-%m-%d %H:%M},{utc},s{utc}\n"
+
+
+def check_times(table: str, count: int) -> None:
+    found = rows(f"SELECT toUnixTimestamp(time) AS ms, utc FROM {table}")
+    assert len(found) == count and all(row["ms"] == 1000 * row["utc"] for row in found), found
+
+
+@test
+def local_times_survive_the_repeated_hour() -> None:
+    """Each reading gets its moment, from a file or a pipe in either direction, and the summary has the range."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_local"))
+    lines = [logged(sensor, utc) for utc in MOMENTS for sensor in "ab"]
+    created = done(load("cli_local.up", HEADER + "".join(lines), *BERLIN))
+    assert "KEY (sensor, time)" in created.err and created.err.count("\n") == 2, created
+    assert "dated 2025-10-25 23:00:00 to 2025-10-26 02:40:00 UTC" in created.out, created
+    backwards = HEADER + "".join(reversed(lines))
+    (piped,) = done(ringlet("import", "cli_local.down", "-", "--create", "--json", *CQL, *BERLIN, stdin=backwards)).rows()
+    assert (piped["first_time"], piped["last_time"]) == ("2025-10-25T23:00:00.000Z", "2025-10-26T02:40:00.000Z"), piped
+    check_times("cli_local.up", len(lines))
+    check_times("cli_local.down", len(lines))
+    assert "add --time-zone" in done(ringlet("import", "cli_local.down", "-", *CQL, stdin=backwards)).err
+    for table in ("cli_local.up", "cli_local.none"):
+        refused(load(table, HEADER + "c,2025-03-30 02:30,1,\n", *BERLIN), "line 2", "clocks skip it")
+    thrice = "".join(f"c,2025-10-26 02:30,{value},\n" for value in range(3))
+    refused(load("cli_local.up", HEADER + thrice, *BERLIN), "line 4", "would replace another row")
+    assert "an hour off" in done(load("cli_local.up", HEADER + logged("d", CHANGE), *BERLIN)).err
+    assert load("cli_local.up", HEADER, "--time-zone", "Berlin").code == 2
+
+
+@test
+def local_times_resume_within_the_repeated_hour() -> None:
+    """An import that resumes in the second hour stays in it, and one with another zone starts again."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_resumed"))
+    lines = [logged("a", utc) for utc in MOMENTS[:9]]
+    done(load("cli_resumed.t", HEADER + lines[0], *BERLIN))
+    with Folder() as folder:
+        file, mark = folder / "x.csv", folder / "x.csv.ringlet-import"
+        head = HEADER + "a,never,,\n" + "".join(lines[:7])
+        file.write_text(head + "".join(lines[7:]))
+        command = ("import", "cli_resumed.t", file, *CQL, "--json")
+        refused(ringlet(*command, *BERLIN), "line 2")
+        later = json.dumps(json.loads(mark.read_text()) | {"rows": 8, "offset": len(head), "line": 10})
+        mark.write_text(later)
+        assert done(ringlet(*command, *BERLIN)).rows()[0]["resumed_at_row"] == 8
+        check_times("cli_resumed.t", 3)
+        mark.write_text(later)
+        refused(ringlet(*command, "--time-zone", "UTC+1"), "line 2")
+
+
+@test
+def stated_zones_are_applied_or_pointed_out() -> None:
+    """A value's zone wins over the flag, and a header's zone gets a note, even if the header is replaced."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_stated"))
+    stated = f"a,2025-10-26 02:30 CEST,{CHANGE - 1800},\na,2025-10-26 02:30 CET,{CHANGE + 1800},\n"
+    done(load("cli_stated.t", HEADER + stated + f"a,2025-10-26T01:00Z,{CHANGE},\n", "--time-zone", "Asia/Tokyo"))
+    check_times("cli_stated.t", 3)
+    hobo = '"#","Date Time, GMT-07:00","Temp"\n1,2026-01-05 12:00:00,20.5\n'
+    renamed = ("--columns", ",time,utc", "--skip-header", "--set", "sensor=b")
+    assert "add --time-zone 'GMT-07:00'" in done(load("cli_stated.t", hobo, *renamed, "--dry-run")).out
+    assert "add --time-zone 'GMT-07:00'" in done(load("cli_stated.t", hobo, *renamed)).err
+    moved = done(load("cli_stated.t", hobo, *renamed, "--time-zone", "GMT-07:00"))
+    assert "dated 2026-01-05 19:00:00 UTC" in moved.out and not moved.err, moved
+
+
+@test
+def ordinary_files_are_read_or_get_advice() -> None:
+    """TOA5 needs no flag, and short rows, another delimiter and NaN get the flag that reads them."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_usual"))
+    toa5 = (
+        '"TOA5","hill","CR1000"\r\n"TIMESTAMP","RECORD","AirT"\r\n"TS","RN","Deg C"\r\n"","","Avg"\r\n'
+        '"2026-01-05 00:00:00",0,1.5\r\n"2026-01-05 00:10:00",1,"NAN"\r\n'
+    )
+    for flags in ((), ("--skip-lines", "1", "--skip-rows", "2", "--null", "NAN")):
+        assert "2 rows" in done(load("cli_usual.toa", toa5, "--set", "series=hill", *flags)).out
+        assert rows("SELECT airt FROM cli_usual.toa") == [{"airt": None}, {"airt": 1.5}]
+    history = "entity_id,state,last_changed,target\nclimate.a,heat,2026-01-05T00:00Z,21\ndoor.b,on,2026-01-05T00:00Z\n"
+    refused(load("cli_usual.home", history), "add --short-rows")
+    done(load("cli_usual.home", history, "--short-rows"))
+    assert rows("SELECT state FROM cli_usual.home WHERE entity_id = 'door.b'") == [{"state": "on"}]
+    headless = ("cli_usual.home", "a;on;2026-01-05;NaN;\n", "--columns", "entity_id,state,last_changed,target")
+    refused(load(*headless), "add --delimiter ';'")
+    assert "add --null 'NaN'" in done(load(*headless, "--delimiter", ";")).err
+
+
+@test
+def json_lines_keep_their_devices_apart() -> None:
+    """Objects with different members fill one table, and a missing member deletes nothing."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_radio"))
+    members = ('"id":1,"temp_C":4.5', '"id":1,"wind":{"max":3}', '"id":"a7","channel":2,"temp_C":5', '"temp_C":6')
+    text = "".join(f'{{"time":"2026-01-05 08:00:00","model":"m",{more}}}\n' for more in members)
+    assert "dated 2026-01-05 07:00:00 UTC" in done(load("cli_radio.t", text, *BERLIN)).out
+    found = sorted(tuple(row.values()) for row in rows("SELECT id, temp_c, wind_max FROM cli_radio.t"))
+    assert found == [("", 6, None), ("1", 4.5, 3), ("a7", 5, None)], found
+    refused(load("cli_radio.t", text + '{"rain":1}\n'), "line 5", "'rain'", "--skip-columns")
+    refused(load("cli_radio.t", text + '{"time":"2026'), "line 5")
+
+
+@test
+def annotated_csv_makes_the_tables_of_line_protocol() -> None:
+    """With a keyspace, annotated CSV gives the same rows as its line protocol, and no value can add a point."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_annotated; DROP KEYSPACE IF EXISTS cli_lines"))
+    at, ns, http = "2020-01-01T01:00:00.000000007Z", 1577840400000000007, ("--http-port", HTTP_PORT)
+    text = (
+        block("double", ["Room"], [f'{at},21,temp,,"a, b=c"', f"{at},,temp,,empty", f"{at},1e3,temp,,"])
+        + block("string", ["Room"], [f'{at},"x""\\\nair v=1 1",the note,,a'])
+        + block("long", [], [f"{at},9007199254740993,n,"])
+        + "#group,false,false,false,true,true,false,false,false\n"
+        + "#datatype,string,long,dateTime:RFC3339,string,string,boolean,string,unsignedLong\n"
+        + f",result,table,_time,_measurement,Room,open,mode,u\n,_result,0,{at},air,p,true,eco,7\n"
+    )
+    lines = (
+        f'air,Room=a\\,\\ b\\=c temp=21 {ns}\nair temp=1000,n=9007199254740993i {ns}\n'
+        f'air,Room=a the\\ note="x\\"\\\\\nair v=1 1" {ns}\nair,Room=p open=true,mode="eco",u=7u {ns}\n'
+    )
+    imported = done(load("cli_annotated", text, *http))
+    assert "dated 2020-01-01 01:00:00 UTC" in imported.out and "skipped 1 row" in imported.err, imported
+    done(ringlet("import", "cli_lines", "-", *CQL, *http, stdin=lines))
+    for row in (f'{at},"1,x=2",temp,,a', f'{at},1,temp,,"a\nb"', f"{at},1,temp,#air,a", f"{at},NaN,temp,,a"):
+        refused(load("cli_annotated", block("double", ["Room"], [row]), *http), "line 5", "Nothing was imported")
+    refused(load("cli_annotated", text.replace(",_result,0", ",max,0"), *http), "one result at a time")
+    refused(load("cli_annotated", text.replace("_measurement", "m"), *http), "no _measurement")
+    columns = "SELECT table_name, column_name, kind, type FROM system_schema.columns WHERE keyspace_name = '{}'"
+    for query in ("SELECT * FROM {}.air", columns):
+        assert rows(query.format("cli_annotated")) == rows(query.format("cli_lines"))
