@@ -529,7 +529,9 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
       }
       continue;
     }
-    if (!reader->needs_rows()) co_return report(std::move(result), reader->counts());
+    if (reader->needs_rows()) continue;
+    if (!reader->warning().empty()) warnings.push_back(reader->warning());
+    co_return report(std::move(result), reader->counts());
   }
   SelectRun run(request, source, context);
   auto result = co_await run.run();

@@ -7,7 +7,7 @@
 #include <numeric>
 #include <random>
 
-#include "core/env/run_on.h"
+#include "tests/cql/paged_numbers.h"
 #include "tests/cql/with_node.h"
 #include "tests/sim/sim_cluster.h"
 
@@ -16,12 +16,12 @@ using namespace ringlet;
 namespace groups_model {
 namespace {
 
-using Cell = std::optional<double>;
-using Cells = std::vector<Cell>;
+using namespace paged_numbers;
 using std::to_string;
 
 constexpr int64_t kHour = 3'600'000, kDay = 24 * kHour;
 constexpr int64_t kSummerBegins = 1'774'746'000'000, kSummerEnds = 1'792'890'000'000;  // in Berlin, 2026
+constexpr int64_t kNow = kSummerEnds + 100 * kDay;
 constexpr const char* kFloors[] = {"", "5h", "1h, 'Europe/Berlin'", "1d, 'Europe/Berlin'", "1mo, 'Europe/Berlin'"};
 constexpr const char* kKeys[] = {"", "k", "room", "mode"};
 constexpr const char* kFills[] = {"", " FILL(null)", " FILL(7)", " FILL(previous)", " FILL(linear)"};
@@ -72,10 +72,10 @@ struct Question {
     constexpr int64_t kHoursToNext[] = {0, 5, 1, 26, 32 * 24};
     return floor == 0 ? INT64_MAX : window(first + kHoursToNext[floor] * kHour);
   }
+  bool weighs() const { return std::ranges::count(calls, weighted) > 0; }
   int64_t line(const Reading& r) const { return std::array<int64_t, 4>{0, r.k, r.k % 3, r.mode}[key]; }
-  bool selects(const Reading& r) const {
-    return r.time >= from.value_or(0) && r.time < until.value_or(INT64_MAX) && room.value_or(r.k % 3) == r.k % 3 &&
-           mode.value_or(r.mode) == r.mode;
+  bool depends_on(const Reading& r) const {
+    return r.time < until.value_or(INT64_MAX) && room.value_or(r.k % 3) == r.k % 3 && mode.value_or(r.mode) == r.mode;
   }
 };
 
@@ -84,49 +84,62 @@ struct Group {
     area += value * static_cast<double>(time);
     held += static_cast<double>(time);
   }
-  Cell result(Call call, bool shows_gaps, bool descends) {
+  Cell result(Call call, bool shows_gaps, bool is_cassandras, bool descends) {
     std::ranges::sort(values);
     const size_t n = values.size();
+    if (call == weighted) return held > 0 ? area / held : Cell();
     if (call == count) return n;
+    if (call == last_time && times.empty()) return {};
     if (call == last_time) return descends ? std::ranges::min(times) : std::ranges::max(times);
-    if (n == 0) return !shows_gaps && (call == sum || call == avg) ? Cell(0) : Cell();
+    if (n == 0) return !shows_gaps && (call == sum || (call == avg && is_cassandras)) ? Cell(0) : Cell();
     const double total = std::accumulate(values.begin(), values.end(), 0.0), mean = total / static_cast<double>(n);
     double squares = 0;
     for (const double value : values) squares += (value - mean) * (value - mean);
     const Cell deviation = n > 1 ? std::sqrt(squares / static_cast<double>(n - 1)) : Cell();
-    return Cells{n,
-                 total,
-                 values.back(),
-                 (values[n / 2] + values[(n - 1) / 2]) / 2,
-                 values[(n * 8 + 5) / 10 - 1],
-                 rise,
-                 mean,
-                 deviation,
-                 held > 0 ? area / held : mean}[call];
+    return Cells{n,    total, values.back(), (values[n / 2] + values[(n - 1) / 2]) / 2, values[(n * 8 + 5) / 10 - 1],
+                 rise, mean,  deviation}[call];
   }
   std::vector<double> values;
   std::vector<int64_t> times;
   double rise = 0, area = 0, held = 0;
 };
 
+double rise_to(const std::vector<Reading>& series, size_t i) {
+  if (i == 0) return 0;
+  const double value = *series[i].value, earlier = i > 1 ? *series[i - 2].value : 0;
+  const bool skips_zero = series[i - 1].value == 0 && 10 * std::abs(value - earlier) <= std::max(value, earlier);
+  const double before = skips_zero ? earlier : *series[i - 1].value;
+  return 10 * value > 9 * before ? value - before : value;
+}
+
 std::map<int64_t, std::map<int64_t, Group>> groups_of(const Question& q, const std::vector<Reading>& readings) {
   std::map<int64_t, std::map<int64_t, Group>> lines;
-  const Reading* before = nullptr;
+  std::map<std::pair<int64_t, int64_t>, std::vector<Reading>> all_series;
   for (const Reading& r : readings) {
-    if (!q.selects(r)) continue;
+    if (!q.depends_on(r)) continue;
+    auto& series = all_series[{q.line(r), r.k}];
+    if (r.value) series.push_back(r);
+    if (r.time < q.from) continue;
     Group& group = lines[q.line(r)][q.window(r.time)];
     group.times.push_back(r.time);
     if (!r.value) continue;
     group.values.push_back(*r.value);
-    if (before != nullptr && before->k == r.k) {
-      const int64_t window = q.window(before->time);
-      group.rise += *r.value - (r.value < before->value ? 0 : *before->value);
-      lines[q.line(*before)][window].hold(*before->value, std::min(r.time, q.next_window(window)) - before->time);
-      if (window != q.window(r.time) && q.line(*before) == q.line(r))
-        group.hold(*before->value, r.time - q.window(r.time));
-    }
-    before = &r;
+    group.rise += rise_to(series, series.size() - 1);
   }
+  for (const auto& [name, series] : all_series)
+    for (size_t i = 0; q.weighs() && i < series.size(); ++i) {
+      auto& groups = lines[name.first];
+      if (groups.empty() && !q.until) groups[q.window(*q.from)];
+      const int64_t end = q.until ? *q.until : q.next_window(groups.rbegin()->first);
+      const int64_t until = i + 1 < series.size() ? series[i + 1].time : end;
+      for (int64_t time = std::max(series[i].time, q.from.value_or(0)); time < until;
+           time = q.next_window(q.window(time)))
+        groups[q.window(time)].hold(*series[i].value, std::min(until, q.next_window(q.window(time))) - time);
+    }
+  for (auto& [line, groups] : lines)
+    if (q.floor != 0 && q.fill != 3)
+      std::erase_if(groups, [](const auto& entry) { return entry.second.times.empty(); });
+  std::erase_if(lines, [](const auto& entry) { return entry.second.empty(); });
   return lines;
 }
 
@@ -145,11 +158,14 @@ Cell filled(const Question& q, Call call, const std::map<int64_t, double>& known
 std::vector<Cells> model_answer(const Question& q, const std::vector<Reading>& readings, bool descends) {
   std::vector<Cells> rows;
   const size_t a0 = q.key != 0 && q.floor != 0 ? 2 : 1;
+  const bool is_cassandras =
+      q.key == 1 && q.floor < 2 && std::ranges::all_of(q.calls, [](Call call) { return call <= max || call == avg; });
   for (auto& [line, groups] : groups_of(q, readings)) {
     std::map<Call, std::map<int64_t, double>> known;
     for (const Call call : q.calls)
       for (auto& [time, group] : groups)
-        if (const Cell cell = group.result(call, q.fill != 0 || q.sorts || q.above, descends))
+        if (const Cell cell = group.result(call, q.fill != 0 || q.sorts || q.above, is_cassandras, descends);
+            cell && (call == weighted || q.floor == 0 || !group.times.empty()))
           known[call][time] = *cell;
     const int64_t end = q.until.value_or(groups.rbegin()->first + 1);
     for (int64_t time = q.window(q.from.value_or(groups.begin()->first)); time < end; time = q.next_window(time)) {
@@ -184,45 +200,8 @@ Question question_from(std::mt19937_64& rng, int64_t start) {
   if (q.sorts || q.above) q.calls.push_back(static_cast<Call>(rng() % avg));  // these have no rounding errors
   for (uint64_t left = 1 + rng() % 2; left > 0; --left) q.calls.push_back(static_cast<Call>(rng() % std::size(kCalls)));
   q.limit = (q.sorts || q.key != 1) && rng() % 3 == 0 ? 1 + rng() % 20 : 0;
+  if (q.weighs() && q.floor == 0 && !q.until) q.until = start + 9 * kDay;  // the clock moves on
   return q;
-}
-
-// All pages of a statement whose result has only doubles, bigints and timestamps.
-Task<Result<std::vector<Cells>>> ask(Node& node, std::string text, int32_t page_size = -1, size_t memory = 16u << 20) {
-  MemoryBudget budget(memory);
-  const RequestContext context{.clock = node.env().clock, .memory = &budget};
-  ClientState client;
-  QueryOptions options;
-  options.consistency = Consistency::quorum;
-  options.page_size = page_size;
-  std::vector<Cells> rows;
-  for (Bytes state;; options.paging_state = state) {
-    const auto query = [&] { return node.processor(ShardId{0}).query(text, options, client, context); };
-    CO_TRY(const QueryResult result, co_await run_on(node.shards()[ShardId{0}].executor, query));
-    const auto* page = std::get_if<RowsResult>(&result.body);
-    if (page == nullptr) co_return rows;
-    CHECK_LE(page->row_count, static_cast<uint32_t>(page_size));
-    CHECK_FALSE(budget.short_of(memory));
-    ByteReader in(page->cells);
-    for (uint32_t i = 0; i < page->row_count; ++i) {
-      Cells& row = rows.emplace_back();
-      for (const auto& column : page->metadata->columns) {
-        if (in.big<int32_t>() < 0)
-          row.emplace_back();
-        else if (column.type->kind == TypeKind::double_)
-          row.emplace_back(std::bit_cast<double>(in.big<int64_t>()));
-        else
-          row.emplace_back(in.big<int64_t>());
-      }
-    }
-    if (!page->paging_state) co_return rows;
-    state = *page->paging_state;
-  }
-}
-
-Task<void> tell(Node& node, std::string text) {
-  const auto done = co_await ask(node, std::move(text));
-  sim::require_ok(done ? Status{} : fail(done.error()));
 }
 
 Task<void> write(Node& node, std::span<const Reading> readings) {
@@ -294,6 +273,7 @@ TEST_SUITE("groups model") {
       Trial trial(seed);
       cqltest::with_node({.shards = seed % 3 == 0 ? 3u : 1u, .setup = {table_text(trial.descends)}},
                          [&](cqltest::NodeScene& scene) -> Task<void> {
+                           scene.world.clock.set_wall(Timestamp{kNow * 1000});
                            co_await write(scene.node, std::span(trial.shuffled).subspan(20));
                            if (seed % 3 != 1) co_await scene.flush("t");
                            co_await write(scene.node, std::span(trial.shuffled).first(20));
@@ -313,6 +293,7 @@ TEST_SUITE("groups model") {
         co_return;
       });
       sim::run_cluster(seed, {.shards = 2}, [&](sim::SimCluster& cluster) -> Task<void> {
+        for (size_t i = 0; i < 3; ++i) cluster.world(i).clock.set_wall(Timestamp{kNow * 1000});
         co_await cluster.start(tables);
         Node& first = cluster.node(0).node();
         co_await write(first, std::span(trial.shuffled).subspan(20));

@@ -164,6 +164,7 @@ class FloatingSum : public AggregateState {
       sums_.merge(summary.real_sum);
     count_ += static_cast<int64_t>(summary.count);
   }
+  bool is_mean_of_nothing() const override { return kAverage && count_ == 0; }
   Result<FunctionValue> result() const override {
     double sum = sums_.value();
     if (kAverage && count_ != 0) sum /= static_cast<double>(count_);
@@ -187,6 +188,7 @@ class DecimalAverage : public AggregateState {
     TRY(average_, ringlet::add(average_, share(difference, ++count_)));
     return {};
   }
+  bool is_mean_of_nothing() const override { return count_ == 0; }
   Result<FunctionValue> result() const override { return average_.to_bytes(); }
 
  private:
@@ -220,6 +222,7 @@ class Average : public AggregateState {
     sum_ = *compute(ArithmeticOperator::add, TypeKind::varint, sum_, high + bigint(low));
     count_ += static_cast<int64_t>(summary.count);
   }
+  bool is_mean_of_nothing() const override { return count_ == 0; }
   Result<FunctionValue> result() const override {
     if (count_ == 0) {
       TRY(Bytes zero, convert_number(TypeKind::varint, sum_, kind_));

@@ -7,6 +7,10 @@
 #include "core/cql/expr/functions.h"
 #include "core/series/summary.h"
 
+namespace ringlet::series {
+class TimeWeightedMean;
+}
+
 namespace ringlet::cql {
 
 class AggregateState {
@@ -21,7 +25,9 @@ class AggregateState {
   virtual void add_count(uint64_t) { MUST(false); }                         // of count() only: so many values
   virtual void merge(const series::Summary&) { MUST(false); }               // of sum(), avg() and stddev()
   virtual void add_numbers(std::span<const series::Word>) { MUST(false); }  // where takes_points()
-  virtual void add_step(series::Sample /*from*/, series::Sample /*to*/) { MUST(false); }  // where takes_steps()
+  virtual void add_step(double /*increase*/) { MUST(false); }               // of increase()
+  virtual series::TimeWeightedMean* weighted_mean() { return nullptr; }     // of time_weighted_avg()
+  virtual bool is_mean_of_nothing() const { return false; }                 // whose result is 0, as in Cassandra
   virtual void set_percent(double) { MUST(false); }
   virtual Result<FunctionValue> result() const = 0;  // may be asked before anything was added
   virtual size_t bytes() const { return 0; }         // held of what was added, where it may be much

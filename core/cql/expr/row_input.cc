@@ -4,6 +4,7 @@
 #include "core/base/must.h"
 #include "core/data/counter.h"
 #include "core/data/value.h"
+#include "core/series/tags.h"
 
 namespace ringlet::cql {
 
@@ -17,24 +18,46 @@ size_t RowShape::slot_of(const Column& column) {
   return columns_.size() - 1;
 }
 
+void RowShape::restore_tags() {
+  if (!wants_statics_) return;
+  series::Description description = series::describe(*table_);
+  if (description.tag_set != nullptr) tag_source_ = std::make_shared<series::Description>(std::move(description));
+}
+
 RowInput::RowInput(const RowShape& shape) : shape_(&shape), columns_(shape.columns().size()) {}
 
 void RowInput::clear(bool statics) {
   for (size_t slot = 0; slot < columns_.size(); ++slot) {
     if ((shape_->columns()[slot]->kind == ColumnKind::static_) != statics) continue;
     ColumnInput& column = columns_[slot];
-    column.live = column.joined = column.split = false;
+    column.live = column.is_restored = column.joined = column.split = false;
     column.elements.clear();
   }
   (statics ? static_bytes_ : row_bytes_) = {};
 }
 
-void RowInput::no_static_row() { clear(true); }
+void RowInput::restore_tags() {
+  if (shape_->tag_source() == nullptr) return;
+  for (size_t slot = 0; slot < columns_.size(); ++slot) {
+    const Column& column = *shape_->columns()[slot];
+    if (column.kind != ColumnKind::static_ || columns_[slot].live) continue;
+    auto value = series::tag_value(*shape_->tag_source(), column, partition_, {}, now_);
+    columns_[slot].is_restored = value.has_value();
+    if (value) columns_[slot].whole = *std::move(value);
+  }
+}
+
+void RowInput::no_static_row() {
+  clear(true);
+  restore_tags();
+}
 
 Status RowInput::static_row(BytesView encoded, Seconds now) {
   clear(true);
   static_bytes_ = encoded;
-  return load(encoded, now);
+  TRY_STATUS(load(encoded, now));
+  restore_tags();
+  return {};
 }
 
 void RowInput::no_row() {

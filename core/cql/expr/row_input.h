@@ -10,12 +10,17 @@
 // what is done with the row.
 #pragma once
 
+#include <memory>
 #include <span>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/cql/expr/multi_cell.h"
 #include "core/data/schema.h"
+
+namespace ringlet::series {
+struct Description;
+}
 
 namespace ringlet::cql {
 
@@ -30,9 +35,13 @@ class RowShape {
   int slot_of(ColumnId id) const {  // below 0: nobody looks at it
     return id.raw < slots_by_id_.size() ? slots_by_id_[id.raw] : -1;
   }
+  // From now on, a static tag without a live cell is taken from the partition's tag set, if the table has one (core/series/tags.h).
+  void restore_tags();
+  const series::Description* tag_source() const { return tag_source_.get(); }  // null: no tags are restored
 
  private:
   TableRef table_;
+  std::shared_ptr<const series::Description> tag_source_;
   std::vector<const Column*> columns_;
   std::vector<int16_t> slots_by_id_;
   bool wants_statics_ = false;
@@ -41,7 +50,8 @@ class RowShape {
 struct RowCopy;
 
 struct ColumnInput {
-  bool live = false;  // simple columns: `cell` is the value. Multi-cell: `elements` is not empty
+  bool live = false;         // simple columns: `cell` is the value. Multi-cell: `elements` is not empty
+  bool is_restored = false;  // a tag that is not live, and whose value is `whole`
   CellView cell;
   CellRun elements;  // of multi-cell columns
   Bytes counter;     // 8 bytes, for counter columns: the sum
@@ -74,7 +84,7 @@ class RowInput {
   // Simple columns and key columns: the value's bytes; null where there is none.
   std::optional<BytesView> simple_value(size_t slot) const {
     const ColumnInput& input = columns_[slot];
-    if (!input.live) return std::nullopt;
+    if (!input.live) return input.is_restored ? std::optional<BytesView>(input.whole) : std::nullopt;
     return input.cell.kind == CellKind::counter ? BytesView(input.counter) : input.cell.value;
   }
   // The same of any column: the cells of a collection or user type are put together once for each row.
@@ -84,6 +94,7 @@ class RowInput {
 
  private:
   void clear(bool statics);
+  void restore_tags();
   Status load(BytesView encoded, Seconds now);
   void take(size_t slot, const CellView& cell, const RowReader& rest);
 

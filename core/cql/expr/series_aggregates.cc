@@ -64,9 +64,7 @@ class Increase : public OfNumbers {
  public:
   using OfNumbers::OfNumbers;
   void add_numbers(std::span<const Word>) override {}
-  void add_step(series::Sample from, series::Sample to) override {
-    sum_.add(series::increase(kind_, from.value, to.value));
-  }
+  void add_step(double increase) override { sum_.add(increase); }
   Result<FunctionValue> result() const override { return has_value ? double_bytes(sum_.value()) : FunctionValue{}; }
 
  private:
@@ -79,9 +77,8 @@ class TimeWeighted : public OfNumbers {
   void add_numbers(std::span<const Word> words) override {
     for (const Word word : words) mean_.add_reading(series::real_of(kind_, word));
   }
-  void add_step(series::Sample from, series::Sample to) override {
-    mean_.hold(series::real_of(kind_, from.value), from.time, to.time);
-  }
+  series::TimeWeightedMean* weighted_mean() override { return &mean_; }
+  size_t bytes() const override { return sizeof mean_; }
   Result<FunctionValue> result() const override {
     return mean_.empty() ? FunctionValue{} : double_bytes(mean_.value());
   }

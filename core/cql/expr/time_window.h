@@ -21,8 +21,6 @@ struct Floor {
 };
 
 int64_t milliseconds_of(TypeKind kind, BytesView bytes);  // of a timestamp, a timeuuid or a date that is not empty
-// Line protocol keeps the rest of a time in this clustering column.
-inline bool is_nanos(const Column& column) { return column.name == "nanos" && column.type->kind == TypeKind::int_; }
 inline bool is_instant(const Type& type) { return type.kind == TypeKind::timestamp || type.kind == TypeKind::timeuuid; }
 
 }  // namespace ringlet::cql

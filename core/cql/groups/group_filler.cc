@@ -13,25 +13,19 @@ constexpr uint64_t kFilledWindowsMax = 1'000'000;
 
 size_t waiting_bytes(const FinishedGroup& group) {
   size_t bytes = sizeof group + group.key.size();
-  for (const auto* values : {&group.kept, &group.results})
+  for (const auto* values : {&group.kept, &group.results, &group.held})
     for (const FunctionValue& value : *values) bytes += sizeof value + (value ? value->size() : 0);
   return bytes;
 }
 
 }  // namespace
 
-Status GroupFiller::bind(const Evaluation& evaluation, BytesView wanted_from) {
-  using enum RelationOperator;
+Status GroupFiller::bind(const Evaluation& evaluation, series::Window times, series::Time holds_until,
+                         BytesView wanted_from) {
   wanted_from_ = wanted_from;
-  for (const auto& [term, op] : plan_.fill_bounds) {
-    TRY(const TermValue value, term->evaluate(evaluation));
-    if (value.bytes().empty()) continue;
-    const series::Time time = milliseconds_of(plan_.window_column->type->kind, value.bytes());
-    if (op == less || op == less_equal)
-      last_ = op == less && time != INT64_MIN ? time - 1 : time;
-    else
-      first_ = op == greater && time != INT64_MAX ? time + 1 : time;
-  }
+  holds_until_ = holds_until;
+  if (times.first != INT64_MIN) first_ = times.first;
+  if (times.last != INT64_MAX) last_ = times.last;
   constants_.resize(selection_.calls().size());
   if (!plan_.fill_constant) return {};
   TRY(const TermValue constant, plan_.fill_constant->evaluate(evaluation));
@@ -59,6 +53,7 @@ bool GroupFiller::is_in_line(size_t index) const {
 Status GroupFiller::begin_line() {
   line_ = waiting_.front();
   neighbours_.assign(constants_.size(), {});
+  held_.assign(constants_.size(), {});
   TRY(first_window_, floor_.at(std::min(first_.value_or(INT64_MAX), window_of_key(line_->key))));
   time_ = first_window_.first;
   return check_length(std::max(time_, last_.value_or(time_)));
@@ -86,6 +81,7 @@ void GroupFiller::take_waiting(FinishedGroup& out) {
   out = std::move(waiting_.front());
   waiting_.pop_front();
   bytes_ -= waiting_bytes(out);
+  held_.swap(out.held);
   for (Neighbours& neighbours : neighbours_) neighbours.after -= neighbours.after != 0 ? 1 : 0;
 }
 
@@ -94,20 +90,13 @@ void GroupFiller::make_empty(FinishedGroup& out) const {
   append_window(time_, out.key);
   out.kept = line_->kept;
   out.results.assign(constants_.size(), {});
-  for (size_t i = 0; i < out.kept.size(); ++i) {
-    if (plan_.kept[i].column != plan_.window_column) continue;
-    const Type& type = *plan_.kept[i].node->type();
-    if (type.kind == TypeKind::timestamp)
-      out.kept[i] = *from_word(type, series::word_of(time_));
-    else if (type.kind == TypeKind::timeuuid)
-      out.kept[i] = time_uuid(ticks_of(Timestamp{time_ * 1000}), 0).bytes();
-    else
-      out.kept[i].reset();  // its WRITETIME or TTL
-  }
+  plan_.show_window(out);
 }
 
 Result<FunctionValue> GroupFiller::gap_value(size_t call) const {
   const auto& [before, before_time, after] = neighbours_[call];
+  if (plan_.fill == Fill::Kind::previous && selection_.calls()[call]->kind() == AggregateKind::time_weighted)
+    return time_ < holds_until_ ? held_[call] : FunctionValue{};
   if (plan_.fill == Fill::Kind::previous) return before;
   if (plan_.fill != Fill::Kind::linear) return constants_[call];
   const Type& type = *selection_.calls()[call]->type();

@@ -17,7 +17,7 @@ class GroupFiller {
   GroupFiller(const SelectPlan& plan, const Floor& floor)
       : selection_(plan.selection()), plan_(*plan.group_plan()), floor_(floor) {}
   // Empty windows before the key `wanted_from` may be left out.
-  Status bind(const Evaluation& evaluation, BytesView wanted_from);
+  Status bind(const Evaluation& evaluation, series::Window times, series::Time holds_until, BytesView wanted_from);
 
   void push(FinishedGroup group);
   void end() { has_ended_ = true; }
@@ -44,6 +44,7 @@ class GroupFiller {
   const Floor& floor_;
   std::optional<series::Time> first_, last_;  // from WHERE
   std::vector<FunctionValue> constants_;      // by aggregate
+  series::Time holds_until_ = 0;
   Bytes wanted_from_;
   std::deque<FinishedGroup> waiting_;
   size_t bytes_ = 0;
@@ -51,7 +52,8 @@ class GroupFiller {
 
   std::optional<FinishedGroup> line_;  // its first group
   series::Window first_window_;
-  series::Time time_ = 0;  // of the next window
+  series::Time time_ = 0;            // of the next window
+  std::vector<FunctionValue> held_;  // after the line's last group so far
   std::vector<Neighbours> neighbours_;
 };
 

@@ -51,6 +51,7 @@ Result<NodeRef> prepare_group_key(const Selector& key, SelectionBuilder& builder
     return node;
   }
   plan.keys.push_back(node);
+  plan.key_sources.push_back(column);
   plan.has_only_tags &= is_tag(*column);
   if (!is_floor) plan.key_columns.push_back(column);
   return node;
@@ -105,21 +106,42 @@ TypeKind fill_constant_kind(const Term& constant) {
   return literal->kind == Literal::Kind::integer ? TypeKind::bigint : TypeKind::double_;
 }
 
-Status prepare_fill_bounds(const Select& select, TermContext& terms, GroupPlan& plan) {
-  using enum RelationOperator;
+const Column* first_column_of(const Relation& relation, const Table& table) {
+  if (const auto* single = std::get_if<ColumnRelation>(&relation.node)) return table.find(single->target.column);
+  const auto* tuple = std::get_if<TupleRelation>(&relation.node);
+  return tuple != nullptr ? table.find(tuple->columns[0]) : nullptr;
+}
+
+Status prepare_any_time(const Select& select, const TableRef& table, RowShape& shape, TermContext& terms,
+                        GroupPlan& plan) {
+  std::vector<Relation> others;
+  for (const Relation& relation : select.where) {
+    const Column* const column = first_column_of(relation, *table);
+    if (column == nullptr || !plan.is_of_time(*column))
+      others.push_back(relation);
+    else if (plan.description.is_bucket(*column))
+      plan.restricted_buckets.push_back(column);
+  }
   BindMarkers described(terms.binds.columns().size());  // WHERE has described its markers already
   TermContext again{terms.plan, described, terms.table, terms.keyspace};
-  for (const Relation& each : select.where) {
-    const auto* relation = std::get_if<ColumnRelation>(&each.node);
-    if (relation == nullptr || relation->target.column != plan.window_column->name) continue;
-    if (relation->op != between && (relation->op < less || relation->op > greater_equal)) continue;
-    RelationOperator op = relation->op == between ? greater_equal : relation->op;
-    for (const Term& term : relation->operand.terms) {
-      TRY(TermRef time, prepare_term(term, receiver_of(*terms.table, *plan.window_column), again));
-      plan.fill_bounds.push_back({std::move(time), std::exchange(op, less_equal)});
-    }
-  }
+  TRY(plan.any_time,
+      Restrictions::prepare(others, {.allow_filtering = true, .only_filters = true}, table, shape, again));
   return {};
+}
+
+void plan_series_layout(const Table& table, const Restrictions& restrictions, GroupPlan& plan) {
+  const auto alternates = [&](const Column& column) {
+    return !is_tag(column) && !plan.is_of_time(column) && !restrictions.is_equal(column) &&
+           (column.kind == ColumnKind::regular || column.position > plan.time->position);
+  };
+  for (const Column& column : table.partition_key) plan.spans_partitions |= plan.is_of_time(column);
+  for (const Column& column : table.clustering)
+    plan.interleaves_series |= plan.identifies_series(column) && alternates(column);
+  for (const Column* column : plan.key_sources) {
+    plan.interleaves_series |= alternates(*column);
+    plan.groups_by_time |= plan.is_of_time(*column);
+    plan.groups_by_clustering_time |= plan.is_of_time(*column) && !is_tag(*column);
+  }
 }
 
 }  // namespace
@@ -134,8 +156,8 @@ series::Time window_of_key(BytesView key) {
 
 Status GroupPlan::prepare(const Select& select, const Table& table, SelectionBuilder& builder,
                           std::vector<NodeRef>& all_keys) {
-  for (const Column& column : table.clustering)
-    if (time == nullptr && is_instant(*column.type)) time = &column;
+  description = series::describe(table);
+  if (description.has_readings()) time = description.time;
   if (select.fill) fill = select.fill->kind;
   for (const auto& conditions : select.having) {
     having.emplace_back();
@@ -168,29 +190,61 @@ Status GroupPlan::prepare(const Select& select, const Table& table, SelectionBui
   return {};
 }
 
-Status GroupPlan::complete(const Select& select, const Restrictions& restrictions, TermContext& terms) {
+Status GroupPlan::complete(const Select& select, const Restrictions& restrictions, const TableRef& table,
+                           RowShape& shape, TermContext& terms) {
   if (select.distinct || select.per_partition_limit)
     return invalid(
         "DISTINCT and PER PARTITION LIMIT work only with Cassandra's forms of GROUP BY, ORDER BY and aggregates: use "
         "GROUP BY and LIMIT instead");
-  const Table& table = *terms.table;
   const auto is_key = [&](const Column& column) {
     return std::ranges::find(key_columns, &column) != key_columns.end() || restrictions.is_equal(column);
   };
-  const bool names_partition = !select.group_by.empty() && std::ranges::all_of(table.partition_key, is_key);
-  for (const Column& column : table.partition_key)
-    if (has_steps && column.type->kind == TypeKind::date && !restrictions.is_equal(column)) day = &column;
-  is_per_partition = names_partition && day == nullptr;
+  const bool names_partition = !select.group_by.empty() && std::ranges::all_of(table->partition_key, is_key);
+  if (has_steps) {
+    plan_series_layout(*table, restrictions, *this);
+    TRY_STATUS(prepare_any_time(select, table, shape, terms, *this));
+  }
+  is_per_partition = names_partition && !spans_partitions;
   if (fill == Fill::Kind::none) return {};
   for (const ColumnUse& use : kept)
     if (use.column != window_column && !is_key(*use.column) && !(names_partition && is_tag(*use.column)))
       return invalid("FILL has no value for the column " + use.column->name +
                      ": add it to GROUP BY, or put it in an aggregate such as last()");
   if (const auto& constant = select.fill->constant) {
-    const Receiver receiver{table.keyspace, table.name, "[fill]", native_type(fill_constant_kind(*constant))};
+    const Receiver receiver{table->keyspace, table->name, "[fill]", native_type(fill_constant_kind(*constant))};
     TRY(fill_constant, prepare_term(*constant, receiver, terms));
   }
-  return prepare_fill_bounds(select, terms, *this);
+  return {};
+}
+
+// A site's role may read only its own partitions, so no option makes other sites' readings part of its series.
+bool GroupPlan::is_of_time(const Column& column) const {
+  return &column == time || &column == description.nanos ||
+         (description.is_bucket(column) && &column != description.site);
+}
+
+bool GroupPlan::identifies_series(const Column& column) const {
+  return description.is_key(column) || std::ranges::count(description.undecided, &column) > 0;
+}
+
+Status GroupPlan::append_series_keys(const RowInput& row, const SelectionState& state, Bytes& name) const {
+  for (size_t i = 0; i < keys.size(); ++i)
+    if (!is_of_time(*key_sources[i])) TRY_STATUS(append_sorted(*keys[i], false, row, state, name));
+  return {};
+}
+
+void GroupPlan::show_window(FinishedGroup& group) const {
+  const series::Time first = window_of_key(group.key);
+  for (size_t i = 0; i < kept.size(); ++i) {
+    if (kept[i].column != window_column) continue;
+    const Type& type = *kept[i].node->type();
+    if (type.kind == TypeKind::timestamp)
+      group.kept[i] = *from_word(type, series::word_of(first));
+    else if (type.kind == TypeKind::timeuuid)
+      group.kept[i] = time_uuid(ticks_of(Timestamp{first * 1000}), 0).bytes();
+    else
+      group.kept[i].reset();  // its WRITETIME or TTL
+  }
 }
 
 Status GroupPlan::append_line(const RowInput& row, const SelectionState& state, Bytes& key) const {

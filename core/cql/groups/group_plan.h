@@ -7,6 +7,7 @@
 
 #include "core/cql/plan/restrictions.h"
 #include "core/cql/plan/selection_builder.h"
+#include "core/series/description.h"
 
 namespace ringlet::cql {
 
@@ -24,36 +25,44 @@ struct GroupPlan {
     NodeRef value;
     bool descending;
   };
-  struct TimeBound {
-    TermRef time;
-    RelationOperator op;
-  };
 
   // The two steps of planning: after the selectors, and after WHERE.
   Status prepare(const Select& select, const Table& table, SelectionBuilder& builder, std::vector<NodeRef>& all_keys);
-  Status complete(const Select& select, const Restrictions& restrictions, TermContext& terms);
+  Status complete(const Select& select, const Restrictions& restrictions, const TableRef& table, RowShape& shape,
+                  TermContext& terms);
+
+  bool is_of_time(const Column& column) const;  // the time, its nanoseconds or a bucket
+  bool identifies_series(const Column& column) const;
 
   Status append_line(const RowInput& row, const SelectionState& state, Bytes& key) const;
+  Status append_series_keys(const RowInput& row, const SelectionState& state, Bytes& name) const;  // those not of time
+  void show_window(FinishedGroup& group) const;  // for a group without rows: sets the kept times to its window's
   // These two read the finished group in `state`.
   Result<bool> passes(const SelectionState& state) const;
   Status append_order(const SelectionState& state, Bytes& key) const;
 
+  series::Description description;
   std::vector<NodeRef> keys;               // without the window
+  series::Columns key_sources;             // the column of each key
   std::vector<const Column*> key_columns;  // those that are keys as they are
   NodeRef window;                          // a call of floor(), or null
   const Column* window_column = nullptr;
-  const Column* time = nullptr;  // the first clustering column that is a time, or null
+  const Column* time = nullptr;  // the description's, if it is a clustering column
   std::vector<ColumnUse> kept;   // what is shown outside the aggregates, from the group's first row
-  const Column* day =
-      nullptr;  // a date in the partition key, if steps have to cross from one of its partitions to the next
   bool is_per_partition = false;
   bool has_only_tags = true;  // as `keys`, so a partition has one line
-  bool has_steps = false,
-       has_time_weights = false;  // an aggregate needs the reading before a window, and the one after it
+
+  // For increase() and time_weighted_avg().
+  bool has_steps = false, has_time_weights = false;
+  bool spans_partitions = false;    // a series does, because the partition key has a bucket
+  bool interleaves_series = false;  // rows that follow each other in time may be of different series
+  bool groups_by_time = false,
+       groups_by_clustering_time = false;  // one of `keys` is of time, so a series has several lines
+  Restrictions any_time;                   // WHERE without its conditions on columns of time
+  series::Columns restricted_buckets;
 
   Fill::Kind fill = Fill::Kind::none;
   TermRef fill_constant;
-  std::vector<TimeBound> fill_bounds;
   std::vector<std::vector<Test>> having;
   std::vector<Order> order;
 };

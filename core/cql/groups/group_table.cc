@@ -6,12 +6,20 @@
 namespace ringlet::cql {
 namespace {
 
-constexpr size_t kGroupEntryBytes = 160, kAggregateStateBytes = 96;  // with the allocator's share
-constexpr size_t kDateBytes = 4;
+constexpr size_t kAggregateStateBytes = 96;  // with the allocator's share
+
+void add_scanned_numbers(const ScanPlan::Input& input, std::span<const series::Word> values, AggregateState& state) {
+  if (input.widens == nullptr) return state.add_numbers(values);
+  for (const series::Word value : values) {
+    const series::Word real = input.widened(value);
+    state.add_numbers({&real, 1});
+  }
+}
 
 }  // namespace
 
-Status GroupTable::bind() {
+Status GroupTable::bind(series::Window times) {
+  if (plan_.has_steps) bind_tracks(times);
   percents_.resize(calls_.size());
   for (size_t i = 0; i < calls_.size(); ++i) {
     if (!calls_[i]->percent) continue;
@@ -33,6 +41,7 @@ void GroupTable::begin_pass(Bytes first_key, size_t groups_max) {
   first_key_ = std::move(first_key);
   groups_max_ = groups_max;
   ceiling_.reset();
+  carried_.clear();
 }
 
 bool GroupTable::is_complete_before(BytesView prefix) {
@@ -43,15 +52,11 @@ bool GroupTable::is_complete_before(BytesView prefix) {
 }
 
 Status GroupTable::begin_partition(BytesView prefix, const RowInput& tags) {
-  if (plan_.day == nullptr) {
-    series_.clear();
-    series_bytes_ = 0;
-  }
+  if (plan_.has_steps) name_partition(tags);
   key_ = plan_.is_per_partition ? prefix : BytesView{};
   if (plan_.has_only_tags) TRY_STATUS(plan_.append_line(tags, state_, key_));
   partition_key_bytes_ = key_.size();
-  wants_more_ = (key_ >= first_key_ || first_key_.starts_with(key_)) && (!ceiling_ || key_ < *ceiling_);
-  wants_more_ |= plan_.day != nullptr;
+  wants_more_ = is_in_pass(key_);
   return {};
 }
 
@@ -71,66 +76,43 @@ Status GroupTable::find_group(const RowInput& row) {
   if (ceiling_ && key_ >= *ceiling_) {
     const bool keys_ascend =
         plan_.has_only_tags && (!plan_.window || plan_.window_column == select_.table()->clustering.data());
-    wants_more_ = !keys_ascend || plan_.has_time_weights || plan_.day != nullptr;
+    wants_more_ = !keys_ascend || plan_.spans_partitions;
     return {};
   }
-  const auto [entry, is_new] = groups_.try_emplace(key_);
-  group_ = &*entry;
-  if (!is_new) return {};
-  ByteWriter kept(entry->second.kept);
-  for (const ColumnUse& use : plan_.kept) {
-    TRY(const TermValue value, use.node->value(row, state_));
-    kept.u8(value.is_null() ? 1 : 0);
-    kept.sized_bytes(value.bytes());
-    if (entry->second.kept.size() > state_.row_bytes_max) return row_too_large(state_.row_bytes_max);
-  }
+  group_ = &make_group(key_);
+  if (group_->second.content == Content::rows) return {};
+  TRY(Bytes kept, kept_of(row));
+  set_kept(group_->second, Content::rows, std::move(kept));
+  return {};
+}
+
+GroupTable::Groups::value_type& GroupTable::make_group(const Bytes& key) {
+  const auto [entry, is_new] = groups_.try_emplace(key);
+  if (!is_new) return *entry;
   for (size_t i = 0; i < calls_.size(); ++i) {
     entry->second.states.push_back(calls_[i]->start());
     if (calls_[i]->percent) entry->second.states[i]->set_percent(percents_[i]);
   }
   bytes_ += bytes_of(*entry);
-  return {};
+  return *entry;
 }
 
-// A series is the rows that agree in the primary key apart from the time and the day.
-void GroupTable::find_series(const RowInput& row) {
-  Bytes name;
-  for (size_t i = 0; i < row.clustering().size(); ++i) {
-    const Column& column = select_.table()->clustering[i];
-    if (&column != plan_.time && !is_nanos(column)) ByteWriter(name).sized_bytes(row.clustering()[i]);
+Result<Bytes> GroupTable::kept_of(const RowInput& row) const {
+  Bytes kept;
+  ByteWriter out(kept);
+  for (const ColumnUse& use : plan_.kept) {
+    TRY(const TermValue value, use.node->value(row, state_));
+    out.u8(value.is_null() ? 1 : 0);
+    out.sized_bytes(value.bytes());
+    if (kept.size() > state_.row_bytes_max) return row_too_large(state_.row_bytes_max);
   }
-  if (plan_.day != nullptr) {
-    for (size_t i = 0; i < row.partition_key().size(); ++i)
-      if (i != plan_.day->position) ByteWriter(name).sized_bytes(row.partition_key()[i]);
-    const BytesView day = row.partition_key()[plan_.day->position];
-    name += day.size() == kDateBytes ? Bytes(day) : Bytes(kDateBytes, '\0');
-  }
-  const auto [entry, is_new] = series_.try_emplace(std::move(name), calls_.size());
-  if (is_new)
-    series_bytes_ += kGroupEntryBytes + entry->first.size() + calls_.size() * (sizeof(Ends) + 2 * key_.size());
-  ends_ = &entry->second;
+  return kept;
 }
 
-// Partitions come in token order, so the steps from one day of a series to its next are added last.
-void GroupTable::end_pass() {
-  std::vector<const Reading*> before(calls_.size());
-  BytesView previous_name;
-  for (const auto& [key, all_ends] : series_) {
-    if (plan_.day == nullptr) break;
-    const BytesView name = BytesView(key).substr(0, key.size() - kDateBytes);
-    if (std::exchange(previous_name, name) != name) std::ranges::fill(before, nullptr);
-    for (size_t call = 0; call < calls_.size(); ++call) {
-      const Ends& ends = all_ends[call];
-      const Reading* const last = ends.exist ? std::exchange(before[call], &ends.last) : nullptr;
-      if (last == nullptr || last->sample.time >= ends.first.sample.time) continue;
-      key_ = ends.first.key;
-      const auto group = groups_.find(key_);
-      group_ = group != groups_.end() ? &*group : nullptr;
-      add_first_step(call, *last, ends.first.sample, ends.first.window_edge);
-    }
-  }
-  series_.clear();
-  series_bytes_ = 0;
+void GroupTable::set_kept(Group& group, Content content, Bytes kept) {
+  bytes_ += kept.size() - group.kept.size();
+  group.content = content;
+  group.kept = std::move(kept);
 }
 
 Status GroupTable::add_row(const RowInput& row, BytesView position) {
@@ -142,65 +124,21 @@ Status GroupTable::add_row(const RowInput& row, BytesView position) {
     TRY_STATUS(move_to_time(milliseconds_of(plan_.window_column->type->kind, time.bytes())));
   }
   TRY_STATUS(find_group(row));
-  if (plan_.has_steps) find_series(row);
   const size_t bytes_before = bytes_;
-  for (size_t i = 0; i < calls_.size(); ++i) {
+  for (size_t i = 0; group_ != nullptr && i < calls_.size(); ++i) {
+    if (takes_steps(calls_[i]->kind())) continue;
     const NodeRef& argument = calls_[i]->argument();
     TRY(const TermValue value, argument ? argument->value(row, state_) : TermValue::borrow({}));
     if (value.is_null()) continue;
-    if (takes_steps(calls_[i]->kind())) {
-      const size_t at = plan_.time->position;
-      if (value.bytes().empty() || at >= row.clustering().size() || row.clustering()[at].empty()) continue;
-      const series::Time time = milliseconds_of(plan_.time->type->kind, row.clustering()[at]);
-      const series::Word word = to_word(*argument->type(), value.bytes());
-      add_readings(i, {&time, 1}, {&word, 1});
-    } else if (group_ != nullptr) {
-      AggregateState& state = *group_->second.states[i];
-      TRY_STATUS(state_.evaluation.context.work(value.bytes().size()));
-      bytes_ -= state.bytes();
-      state.has_value = true;
-      TRY_STATUS(state.add_at(position, value.bytes()));
-      bytes_ += state.bytes();
-      if (bytes_ > bytes_before + state_.row_bytes_max) return row_too_large(state_.row_bytes_max);
-    }
+    AggregateState& state = *group_->second.states[i];
+    TRY_STATUS(state_.evaluation.context.work(value.bytes().size()));
+    bytes_ -= state.bytes();
+    state.has_value = true;
+    TRY_STATUS(state.add_at(position, value.bytes()));
+    bytes_ += state.bytes();
+    if (bytes_ > bytes_before + state_.row_bytes_max) return row_too_large(state_.row_bytes_max);
   }
-  return {};
-}
-
-// An increase belongs to the group of the later reading. A value that holds belongs to its own group until its window ends, and to the
-// next reading's window from where that begins.
-void GroupTable::add_first_step(size_t call, const Reading& last, series::Sample next, series::Time window_first) {
-  series::Sample from = last.sample;
-  if (calls_[call]->kind() == AggregateKind::time_weighted && last.key != key_) {
-    if (const auto own = groups_.find(last.key); own != groups_.end())
-      own->second.states[call]->add_step(from, {next.time > last.window_edge ? last.window_edge + 1 : next.time});
-    if (!plan_.window || line_of_key(last.key) != line_of_key(key_)) return;
-    from.time = window_first;
-  }
-  if (group_ != nullptr) group_->second.states[call]->add_step(from, next);
-}
-
-void GroupTable::add_readings(size_t call, std::span<const series::Time> times, std::span<const series::Word> values) {
-  if (values.empty()) return;
-  const bool has_steps = takes_steps(calls_[call]->kind());
-  if (has_steps) {
-    Ends& ends = (*ends_)[call];
-    if (std::exchange(ends.exist, true))
-      add_first_step(call, ends.last, {times[0], values[0]}, window_.first);
-    else
-      ends.first = {{times[0], values[0]}, window_.first, key_};
-    ends.last.sample = {times.back(), values.back()};
-    ends.last.window_edge = window_.last;
-    ends.last.key = key_;
-  }
-  if (group_ == nullptr) return;
-  AggregateState& state = *group_->second.states[call];
-  for (size_t i = 1; has_steps && i < values.size(); ++i)
-    state.add_step({times[i - 1], values[i - 1]}, {times[i], values[i]});
-  bytes_ -= state.bytes();
-  state.has_value = true;
-  state.add_numbers(values);
-  bytes_ += state.bytes();
+  return add_to_tracks(row, nullptr);
 }
 
 Status GroupTable::find_window_group(series::Time time, RowInput& tags) {
@@ -228,8 +166,10 @@ Status GroupTable::add_summaries(const ScanPlan& scan, const series::Piece& piec
   return {};
 }
 
-Status GroupTable::add_points(const ScanPlan& scan, const series::Piece& piece, size_t begin, size_t end,
-                              const RowInput& tags) {
+Status GroupTable::add_points(const Points& points, const RowInput& tags) {
+  TRY_STATUS(add_to_tracks(tags, &points));
+  if (group_ == nullptr || rules_.size() == calls_.size()) return {};
+  const auto& [scan, piece, begin, end] = points;
   summaries_.assign(piece.columns.size(), {});
   for (size_t field = 0; field < piece.columns.size(); ++field) {
     times_.clear();
@@ -240,8 +180,13 @@ Status GroupTable::add_points(const ScanPlan& scan, const series::Piece& piece, 
       values_.push_back(piece.columns[field].values[row]);
     }
     summaries_[field].add(scan.kinds[field], scan.scan.fields[field].needs, times_, values_);
-    for (size_t i = 0; i < calls_.size(); ++i)
-      if (takes_points(calls_[i]->kind()) && scan.inputs[i].field == field) add_readings(i, times_, values_);
+    for (size_t i = 0; i < calls_.size(); ++i) {
+      if (calls_[i]->kind() != AggregateKind::rank || scan.inputs[i].field != field) continue;
+      AggregateState& state = *group_->second.states[i];
+      bytes_ -= state.bytes();
+      add_scanned_numbers(scan.inputs[i], values_, state);
+      bytes_ += state.bytes();
+    }
   }
   return add_summaries(scan, piece, summaries_.data(), end - begin, tags);
 }
@@ -251,17 +196,16 @@ Status GroupTable::add_piece(const ScanPlan& scan, const series::Piece& piece, R
     TRY_STATUS(find_window_group(piece.windows[i].first, tags));
     TRY_STATUS(add_summaries(scan, piece, piece.summaries.data() + i * scan.kinds.size(), piece.windows[i].rows, tags));
   }
-  if (plan_.has_steps) find_series(tags);
   for (size_t begin = 0, end = 0; begin < piece.times.size() && wants_more_; begin = end) {
     TRY_STATUS(find_window_group(piece.times[begin], tags));
     while (end < piece.times.size() && window_.contains(piece.times[end])) ++end;
-    TRY_STATUS(add_points(scan, piece, begin, end, tags));
+    TRY_STATUS(add_points({scan, piece, begin, end}, tags));
   }
   return {};
 }
 
 size_t GroupTable::bytes_of(const Groups::value_type& entry) {
-  size_t bytes = kGroupEntryBytes + entry.first.size() + entry.second.kept.size();
+  size_t bytes = kEntryBytes + entry.first.size() + entry.second.kept.size();
   for (const auto& state : entry.second.states) bytes += kAggregateStateBytes + state->bytes();
   return bytes;
 }
@@ -278,23 +222,36 @@ void GroupTable::drop_last() {
   erase(std::prev(groups_.end()));
 }
 
-Result<FinishedGroup> GroupTable::take_first() {
+Result<bool> GroupTable::take_first(FinishedGroup& out) {
   const auto& [key, group] = *groups_.begin();
-  FinishedGroup finished{key, {}, std::vector<FunctionValue>(calls_.size())};
-  finished.kept.reserve(plan_.kept.size());
+  out = {key, {}, std::vector<FunctionValue>(calls_.size())};
+  if (plan_.window && plan_.has_time_weights) TRY_STATUS(carry_holds(group, out));
+  const bool is_shown = group.content == Content::rows ||
+                        (group.content == Content::held && (!plan_.window || plan_.fill == Fill::Kind::previous));
+  if (is_shown) TRY_STATUS(read_group(group, out));
+  erase(groups_.begin());
+  return is_shown;
+}
+
+Status GroupTable::read_group(const Group& group, FinishedGroup& out) const {
+  out.kept.reserve(plan_.kept.size());
   for (ByteReader in(group.kept); !in.done();) {
     const bool is_null = in.u8() != 0;
     const BytesView value = in.sized_bytes();
-    finished.kept.push_back(is_null ? FunctionValue{} : Bytes(value));
+    out.kept.push_back(is_null ? FunctionValue{} : Bytes(value));
   }
-  // Cassandra's sum or mean of no values is 0, which these clauses would take for a reading.
+  const bool is_empty_window = plan_.window && group.content != Content::rows;
+  if (is_empty_window) plan_.show_window(out);
+  // Cassandra's sum of no values is 0, which these clauses would take for a reading.
   const bool shows_gaps = plan_.fill != Fill::Kind::none || !plan_.having.empty() || !plan_.order.empty();
   for (size_t i = 0; i < calls_.size(); ++i) {
-    if (shows_gaps && calls_[i]->kind() == AggregateKind::sum && !group.states[i]->has_value) continue;
-    TRY(finished.results[i], group.states[i]->result());
+    const AggregateState& state = *group.states[i];
+    if (is_empty_window && calls_[i]->kind() != AggregateKind::time_weighted) continue;
+    if (state.is_mean_of_nothing() || (shows_gaps && calls_[i]->kind() == AggregateKind::sum && !state.has_value))
+      continue;
+    TRY(out.results[i], state.result());
   }
-  erase(groups_.begin());
-  return finished;
+  return {};
 }
 
 }  // namespace ringlet::cql

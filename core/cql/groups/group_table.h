@@ -5,21 +5,29 @@
 //
 // Always holds
 //   - at the end of a pass, the table has every group from its first key up to the ceiling, and each of them is complete
-//   - the readings of a series arrive in the order of time if an aggregate takes steps
+//   - if an aggregate takes steps, the readings of a series and bucket arrive in the order of time, and before its edges (series_track.h)
 #pragma once
 
 #include <map>
 
 #include "core/cql/groups/group_plan.h"
 #include "core/cql/groups/scan_plan.h"
+#include "core/cql/groups/series_track.h"
 
 namespace ringlet::cql {
 
-class GroupTable {
+class GroupTable final : private TrackSink {
  public:
+  struct Points {  // some rows of a piece, and at least one
+    const ScanPlan& scan;
+    const series::Piece& piece;
+    size_t begin, end;
+  };
+
   GroupTable(const SelectPlan& plan, const SelectionState& state)
       : select_(plan), plan_(*plan.group_plan()), state_(state) {}
-  Status bind();
+  Status bind(series::Window times);  // those that WHERE selects
+  series::Time holds_until() const { return holds_until_; }
   const Floor& floor() const { return floor_; }
 
   void begin_pass(Bytes first_key, size_t groups_max);
@@ -28,43 +36,74 @@ class GroupTable {
   bool wants_more_of_partition() const { return wants_more_; }
   Status add_row(const RowInput& row, BytesView position);
   Status add_piece(const ScanPlan& scan, const series::Piece& piece, RowInput& tags);
-  void end_pass();
   // Aggregates without GROUP BY give a row for no data too.
-  Status add_empty_group() { return find_group(state_.first.row); }
+  Status add_empty_group() { return groups_.empty() ? find_group(state_.first.row) : Status{}; }
+
+  // Edges follow begin_partition() too. They are the points, or else the row, which has a time. False: their line is outside the pass.
+  Result<bool> add_edges(EdgeSide side, const RowInput& row, const Points* points, bool is_selected_bucket);
+  std::optional<series::Time> time_of(const RowInput& row) const;
+  bool wants_edges_of_partition(EdgeSide side) const;
+  // `of_slice`: only the series count that agree with the last named row in the clustering columns before the time.
+  bool wants_edges(EdgeSide side, series::Time time, bool of_slice) const;
+  void name_row(const RowInput& row);
+  // These two are for series that get no more readings or edges, and free their memory.
+  void finish_series();
+  void finish_silent_series();  // those of this partition without a selected reading
+  size_t series_bytes() const { return series_bytes_; }
 
   size_t size() const { return groups_.size(); }
   size_t bytes() const { return bytes_ + series_bytes_; }
-  void drop_last();  // REQUIRES: size() > 1
+  void shrink();  // leaves the last group to the next pass. REQUIRES: size() > 1
   const std::optional<Bytes>& ceiling() const { return ceiling_; }
-  Result<FinishedGroup> take_first();  // REQUIRES: size() > 0
+  Result<bool> take_first(FinishedGroup& out);  // false: it is not shown. REQUIRES: size() > 0
 
  private:
+  static constexpr size_t kEntryBytes = 160;  // of a map, with the allocator's share
+
+  // A group without rows only notes that values begin or cease to hold. If they hold from before the range, it can be shown.
+  enum class Content : uint8_t { hidden, held, rows };
   struct Group {
+    Content content = Content::hidden;
     Bytes kept;  // for each value, whether it is null and its sized bytes
     std::vector<std::unique_ptr<AggregateState>> states;
   };
   using Groups = std::map<Bytes, Group>;
-  struct Reading {
-    series::Sample sample;
-    series::Time window_edge = 0;  // the first time of its window for a first reading, and the last time for a last one
-    Bytes key;
+  struct Series {
+    Bytes line;
+    std::vector<SeriesTrack> tracks;  // by `rules_`
   };
-  struct Ends {  // of a series within a partition
-    bool exist = false;
-    Reading first, last;
-  };
+  using AllSeries = std::map<Bytes, Series>;
 
   static size_t bytes_of(const Groups::value_type& entry);
   void erase(Groups::iterator entry);
+  void drop_last();
+  Groups::value_type& make_group(const Bytes& key);
+  Result<Bytes> kept_of(const RowInput& row) const;
+  void set_kept(Group& group, Content content, Bytes kept);
+  Status read_group(const Group& group, FinishedGroup& out) const;
   Status move_to_time(series::Time time);
   Status find_group(const RowInput& row);  // of `key_`
   Status find_window_group(series::Time time, RowInput& tags);
-  void find_series(const RowInput& row);
   Status add_summaries(const ScanPlan& scan, const series::Piece& piece, const series::Summary* summaries,
                        uint64_t rows, const RowInput& tags);
-  Status add_points(const ScanPlan& scan, const series::Piece& piece, size_t begin, size_t end, const RowInput& tags);
-  void add_readings(size_t call, std::span<const series::Time> times, std::span<const series::Word> values);
-  void add_first_step(size_t call, const Reading& last, series::Sample next, series::Time window_first);
+  Status add_points(const Points& points, const RowInput& tags);
+
+  // These are in group_series.cc.
+  static size_t bytes_of(const AllSeries::value_type& entry);
+  AllSeries::iterator erase(AllSeries::iterator entry);
+  AllSeries::iterator finish(AllSeries::iterator entry);
+  void bind_tracks(series::Window times);
+  bool is_in_pass(BytesView line) const;
+  bool admits_series(EdgeSide side,
+                     series::Time time) const;  // an edge counts even if its series has no selected reading
+  void name_partition(const RowInput& tags);
+  Result<Series*> find_series(const RowInput& row, BytesView line, bool creates);
+  Status gather(const TrackRules& rules, const RowInput& row, const Points* points);  // into `times_` and `values_`
+  Status add_to_tracks(const RowInput& row, const Points* points);
+  void add_step(size_t call, const Bytes& key, double increase) override;
+  void add_hold(size_t call, Hold hold) override;
+  series::TimeWeightedMean* find_mean(size_t call, const Hold& hold, series::Time window);
+  Status carry_holds(const Group& group, FinishedGroup& finished);
 
   const SelectPlan& select_;
   const GroupPlan& plan_;
@@ -83,12 +122,18 @@ class GroupTable {
   series::Window window_;
   Groups::value_type* group_ = nullptr;  // of `key_`; null if that is outside the pass
   bool wants_more_ = true;
-  // For each aggregate. It holds the series of one partition, or with GroupPlan::day those of all, whose keys then end with the date.
-  std::map<Bytes, std::vector<Ends>> series_;
-  std::vector<Ends>* ends_ = nullptr;
   std::vector<series::Time> times_;
   std::vector<series::Word> values_;
   std::vector<series::Summary> summaries_;
+
+  std::vector<TrackRules> rules_;  // for each aggregate that takes steps
+  series::Time holds_from_ = INT64_MIN, holds_until_ = INT64_MAX;
+  AllSeries series_;
+  Bytes name_, clustering_buckets_;  // of the last row
+  size_t partition_name_bytes_ = 0, slice_name_bytes_ = 0, drops_ = 0;
+  uint64_t bucket_ = 0;  // changes whenever the rows' bucket does
+  Bytes carried_line_;
+  std::vector<series::HeldValues> carried_;  // by aggregate: what holds after the group that was taken last
 };
 
 }  // namespace ringlet::cql

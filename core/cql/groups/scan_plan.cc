@@ -6,6 +6,7 @@
 #include "core/cql/groups/group_plan.h"
 #include "core/cql/plan/fold_plan.h"
 #include "core/data/value.h"
+#include "core/series/field_value.h"
 
 namespace ringlet::cql {
 namespace {
@@ -24,6 +25,13 @@ series::Needs needs_of(AggregateKind kind, bool is_flipped) {
 }
 
 const Column* scanned_column(const SelectPlan& plan, const SelectionNode& argument) {
+  if (const auto numbers = argument.field_columns(); !numbers.empty()) {
+    const bool has_fallback = numbers.size() == 2 && numbers[0]->type->kind == TypeKind::double_ &&
+                              series::kind_of(*numbers[1]->type) == series::Kind::integer;
+    return has_fallback || (numbers.size() == 1 && series::kind_of(*numbers[0]->type) != series::Kind::bytes)
+               ? numbers[0]
+               : nullptr;
+  }
   const auto [source, at] = argument.source();
   if (source == SelectionNode::Source::computed) return nullptr;
   if (source == SelectionNode::Source::simple_cell) return plan.shape().columns()[at];
@@ -48,6 +56,11 @@ bool plan_scan_windows(const SelectionState& state, ScanPlan& out) {
   });
 }
 
+bool is_one_series_by_time(const Table& table, const GroupPlan& groups) {
+  return groups.time == table.clustering.data() &&
+         std::ranges::none_of(table.clustering, [&](const Column& column) { return groups.identifies_series(column); });
+}
+
 bool plan_scan_input(const AggregateNode& call, bool merges_series, ScanPlan& out) {
   ScanPlan::Input& input = out.inputs.emplace_back();
   if (!call.argument()) {
@@ -62,15 +75,22 @@ bool plan_scan_input(const AggregateNode& call, bool merges_series, ScanPlan& ou
   if (input.is_tag) column = table.clustering.data();
   const series::Kind kind = series::kind_of(*column->type);
   if (kind == series::Kind::bytes && !at_end && call.kind() != AggregateKind::count) return false;
+  const auto numbers = call.argument()->field_columns();
+  if (!numbers.empty() && column->type->kind != TypeKind::double_) input.widens = column->type.get();
   // The bits of a sum depend on the order of its additions, and later clustering columns decide among rows of one time.
   const bool must_be_serial = merges_series && out.plan->group_plan() == nullptr;
-  if (must_be_serial && call.kind() == AggregateKind::sum && kind == series::Kind::real) return false;
+  if (must_be_serial && numbers.empty() && call.kind() == AggregateKind::sum && kind == series::Kind::real)
+    return false;
   if (at_end && table.clustering.size() > 1 && (must_be_serial || is_flipped)) return false;
-  if (takes_steps(call.kind()) && !std::ranges::all_of(std::span(table.clustering).subspan(1), is_nanos)) return false;
+  if (takes_steps(call.kind()) && !is_one_series_by_time(table, *out.plan->group_plan())) return false;
   auto& fields = out.scan.fields;
-  input.field = static_cast<size_t>(std::ranges::find(fields, column->id, &series::ScanField::column) - fields.begin());
+  const auto fallback = numbers.size() == 2 ? std::optional(numbers[1]->id) : std::nullopt;
+  const auto is_same = [&](const series::ScanField& field) {
+    return field.column == column->id && field.fallback == fallback;
+  };
+  input.field = static_cast<size_t>(std::ranges::find_if(fields, is_same) - fields.begin());
   if (input.field == fields.size()) {
-    fields.push_back({column->id});
+    fields.push_back({column->id, fallback});
     out.kinds.push_back(kind);
   }
   input.needs = needs_of(call.kind(), is_flipped);
@@ -145,6 +165,11 @@ Bytes position_of_time(const Table& table, series::Time time) {
   return position;
 }
 
+series::Word ScanPlan::Input::widened(series::Word scanned) const {
+  const double real = series::real_of(series::kind_of(*widens), scanned);
+  return series::word_of(widens->kind == TypeKind::float_ ? series::widened_decimal(static_cast<float>(real)) : real);
+}
+
 Status ScanPlan::add(size_t call, const series::Piece& piece, const series::Summary* summaries, uint64_t rows,
                      const RowInput& row, const SelectionState& selection, AggregateState& state) const {
   const AggregateNode& node = *plan->selection().calls()[call];
@@ -157,7 +182,14 @@ Status ScanPlan::add(size_t call, const series::Piece& piece, const series::Summ
   if (summary.count == 0) return {};
   if (input.needs == series::kNeedsSum || input.needs == series::kNeedsMoments) {
     state.has_value = true;
-    state.merge(summary);
+    if (input.widens == nullptr || kinds[input.field] == series::Kind::real) {
+      state.merge(summary);
+      return {};
+    }
+    series::Summary of_reals = summary;
+    of_reals.real_sum = {};
+    of_reals.real_sum.add(summary.integer_sum.value());
+    state.merge(of_reals);
     return {};
   }
   const series::Sample sample = input.needs == series::kNeedsMin     ? summary.min
@@ -170,7 +202,7 @@ Status ScanPlan::add(size_t call, const series::Piece& piece, const series::Summ
   } else if (kinds[input.field] == series::Kind::bytes) {
     value = TermValue::borrow(piece.bytes[static_cast<size_t>(sample.value)]);
   } else {
-    TRY(Bytes number, from_word(*node.type(), sample.value));
+    TRY(Bytes number, from_word(*node.type(), input.argument_of(sample.value)));
     value = TermValue::own(std::move(number));
   }
   if (value.is_null()) return {};

@@ -18,9 +18,13 @@ struct ScanPlan {
   const SelectPlan* plan = nullptr;
   series::Scan scan = {};  // without ranges
   struct Input {
+    series::Word argument_of(series::Word scanned) const { return widens == nullptr ? scanned : widened(scanned); }
+    series::Word widened(series::Word scanned) const;
+
     size_t field = 0;
     series::Needs needs = 0;
-    bool is_tag = false;  // the value is a tag, and the field gives only its time
+    bool is_tag = false;           // the value is a tag, and the field gives only its time
+    const Type* widens = nullptr;  // the type of a field that reading() turns into doubles
   };
   std::vector<Input> inputs = {};        // by aggregate
   std::vector<series::Kind> kinds = {};  // by field

@@ -19,7 +19,8 @@ struct RestrictionRules {
   bool only_statics = false;  // selects, or modifies, only static columns (and partition key columns)
   bool allow_filtering = false;
   bool distinct = false;
-  bool nearest = false;  // ordered by nearness of vectors
+  bool nearest = false;       // ordered by nearness of vectors
+  bool only_filters = false;  // indexes decide how values are compared, but refuse nothing
 };
 
 struct PartitionTarget {

@@ -120,6 +120,7 @@ class RestrictionsBuilder {
         r->text = text_rules(table_, *r);
         r->all_bits = wants_all_bits(table_, *r);
       }
+    if (rules_.only_filters) return {};
     const auto indexed = [this](const std::vector<Owned>& restrictions) {
       return std::ranges::any_of(restrictions, [this](const Owned& r) { return r && has_index(table_, *r); });
     };

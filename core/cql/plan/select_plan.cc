@@ -9,6 +9,7 @@
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/plan/select_checks.h"
 #include "core/data/keys.h"
+#include "core/series/description.h"
 
 namespace ringlet::cql {
 namespace {
@@ -25,11 +26,8 @@ bool only_statics(const Select& select, const Selection& selection) {
 }
 
 bool sorts_newest_first(const Table& table) {
-  const auto is_time = [](const Column& column) {
-    return column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid;
-  };
-  const auto time = std::ranges::find_if(table.clustering, is_time);
-  return time != table.clustering.end() && time->descending;
+  const Column* const time = series::time_column(table);
+  return time != nullptr && time->descending;
 }
 
 Result<TermRef> prepare_limit(const std::optional<Term>& term, const char* name, const Table& table,
@@ -82,7 +80,7 @@ Status SelectPlan::check_clauses(const Select& select, TermContext& terms) {
   if (group_plan_) {
     if (!follows_key && !select.allow_filtering)
       return invalid("GROUP BY needs ALLOW FILTERING unless it names the leading columns of the primary key");
-    return group_plan_->complete(select, restrictions_, terms);
+    return group_plan_->complete(select, restrictions_, table_, *shape_, terms);
   }
   if (!follows_key) return follows_key;
   if (select.distinct) TRY_STATUS(check_distinct(select, selection_, restrictions_, *table_));
@@ -110,6 +108,7 @@ Status SelectPlan::prepare_clauses(const Select& select, size_t marker_count, co
                                .nearest = nearness_.has_value()};
   TRY(restrictions_, Restrictions::prepare(select.where, rules, table_, *shape_, terms));
   TRY_STATUS(check_clauses(select, terms));
+  if (selection_.extends_cql()) shape_->restore_tags();
   distinct_ = select.distinct;
   says_allow_filtering_ = select.allow_filtering;
 
@@ -145,6 +144,9 @@ Result<BoundSelect> SelectPlan::bind(const Evaluation& evaluation, int32_t page_
   BoundSelect bound;
   bound.plan = this;
   TRY(bound.where, restrictions_.bind(evaluation));
+  // An index does not know a tag whose cell is gone, and the filter has the same conditions.
+  if (shape_->tag_source() != nullptr)
+    std::erase_if(bound.where.values, [](const ValueCondition& one) { return one.of_partition; });
   TRY(bound.limit, bind_limit(limit_, evaluation));
   TRY(bound.per_partition_limit, bind_limit(per_partition_limit_, evaluation));
   TRY(bound.timeout_ns, evaluate_timeout_ns(timeout_, evaluation));

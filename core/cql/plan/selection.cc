@@ -68,6 +68,7 @@ Result<Selection> Selection::prepare(const Select& select, TableRef table, RowSh
   selection.fold_plan_ = std::make_shared<FoldPlan>(plan_fold(
       *table, shape, selection.aggregate_calls_, selection.group_keys_, builder.shown_columns, builder.floors));
   selection.shape_ = &shape;
+  selection.extends_cql_ = groups != nullptr || builder.extends_cql;
   std::map<std::pair<SelectionNode::Source, size_t>, size_t> shown;
   for (const NodeRef& node : selection.nodes_)
     if (node->source().first != SelectionNode::Source::computed)
@@ -83,6 +84,7 @@ SelectionRun::SelectionRun(const Selection& selection, const Evaluation& evaluat
     : selection_(selection),
       state_(std::make_unique<SelectionState>(
           SelectionState{evaluation, {}, RowCopy(*selection.shape_), {}, {}, false, row_bytes_max, 0, {}, {}})) {
+  state_->has_null_means = selection.extends_cql();
   begin_partition();
 }
 SelectionRun::~SelectionRun() = default;

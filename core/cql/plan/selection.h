@@ -37,6 +37,8 @@ class Selection {
   const std::vector<const Column*>& columns() const { return columns_; }  // between SELECT and FROM, each once
   const std::vector<std::shared_ptr<const AggregateNode>>& calls() const { return aggregate_calls_; }
   const FoldPlan& fold_plan() const { return *fold_plan_; }
+  // It has a clause or a function that Cassandra lacks, so its answers need not be Cassandra's.
+  bool extends_cql() const { return extends_cql_; }
 
  private:
   friend class SelectionRun;
@@ -50,7 +52,7 @@ class Selection {
   std::shared_ptr<const FoldPlan> fold_plan_;
   const RowShape* shape_ = nullptr;
   size_t repeats_ = 1;  // how often the column is shown that is shown most
-  bool aggregates_ = false;
+  bool aggregates_ = false, extends_cql_ = false;
   bool plain_ = false;  // every node is a column as it is: no values are made
 };
 

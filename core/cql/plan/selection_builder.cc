@@ -146,6 +146,7 @@ Result<std::pair<NodeRef, NodeRef>> SelectionBuilder::prepare_comparison(const S
 Result<NodeRef> SelectionBuilder::prepare_function(const FunctionSelector& selector, const TypeRef& expected) {
   const bool native = !selector.name.keyspace || *selector.name.keyspace == "system";
   if (native && is_aggregate_name(selector.name.name)) return prepare_aggregate(selector);
+  if (native && selector.name.name == "reading") return prepare_reading(selector);
   const size_t shown_before = shown_columns.size();
   std::vector<Operand> operands;
   for (const Selector& argument : selector.arguments) {
@@ -161,12 +162,51 @@ Result<NodeRef> SelectionBuilder::prepare_function(const FunctionSelector& selec
     TRY(NodeRef argument, settle(std::move(operands[i]), function->arguments[i]));
     arguments.push_back(std::move(argument));
   }
+  extends_cql |=
+      function->name == "coalesce" || (function->name == "floor" && function->arguments.back()->kind == TypeKind::text);
   NodeRef call = call_node(std::move(function), std::move(arguments));
   if (selector.name.name == "floor" && shown_columns.size() == shown_before + 1 &&
       std::holds_alternative<ColumnSelector>(selector.arguments[0].node) &&
       std::ranges::all_of(call->arguments().subspan(1), &SelectionNode::is_term))
     floors.push_back({shown_columns.back(), call});
   return call;
+}
+
+const series::Field* SelectionBuilder::find_field(const Selector& selector) {
+  const auto* named = std::get_if<ColumnSelector>(&selector.node);
+  if (named == nullptr) return nullptr;
+  if (!description_) description_ = series::describe(table_);
+  return description_->field(named->column);
+}
+
+NodeRef SelectionBuilder::whole_field_node(const series::Field& field) {
+  extends_cql = true;
+  if (inside_aggregate_ && field.numbers.size() == 1 && field.numbers[0]->type->kind == TypeKind::double_)
+    return column_node(*field.numbers[0]);
+  for (const Column* column : field.numbers)
+    if (std::ranges::find(columns, column) == columns.end()) columns.push_back(column);
+  if (!inside_aggregate_) shown_columns.push_back(field.column);
+  return keep(*field.column, reading_node(field.numbers, shape_));
+}
+
+Result<NodeRef> SelectionBuilder::prepare_reading(const FunctionSelector& selector) {
+  if (selector.arguments.size() != 1 || !std::holds_alternative<ColumnSelector>(selector.arguments[0].node))
+    return invalid("reading() takes the name of one column, as in avg(reading(value))");
+  const series::Field* const field = find_field(selector.arguments[0]);
+  if (field != nullptr && !field->numbers.empty()) return whole_field_node(*field);
+  TRY(const Column* column, find_column(table_, std::get<ColumnSelector>(selector.arguments[0].node).column));
+  return invalid("reading() cannot read " + column->name +
+                 ", because it is not a regular column whose field has numbers or booleans: select the column itself");
+}
+
+// A numeric column without siblings keeps its type, so that large integers stay exact.
+Result<NodeRef> SelectionBuilder::prepare_aggregated(const std::string& function, const Selector& argument) {
+  const bool is_of_series = find_series_aggregate(function, native_type(TypeKind::double_)).has_value();
+  const series::Field* const field = is_of_series ? find_field(argument) : nullptr;
+  if (field == nullptr || field->numbers.empty() ||
+      (field->numbers.size() + field->others.size() == 1 && is_number(field->column->type->kind)))
+    return prepare(argument);
+  return whole_field_node(*field);
 }
 
 Result<NodeRef> SelectionBuilder::prepare_aggregate(const FunctionSelector& selector) {
@@ -179,10 +219,11 @@ Result<NodeRef> SelectionBuilder::prepare_aggregate(const FunctionSelector& sele
   const std::string text = kept != nullptr ? to_cql(Selector{selector}) : "";
   if (const auto known = calls_by_text_.find(text); known != calls_by_text_.end()) return known->second;
   inside_aggregate_ = true;
-  auto argument = prepare(selector.arguments[0]);
+  auto argument = prepare_aggregated(name, selector.arguments[0]);
   inside_aggregate_ = false;
   TRY(NodeRef node, std::move(argument));
   TRY(const Aggregate aggregate, find_aggregate(name, node->type()));
+  extends_cql |= is_at_end(aggregate.kind);
   auto call = std::make_shared<AggregateNode>(aggregates.size(), aggregate, std::move(node));
   aggregates.push_back(call);
   if (required == 2) {

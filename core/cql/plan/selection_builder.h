@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/cql/plan/selection_nodes.h"
+#include "core/series/description.h"
 
 namespace ringlet::cql {
 
@@ -23,6 +24,7 @@ class SelectionBuilder {
   std::vector<const CastSelector*> idle_casts;  // to the type that is there already
   std::vector<const Column*> shown_columns;     // used outside the aggregates
   std::vector<ColumnUse> floors;                // floor(column, terms) outside the aggregates
+  bool extends_cql = false;                     // a function that Cassandra lacks is called
 
   // While this is set, selectors read a finished group, and the columns that they need outside the aggregates are listed here.
   std::vector<ColumnUse>* kept = nullptr;
@@ -34,6 +36,10 @@ class SelectionBuilder {
   Result<NodeRef> prepare_term_selector(const TermSelector& selector, const TypeRef& expected);
   Result<NodeRef> prepare_function(const FunctionSelector& selector, const TypeRef& expected);
   Result<NodeRef> prepare_aggregate(const FunctionSelector& selector);
+  Result<NodeRef> prepare_aggregated(const std::string& function, const Selector& argument);
+  Result<NodeRef> prepare_reading(const FunctionSelector& selector);
+  const series::Field* find_field(const Selector& selector);
+  NodeRef whole_field_node(const series::Field& field);
   Result<NodeRef> prepare_cell(const CellSelector& selector);
   Result<NodeRef> prepare_cast(const CastSelector& selector);
   Result<NodeRef> prepare_field(const FieldSelector& selector);
@@ -64,7 +70,8 @@ class SelectionBuilder {
   const Table& table_;
   RowShape& shape_;
   TermContext& context_;
-  std::map<std::string, NodeRef> calls_by_text_;  // a group holds a repeated aggregate once
+  std::map<std::string, NodeRef> calls_by_text_;    // a group holds a repeated aggregate once
+  std::optional<series::Description> description_;  // made when it is first needed
   bool inside_aggregate_ = false;
 };
 

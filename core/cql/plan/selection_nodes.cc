@@ -3,7 +3,9 @@
 
 #include "core/base/answer_too_large.h"
 #include "core/cql/expr/multi_cell.h"
+#include "core/cql/expr/number.h"
 #include "core/data/value.h"
+#include "core/series/field_value.h"
 
 namespace ringlet::cql {
 namespace {
@@ -52,6 +54,28 @@ class MultiCellNode : public SelectionNode {
 
  private:
   size_t slot_;
+};
+
+class ReadingNode : public SelectionNode {
+ public:
+  ReadingNode(std::vector<const Column*> numbers, RowShape& shape)
+      : SelectionNode(native_type(TypeKind::double_)), numbers_(std::move(numbers)) {
+    for (const Column* column : numbers_) slots_.push_back(shape.slot_of(*column));
+  }
+  Result<TermValue> value(const RowInput& row, const SelectionState& state) const override {
+    for (size_t i = 0; i < slots_.size(); ++i) {
+      const auto bytes = row.simple_value(slots_[i]);
+      if (!bytes || bytes->empty()) continue;
+      TRY_STATUS(state.evaluation.context.work(uint64_t{bytes->size()} * bytes->size()));  // a varint becomes digits
+      return TermValue::own(double_bytes(series::number_of(*numbers_[i]->type, *bytes)));
+    }
+    return TermValue::null();
+  }
+  std::span<const Column* const> field_columns() const override { return numbers_; }
+
+ private:
+  std::vector<const Column*> numbers_;
+  std::vector<size_t> slots_;
 };
 
 class KeptNode : public SelectionNode {
@@ -403,6 +427,7 @@ std::unexpected<Error> row_too_large(size_t bytes_max) {
 
 Result<TermValue> AggregateNode::value(const RowInput&, const SelectionState& state) const {
   if (!state.group.results.empty()) return borrowed(state.group.results[index_]);
+  if (state.has_null_means && state.aggregates[index_]->is_mean_of_nothing()) return TermValue::null();
   TRY(FunctionValue result, state.aggregates[index_]->result());
   return result ? TermValue::own(*std::move(result)) : TermValue::null();
 }
@@ -420,6 +445,9 @@ NodeRef key_node(const Column& column) { return std::make_shared<KeyNode>(column
 NodeRef cell_node(const Column& column, size_t slot) {
   if (column.type->is_multi_cell()) return std::make_shared<MultiCellNode>(column.type, slot);
   return std::make_shared<SimpleCellNode>(column.type, slot);
+}
+NodeRef reading_node(std::vector<const Column*> numbers, RowShape& shape) {
+  return std::make_shared<ReadingNode>(std::move(numbers), shape);
 }
 NodeRef term_node(TermRef term) { return std::make_shared<TermNode>(std::move(term)); }
 NodeRef call_node(FunctionRef function, std::vector<NodeRef> arguments) {

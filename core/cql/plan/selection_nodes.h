@@ -13,6 +13,7 @@ std::unexpected<Error> row_too_large(size_t bytes_max);
 struct FinishedGroup {  // of a GroupPlan
   Bytes key;
   std::vector<FunctionValue> kept, results;  // by GroupPlan::kept, and by aggregate
+  std::vector<FunctionValue> held = {};      // by aggregate: time_weighted_avg() of the empty windows that follow
 };
 
 struct SelectionState {
@@ -26,6 +27,7 @@ struct SelectionState {
   std::vector<bool> has_met_value;  // by aggregate, in this partition
   GroupWindow window;
   FinishedGroup group = {};
+  bool has_null_means = false;  // for no values
 
   // Calls add(state) of one aggregate, within row_bytes_max.
   template <class Add>
@@ -51,6 +53,7 @@ class SelectionNode {
   virtual std::optional<size_t> slot() const { return std::nullopt; }
   virtual bool is_term() const { return false; }  // it does not depend on the row
   virtual std::span<const std::shared_ptr<const SelectionNode>> arguments() const { return {}; }  // of a function call
+  virtual std::span<const Column* const> field_columns() const { return {}; }                     // of reading()
 
  private:
   TypeRef type_;
@@ -95,9 +98,10 @@ struct ElementKey {
   std::string of;  // for errors
 };
 
-NodeRef key_node(const Column& column);                // partition key or clustering
-NodeRef cell_node(const Column& column, size_t slot);  // static or regular
-NodeRef kept_node(TypeRef type, size_t index);         // of FinishedGroup::kept
+NodeRef key_node(const Column& column);                                     // partition key or clustering
+NodeRef cell_node(const Column& column, size_t slot);                       // static or regular
+NodeRef kept_node(TypeRef type, size_t index);                              // of FinishedGroup::kept
+NodeRef reading_node(std::vector<const Column*> numbers, RowShape& shape);  // series::Field::numbers
 NodeRef term_node(TermRef term);
 NodeRef call_node(FunctionRef function, std::vector<NodeRef> arguments);
 NodeRef field_node(NodeRef of, size_t field);

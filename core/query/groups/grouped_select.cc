@@ -8,7 +8,9 @@
 #include "core/base/answer_too_large.h"
 #include "core/cql/groups/group_filler.h"
 #include "core/cql/groups/group_table.h"
+#include "core/cql/groups/time_range.h"
 #include "core/data/keys.h"
+#include "core/query/groups/edge_reader.h"
 #include "core/query/groups/select_reader.h"
 #include "core/query/read_limits.h"
 
@@ -21,18 +23,16 @@ class GroupedSelect final : public SelectReader {
 
   Task<Result<RowsResult>> run() override {
     CO_TRY_STATUS(resume());
-    CO_TRY_STATUS(table_.bind());
+    const series::Window times =
+        axis_ != nullptr ? cql::selected_times(*plan_.table(), *axis_, request_.bound.where) : series::Window{};
+    CO_TRY_STATUS(table_.bind(times));
     std::optional<Bytes> from = resumed_ && groups_.order.empty() ? resumed_->position : Bytes{};
-    CO_TRY_STATUS(filler_.bind(request_.evaluation, *from));
+    CO_TRY_STATUS(filler_.bind(request_.evaluation, times, table_.holds_until(), *from));
     if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
     ranks_parts_ = can_rank_parts();
-    const bool shows_all = !fills_ && groups_.order.empty() && groups_.having.empty();
     while (from && rows_wanted() != 0) {
-      // One more for the last group of the previous page.
-      table_.begin_pass(*from,
-                        static_cast<size_t>(std::min<uint64_t>(shows_all ? rows_wanted() : INT32_MAX, INT32_MAX)) + 1);
-      CO_TRY_STATUS(co_await read(ranges_from(*from)));
-      table_.end_pass();
+      table_.begin_pass(*from, groups_wanted());
+      CO_TRY_STATUS(co_await read_pass(*from));
       if (!plan_.selection().groups()) CO_TRY_STATUS(table_.add_empty_group());
       from = table_.ceiling();
       CO_TRY_STATUS(co_await drain());
@@ -52,6 +52,41 @@ class GroupedSelect final : public SelectReader {
     Bytes group_key, cells;
   };
 
+  // One more is for the last group of the previous page, and some are for groups that only carry held values.
+  size_t groups_wanted() const {
+    constexpr size_t kHiddenGroups = 1024;
+    const bool shows_all = !fills_ && groups_.order.empty() && groups_.having.empty();
+    return static_cast<size_t>(std::min<uint64_t>(shows_all ? rows_wanted() : INT32_MAX, INT32_MAX)) + 1 +
+           (groups_.has_time_weights && groups_.window ? kHiddenGroups : 0);
+  }
+
+  // Series wait in memory for their edges, so partitions are read in batches, each followed by its edges.
+  Task<Status> read_pass(BytesView key) {
+    Bytes prefix(key.substr(0, groups_.is_per_partition ? partition_prefix_bytes(key) : 0));
+    do {
+      is_batch_full_ = false;
+      CO_TRY_STATUS(co_await read(ranges_from(key, prefix)));
+      Bytes end = stops_ ? counts_.prefix : Bytes{};
+      if (has_edges_) CO_TRY_STATUS(co_await add_edges(ranges_from(key, prefix), end));
+      table_.finish_series();
+      CO_TRY_STATUS(fit_memory());
+      prefix = std::move(end);
+    } while (is_batch_full_);
+    co_return Status{};
+  }
+
+  Task<Status> add_edges(std::vector<ReadRange> ranges, Bytes end) {
+    EdgeSearch search{request_, source_, context_, scan_, table_, [this] { return fit_memory(); }};
+    const Status status = co_await read_edges(search, std::move(ranges), std::move(end));
+    counts_.rows += search.rows;
+    needs_rows_ |= search.needs_rows;
+    if (search.has_met_limit)
+      warning_ =
+          "increase() or time_weighted_avg() may lack a series' last reading before the range, because the search "
+          "reached the limit \"look-back\": begin the range earlier, or give each device its own partition";
+    co_return status;
+  }
+
   // A group has the highest maximum of its parts, so the top few by maximum or minimum need no table of all groups, and only one pass.
   bool can_rank_parts() const {
     constexpr uint64_t kRowsMax = 100;  // they are searched one by one
@@ -67,10 +102,9 @@ class GroupedSelect final : public SelectReader {
            std::ranges::all_of(groups_.kept, is_key);
   }
 
-  // In token order and oldest first, without the partitions and times that cannot have a group from `key` on.
-  std::vector<ReadRange> ranges_from(BytesView key) const {
+  // In token order and oldest first, without the partitions before `prefix` and the times that cannot have a group from `key` on.
+  std::vector<ReadRange> ranges_from(BytesView key, const Bytes& prefix) const {
     const Table& table = *plan_.table();
-    const Bytes prefix(key.substr(0, groups_.is_per_partition ? partition_prefix_bytes(key) : 0));
     const bool has_one_line = groups_.is_per_partition ? groups_.has_only_tags : groups_.keys.empty();
     const bool skips_times =
         has_one_line && !fills_ && !groups_.has_steps && key.size() >= prefix.size() + cql::kWindowBytes &&
@@ -82,7 +116,7 @@ class GroupedSelect final : public SelectReader {
       if (range.one_partition ? range.first_prefix < prefix : !range.last_prefix.empty() && range.last_prefix <= prefix)
         continue;
       range.first_prefix = std::max(range.first_prefix, prefix);
-      range.reversed = groups_.time != nullptr && groups_.time->descending && (groups_.window || groups_.has_steps);
+      range.reversed = axis_ != nullptr && axis_->descending;
       if (range.reversed)
         range.values.clear();  // an index is read only forwards, and the filter has the same conditions
       if (skips_times && (prefix.empty() || prefix == range.first_prefix)) {
@@ -96,32 +130,40 @@ class GroupedSelect final : public SelectReader {
   }
 
   Status begin_partition() override {
+    constexpr size_t kBatchShare = 32;  // of the request memory
+    if (!has_edges_ && !groups_.spans_partitions) table_.finish_series();
     stops_ = table_.is_complete_before(counts_.prefix);
+    is_batch_full_ = !stops_ && !groups_.spans_partitions && table_.series_bytes() > request_bytes_ / kBatchShare;
+    stops_ |= is_batch_full_;
     return stops_ ? Status{} : after(table_.begin_partition(counts_.prefix, input_));
   }
   Status take_piece(const series::Piece& piece) override { return after(table_.add_piece(*scan_, piece, input_)); }
   Status take_row(BytesView position) override { return after(table_.add_row(input_, position)); }
 
-  // Takes memory for what was added, or leaves the last groups to the next pass.
   Status after(Status added) {
     if (!added) return added;
     skips_partition_ = !table_.wants_more_of_partition();
     while (ranks_parts_ && table_.bytes() > kAnswerBytesFree) {
       request_.evaluation.context.begin_work();
-      TRY(run_.state().group, table_.take_first());
+      TRY_STATUS(table_.take_first(run_.state().group));
       TRY_STATUS(show_group());
     }
+    return fit_memory();
+  }
+
+  // Takes memory for what was added, or leaves the last groups to the next pass.
+  Status fit_memory() {
     const size_t bytes_max = request_bytes_ / 3;
     while (!holds(memory_, table_.bytes() + filler_.bytes(), bytes_max) || filler_.bytes() > bytes_max / 4 * 3) {
       if (table_.size() > 1) {
-        table_.drop_last();
+        table_.shrink();
         continue;
       }
       if (table_.bytes() + filler_.bytes() <= bytes_max / 2) return no_answer_memory();
       return answer_too_large(
           "a group exceeds the limit \"group memory\" of " + std::to_string(bytes_max >> 10) +
           " KiB, because percentile() and median() hold all its values, FILL(linear) all windows of a gap, and "
-          "increase() and time_weighted_avg() the ends of each day's partition: "
+          "increase() and time_weighted_avg() the ends of each series and bucket: "
           "select a shorter range of time or fewer series, or raise --memory");
     }
     return {};
@@ -151,7 +193,8 @@ class GroupedSelect final : public SelectReader {
     TRY(const bool is_filled, filler_.next(group));
     if (!is_filled) {
       if (table_.size() == 0) return false;
-      TRY(group, table_.take_first());
+      TRY(const bool is_shown, table_.take_first(group));
+      if (!is_shown) return true;
     }
     if (fills_ && !is_filled)
       filler_.push(std::move(group));
@@ -209,12 +252,14 @@ class GroupedSelect final : public SelectReader {
 
   const cql::GroupPlan& groups_ = *plan_.group_plan();
   const bool fills_ = groups_.fill != cql::Fill::Kind::none;
+  const bool has_edges_ = has_edges(request_.bound);
+  const Column* const axis_ = groups_.has_steps ? groups_.time : groups_.window_column;  // may be null
   const size_t request_bytes_ = context_.memory != nullptr ? context_.memory->bytes() : kUnpagedResultBytesMax;
   cql::GroupTable table_{plan_, run_.state()};
   cql::GroupFiller filler_{plan_, table_.floor()};
   MemoryShare memory_{context_.memory}, sorted_memory_{context_.memory};
   Bytes key_;
-  bool ranks_parts_ = false;
+  bool ranks_parts_ = false, is_batch_full_ = false;
   std::map<Bytes, SortedRow> sorted_;    // by their keys
   std::optional<Bytes> sorted_ceiling_;  // rows from this key on are left to later pages
   size_t sorted_bytes_ = 0;

@@ -169,13 +169,12 @@ Status SelectReader::end_partition() {
 }
 
 Task<Status> SelectReader::read_rows(const ReadRange& range) {
-  constexpr uint32_t kRowsHint = 1024;
   MemoryShare reading(context_.memory);
   if (range.one_partition)
     reading.set(kPartitionReadBytesCharged);
   else
     CO_TRY_STATUS(co_await take_scan_memory(reading, source_, context_));
-  CO_TRY(const auto read, co_await source_.read(range, kRowsHint, context_));
+  CO_TRY(const auto read, co_await source_.read(range, rows_hint_, context_));
   LiveRows rows(read->stream(), request_.now, range.reversed,
                 range.values.empty() ? request_.tombstones.fail : UINT32_MAX, plan_.table().get());
   Status status;

@@ -20,6 +20,7 @@ class SelectReader {
   virtual Task<Result<RowsResult>> run() = 0;
   bool needs_rows() const { return needs_rows_; }
   const SelectCounts& counts() const { return counts_; }
+  const std::string& warning() const { return warning_; }  // for the client, or empty
 
  protected:
   virtual Status begin_partition() = 0;  // `input_` has its tags
@@ -46,6 +47,10 @@ class SelectReader {
   const bool is_paged_;
   uint64_t rows_left_in_page_;
   bool skips_partition_ = false, stops_ = false, had_row_ = false;  // a subclass may set these
+  bool needs_rows_ = false;
+  uint32_t rows_hint_ = 1024;
+  std::string warning_;
+  ReadSource& source_;
 
  private:
   Task<Status> read_matching(ReadRange range);
@@ -57,11 +62,10 @@ class SelectReader {
   Status open_partition();
   Status end_partition();
 
-  ReadSource& source_;
   MemoryShare answer_;
   uint32_t page_rows_ = 0;
   size_t matching_max_ = 0;
-  bool needs_rows_ = false, is_open_ = false;
+  bool is_open_ = false;
   Bytes partition_key_, static_row_;
   std::vector<BytesView> key_parts_, clustering_views_;
   std::vector<Bytes> clustering_;
