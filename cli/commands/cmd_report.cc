@@ -15,7 +15,7 @@
 #include "cli/commands/answer.h"
 #include "core/base/json.h"
 #include "core/base/utf8.h"
-#include "net/admin/report/report_failure.h"
+#include "net/admin/report/report_endings.h"
 #include "net/admin/report/report_period.h"
 #include "net/admin/report/report_plan.h"
 
@@ -88,6 +88,8 @@ Status copy_report(const ReportWork& work) {
     std::string_view last = lines.substr(0, lines.size() - 1);
     last.remove_prefix(last.rfind('\n') + 1);
     if (last.starts_with(http::kReportFailure)) return fail(Errc::io, std::string(last.substr(last.find(' ') + 1)));
+    if (last.starts_with(http::kReportWarning))
+      std::fprintf(stderr, "warning: %s\n", printable(last.substr(http::kReportWarning.size())).c_str());
     pending.erase(0, lines.size());
   }
 }

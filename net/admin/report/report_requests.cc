@@ -20,7 +20,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/influxql/value_text.h"
 #include "net/admin/json_body.h"
-#include "net/admin/report/report_failure.h"
+#include "net/admin/report/report_endings.h"
 #include "net/admin/report/report_plan.h"
 #include "net/http/limits.h"
 #include "net/http/responder.h"
@@ -80,6 +80,10 @@ class ReportRun {
 
   Task<Response> respond() {
     Status done = co_await write_all();
+    if (done && lacks_edge_)
+      response_.body.append(kReportWarning) +=
+          "some values may lack the last reading before their window because the search for it reached the look-back "
+          "limit: select only series that have this column or give each device its own partition\n";
     if (done) co_return std::move(response_);
     if (done.error().code == Errc::unavailable)
       done.error().detail +=
@@ -183,6 +187,8 @@ class ReportRun {
     CO_TRY_STATUS(context_.check());
     CO_TRY(QueryResult result, co_await node_.processor(ShardId{0}).query(statement, options, client_, context_));
     pace_.charge(began, clock.now());
+    // CQL's other warnings are about speed.
+    for (const std::string& warning : result.warnings) lacks_edge_ |= warning.contains("limit \"look-back\"");
     const TableRef current = node_.catalog().schema()->table(table_->keyspace, table_->name);
     if (!current || current->id != table_->id)
       co_return fail(Errc::schema_conflict, "the table was replaced while it was read: run the report again");
@@ -198,7 +204,7 @@ class ReportRun {
   RequestContext context_;
   TableRef table_;
   Response response_{.content_type = "text/csv; charset=utf-8"};
-  bool has_sent_ = false;
+  bool has_sent_ = false, lacks_edge_ = false;
 };
 
 Task<Response> run_report(Node& node, ReportQueue& queue, const Call& call, const Identity& who) {
