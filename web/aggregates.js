@@ -63,7 +63,8 @@ export const filtersOf = ({ names }, { key }) => names.map((column, i) => [colum
 const endsOf = ({ time }) => (time.order === "desc" ? ["last", "first"] : ["first", "last"]);
 
 /** The clustering columns that order a group's rows before the time does. @type {(layout: Layout, tag: Column | undefined) => Column[]} */
-const innerNames = (layout, tag) => beforeTime(layout).filter((column) => column.kind === "clustering" && column !== tag);
+const innerNames = (layout, tag) =>
+  beforeTime(layout).filter((column) => column.kind === "clustering" && column !== tag);
 
 /**
  * @param {Layout} layout
@@ -85,7 +86,9 @@ export function aggregateStatement(
     `floor(${time}, ${length}${interval >= hour ? `, ${literal(zone)}` : ""})`,
   ].join(", ");
   const figures = fields.map(
-    (field) => callOf(aggregate === "last" ? endsOf(layout)[1] : aggregate, field) + (withCounts ? `, ${callOf("count", field)}` : ""),
+    (field) =>
+      callOf(aggregate === "last" ? endsOf(layout)[1] : aggregate, field) +
+      (withCounts ? `, ${callOf("count", field)}` : ""),
   );
   const conditions = filters.map(
     ([{ name, type }, values]) => `${quoted(name)} IN (${values.map((value) => bind(value, type)).join(", ")})`,
@@ -107,7 +110,8 @@ export function aggregateStatement(
 /** @type {(rows: string[][], fields: Field[]) => import("./plot.js").Point[][]} a row is a time, then a value and a count for each field */
 export function pointsOfWindows(rows, fields) {
   return fields.map((_, i) => {
-    const pointsIn = (/** @type {string[]} */ row) => (Number(row[2 + 2 * i]) > 0 ? pointOf(row[0], row[1 + 2 * i]) : []);
+    const pointsIn = (/** @type {string[]} */ row) =>
+      Number(row[2 + 2 * i]) > 0 ? pointOf(row[0], row[1 + 2 * i]) : [];
     // Of several values for one window, the first counts.
     return rows
       .flatMap(pointsIn)

@@ -46,14 +46,17 @@ async function filledColumns(place) {
 }
 
 const notApplied = () =>
-  new Error("The reading is unchanged, because another write has a later timestamp. Check the clocks with `ringlet clock`.");
+  new Error(
+    "The reading is unchanged, because another write has a later timestamp. Check the clocks with `ringlet clock`.",
+  );
 
 /** The reading keeps its columns as far as they can hold the value, and its TTL. @type {(place: Place, typed: string) => Promise<string[]>} */
 async function change(place, typed) {
   const { layout, field } = place,
     columns = [...field.numbers, ...field.others],
     first = field.numbers.find((column) => cellFor(column, typed) !== null);
-  if (!first) throw new Error(`The value does not fit. Enter one of type ${field.numbers.map(({ type }) => type).join(" or ")}.`);
+  if (!first)
+    throw new Error(`The value does not fit. Enter one of type ${field.numbers.map(({ type }) => type).join(" or ")}.`);
   const filled = await filledColumns(place),
     current = field.numbers.find(({ name }) => filled.includes(name));
   if (!current) throw new Error("The reading no longer exists.");
@@ -63,9 +66,13 @@ async function change(place, typed) {
     return field.numbers.includes(column) ? cellFor(column, typed) : isText(column) ? typed : null;
   });
   const assignments = columns.map((column) => equalities([column])).join(", "),
-    { warnings } = await onRow(place, `UPDATE ${tableOf(layout)} USING TTL ? SET ${assignments}`, [rows[0]?.[0] ?? "0", ...cells]);
+    { warnings } = await onRow(place, `UPDATE ${tableOf(layout)} USING TTL ? SET ${assignments}`, [
+      rows[0]?.[0] ?? "0",
+      ...cells,
+    ]);
   const after = await onRow(place, `SELECT reading(${quoted(first.name)}) FROM ${tableOf(layout)}`),
-    rounded = (/** @type {string | null} */ text) => (first.type === "float" ? Math.fround(Number(text)) : Number(text));
+    rounded = (/** @type {string | null} */ text) =>
+      first.type === "float" ? Math.fround(Number(text)) : Number(text);
   if (rounded(after.rows[0]?.[0]) !== rounded(cellFor({ ...first, type: "double" }, typed))) throw notApplied();
   return warnings;
 }
@@ -99,7 +106,9 @@ export async function correctionForm(charted, { series, name, range, mean }, cha
   const selected = [valueSelector(field), listOf(table.columns.filter(isKey))],
     rows = await rowsInRange(layout, series, selected, range, readingsMost + 1);
   if (rows.length > readingsMost) throw new Error("This point has too many readings to list. Zoom in first.");
-  const readings = rows.flatMap(([time, text, ...key]) => pointOf(time, text).map((point) => ({ ...point, text, key })));
+  const readings = rows.flatMap(([time, text, ...key]) =>
+    pointOf(time, text).map((point) => ({ ...point, text, key })),
+  );
   if (readings.length === 0) throw new Error("The table no longer has the readings of this point.");
   const distances = readings.map(({ value }) => Math.abs(value - mean));
   const choice = selectField(

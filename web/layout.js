@@ -33,7 +33,8 @@ export function layoutOf(table, fieldsLeast = 1) {
       numbers: columns(numbers),
       others: columns(others),
     }));
-  if (!has_readings || !time || fields.length < fieldsLeast || !columns([...key, ...buckets]).every(isPlain)) return null;
+  if (!has_readings || !time || fields.length < fieldsLeast || !columns([...key, ...buckets]).every(isPlain))
+    return null;
   return {
     table,
     names: columns(key),
@@ -61,7 +62,8 @@ export function timeSelector({ time }, aggregate = "") {
 }
 
 /** The value of a field in a row, whichever column has it. @param {Field} field */
-export const valueSelector = ({ numbers }) => (numbers.length === 1 ? listOf(numbers) : `reading(${quoted(numbers[0].name)})`);
+export const valueSelector = ({ numbers }) =>
+  numbers.length === 1 ? listOf(numbers) : `reading(${quoted(numbers[0].name)})`;
 
 /**
  * An aggregate of a field, as a double. In the column's own type, a mean of integers would be rounded and a sum could wrap around.

@@ -236,7 +236,9 @@ export function plot(label, move) {
       overlay,
     );
     const former = selected;
-    select(former && selectable().find(({ line, point }) => line.name === former.line.name && point.at === former.point.at));
+    select(
+      former && selectable().find(({ line, point }) => line.name === former.line.name && point.at === former.point.at),
+    );
   }
 
   const selectable = () =>
@@ -278,7 +280,9 @@ export function plot(label, move) {
         : point;
     });
     overlay.replaceChildren(
-      ...(selected ? [s("circle", { class: "selected-mark", cx: x(selected.point.at), cy: y(selected.point.value), r: 8 })] : []),
+      ...(selected
+        ? [s("circle", { class: "selected-mark", cx: x(selected.point.at), cy: y(selected.point.value), r: 8 })]
+        : []),
       ...(at !== null && dragFrom !== null
         ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })]
         : []),

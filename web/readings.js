@@ -122,7 +122,10 @@ function millisecondsOf(time) {
 async function readStretches(layout, { key }) {
   const { names, buckets } = layout,
     before = beforeTime(layout),
-    groups = before.slice(0, 1 + before.findLastIndex((column) => column.kind === "partition_key" || buckets.includes(column))),
+    groups = before.slice(
+      0,
+      1 + before.findLastIndex((column) => column.kind === "partition_key" || buckets.includes(column)),
+    ),
     rest = `FROM ${tableOf(layout)}${names.length > 0 ? " WHERE " : ""}${equalities(names)} GROUP BY ${listOf(groups)} ALLOW FILTERING`;
   /** @type {Map<string, Stretch>} */
   const found = new Map();
@@ -150,7 +153,10 @@ async function stretchesOf(layout, series) {
     started = performance.now();
   if (known.get(id)?.until > started) return known.get(id).stretches;
   const stretches = await readStretches(layout, series);
-  knownStretches.set(layout, known.set(id, { stretches, until: started + stretchesKept + 100 * (performance.now() - started) }));
+  knownStretches.set(
+    layout,
+    known.set(id, { stretches, until: started + stretchesKept + 100 * (performance.now() - started) }),
+  );
   return stretches;
 }
 
@@ -170,7 +176,10 @@ async function slicesOf(layout, series, range) {
     where: `${equalities([...layout.names, ...layout.buckets])} AND ${time} >= ${bound} AND ${time} < ${bound}`,
     slices: stretches
       .filter(({ first, last }) => first < range.to && last >= Math.min(range.from, growing))
-      .map((stretch) => ({ ...stretch, values: [...series.key, ...stretch.values, ...timeBounds(range, layout.time.type)] })),
+      .map((stretch) => ({
+        ...stretch,
+        values: [...series.key, ...stretch.values, ...timeBounds(range, layout.time.type)],
+      })),
   };
 }
 
@@ -206,7 +215,9 @@ export async function rowsInRange(layout, series, selected, range, most, order =
   for (const slice of slices.sort((a, b) => bestOf(a) - bestOf(b))) {
     const wanted = most - rows.filter((row) => rankOf(row) <= bestOf(slice)).length;
     if (wanted === 0) break;
-    rows = [...rows, ...(await rowsOf(text, [...slice.values, wanted], wanted))].sort((a, b) => rankOf(a) - rankOf(b)).slice(0, most);
+    rows = [...rows, ...(await rowsOf(text, [...slice.values, wanted], wanted))]
+      .sort((a, b) => rankOf(a) - rankOf(b))
+      .slice(0, most);
   }
   return order === "DESC" ? rows.reverse() : rows;
 }
@@ -280,7 +291,12 @@ function joined(points) {
 async function* bucketPages({ layout, figures }, series, range, { interval, pageSize }) {
   const { where, slices } = await slicesOf(layout, series, range),
     bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`,
-    calls = figures.flatMap(({ avg, min, max }) => [callOf("avg", avg), callOf("min", min), callOf("max", max), callOf("count", avg)]);
+    calls = figures.flatMap(({ avg, min, max }) => [
+      callOf("avg", avg),
+      callOf("min", min),
+      callOf("max", max),
+      callOf("count", avg),
+    ]);
   const text = `SELECT ${bucket}, ${calls.join(", ")} FROM ${tableOf(layout)} WHERE ${where} GROUP BY ${listOf(beforeTime(layout))}, ${bucket} ALLOW FILTERING`;
   for (const { values } of slices.sort((a, b) => b.last - a.last)) {
     let page_state = null;
@@ -312,7 +328,17 @@ export async function rollupsOf(layout, fields) {
     ({ keyspace, table, state }) =>
       keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date",
   );
-  const tables = own.length > 0 ? [...(await tablesNamed(layout.table.keyspace, own.map(({ into }) => into))).values()] : [];
+  const tables =
+    own.length > 0
+      ? [
+          ...(
+            await tablesNamed(
+              layout.table.keyspace,
+              own.map(({ into }) => into),
+            )
+          ).values(),
+        ]
+      : [];
   return own
     .flatMap(({ into, every_seconds }) => {
       const table = tables.find((one) => one.table === into),
@@ -354,14 +380,25 @@ export async function* load(layout, series, fields, range, { rollups = [], inter
     border = rollup ? Math.max(from, floor(Math.min(range.to, Date.now() - rollup.window - rollupLag))) : from;
   const own = { layout, figures: fields.map((field) => ({ avg: field, min: field, max: field })) };
   const parts = [
-    ...(rollup ? [bucketPages(rollup, series, { from, to: border }, { interval, pageSize: (rowsPerRequest * rollup.window) / interval })] : []),
+    ...(rollup
+      ? [
+          bucketPages(
+            rollup,
+            series,
+            { from, to: border },
+            { interval, pageSize: (rowsPerRequest * rollup.window) / interval },
+          ),
+        ]
+      : []),
     bucketPages(own, series, { from: border, to: range.to }, { interval, pageSize: rowsPerRequest / rowsPerBucket }),
   ];
   /** @type {Point[][]} */
   let points = fields.map(() => []);
   for (const part of parts)
     for await (const rows of part) {
-      points = points.map((known, i) => joined([...known, ...rows.flatMap((row) => pointOf(row[0], ...row.slice(1 + 4 * i, 5 + 4 * i)))]));
+      points = points.map((known, i) =>
+        joined([...known, ...rows.flatMap((row) => pointOf(row[0], ...row.slice(1 + 4 * i, 5 + 4 * i)))]),
+      );
       yield { points, interval, rollup: rollup?.layout.table.table };
     }
 }

@@ -1,6 +1,6 @@
 // The dialog that saves a report as CSV. The node computes it (POST /api/v1/report), and only a complete one becomes a file.
 import { download, h, say } from "./elements.js";
-import { form, selectField, sideBySide, textField } from "./form.js";
+import { form, reportDone, selectField, sideBySide, textField } from "./form.js";
 import { send } from "./node.js";
 import { day } from "./scales.js";
 
@@ -57,14 +57,29 @@ async function fetchReport(request, isWanted) {
 export function reportForm({ table, names, fields }, { chosen, field, aggregate, zone, range }) {
   const end = Math.min(range.to, Date.now()),
     months = monthsUntil(new Date(end));
-  const period = selectField("Period", [["", "Other dates"], ...months], months[dateOf(Date.now()).startsWith(months[0][0]) ? 1 : 0][0]),
+  const period = selectField(
+      "Period",
+      [["", "Other dates"], ...months],
+      months[dateOf(Date.now()).startsWith(months[0][0]) ? 1 : 0][0],
+    ),
     first = textField("First day", { type: "date", required: true, value: dateOf(Math.min(range.from, end)) }),
     last = textField("Last day", { type: "date", required: true, value: dateOf(end) }),
     dates = h("div", { class: "side-by-side dates" }, first.element, last.element),
     every = selectField("One line per", Object.entries(windows), "1d"),
     figure = selectField("Aggregate", Object.entries(aggregates), aggregate),
-    column = selectField("Column", fields.map(({ name }) => [name, say(name).textContent ?? ""]), field),
-    scope = selectField("Series", [["chart", "Those of this chart"], ["all", "All of the table"]], chosen.length > 0 ? "chart" : "all"),
+    column = selectField(
+      "Column",
+      fields.map(({ name }) => [name, say(name).textContent ?? ""]),
+      field,
+    ),
+    scope = selectField(
+      "Series",
+      [
+        ["chart", "Those of this chart"],
+        ["all", "All of the table"],
+      ],
+      chosen.length > 0 ? "chart" : "all",
+    ),
     timeZone = textField("Time zone", { required: true, value: zone }),
     state = h("p", { class: "busy", role: "status" });
   const showDates = () => (dates.hidden = first.control.disabled = last.control.disabled = period.value() !== "");
@@ -78,17 +93,28 @@ export function reportForm({ table, names, fields }, { chosen, field, aggregate,
       keyspace: table.keyspace,
       table: table.table,
       column: column.control.value,
-      ...(month ? { month } : { from: first.value(), to: new Date(Date.parse(last.value()) + day).toISOString().slice(0, 10) }),
+      ...(month
+        ? { month }
+        : { from: first.value(), to: new Date(Date.parse(last.value()) + day).toISOString().slice(0, 10) }),
       every: every.value(),
       aggregate: /** @type {keyof aggregates} */ (figure.value()),
       time_zone: timeZone.value(),
       series: scope.value() === "all" ? [] : chosen.map(({ key }) => ({ tags: tagsOf(key) })),
     };
-    const name = [table.table, request.column, request.aggregate, month || `${first.value()}-to-${last.value()}`].join("-");
+    const name = [table.table, request.column, request.aggregate, month || `${first.value()}-to-${last.value()}`].join(
+      "-",
+    );
     state.textContent = "Computing the report…";
     const text = await fetchReport(request, () => state.isConnected).finally(() => state.replaceChildren());
-    if (text !== null) download(`${name}.csv`, `\uFEFF${text}`); // the mark tells Excel that it is UTF-8
+    if (text === null) return;
+    download(`${name}.csv`, `\uFEFF${text}`); // the mark tells Excel that it is UTF-8
+    reportDone("Report saved.", /\nWARNING: (.*)/.exec(text)?.slice(1) ?? []);
   }
   const about = h("p", {}, "A CSV file with a column for each series.");
-  form("Save a report", [about, sideBySide(period, every), dates, sideBySide(figure, column), chosen.length > 0 && scope, timeZone, state], "Save CSV", save);
+  form(
+    "Save a report",
+    [about, sideBySide(period, every), dates, sideBySide(figure, column), chosen.length > 0 && scope, timeZone, state],
+    "Save CSV",
+    save,
+  );
 }

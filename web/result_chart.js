@@ -34,30 +34,39 @@ function timeOfUuid(uuid) {
 export function linesOf(columns, rows, known = {}) {
   const indexes = columns.map((_, i) => i),
     { series } = known,
-    placesOf = (/** @type {(string | null)[]} */ names = []) => names.map((name) => columns.findIndex((column) => column.name === name)).filter((i) => i >= 0),
+    placesOf = (/** @type {(string | null)[]} */ names = []) =>
+      names.map((name) => columns.findIndex((column) => column.name === name)).filter((i) => i >= 0),
     key = placesOf(series && [...series.key, ...series.undecided]),
     ignored = placesOf(series && [...series.buckets, ...series.ties, series.nanos]),
     times = ["timestamp", "timeuuid", "date"].flatMap((type) => indexes.filter((i) => columns[i].type === type)),
-    time = times.find((i) => columns[i].name === series?.time) ?? times.find((i) => !ignored.includes(i)) ?? times.at(0);
+    time =
+      times.find((i) => columns[i].name === series?.time) ?? times.find((i) => !ignored.includes(i)) ?? times.at(0);
   if (time === undefined) return [];
   const timeOf = (/** @type {string[]} */ row) =>
     columns[time].type === "timeuuid" && row[time] ? timeOfUuid(row[time]) : row[time];
   const nameOf = (/** @type {string[]} */ row, /** @type {number[]} */ some) => some.map((i) => row[i]).join(" / ");
   const distinct = (/** @type {number[]} */ some) => new Set(rows.map((row) => nameOf(row, some))).size;
   const fieldOf = (/** @type {number} */ i) => series?.fields.find(({ numbers }) => numbers.includes(columns[i].name)),
-    labels = [...indexes.slice(0, known.labels ?? 0), ...placesOf(series?.has_readings ? series.key : [])].filter((i) => i !== time),
+    labels = [...indexes.slice(0, known.labels ?? 0), ...placesOf(series?.has_readings ? series.key : [])].filter(
+      (i) => i !== time,
+    ),
     isFree = (/** @type {number} */ i) => i !== time && !labels.includes(i) && !ignored.includes(i),
     isMixed = (/** @type {number} */ i) => (fieldOf(i)?.numbers.length ?? 0) > 1;
   // Another column names a line if it tells rows of the same time apart, or repeats like a name and precedes the time.
   for (const i of indexes.filter(isFree)) {
     if (!key.includes(i) && (isMixed(i) || !/^(ascii|text|uuid|inet|boolean)$/.test(columns[i].type))) continue;
-    const repeats = i < time && distinct([i]) * 2 <= rows.length && (labels.length === 0 || distinct([...labels, i]) > distinct(labels));
+    const repeats =
+      i < time &&
+      distinct([i]) * 2 <= rows.length &&
+      (labels.length === 0 || distinct([...labels, i]) > distinct(labels));
     if (repeats || distinct([time, ...labels, i]) > distinct([time, ...labels])) labels.push(i);
   }
   const values = indexes.filter((i) => isFree(i) && !key.includes(i)),
     numbers = values.filter((i) => isNumber(columns[i].type)),
     drawn = numbers.length > 0 ? numbers : values.filter((i) => columns[i].type === "boolean"),
-    fields = new Map(drawn.map((i) => [fieldOf(i)?.column ?? columns[i].name, isMixed(i) ? placesOf(fieldOf(i)?.numbers) : [i]]));
+    fields = new Map(
+      drawn.map((i) => [fieldOf(i)?.column ?? columns[i].name, isMixed(i) ? placesOf(fieldOf(i)?.numbers) : [i]]),
+    );
   /** @type {Map<string, Line>} */
   const lines = new Map();
   for (const row of rows)
@@ -85,7 +94,11 @@ export function linesOf(columns, rows, known = {}) {
  */
 export function resultChart(result, request) {
   const rows = [...(result.all ?? result.rows)],
-    known = { labels: result.labels, series: result.series, hasWindows: /\bgroup\s+by\b[^]*\b(time|floor)\s*\(/i.test(request.text) };
+    known = {
+      labels: result.labels,
+      series: result.series,
+      hasWindows: /\bgroup\s+by\b[^]*\b(time|floor)\s*\(/i.test(request.text),
+    };
   let lines = linesOf(result.columns, rows, known),
     state = result.all ? null : result.page_state,
     isOpened = false;

@@ -22,15 +22,7 @@ import { beforeTime, layoutOf, tableOf, valueSelector } from "./layout.js";
 import { ask, mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
-import {
-  always,
-  extentOf,
-  load,
-  nameOf,
-  readingsMost,
-  readingsOf,
-  rollupsOf,
-} from "./readings.js";
+import { always, extentOf, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
 import { reportForm } from "./report.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
 import { tablesNamed } from "./schema.js";
@@ -139,7 +131,9 @@ export async function seriesView(path) {
     isCorrectable = () => mayCorrect(layout) && !isAggregated(),
     tagOf = () => tagsOf(layout).find((column) => column.name === options.by),
     fieldsMost = () => (isGrouped() ? 1 : Math.floor(linesMost / chosen.length)),
-    named = layout.fields.filter((field) => [field, ...field.numbers].some((column) => fieldNames.includes(column.name)));
+    named = layout.fields.filter((field) =>
+      [field, ...field.numbers].some((column) => fieldNames.includes(column.name)),
+    );
   let fields = named.length > 0 ? named.slice(0, fieldsMost()) : [layout.fields[0]],
     span = 0, // until the extent is known
     turn = 0, // of loading: an earlier one stops
@@ -220,7 +214,8 @@ export async function seriesView(path) {
     return (isTotal(options.aggregate) ? [] : rules)
       .filter(
         ({ column, tags, applies }) =>
-          fields.some((field) => [field, ...field.numbers].some((one) => one.name === column)) && (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
+          fields.some((field) => [field, ...field.numbers].some((one) => one.name === column)) &&
+          (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
       )
       .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: Number(rule.limit) }));
   }
@@ -230,19 +225,29 @@ export async function seriesView(path) {
     const shared = isGrouped()
       ? []
       : layout.names.flatMap((column, i) =>
-          chosen.every(({ key }) => key[i] === chosen[0].key[i])
-            ? [[column.name, chosen[0].key[i]]]
-            : [],
+          chosen.every(({ key }) => key[i] === chosen[0].key[i]) ? [[column.name, chosen[0].key[i]]] : [],
         );
     return alertForm({ keyspace, table: name, column: fields[0].name, tags: Object.fromEntries(shared) });
   }
 
   const report = () =>
-    reportForm(layout, { chosen: isGrouped() ? [] : chosen, field: fields[0].name, aggregate: options.aggregate, zone, range: range() });
+    reportForm(layout, {
+      chosen: isGrouped() ? [] : chosen,
+      field: fields[0].name,
+      aggregate: options.aggregate,
+      zone,
+      range: range(),
+    });
 
   /** @type {(series: Series, field: string, interval: number) => import("./plot.js").Line["correct"]} */
-  const correctorOf = (series, field, interval) => ({ at, value }) =>
-    correctionForm(layout, { series, name: field, range: { from: at, to: at + (interval || 1) }, mean: value }, restart);
+  const correctorOf =
+    (series, field, interval) =>
+    ({ at, value }) =>
+      correctionForm(
+        layout,
+        { series, name: field, range: { from: at, to: at + (interval || 1) }, mean: value },
+        restart,
+      );
 
   /** @param {string} [activity] */
   function draw(activity) {
@@ -502,7 +507,13 @@ export async function seriesView(path) {
       { class: "chart-heading" },
       headline,
       state,
-      h("div", { class: "actions" }, mayManage() && button("Add an alert…", addAlert), button("Report…", report), button("Query", toQuery)),
+      h(
+        "div",
+        { class: "actions" },
+        mayManage() && button("Add an alert…", addAlert),
+        button("Report…", report),
+        button("Query", toQuery),
+      ),
     ),
     h("div", { class: "tools" }, ranges, ending),
     failure,

@@ -34,7 +34,7 @@ export async function call(url, path, body) {
 }
 export const query = (text, more, url = base) => call(url, "/api/v1/query", { text, format: "typed", ...more });
 
-// run({ folder, start }): start(address, flags) returns { url, cqlPort, kill }. Pages are closed before the nodes end.
+// run({ folder, start }): start(address, flags) returns { url, cqlPort, peerPort, kill }. Pages are closed before the nodes end.
 export async function withNodes(run) {
   const folder = mkdtempSync(join(tmpdir(), "ringlet-")),
     ports = ["--cql-port", await freePort(), "--http-port", await freePort(), "--peer-port", await freePort()],
@@ -46,7 +46,7 @@ export async function withNodes(run) {
     const kill = () => (node.kill("SIGKILL"), ended);
     kills.push(kill);
     await until(`the node at ${address} starts`, async () => (await fetch(`${url}/readyz`)).ok);
-    return { url, cqlPort: ports[1], kill };
+    return { url, cqlPort: ports[1], peerPort: ports[5], kill };
   }
   try {
     await run({ folder, start });

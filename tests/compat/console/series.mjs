@@ -1,7 +1,8 @@
 // Charts follow the node's description of a table, correct its readings and save reports.
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { base, cql, open, same, test } from "./browser.mjs";
-import { call, inspect, onDarkPhone, press, query, submit } from "./nodes.mjs";
+import { call, inspect, onDarkPhone, press, query, submit, until, withNodes } from "./nodes.mjs";
 import { cellFor } from "./web/correction.js";
 import { day, hour } from "./web/scales.js";
 
@@ -119,3 +120,29 @@ test("The Query view asks before InfluxQL deletes", async () => {
   await Promise.all([page.waitForResponse((response) => /delete/.test(response.request().postData() ?? "")), submit(page, "Delete")]);
   same((await query(`SELECT v FROM ${space}.doomed`)).rows, []);
 });
+
+test("A report needs SELECT and a quorum, and only a role with MODIFY is offered corrections", () =>
+  withNodes(async ({ folder, start: startNode }) => {
+    const password = "long enough";
+    writeFileSync(join(folder, "password"), password);
+    const { url, peerPort } = await startNode("127.0.0.1", ["--admin-password-file", join(folder, "password")]);
+    /** @type {(role: string, path: string, body?: object) => Promise<Response>} */
+    const as = (role, path, body) => fetch(`${url}/api/v1/${path}`, { method: body ? "POST" : "GET", body: JSON.stringify(body), headers: { Authorization: `Basic ${btoa(`${role}:${password}`)}` } });
+    const run = async (/** @type {string} */ text) => same([text, (await as("admin", "query", { text, consistency: "ALL" })).status], [text, 200]),
+      report = (more = {}) => as("reader", "report", { keyspace: "k", table: "t", month: "2025-01", every: "1mo", ...more });
+    const { token } = await (await as("admin", "invitations", {})).json(),
+      second = await startNode("127.0.0.2", ["--join", `127.0.0.1:${peerPort}`, "--token", token]);
+    await until("the ring has two nodes", async () => (await (await as("admin", "ring")).json()).nodes.filter(({ state }) => state === "up").length === 2);
+    await run("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
+    await run("CREATE TABLE k.t (s int, at timestamp, v int, PRIMARY KEY (s, at))");
+    await run(`INSERT INTO k.t (s, at, v) VALUES (1, ${start}, 5)`);
+    await run(`CREATE ROLE reader WITH LOGIN = true AND PASSWORD = '${password}'`);
+    same((await report()).status, 403);
+    await run("GRANT SELECT ON k.t TO reader");
+    const whole = "time (UTC),s=1\n2025-01-01 00:00:00,5\n";
+    same(await (await report()).text(), whole);
+    for (const role of ["reader", "admin"]) same((await (await as(role, "schema?keyspace=k")).json()).tables[0].may_modify, role === "admin");
+    await second.kill();
+    await until("the quorum is missed", async () => (await (await report()).json()).error.includes("--consistency one"));
+    same(await (await report({ consistency: "one" })).text(), whole);
+  }));
