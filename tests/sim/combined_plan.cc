@@ -142,6 +142,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "backup", {kUnset, "snapshot", "incremental", "remote", "remote, encrypted"}},
       {kScene, "mistake", {kUnset, "delete", "truncate", "drop"}, "backup"},
       {kScene, "restore until", {kUnset, "yes"}, "backup"},
+      {kScene, "housekeeping", {kUnset, kUnset, "InfluxQL"}},
       {kScene, "short retention", {kUnset, kUnset, "undone"}},
 
       // Only for three nodes.
