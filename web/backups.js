@@ -20,12 +20,13 @@ const folderName = (text) =>
 // What the node itself took, in words: dropped-2026-12-24-17.38-orders. Of a keyspace, the end is its name.
 const fates = { dropped: "dropped", truncated: "truncated", replaced: "replaced", expired: "given a shorter retention" };
 function title({ name, tables = [] }) {
-  const [, fate, column, of] = /^(dropped|truncated|replaced|expired)-\d[\d.-]*-(column-of-)?(\w+)/.exec(name) || [],
+  const [, fate, column, of] = /^(dropped|truncated|replaced|expired|deleted)-\d[\d.-]*-(column-of-)?(\w+)/.exec(name) || [],
     keyspaces = new Set(tables.map((t) => t.keyspace));
   if (!fate || tables.length === 0) return name;
   if (keyspaces.size > 1) return `${many(tables.length, "table")}, before they were ${fates[fate]}`;
   const [{ keyspace, table }] = tables,
     isTable = tables.length === 1 && table.startsWith(of); // a long name is cut
+  if (fate === "deleted") return `${keyspace}.${table}, before points were deleted`;
   if (column) return `${keyspace}.${table}, before a column was dropped`;
   return `${isTable ? `${keyspace}.${table}` : `The keyspace ${keyspace}`}, before it was ${fates[fate]}`;
 }

@@ -142,7 +142,8 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
     co_await node_.shards->visit_all(seal);
     co_await node_.features.before_rows_are_removed(removed);
     for (const TableRef& table : removed) {
-      const std::vector<std::string> names = take_notes(table->id, false);
+      std::vector<std::string> names = take_notes(table->id, false);
+      if (std::erase(names, kWaivedSnapshot) != 0 && names.empty()) continue;
       if (co_await complete_snapshots(names, table, before)) continue;
       const bool may_be_new = !after->keyspace(table->keyspace);  // created while DROP KEYSPACE took its snapshot
       if (!names.empty() || may_be_new || !node_.membership->is_alone() || is_set_aside(table->name))

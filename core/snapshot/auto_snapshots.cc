@@ -17,11 +17,27 @@ namespace {
 
 constexpr int64_t kHourMs = 3600000;
 constexpr Duration kLookEvery = seconds(300), kCheckDiskEvery = seconds(5);
+constexpr size_t kDeletionSnapshotsMax = 256;
 constexpr const char* kAges = "auto-snapshot-ages";
 constexpr std::string_view kCopySuffix =
-    "_restored";  // a restore into the table itself would not show a dropped column
+    "_restored";  // a restore into the table itself would not show a dropped column or deleted rows
 
 std::string_view time_in(std::string_view name) { return name.substr(name.find('-') + 1); }
+
+std::string full_name(const TableScope& table) { return table.keyspace + "." + table.table; }
+
+// The arguments of `ringlet restore` that make a copy of the table.
+std::string as_copy(const TableScope& table) {
+  return " " + full_name(table) + " --as " + table.keyspace + "." +
+         table.table.substr(0, kTableNameCharsMax - kCopySuffix.size()).append(kCopySuffix);
+}
+
+bool holds_table(Disk& disk, const std::string& name, const TableScope& table) {
+  constexpr size_t kUncutChars = 16;  // of the table's name in the snapshot's
+  if (!name.contains(table.table.substr(0, kUncutChars))) return false;
+  const auto manifest = read_snapshot(disk, name);
+  return manifest && manifest->schema->table(table.keyspace, table.table);
+}
 
 }  // namespace
 
@@ -61,10 +77,10 @@ std::vector<AutoSnapshot> auto_snapshots(const std::vector<std::string>& names, 
   return found;
 }
 
-size_t outlived(const std::vector<AutoSnapshot>& oldest_first, uint32_t hours) {
+size_t outlived(const std::vector<AutoSnapshot>& oldest_first, uint32_t hours, size_t most) {
   const auto old = std::ranges::count_if(
       oldest_first, [&](const AutoSnapshot& one) { return one.age_ms >= int64_t{hours} * kHourMs; });
-  const size_t too_many = oldest_first.size() - std::min(oldest_first.size(), kAutoSnapshotsMax);
+  const size_t too_many = oldest_first.size() - std::min(oldest_first.size(), most);
   return std::max(static_cast<size_t>(old), too_many);
 }
 
@@ -102,21 +118,62 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
     co_return fail(taken.error().code,
                    "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " + taken.error().detail);
   co_await ring_.keep_everywhere(taken->name, scope);
-  // A node that is down adds its part of a removed table when it is back, but retention does not wait for that.
+  // A node that is down adds its part of a removed table when it is back, but retention and deletions do not wait for that.
   SnapshotGaps gaps;
-  if (const RestoreRequest undo{.snapshot = taken->name, .incomplete = true}; is_expiry_snapshot(taken->name))
+  if (const RestoreRequest undo{.snapshot = taken->name, .incomplete = true}; is_closed_snapshot(taken->name))
     gaps = (co_await ring_.check_coverage(undo)).value_or(SnapshotGaps{});
   co_await remove_outlived();
   const int64_t until_ms = env_.clock.wall().raw / 1000 + int64_t{hours_} * kHourMs;
   const uint64_t damaged = taken->damaged_files();
-  const std::string copy = scope.table.substr(0, kTableNameCharsMax - kCopySuffix.size()).append(kCopySuffix);
   co_return "A snapshot of " + whose + " is kept until " + timestamp_text(until_ms).substr(0, 16) +
-      " UTC: `ringlet restore " + taken->name +
-      (of_column ? " " + whose + " --as " + scope.keyspace + "." + copy : "") +
+      " UTC: `ringlet restore " + taken->name + (of_column || is_deletion_snapshot(taken->name) ? as_copy(scope) : "") +
       (damaged == 0 ? "` restores it"
                     : " --incomplete` restores what is readable: " + counted(damaged, "file") +
                           (damaged == 1 ? " is" : " are") + " corrupt") +
       (gaps.missing.empty() ? "" : ". It lacks " + gaps.summary());
+}
+
+Task<Result<std::string>> AutoSnapshots::before_drop(TableScope scope) {
+  if (!waived_.contains(full_name(scope))) co_return co_await before("dropped", std::move(scope));
+  co_await ring_.keep_everywhere(kWaivedSnapshot, scope);
+  co_return "No further snapshot was taken of " + full_name(scope) + " for DROP MEASUREMENT";
+}
+
+Task<Status> AutoSnapshots::without_snapshot(TableScope table, Task<Status> drop) {
+  const auto entry = waived_.insert(full_name(table));
+  Status dropped = co_await std::move(drop);
+  waived_.erase(entry);
+  co_return dropped;
+}
+
+Task<Result<std::string>> AutoSnapshots::before_deletion(TableScope table) {
+  if (hours_ == 0) co_return std::string();
+  co_await deleting_.acquire();
+  auto notice = co_await find_or_take_before_deletion(std::move(table));
+  deleting_.release();
+  co_return notice;
+}
+
+// The snapshots themselves are the record, so the hour also holds across restarts, coordinators and tables that were created again.
+Task<Result<std::string>> AutoSnapshots::find_or_take_before_deletion(TableScope table) {
+  const auto list = [&] { return snapshot_names(env_.disk); };
+  CO_TRY(const auto names, co_await run_on(env_.background, list));
+  std::vector<AutoSnapshot> recent = aged(names);
+  std::erase_if(recent,
+                [](const AutoSnapshot& one) { return one.age_ms >= kHourMs || !is_deletion_snapshot(one.name); });
+  const auto find = [&] {
+    for (const AutoSnapshot& one : recent)
+      if (holds_table(env_.disk, one.name, table)) return one.name;
+    return std::string();
+  };
+  if (const std::string name = co_await run_on(env_.background, find); !name.empty())
+    co_return "No new snapshot was taken of " + full_name(table) +
+        ", because it has one from the last hour: `ringlet restore " + name + as_copy(table) +
+        "` restores it without later writes";
+  if (recent.size() >= kDeletionSnapshotsMax)
+    co_return "No snapshot was taken of " + full_name(table) + ": deletions have taken " +
+        std::to_string(recent.size()) + " in the last hour";
+  co_return co_await before("deleted", std::move(table));
 }
 
 Task<Result<std::string>> AutoSnapshots::before_expiry(TableScope scope, RetentionLimits limits) {
@@ -186,13 +243,19 @@ Task<void> AutoSnapshots::remove_outlived() {
   if (!ages_.empty())
     co_await local_.remember(kAges, encode_ages(ages_));  // a crash loses the last minutes: snapshots then stay longer
   if (!ages_.empty()) task().run_by(env_.clock.now() + kCheckDiskEvery);
-  const size_t old = outlived(all, hours_);
-  for (size_t i = 0; i < all.size() && !task().is_stopping(); ++i) {
-    if (i >= old) {
-      const auto now = co_await space();
-      if (!now || !is_short_of_space(*now)) co_return;
-    }
-    if (!co_await snapshots_.remove(all[i].name)) co_return;  // busy: at the next look
+  std::vector<std::string> due, spare;  // the latter go only while the disk is short of space
+  for (const bool of_deletions : {true, false}) {
+    std::vector<AutoSnapshot> kind = all;
+    std::erase_if(kind, [&](const AutoSnapshot& one) { return is_deletion_snapshot(one.name) != of_deletions; });
+    const size_t old = outlived(kind, hours_, of_deletions ? kDeletionSnapshotsMax : kAutoSnapshotsMax);
+    for (size_t i = 0; i < kind.size(); ++i) (i < old ? due : spare).push_back(kind[i].name);
+  }
+  for (const std::string& name : due)
+    if (task().is_stopping() || !co_await snapshots_.remove(name)) co_return;  // busy: at the next look
+  for (const std::string& name : spare) {
+    if (task().is_stopping()) co_return;
+    const auto now = co_await space();
+    if (!now || !is_short_of_space(*now) || !co_await snapshots_.remove(name)) co_return;
   }
 }
 

@@ -166,7 +166,7 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
 }
 
 Task<void> RingSnapshots::keep_everywhere(std::string name, TableScope scope) {
-  if (const auto tables = parts_.snapshots.tables_in(scope); tables && !is_expiry_snapshot(name))
+  if (const auto tables = parts_.snapshots.tables_in(scope); tables && !is_closed_snapshot(name))
     for (const TableRef& table : *tables) parts_.is_kept(table->id, name);
   if (parts_.replicas() == nullptr) co_return;
   if (is_column_snapshot(name)) note_columns_kept(scope);
@@ -242,7 +242,7 @@ Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> 
     const auto* snapshots = one.answer ? std::get_if<std::vector<SnapshotSummary>>(&*one.answer) : nullptr;
     if (snapshots == nullptr) continue;
     for (const SnapshotSummary& snapshot : *snapshots) {
-      if (!is_auto_snapshot(snapshot.name) || is_column_snapshot(snapshot.name) || is_expiry_snapshot(snapshot.name))
+      if (!is_auto_snapshot(snapshot.name) || is_column_snapshot(snapshot.name) || is_closed_snapshot(snapshot.name))
         continue;
       if (one.node.id != parts_.info.host_id) of_peers.insert(snapshot.name);
       for (const SnapshotTable& table : snapshot.tables)
@@ -306,8 +306,9 @@ Task<RingAnswer> RingSnapshots::take_here(TakeSnapshot take) {
   }
   const auto tables = parts_.snapshots.tables_in(take.scope);
   if (!tables) co_return tables.error();
-  if (!is_expiry_snapshot(take.name))
+  if (!is_closed_snapshot(take.name))
     for (const TableRef& table : *tables) parts_.is_kept(table->id, take.name);
+  if (take.name == kWaivedSnapshot) co_return PartState{.done = true};
   auto taken = co_await parts_.snapshots.take_as(take.name, take.scope);
   if (!taken) co_return std::move(taken).error();  // the node keeps it when the tables go
   if (is_column_snapshot(take.name)) note_columns_kept(take.scope);

@@ -85,14 +85,18 @@ Status check_snapshot_name(const std::string& name) {
 
 bool is_auto_snapshot(const std::string& name) {
   return name.starts_with("dropped-") || name.starts_with("truncated-") || name.starts_with("replaced-") ||
-         is_expiry_snapshot(name);
+         is_closed_snapshot(name);
 }
 
-bool is_expiry_snapshot(std::string_view name) {
-  constexpr std::string_view kPattern = "expired-0000-00-00-00.00-";
+static bool has_time_after(std::string_view what, std::string_view name) {
+  constexpr std::string_view kPattern = "-0000-00-00-00.00-";
   const auto fits = [](char c, char wanted) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; };
-  return std::ranges::equal(name.substr(0, kPattern.size()), kPattern, fits);
+  return name.starts_with(what) && std::ranges::equal(name.substr(what.size(), kPattern.size()), kPattern, fits);
 }
+
+bool is_expiry_snapshot(std::string_view name) { return has_time_after("expired", name); }
+bool is_deletion_snapshot(std::string_view name) { return has_time_after("deleted", name); }
+bool is_closed_snapshot(std::string_view name) { return is_expiry_snapshot(name) || is_deletion_snapshot(name); }
 
 bool is_column_snapshot(std::string_view name) { return name.starts_with("dropped-") && name.contains(kColumnOf); }
 

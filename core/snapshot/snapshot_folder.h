@@ -20,6 +20,12 @@ inline constexpr std::string_view kColumnOf = "column-of-";
 bool is_column_snapshot(std::string_view name);
 // One that was taken before a tighter retention: expired-2026-12-24-17.38-orders. Other names that begin so are free for users.
 bool is_expiry_snapshot(std::string_view name);
+// Likewise before a deletion in InfluxQL: deleted-2026-12-24-17.38-orders. A ring takes them from format version 4 on.
+bool is_deletion_snapshot(std::string_view name);
+// Either of those two. Unlike other automatic snapshots, they do not get a table's later writes when it is dropped or truncated.
+bool is_closed_snapshot(std::string_view name);
+// In place of a name, it tells the nodes to take no snapshot of a table that is about to be dropped. From format version 4 on.
+inline constexpr const char* kWaivedSnapshot = "/waived";
 // What the node calls one that it takes before `of` is `what`: truncated-2026-12-24-17.38-orders, in UTC; the second one of that minute ends
 // in .2. Cut to a name's length.
 std::string auto_snapshot_name(const std::string& what, Timestamp now, const std::string& of, int count);

@@ -108,8 +108,8 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
   if (is_auto_snapshot(name))
     co_return fail(
         Errc::invalid,
-        "names that begin with dropped-, truncated-, replaced- or expired-TIME are reserved for automatic snapshots: "
-        "choose a name other than " +
+        "names that begin with dropped-, truncated-, replaced-, deleted-TIME or expired-TIME are reserved for "
+        "automatic snapshots: choose a name other than " +
             name);
   co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   CO_TRY(const auto tables, tables_in(scope));
