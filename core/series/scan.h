@@ -48,6 +48,7 @@ struct Scan {
   uint32_t rows_hint = 1024;  // about how many points or windows of a partition the caller will take
   Seconds now;
   bool checks_rows = true;  // false: Wants::partitions is content with a live static row, and `has_rows` is false then
+  bool skips_nan = false;   // a cell that holds NaN counts as missing. From format version 4 on
 };
 
 Kind kind_of(const Type& type);

@@ -10,7 +10,8 @@ namespace ringlet::series {
 namespace {
 
 static_assert(std::endian::native == std::endian::little);  // words are copied as they are
-constexpr uint32_t kResults = 1, kDigests = 2, kHeadsOnly = 4, kCountsRows = 8, kNanoseconds = 16, kChecksRows = 32;
+constexpr uint32_t kResults = 1, kDigests = 2, kHeadsOnly = 4, kCountsRows = 8, kNanoseconds = 16, kChecksRows = 32,
+                   kSkipsNan = 64;
 constexpr uint8_t kHasDigest = 1, kIsDeleted = 2;
 constexpr size_t kFieldsMax = 4096, kShardsMax = 1024, kSummaryWordsMax = 13;
 
@@ -102,7 +103,7 @@ Bytes encode_fold_command(const FoldCommand& command) {
   const uint32_t flags = (command.wants_results ? kResults : 0) | (command.wants_digests ? kDigests : 0) |
                          (command.heads_only ? kHeadsOnly : 0) | (scan.counts_rows ? kCountsRows : 0) |
                          (scan.windows.tick == Tick::nanosecond ? kNanoseconds : 0) |
-                         (scan.checks_rows ? kChecksRows : 0);
+                         (scan.checks_rows ? kChecksRows : 0) | (scan.skips_nan ? kSkipsNan : 0);
   for (const uint32_t number :
        {uint32_t{command.shard}, uint32_t{command.shards}, flags, static_cast<uint32_t>(scan.wants), command.items_max,
         command.page_bytes, command.page_rows, command.tombstones_max})
@@ -132,7 +133,8 @@ Result<FoldCommand> decode_fold_command(BytesView bytes) {
   Scan& scan = command.scan;
   command.shard = static_cast<uint16_t>(read_up_to(in, kShardsMax));
   command.shards = static_cast<uint16_t>(read_up_to(in, kShardsMax));
-  const uint32_t flags = read_up_to(in, 2 * kChecksRows - 1);
+  const uint32_t flags = read_up_to(in, 2 * kSkipsNan - 1);
+  scan.skips_nan = (flags & kSkipsNan) != 0;
   scan.checks_rows = (flags & kChecksRows) != 0;
   command.wants_results = (flags & kResults) != 0;
   command.wants_digests = (flags & kDigests) != 0;

@@ -2,6 +2,7 @@
 #include "core/replication/series/piece_folder.h"
 
 #include <algorithm>
+#include <cmath>
 
 namespace ringlet::series {
 namespace {
@@ -11,6 +12,17 @@ constexpr Needs kNeedsEnds = kNeedsFirst | kNeedsLast;
 uint32_t end_within(Window times, const RowBatch& batch, uint32_t row) {
   while (row < batch.rows && times.contains(batch.times[row])) ++row;
   return row;
+}
+
+// Only the exponent of NaN and infinity carries into the sign bit, so the usual case is one loop of vector instructions.
+void leave_out_nan(RowBatch::Values& values, uint32_t rows) {
+  constexpr Word kExponentStep = Word{1} << 52, kExponent = 0x7FF * kExponentStep;
+  Word carries = 0;
+  for (uint32_t row = 0; row < rows; ++row) carries |= (values.words[row] & kExponent) + kExponentStep;
+  if (integer_of(carries) >= 0) return;
+  values.has_all = false;
+  for (uint32_t row = 0; row < rows; ++row)
+    if (std::isnan(real_of(Kind::real, values.words[row]))) values.has[row] = 0;
 }
 
 }  // namespace
@@ -38,6 +50,9 @@ uint32_t PieceFolder::add(RowBatch& batch) {
   if (!plan_.scan.axis)
     for (uint32_t i = 0; i < batch.rows; ++i) batch.times[i] = row_number_ + (reversed_ ? -Time{i} : Time{i});
   row_number_ += reversed_ ? -Time{batch.rows} : Time{batch.rows};
+  for (size_t field = 0; plan_.scan.skips_nan && field < fields_.size(); ++field)
+    if (plan_.fields[field].kind == Kind::real && !plan_.fields[field].value.is_key())
+      leave_out_nan(batch.fields[field], batch.rows);
   uint32_t row = 0;
   while (row < batch.rows && state_ == State::open) {
     if (!times_.contains(batch.times[row])) {

@@ -70,7 +70,8 @@ class MergedLanes final : public SeriesRead {
                          scan.counts_rows,
                          scan.rows_hint,
                          scan.now,
-                         scan.checks_rows}};
+                         scan.checks_rows,
+                         scan.skips_nan}};
   }
 
   bool take_memory() { return memory_.grow_to(kBytesAtStart); }
@@ -253,6 +254,10 @@ class MergedLanes final : public SeriesRead {
     counts_.rows += entry.rows;
     counts_.rows_from_columns += entry.rows_from_columns;
     counts_.tombstones += entry.tombstones + (entry.is_deleted && piece_.begins_partition ? 1 : 0);
+    if (options_.limits_each_partition && entry.prefix != counted_prefix_) {
+      counted_prefix_ = entry.prefix;
+      range_tombstones_ = 0;
+    }
     range_tombstones_ += entry.tombstones;
     if (range_tombstones_ > options_.tombstones_max) return too_many_tombstones(options_.tombstones_max);
     if (entry.piece.empty()) return {};
@@ -451,6 +456,7 @@ class MergedLanes final : public SeriesRead {
   Piece piece_;
   SeriesReadCounts counts_;
   uint64_t range_tombstones_ = 0;
+  Bytes counted_prefix_;  // the partition of those, if each has its own limit
   size_t work_ = 0, hops_counted_ = 0;
 
   // What the read has learned.

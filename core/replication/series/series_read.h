@@ -31,6 +31,8 @@ struct SeriesReadOptions {
   uint32_t replication_factor = 1;
   Consistency level = Consistency::one;
   uint32_t tombstones_max = UINT32_MAX;
+  bool limits_each_partition =
+      false;  // instead of each range, in which a deletion may have left a few for every series
 };
 
 // The scan and the context must outlive the read. `table` is the one that Coordinator::read() would get.

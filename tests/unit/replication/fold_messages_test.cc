@@ -35,6 +35,14 @@ TEST_CASE("a scan of series has golden bytes, and no part of them decodes") {
   for (size_t size = 0; size < bytes.size(); ++size) CHECK(!decode_fold_command(bytes.substr(0, size)));
 }
 
+TEST_CASE("a scan that skips NaN has golden bytes") {
+  FoldCommand command = example_command();
+  command.scan.skips_nan = true;
+  const Bytes bytes = encode_fold_command(command);
+  CHECK(to_hex(bytes).substr(32, 8) == "01026301");
+  CHECK(decode_fold_command(bytes).value().scan.skips_nan);
+}
+
 TEST_CASE("partial results and their digest have golden bytes, and no part of a piece decodes") {
   Table table;
   table.clustering = {{ColumnId{1}, "t", native_type(TypeKind::timestamp), ColumnKind::clustering}};
