@@ -13,6 +13,7 @@
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
 #include "cli/client/transfer_level.h"
+#include "core/base/formula_text.h"
 #include "core/base/utf8.h"
 #include "net/client/interrupt.h"
 
@@ -65,12 +66,6 @@ class Output {
   std::FILE* file_ = nullptr;
   bool is_file_ = true, published_ = false;
 };
-
-std::string without_formula(std::string text) {
-  const size_t first = text.find_first_not_of(' ');
-  const bool is_formula = first != std::string::npos && std::string_view("=+-@\t\r\n").contains(text[first]);
-  return is_formula ? "'" + text : text;
-}
 
 // The files of an export, each of which takes so many rows.
 class Outputs {

@@ -240,6 +240,11 @@ std::span<const Period> find_zone(std::string_view name) {
 }  // namespace
 }  // namespace tz
 
+std::string_view standard_zone(std::string_view name) {
+  if (name == "EST") return "Etc/GMT+5";
+  return name == "MST" ? "Etc/GMT+7" : name;
+}
+
 std::optional<int64_t> zone_offset_at(std::string_view name, int64_t utc_seconds) {
   const auto zone = tz::find_zone(name);
   if (zone.empty()) return std::nullopt;

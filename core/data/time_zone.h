@@ -14,6 +14,10 @@ std::optional<int64_t> zone_offset_seconds(std::string_view name, int64_t local_
 // The same at a moment of UTC.
 std::optional<int64_t> zone_offset_at(std::string_view name, int64_t utc_seconds);
 
+// The functions above take EST and MST for regions with summer time, as Cassandra does. This returns a name under which they find the
+// zone that the database itself gives that name.
+std::string_view standard_zone(std::string_view name);
+
 // The text of tzdata.zi without its comments. The build generates the definition (toolchains/cmake/tzdata.cmake).
 std::string_view tzdata_text();
 

@@ -124,7 +124,7 @@ Status Binder::bind_transform(const Expr& expr, TransformKind kind, Call& call) 
   } else {
     TRY_STATUS(bind_field(expr, call));
   }
-  if (!windows.is_whole() && kind != TransformKind::cumulative_sum) ++call.lead;
+  if (call.aggregate != Aggregate::none && kind != TransformKind::cumulative_sum) ++call.lead;
   rule.input = kind_of(call.type);
   if (call.type != ValueType::null)
     call.type = rule.output() == series::Kind::real ? ValueType::real : ValueType::integer;

@@ -21,6 +21,8 @@ inline constexpr Limit kRegexBytes{4096, "regular expression bytes", "shorten it
 inline constexpr Limit kTerms{10'000, "terms", "name the fields instead of using wildcards"};
 inline constexpr Limit kMeasurements{4000, "measurements", "name fewer in FROM"};
 inline constexpr Limit kSearches{100, "searches for measurements", "combine them into one regular expression"};
+inline constexpr Limit kSingleDeletions{10'000, "points of a series that must be deleted one by one",
+                                        "shorten the time range, or delete whole partitions"};
 inline constexpr Limit kFilledWindows{2'000'000, "filled windows",
                                       "use a longer interval, a shorter time range, fewer series or fill(none)"};
 

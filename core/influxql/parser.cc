@@ -7,14 +7,18 @@
 #include "core/data/retention_limits.h"
 #include "core/data/time_zone.h"
 #include "core/influxql/lexer.h"
+#include "core/influxql/operators/evaluate.h"
+#include "core/influxql/time_range.h"
 
 namespace ringlet::influxql {
 namespace {
 
 constexpr const char* kUseRollups =
     "INTO and continuous queries are not supported: create a roll-up with `ringlet rollup add`";
-constexpr const char* kUseCqlToDelete =
-    "InfluxQL cannot delete here: use CQL's DELETE, TRUNCATE or DROP, or set a retention";
+constexpr const char* kUseCqlToDrop =
+    "InfluxQL cannot drop a database or a retention policy here: use CQL's DROP KEYSPACE";
+constexpr const char* kLocalIsUtc =
+    "tz('Local') means UTC, because a node has no time zone: name yours, as in tz('Europe/Berlin')";
 constexpr const char* kUseRoles =
     "InfluxQL cannot manage users here: use `ringlet role`, or CQL's CREATE ROLE, GRANT and LIST ROLES";
 constexpr const char* kUseUplinks = "subscriptions are not supported: forward data with `ringlet uplink add`";
@@ -45,6 +49,23 @@ bool read_whole(std::string_view text, Number& number) {
 Expr with_text(Op op, std::string text) {
   Expr expr(op);
   expr.text = std::move(text);
+  return expr;
+}
+
+// Computes the arithmetic on constants in a function's argument, such as 12h * 2.
+Expr folded(Expr expr) {
+  if (expr.op < Op::add || !is_binary(expr.op)) return expr;
+  for (Expr& side : expr.args) side = folded(std::move(side));
+  const auto is_number = [](const Expr& side) { return side.op == Op::literal && side.value.is_number(); };
+  const auto numbers = std::ranges::count_if(expr.args, is_number);
+  if (numbers == 2)
+    if (const Value number = compute(expr, nullptr); number.is_number()) return Expr(Op::literal, number);
+  const auto durations = std::ranges::count(expr.args, Op::duration, &Expr::op);
+  const bool is_sum = durations == 2 && (expr.op == Op::add || expr.op == Op::subtract);
+  const bool is_scaled =
+      durations == 1 && numbers == 1 && (expr.op == Op::multiply || (expr.op == Op::divide && is_number(expr.args[1])));
+  if (is_sum || is_scaled)
+    if (const Result<Time> length = time_of(expr, 0, {})) return Expr(Op::duration, Value::of_integer(*length));
   return expr;
 }
 
@@ -134,7 +155,7 @@ class Parser : Lexer {
     if (!accept("(")) {
       add_argument(expr, with_text(Op::name, name()));
     } else if (!accept(")")) {
-      do add_argument(expr, expression());
+      do add_argument(expr, folded(expression()));
       while (accept(","));
       expect(")");
     }
@@ -250,7 +271,11 @@ class Parser : Lexer {
   void zone(Query& query) {
     expect("(");
     if (kind() != Kind::string) expected("string");
-    query.zone = take();
+    query.zone = standard_zone(take());
+    if (query.zone == "Local") {
+      query.zone = "UTC";
+      statement_.warning = kLocalIsUtc;
+    }
     if (!query.zone.empty() && !zone_offset_at(query.zone, 0)) reject("unable to find time zone " + query.zone);
     expect(")");
   }
@@ -316,6 +341,8 @@ class Parser : Lexer {
       query->with_key = key_condition();
     }
     if (kind != Query::Kind::field_keys && accept("WHERE")) query->where = expression();
+    if (accept("ORDER")) order(*query);
+    query->is_descending.reset();  // lists have no times
     pages(*query);
   }
 
@@ -389,6 +416,40 @@ class Parser : Lexer {
     }
   }
 
+  Query& deletion(Statement::Kind kind) {
+    const auto query = std::make_shared<Query>();
+    query->kind = Query::Kind::series;
+    statement_.kind = kind;
+    statement_.query = query;
+    return *query;
+  }
+
+  void delete_points(bool takes_times) {
+    Query& query = deletion(Statement::Kind::delete_points);
+    if (!is("FROM") && !is("WHERE")) expected("FROM, WHERE");
+    if (accept("FROM"))
+      sources(query);
+    else
+      query.from.emplace_back();
+    if (accept("WHERE")) query.where = expression();
+    if (!takes_times && mentions_time(query.where))
+      reject("DROP SERIES doesn't support time in WHERE clause: use DELETE");
+  }
+
+  void drop() {
+    if (accept("SERIES")) {
+      delete_points(false);
+    } else if (accept("MEASUREMENT")) {
+      From& from = deletion(Statement::Kind::drop_measurement).from.emplace_back();
+      from.name = name();
+      if (from.name.empty()) reject("the measurement's name is empty");
+    } else if (is("DATABASE") || is("RETENTION")) {
+      unsupported(kUseCqlToDrop);
+    } else if (!unsupported_subject()) {
+      expected("MEASUREMENT, SERIES");
+    }
+  }
+
   void unsupported(const char* advice) {
     statement_.kind = Statement::Kind::unsupported;
     statement_.advice = advice;
@@ -413,16 +474,16 @@ class Parser : Lexer {
     if (accept("SHOW")) return show();
     if (const bool creates = accept("CREATE"); creates || accept("ALTER")) return create_or_alter(creates);
     if (is("GRANT") || is("REVOKE") || is("SET")) return unsupported(kUseRoles);
+    if (accept("DELETE")) return delete_points(true);
+    if (accept("DROP")) return drop();
     if (is("KILL")) return unsupported(kUseStatus);
     if (is("EXPLAIN")) return unsupported(kUseTracing);
     if (is("from") || is("import") || is("buckets"))
       return reject("Flux is not supported: use InfluxQL's SELECT, or CQL");
     if (accept("SELECT"))
       statement_.query = select();
-    else if (!accept("DROP") && !accept("DELETE"))
+    else
       expected("SELECT, DELETE, SHOW, CREATE, DROP, EXPLAIN, GRANT, REVOKE, ALTER, SET, KILL");
-    else if (!unsupported_subject())
-      unsupported(kUseCqlToDelete);
   }
 
   Statement statement_;

@@ -24,10 +24,13 @@ struct Statement {
     create_database,
     create_policy,
     alter_policy,
-    read,         // SELECT, and SHOW of what a database holds
+    read,           // SELECT, and SHOW of what a database holds
+    delete_points,  // DELETE and DROP SERIES. Their query is that of SHOW SERIES
+    drop_measurement,
     unsupported,  // running it fails with `advice`
   };
   bool changes_schema() const { return kind >= Kind::create_database && kind <= Kind::alter_policy; }
+  bool deletes() const { return kind == Kind::delete_points || kind == Kind::drop_measurement; }
 
   Kind kind = Kind::show_databases;
   std::string database = {}, policy = {};  // empty: the statement names none
@@ -36,6 +39,7 @@ struct Statement {
   std::optional<uint64_t> duration_seconds = {};  // 0: forever
   std::shared_ptr<const Query> query = {};
   const char* advice = nullptr;
+  const char* warning = "";  // to send with its result
 };
 
 // `parameters` is empty, or a JSON object with a value for each $name. An error has InfluxDB's form, "error parsing query: ...".

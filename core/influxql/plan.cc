@@ -86,6 +86,8 @@ class Planner {
       if (dimension.is_time() || (dimension.op != Op::name && !is_pattern(dimension)))
         TRY_STATUS(set_windows(dimension));
     for (const From& from : query_.from) TRY_STATUS(add_source(from));
+    add_key({.name = kNameTag, .is_tag = true, .is_hidden = true});
+    if (query_.kind != Query::Kind::select) adapt_to_list(plan_.condition);
     Binder binder(plan_, scope_);
     TRY_STATUS(binder.bind_condition(plan_.condition));
     if (query_.kind != Query::Kind::select) return {};
@@ -122,6 +124,26 @@ class Planner {
     Key& known = scope_.try_emplace({key.name, key.is_tag}, key).first->second;
     known.type = std::min(known.type, key.type);
     known.is_hidden &= key.is_hidden;
+  }
+
+  // In lists, a tag also equals an unquoted boolean or integer. `value` is the listed one, unless the measurement has such a string.
+  void adapt_to_list(Expr& condition) const {
+    if (condition.op <= Op::all)
+      for (Expr& part : condition.args) adapt_to_list(part);
+    if (!is_comparison(condition.op) || condition.args[0].op != Op::name) return;
+    Expr &name = condition.args[0], &other = condition.args[1];
+    const auto field = name.cast == Cast::tag ? scope_.end() : scope_.find({name.text, false});
+    const bool has_field = field != scope_.end(), has_tag = scope_.contains({name.text, true});
+    if (has_tag && !has_field && other.op == Op::literal && other.value.type != ValueType::real) {
+      const char* const truth = other.is_true() ? "true" : "false";
+      other.text = other.value.is_number() ? std::to_string(other.value.integer()) : truth;
+      other.op = Op::string;
+    }
+    const bool has_string =
+        has_tag || (has_field && (field->second.type == ValueType::text || field->second.text != nullptr));
+    if (query_.kind == Query::Kind::tag_values && name.text == "value" && name.cast == Cast::none && !has_string &&
+        (other.op == Op::string || other.op == Op::regex))
+      name.text = kListedValueTag;
   }
 
   Status add_source(const From& from) {
@@ -231,6 +253,18 @@ class Planner {
 };
 
 }  // namespace
+
+bool can_start_at_any_window(const Plan& plan) {
+  const series::WindowRule& rule = plan.windows;
+  const auto stays_in_window = [](const Call& call) { return call.transforms.empty() && !call.needs_order(); };
+  const auto is_aligned = [&rule](const Plan& inner) {
+    const series::WindowRule& other = inner.windows;
+    return other.length == rule.length && other.months == rule.months && other.offset == rule.offset &&
+           other.zone == rule.zone && can_start_at_any_window(inner);
+  };
+  return !rule.is_whole() && plan.rows.is_all() && plan.fill.kind == series::FillKind::none &&
+         std::ranges::all_of(plan.calls, stays_in_window) && std::ranges::all_of(plan.subqueries, is_aligned);
+}
 
 Result<Plan> plan_query(const Query& query, Measurements& measurements, Time now) {
   Planning shared{measurements, now};

@@ -9,6 +9,9 @@
 
 namespace ringlet::influxql {
 
+// Tags that no series stores: its measurement, and the value that SHOW TAG VALUES is about to list.
+inline constexpr const char *kNameTag = "_name", *kListedValueTag = "_tagValue";
+
 struct Input {
   std::string name;
   ValueType type = ValueType::null;  // null: no source has it
@@ -53,7 +56,7 @@ struct Call {
   double argument = 0;        // a percentage, a number of points, or the unit of an integral
   std::vector<uint32_t> per;  // top() and bottom() take one point for each combination of the values in these slots
   std::vector<series::TransformRule> transforms;
-  int64_t lead = 0;  // as in InfluxDB, each transform but a sum begins one window early
+  int64_t lead = 0;  // as in InfluxDB, each transform of an aggregate, except a sum, begins one window early
 };
 
 struct Plan {
@@ -76,6 +79,9 @@ struct Plan {
   bool is_descending = false;
   Page rows, series;
 };
+
+// Whether a subquery's rows from one edge of its windows on stay the same if its range begins there.
+bool can_start_at_any_window(const Plan& plan);
 
 // For SHOW, it plans only the sources and the condition.
 Result<Plan> plan_query(const Query& query, Measurements& measurements, Time now);

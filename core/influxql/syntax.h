@@ -1,4 +1,4 @@
-// The tree of a statement that reads. The planner binds copies of its expressions to the columns of rows.
+// The tree of a statement that reads or deletes. The planner binds copies of its expressions to the columns of rows.
 #pragma once
 
 #include <optional>

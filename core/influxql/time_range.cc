@@ -34,9 +34,24 @@ Result<Time> whole_time(double time) {
   return time_out_of_range();
 }
 
-bool mentions_time(const Expr& expr) { return expr.is_time() || std::ranges::any_of(expr.args, mentions_time); }
+// The range of an OR whose alternatives all have the same one.
+Result<Expr> take_common_range(const Expr& any, Time now, const std::string& zone, Window& times) {
+  Expr rest(Op::any);
+  std::optional<Window> common;
+  for (const Expr& part : any.args) {
+    Window own;
+    TRY(rest.args.emplace_back(), take_time_range(part, now, zone, own));
+    if (common.value_or(own) != own)
+      return invalid("cannot use OR with time conditions: send one statement for each range");
+    common = own;
+  }
+  times = overlap(times, *common);
+  return rest;
+}
 
 }  // namespace
+
+bool mentions_time(const Expr& expr) { return expr.is_time() || std::ranges::any_of(expr.args, mentions_time); }
 
 Result<Time> time_of(const Expr& expr, Time now, const std::string& zone) {
   if (expr.op == Op::string) return time_of_text(expr.text, zone);
@@ -60,7 +75,7 @@ Result<Time> time_of(const Expr& expr, Time now, const std::string& zone) {
 Result<Expr> take_time_range(const Expr& where, Time now, const std::string& zone, Window& times) {
   if (!mentions_time(where)) return where;
   if (where.op == Op::any && std::ranges::count_if(where.args, mentions_time) > 1)
-    return invalid("cannot use OR with time conditions: send one statement for each range");
+    return take_common_range(where, now, zone, times);
   if (where.op <= Op::all) {
     Expr rest(where.op);
     for (const Expr& part : where.args) {

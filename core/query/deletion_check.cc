@@ -104,8 +104,7 @@ Task<Result<Timestamp>> find_survivor(const ModifyRequest& request, const Table&
 
 std::string survivor_warning(const Table& table, const Result<Timestamp>& survivor) {
   return "The DELETE in " + table.keyspace + '.' + table.name +
-         (survivor ? " did not remove data whose write timestamp is in the future (" +
-                         timestamp_text(survivor->raw / 1000) + ")"
+         (survivor ? DeletionCheck::kHasSurvivors + timestamp_text(survivor->raw / 1000) + ")"
                    : " may have left data whose write timestamp is in the future: a node holds such data, and the "
                      "deleted rows could not be read back") +
          ". Check the time with `ringlet clock`, run `ringlet clock repair` on every node, and repeat the DELETE";

@@ -9,7 +9,6 @@
 #include "core/data/value_order.h"
 
 namespace ringlet::series {
-namespace {
 
 Word select_rank(Kind kind, std::span<Word> values, size_t index) {
   const auto wanted = values.begin() + static_cast<ptrdiff_t>(index);
@@ -20,13 +19,16 @@ Word select_rank(Kind kind, std::span<Word> values, size_t index) {
   return *wanted;
 }
 
-}  // namespace
+std::optional<uint64_t> percentile_index(uint64_t count, double percent) {
+  const double rank = std::floor(static_cast<double>(count) * percent / 100 + 0.5);
+  if (std::isnan(rank) || rank < 1 || rank > static_cast<double>(count)) return std::nullopt;
+  return static_cast<uint64_t>(rank) - 1;
+}
 
 std::optional<Word> percentile(Kind kind, std::span<Word> values, double percent) {
-  const auto count = static_cast<double>(values.size());
-  const double rank = std::floor(count * percent / 100 + 0.5);
-  if (std::isnan(rank) || rank < 1 || rank > count) return std::nullopt;
-  return select_rank(kind, values, static_cast<size_t>(rank) - 1);
+  const auto index = percentile_index(values.size(), percent);
+  if (!index) return std::nullopt;
+  return select_rank(kind, values, static_cast<size_t>(*index));
 }
 
 double median(Kind kind, std::span<Word> values) {

@@ -54,7 +54,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = parse_database_statement(text);
   OneMeasurement measurements;
   for (const Statement& statement : parse(text.substr(0, cut), text.substr(cut)).value_or(std::vector<Statement>()))
-    if (statement.kind == Statement::Kind::read)
+    if (statement.kind == Statement::Kind::read || statement.deletes())
       if (const auto plan = plan_query(*statement.query, measurements, 0)) evaluate_samples(*plan);
   return 0;
 }

@@ -5,6 +5,7 @@
 #include "core/features/influxql/run.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/features/rollup/rollups.h"
+#include "core/snapshot/snapshots.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {
@@ -22,6 +23,11 @@ class InfluxqlNode final : influxql::ResultSink {
     const ingest::Writer writer{.identity = who};
     require_ok(co_await points.create_keyspace("k", writer));
     for (const char* statement : statements) co_await cql(statement);
+    co_await store(std::move(lines));
+  }
+  Task<void> store(std::string lines) {
+    auto& points = driver.node().service<ingest::Ingest>();
+    const ingest::Writer writer{.identity = who};
     ingest::LineSource source("k", 1'000'000'000, points.arrival_ns());
     source.feed(lines, true);
     require_ok(co_await points.store(source, writer));
@@ -40,7 +46,12 @@ class InfluxqlNode final : influxql::ResultSink {
     const auto statements = influxql::parse(text);
     if (!statements) co_return statements.error().detail;
     shown_.clear();
-    const Status done = co_await influxql::run(driver.node(), statements->front(), {who, "k"}, *this, context);
+    std::string notices;
+    const influxql::Statement& statement = statements->front();
+    const influxql::RunOptions options{who, "k"};
+    const Status done =
+        co_await (statement.deletes() ? influxql::run_deletion(driver.node(), statement, options, notices, context)
+                                      : influxql::run(driver.node(), statement, options, *this, context));
     CHECK_FALSE(memory.short_of(memory_bytes));
     co_return done ? shown_ : done.error().detail;
   }
@@ -52,6 +63,11 @@ class InfluxqlNode final : influxql::ResultSink {
       CHECK_MESSAGE((is_error ? found.contains(expected) : found == expected),
                     (text + (" gave " + found.substr(0, 300))));
     }
+  }
+
+  Task<void> expect_snapshots(const char* kind, int count) {
+    const auto all = co_await driver.node().snapshots().list();
+    CHECK_EQ(std::ranges::count_if(all.value(), [&](const auto& one) { return one.name.starts_with(kind); }), count);
   }
 
   NodeDriver driver;
@@ -307,6 +323,126 @@ TEST_SUITE("influxql") {
     });
   }
 
+  TEST_CASE("sim: InfluxQL takes a stored NaN for no value") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "m v=10 1\nm v=20 3\nm v=30 4\n");
+      co_await node.cql("UPDATE k.m SET v = NaN WHERE series = '-' AND time IN (2000, 5000) AND nanos = 0");
+      co_await node.expect({{"SELECT count(v), mean(v), max(v) FROM m", "[m] 0,3,20.0,30.0"},
+                            {"SELECT count(v), median(v) FROM m", "[m] 0,3,20.0"},
+                            {"SELECT last(v) FROM m", "[m] 4,30.0"},
+                            {"SELECT difference(v) FROM m", "[m] 3,10.0 4,10.0"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: SHOW TAG VALUES takes unquoted values, and conditions on the listed value") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "c,id=a,wired=true value=1 1\nc,id=b,wired=false value=2 1\n");
+      co_await node.expect({{"SHOW TAG VALUES WITH KEY = id WHERE wired = false", "[c] id,b"},
+                            {"SHOW TAG VALUES WITH KEY = id WHERE value = 'a'", "[c] id,a"},
+                            {"SHOW TAG VALUES WITH KEY =~ /./ WHERE value =~ /a/", "[c] id,a wired,false"},
+                            {"SHOW TAG VALUES WITH KEY = id WHERE value > 1", "[c] id,b"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL deletes from users' own tables, wherever their tags and times are") {
+    for (const char* key :
+         {"time timestamp, day date, PRIMARY KEY ((site, n, day), time)) WITH CLUSTERING ORDER BY (time DESC)",
+          "time timeuuid, PRIMARY KEY (site, n, time)) WITH CLUSTERING ORDER BY (n DESC, time ASC)",
+          "time timestamp, PRIMARY KEY (site, time, n))"})
+      run_sim(2, [key](SimWorld& world) -> Task<void> {
+        InfluxqlNode node(world);
+        const std::string create = std::string("CREATE TABLE k.m (site text, n int, v int, ") + key;
+        std::string lines = "m,site=y,n=1 v=3 10\n";
+        for (const char* time : {"10\n", "20\n", "30\n", "90000\n", "90010\n"})
+          lines.append("m,site=x,n=1 v=1 ").append(time).append("m,site=x,n=2 v=2 ").append(time);
+        co_await node.start({create.c_str(), "CREATE TABLE k.latest (id int PRIMARY KEY, time timestamp, v int)"},
+                            lines + "latest,id=1 v=1 5\nlatest,id=2 v=2 15\n");
+        co_await node.expect({{"DELETE FROM m WHERE n = 1 AND time > 20s AND time <= 90000s", ""},
+                              {"DELETE FROM m WHERE n = '2' AND time = 20s", ""},
+                              {"DELETE WHERE time <= 10s", ""},
+                              {"SELECT v FROM m GROUP BY n", "[m 1] 20,1 90010,1[m 2] 30,2 90000,2 90010,2"},
+                              {"SELECT v FROM latest", "[latest] 15,2"},
+                              {"DELETE FROM m WHERE v != 1", "fields not supported"},
+                              {"DELETE FROM m WHERE site != \"x\"", "single quotes"},
+                              {"DELETE FROM misspelt.m", "retention policy not found"},
+                              {"DROP SERIES FROM m WHERE time < 1h", "doesn't support time"},
+                              {"DELETE", "expected FROM, WHERE"},
+                              {"DROP SERIES WHERE n = '2'", ""},
+                              {"SHOW SERIES", "[] latest,id=2 m,n=1,site=x"}});
+        require_ok(co_await node.driver.stop());
+      });
+  }
+
+  TEST_CASE("sim: InfluxQL corrects a roll-up by deleting one time, and leaves it alone otherwise") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "m v=1 0\nm v=85 10\nm v=7 60\nm v=2 70\n");
+      require_ok(co_await node.driver.node().service<Rollups>().add({"k", "m", 60, {"max"}}));
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(120));
+      for (const char* text : {"DELETE FROM m WHERE time = 10s", "DELETE WHERE time <= 60s", "DROP SERIES FROM /m/"}) {
+        co_await node.expect({{text, ""}});
+        co_await Executor::current()->sleep_until(world.clock.now() + seconds(120));
+        co_await node.expect({{"SELECT v_max FROM m_60s", "[m_60s] 0,1.0 60,7.0"}});
+      }
+      co_await node.expect({{"DELETE FROM m_60s WHERE time = 0", ""}, {"SELECT v_max FROM m_60s", "[m_60s] 60,7.0"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL's deletions and later writes keep their order while the clock jumps") {
+    run_sim(2, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "m,h=a v=1 1\n");
+      world.clock.set_synchronized(false);
+      for (const int64_t jump : {0, -30, -400 * 86400, 900 * 86400, -86400}) {
+        world.clock.jump_wall(seconds(jump));
+        co_await node.expect({{"DROP SERIES FROM m", ""}, {"SHOW SERIES", ""}});
+        world.clock.jump_wall(seconds(jump));
+        co_await node.store("m,h=a v=1 1\n");
+        co_await node.expect({{"SELECT * FROM m", "[m] 1,a,1.0"}});
+      }
+      co_await node.expect_snapshots("deleted-", 1);
+      co_await node.cql(
+          "INSERT INTO k.m (series, time, nanos, v) VALUES ('h=a', 0, 0, 2) USING TIMESTAMP 9000000000000000");
+      co_await node.expect({{"DELETE FROM m", "ringlet clock repair"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: InfluxQL's deletions take one snapshot of a table in an hour, which evicts no other kind") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      co_await node.start({}, "m v=1 1\nm v=1 2\nother v=1 1\n");
+      co_await node.cql("TRUNCATE k.other");
+      co_await node.expect({{"DELETE FROM m WHERE time = 9s", ""}});
+      co_await node.expect_snapshots("deleted-", 0);
+      co_await node.expect({{"DELETE FROM m WHERE time = 1s", ""}});
+      require_ok(co_await node.driver.stop());
+      co_await node.start({}, "");
+      for (const char* text : {"DELETE FROM m", "DROP MEASUREMENT m", "DROP MEASUREMENT m"}) {
+        co_await node.expect({{text, ""}, {"SELECT * FROM m", ""}});
+        co_await node.store("m v=1 1\n");
+      }
+      co_await node.expect_snapshots("", 2);
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(3601));
+      for (int i = 0; i < 65; ++i) {
+        const std::string name = i == 0 ? "m" : "m" + std::to_string(i), text = "DROP MEASUREMENT " + name;
+        co_await node.store(name + " v=1 1\n");
+        co_await node.expect({{text.c_str(), ""}});
+      }
+      co_await node.store("m v=1 1\n");
+      co_await node.cql("DROP TABLE k.m");
+      co_await node.expect_snapshots("deleted-", 66);
+      co_await node.expect_snapshots("truncated-", 1);
+      co_await node.expect_snapshots("dropped-", 1);
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: with little memory InfluxQL gives the same answer or names its limit") {
     run_sim(2, [](SimWorld& world) -> Task<void> {
       InfluxqlNode node(world);
@@ -318,7 +454,14 @@ TEST_SUITE("influxql") {
       for (const char* text :
            {"SELECT * FROM m", "SELECT difference(v) FROM m ORDER BY time DESC",
             "SELECT sum(v), last(s) FROM m WHERE time < 2h GROUP BY time(3s) fill(previous)",
-            "SELECT median(v) FROM m WHERE time < 2h GROUP BY time(2s), h fill(none) ORDER BY time DESC"}) {
+            "SELECT median(v) FROM m WHERE time < 2h GROUP BY time(2s), h fill(none) ORDER BY time DESC",
+            "SELECT sum(x) FROM (SELECT max(v) AS x FROM m GROUP BY time(2s), h) WHERE time > 0 AND time < 2h GROUP BY "
+            "time(1s)",
+            "SELECT sum(x) FROM (SELECT sum(v) AS x FROM m GROUP BY time(3s), h) WHERE time > 1s AND time < 2h GROUP "
+            "BY time(2s) ORDER BY time DESC",
+            "SELECT sum(x) FROM (SELECT cumulative_sum(v) AS x FROM m GROUP BY h) WHERE time < 2h GROUP BY time(1s)",
+            "SELECT max(y) FROM (SELECT sum(x) AS y FROM (SELECT sum(v) AS x FROM m GROUP BY time(3s), h) GROUP BY "
+            "time(1s)) WHERE time < 2h GROUP BY time(2s)"}) {
         node.memory_bytes = 64 << 20;
         const std::string whole = co_await node.ask(text);
         CHECK(whole.size() > 20'000);

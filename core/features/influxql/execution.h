@@ -64,6 +64,7 @@ struct SourceRead {
   bool is_merged = false;              // otherwise one series follows the other
   uint64_t rows_hint = UINT32_MAX;     // of each series
   Evaluation* summaries_to = nullptr;  // may get summaries in place of the rows
+  Window whole = {};                   // of which `times` is a part. The result of a subquery depends on it
 };
 
 // Yields the input rows of a plan that meet its condition.

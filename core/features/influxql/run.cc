@@ -1,6 +1,7 @@
 // A statement sees one schema and one now() from its beginning to its end.
 #include "core/features/influxql/run.h"
 
+#include "core/features/influxql/deletion.h"
 #include "core/features/influxql/measurements.h"
 #include "core/features/influxql/select.h"
 #include "core/features/influxql/show.h"
@@ -8,12 +9,9 @@
 #include "core/node/node.h"
 
 namespace ringlet::influxql {
+namespace {
 
-Task<Status> run(Node& node, const Statement& statement, const RunOptions& options, ResultSink& sink,
-                 const RequestContext& context) {
-  using Kind = Statement::Kind;
-  MUST(!statement.changes_schema());
-  if (statement.kind == Kind::unsupported) co_return invalid(statement.advice);
+Task<Time> statement_time(Node& node, const RunOptions& options, const RequestContext& context) {
   Time now = std::clamp<int64_t>(context.clock.wall().raw, INT64_MIN / 1000, INT64_MAX / 1000) * 1000;
   // A point without a time is ahead of a wall clock that is behind the data.
   if (auto* const points = node.find_service<ingest::Ingest>()) {
@@ -21,6 +19,25 @@ Task<Status> run(Node& node, const Statement& statement, const RunOptions& optio
     now = std::max(now, points->arrival_ns());
     if (options.shard.raw != 0) co_await node.shards()[options.shard].executor.hop();
   }
+  co_return now;
+}
+
+}  // namespace
+
+Task<Status> run_deletion(Node& node, const Statement& statement, const RunOptions& options, std::string& notices,
+                          const RequestContext& context) {
+  MUST(statement.deletes() && options.shard.raw == 0);
+  const Time now = co_await statement_time(node, options, context);
+  Execution execution{node, node.shards()[options.shard].schema, options, context, now};
+  co_return co_await delete_points(execution, statement, notices);
+}
+
+Task<Status> run(Node& node, const Statement& statement, const RunOptions& options, ResultSink& sink,
+                 const RequestContext& context) {
+  using Kind = Statement::Kind;
+  MUST(!statement.changes_schema() && !statement.deletes());
+  if (statement.kind == Kind::unsupported) co_return invalid(statement.advice);
+  const Time now = co_await statement_time(node, options, context);
   Execution execution{node, node.shards()[options.shard].schema, options, context, now};
   const std::string& database = statement.database.empty() ? options.database : statement.database;
   if (statement.kind == Kind::show_databases) co_return co_await show_databases(execution, sink);

@@ -1,7 +1,7 @@
-// Runs one InfluxQL statement that reads, and streams its result.
+// Runs one InfluxQL statement. One that reads streams its result.
 //
 // Always holds
-//   - it changes nothing, and reads and lists only what the caller's role may read
+//   - run() changes nothing, and reads and lists only what the caller's role may read
 //   - what it holds is charged to the context's memory. It yields to other requests and ends at the context's deadline
 //   - a limit fails the statement. Rows that the sink got before an error are not the whole result
 #pragma once
@@ -44,11 +44,16 @@ struct RunOptions {
   Consistency level = Consistency::local_quorum;
   ShardId shard{0};                   // where the caller runs
   LevelFallback* fallback = nullptr;  // replaces `level`
+  std::string address = {};           // of the client, for the audit log
 };
 
 // Errc::schema_conflict: a table was truncated, restored or dropped meanwhile, or lost a column.
-// Errc::invalid is the statement's fault, and Errc::unauthorized the role's. REQUIRES: !statement.changes_schema().
+// Errc::invalid is the statement's fault, and Errc::unauthorized the role's. REQUIRES: it neither changes the schema nor deletes.
 Task<Status> run(Node& node, const Statement& statement, const RunOptions& options, ResultSink& sink,
                  const RequestContext& context);
+
+// As deletion.h describes. REQUIRES: statement.deletes(), and the caller runs on shard 0.
+Task<Status> run_deletion(Node& node, const Statement& statement, const RunOptions& options, std::string& notices,
+                          const RequestContext& context);
 
 }  // namespace ringlet::influxql

@@ -39,9 +39,10 @@ class Collector final : public RowConsumer {
 
 class Selection final : RowConsumer {
  public:
-  Selection(Execution& execution, const Plan& plan, bool may_cut)
+  Selection(Execution& execution, const Plan& plan, bool may_cut, size_t depth)
       : execution_(execution),
         plan_(plan),
+        depth_(depth),
         sources_memory_(execution),
         memory_(execution),
         part_{.is_descending = plan.is_descending} {
@@ -80,6 +81,7 @@ class Selection final : RowConsumer {
 
   Execution& execution_;
   const Plan& plan_;
+  const size_t depth_;  // the number of statements around it that hold windows
   Charge sources_memory_, memory_;
   ListPart part_;
   std::string counted_name_;  // the last measurement,
@@ -98,10 +100,11 @@ class Selection final : RowConsumer {
 // If all its groups belong to one outer group, they need not fit into memory together.
 class SubquerySource final : public Source, RowConsumer {
  public:
-  SubquerySource(Execution& execution, const Plan& outer, const Plan& inner)
+  SubquerySource(Execution& execution, const Plan& outer, const Plan& inner, size_t depth)
       : outer_(outer),
         inner_(inner),
-        selection_(execution, inner, outer.tags.empty() && inner.measurements.size() == 1 && inner.subqueries.empty()),
+        selection_(execution, inner, outer.tags.empty() && inner.measurements.size() == 1 && inner.subqueries.empty(),
+                   depth),
         series_memory_(execution),
         row_(outer.input_width()),
         is_known_(row_.size()),
@@ -134,6 +137,7 @@ class SubquerySource final : public Source, RowConsumer {
   bool can_merge() const override { return false; }
   Task<Status> read(SourceRead read, RowConsumer& consumer) override {
     consumer_ = &consumer;
+    read.times = resume(read.times, read.whole);
     if (series[read.begin].is_folded) co_return co_await read_in_parts(read.times);
     for (size_t index = read.begin; index < read.end; ++index) {
       enter(series[index].group);
@@ -144,6 +148,18 @@ class SubquerySource final : public Source, RowConsumer {
   Task<void> close() override { return selection_.close(); }
 
  private:
+  // Returns the range on which the subquery must run to continue with `part`. The consumer ends the part.
+  Window resume(Window part, Window whole) {
+    unread_ = {};
+    if (inner_.is_descending ? part.last == whole.last : part.first == whole.first) return whole;
+    const auto from = [this](Window start) {
+      return inner_.is_descending ? Window{INT64_MIN, start.last} : Window{start.first, INT64_MAX};
+    };
+    unread_ = from(part);
+    if (!can_start_at_any_window(inner_)) return whole;
+    return overlap(whole, from(selection_.windows().at(inner_.is_descending ? part.last : part.first)));
+  }
+
   Task<Status> read_in_parts(Window times) {
     selection_.rewind();
     do {
@@ -156,13 +172,18 @@ class SubquerySource final : public Source, RowConsumer {
   }
 
   void enter(size_t group) {
-    for (size_t slot = 1; slot < row_.size(); ++slot)
-      for (size_t i = 0; i < inner_.tags.size() && outer_.inputs[slot - 1].is_tag; ++i)
-        if (inner_.tags[i] == outer_.inputs[slot - 1].name) row_[slot] = Value::of_text(selection_.key(group)[i + 1]);
+    for (size_t slot = 1; slot < row_.size(); ++slot) {
+      const Input& input = outer_.inputs[slot - 1];
+      if (!input.is_tag) continue;
+      if (input.name == kNameTag) row_[slot] = Value::of_text(selection_.key(group)[0]);
+      for (size_t i = 0; i < inner_.tags.size(); ++i)
+        if (inner_.tags[i] == input.name) row_[slot] = Value::of_text(selection_.key(group)[i + 1]);
+    }
     condition_ = residual(outer_.condition, row_.data(), is_known_);
   }
 
   void map_row(Values inner) {
+    if (!unread_.contains(inner[0].integer())) return;
     row_[0] = inner[0];
     for (size_t slot = 1; slot < row_.size(); ++slot) {
       if (is_known_[slot] == 0) row_[slot] = cast(inner[columns_[slot]], outer_.inputs[slot - 1].type);
@@ -188,7 +209,7 @@ class SubquerySource final : public Source, RowConsumer {
   std::vector<Value> row_, mapped_;
   std::vector<uint8_t> is_known_;  // for each slot: the group decides its value
   std::vector<size_t> columns_;    // for each other slot: its place in the subquery's rows
-  Window listed_times_;
+  Window listed_times_, unread_;
   Expr condition_;
   RowConsumer* consumer_ = nullptr;
 };
@@ -245,11 +266,13 @@ Task<Status> Selection::open(Window outer_times) {
   Window times = times_within(outer_times);
   if (times.first > times.last || plan_.results.empty()) co_return Status{};
   const size_t tables = plan_.measurements.size(), slots = plan_.input_width() + plan_.calls.size() + plan_.tags.size();
+  const size_t inner_depth = depth_ + (plan_.calls.empty() || plan_.windows.is_whole() ? 0 : 1);
   for (size_t i = 0; i < tables + plan_.subqueries.size(); ++i) {
     CO_TRY_STATUS(sources_memory_.add(kSourceBytes + slots * kSlotBytes));
     co_await Executor::current()->yield_if_due();
-    sources_.push_back(i < tables ? table_source(execution_, plan_, *plan_.measurements[i], plan_.tags, false)
-                                  : std::make_unique<SubquerySource>(execution_, plan_, plan_.subqueries[i - tables]));
+    sources_.push_back(
+        i < tables ? table_source(execution_, plan_, *plan_.measurements[i], plan_.tags, false)
+                   : std::make_unique<SubquerySource>(execution_, plan_, plan_.subqueries[i - tables], inner_depth));
   }
   const size_t bytes_max = (execution_.bytes + execution_.bytes_max()) / 2;
   for (size_t i = 0; i < sources_.size(); ++i) {
@@ -299,6 +322,7 @@ Task<Status> Selection::read(std::span<const Member> members, Window times) {
                                             sources_[first.source]->series[first.begin].is_folded ||
                                             (plan_.calls.empty() && plan_.rows.end() <= count / kSeriesPerRow));
   SourceRead read{0, 0, times, plan_.is_descending, needs_order(plan_) && !sorts, UINT32_MAX, &*evaluation_};
+  read.whole = evaluation_->whole_read();
   if (plan_.calls.empty()) read.rows_hint = std::min(read.rows_hint, plan_.rows.end());
   if (wants_one_end()) {
     read.is_descending = plan_.calls[0].aggregate == Aggregate::last;
@@ -325,8 +349,9 @@ Task<Status> Selection::read(std::span<const Member> members, Window times) {
 Task<Status> Selection::run(size_t group, Window outer_times, RowConsumer& output) {
   const Window times = times_within(outer_times);
   if (times.first > times.last) co_return Status{};
-  evaluation_.emplace(plan_, *windows_, times, execution_.buffer_bytes(), execution_.filled_windows,
-                      execution_.bytes_max());
+  // Nested statements hold their windows at the same time, so the inner ones get less memory.
+  evaluation_.emplace(plan_, *windows_, times, execution_.buffer_bytes() / (depth_ * depth_ + 1),
+                      execution_.filled_windows, execution_.bytes_max());
   output_ = &output;
   for (;;) {
     const std::optional<Window> next = evaluation_->next_read();
@@ -367,7 +392,7 @@ class SeriesWriter final : public RowConsumer {
 }  // namespace
 
 Task<Status> run_select(Execution& execution, const Plan& plan, ResultSink& sink) {
-  Selection selection(execution, plan, true);
+  Selection selection(execution, plan, true, 0);
   SeriesWriter writer(plan, sink);
   Status status;
   do {

@@ -14,12 +14,6 @@ namespace {
 
 constexpr size_t kNamedPartitionsMax = 256, kNamedBytesMax = 1024;
 
-Result<Bytes> clustering_value(const Type& type, const series::Piece& piece, size_t field, size_t row) {
-  if (!piece.columns[field].has(row)) return Bytes();
-  if (series::kind_of(type) == series::Kind::bytes) return piece.bytes[piece.columns[field].values[row]];
-  return parse_text(type.kind, text_of(type, piece, field, row));
-}
-
 Result<Bytes> partition_key_of(const Measurement& measurement, std::vector<ingest::Tag> tags) {
   if (measurement.description.is_standard) {
     std::vector<BytesView> parts;
@@ -91,7 +85,7 @@ SeriesList::SeriesList(Execution& execution, const Plan& plan, const Measurement
     const Key* key = key_for(input.name, input.is_tag);
     if (key != nullptr && input.is_tag && (!is_in_rows(key->column) || std::ranges::count(labels, key->column) != 0))
       label_of_slot_[slot] = label_of(*key->column);
-    if (key == nullptr && input.name == "_name" && plan.results.empty()) row[slot] = Value::of_text(measurement.name);
+    if (key == nullptr && input.is_tag && input.name == kNameTag) row[slot] = Value::of_text(measurement.name);
     is_known[slot] = key == nullptr || label_of_slot_[slot] != 0;
     is_of_partition_[slot] = key == nullptr || !is_in_rows(key->column);
   }

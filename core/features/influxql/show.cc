@@ -23,8 +23,7 @@ class Listing final : RowConsumer {
       : execution_(execution), query_(query), plan_(plan), memory_(execution) {}
 
   Task<Status> add(const Measurement& measurement) {
-    const bool has_times = plan_.times != Window{},
-               reads = query_.kind >= tag_values || has_times || !plan_.condition.is_true();
+    const bool reads = query_.kind >= tag_values || plan_.times != Window{} || !plan_.condition.is_true();
     std::set<std::string> sorted;
     for (const Key& key : measurement.keys) {
       const Value name = Value::of_text(key.name);
@@ -36,20 +35,16 @@ class Listing final : RowConsumer {
     tags_.assign(sorted.begin(), sorted.end());
     if (!reads) co_return add_series(std::vector(tags_.size() + 1, measurement.name));
     if (plan_.times.first > plan_.times.last || (query_.kind == tag_values && tags_.empty())) co_return Status{};
-    const auto source = table_source(execution_, plan_, measurement, tags_, has_times);
-    ListPart part{ListPart::Cut::by_token};
-    Status status;
-    do {
-      status = co_await source->open(plan_.times, part);
-      for (size_t i = 0; status && i < source->series.size(); ++i) {
-        has_row_ = source->series[i].meets_condition;
-        if (!has_row_)
-          status = co_await source->read({.begin = i, .end = i + 1, .times = plan_.times, .rows_hint = 1}, *this);
-        if (status && has_row_) status = add_series(source->series[i].key);
-      }
-      co_await source->close();
-    } while (status && !part.next_prefix.empty());
-    co_return status;
+    if (std::ranges::count(plan_.inputs, kListedValueTag, &Input::name) == 0 || query_.kind != tag_values)
+      co_return co_await add_matches(plan_, measurement);
+    for (const std::string& tag : sorted) {
+      Plan of_tag = plan_;
+      for (Input& input : of_tag.inputs)
+        if (input.name == kListedValueTag) input.name = tag;
+      tags_ = {tag};
+      CO_TRY_STATUS(co_await add_matches(of_tag, measurement));
+    }
+    co_return Status{};
   }
 
   bool needs_another_pass() const { return after_.has_value(); }  // over the measurements that were just written
@@ -81,6 +76,24 @@ class Listing final : RowConsumer {
 
  private:
   using Line = std::pair<std::string, std::string>;
+
+  // A series counts only while it has a point.
+  Task<Status> add_matches(const Plan& plan, const Measurement& measurement) {
+    const auto source = table_source(execution_, plan, measurement, tags_, true);
+    ListPart part{ListPart::Cut::by_token};
+    Status status;
+    do {
+      status = co_await source->open(plan.times, part);
+      for (size_t i = 0; status && i < source->series.size(); ++i) {
+        has_row_ = source->series[i].meets_condition;
+        if (!has_row_)
+          status = co_await source->read({.begin = i, .end = i + 1, .times = plan.times, .rows_hint = 1}, *this);
+        if (status && has_row_) status = add_series(source->series[i].key);
+      }
+      co_await source->close();
+    } while (status && !part.next_prefix.empty());
+    co_return status;
+  }
 
   Task<Result<bool>> take(Values rows) override {
     has_row_ = !rows.empty();

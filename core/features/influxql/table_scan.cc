@@ -3,6 +3,7 @@
 
 #include <charconv>
 
+#include "core/catalog/catalog.h"
 #include "core/data/text_value.h"
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
@@ -18,6 +19,8 @@ TableScan::TableScan(Execution& execution, const Measurement& measurement)
                  .first->second) {
   scan.axis = measurement.axis;
   scan.now = execution.expiry_time;
+  constexpr FormatVersion kSkipsNanFormat{4};
+  scan.skips_nan = execution.node.catalog().format() >= kSkipsNanFormat;
 }
 
 size_t TableScan::add_field(const Column& column, std::optional<ColumnId> fallback) {
@@ -35,7 +38,7 @@ Task<Result<series::Piece*>> TableScan::next() {
     const Node& node = execution_.node;
     const TableRef& table = measurement_.table;
     const SeriesReadOptions options{replication_factor(execution_.schema->keyspace(table->keyspace)->replication),
-                                    execution_.options.level, node.info().tombstones.fail};
+                                    execution_.options.level, node.info().tombstones.fail, true};
     CO_TRY(read_, co_await read_series(node.coordinator(execution_.options.shard), table, scan, options,
                                        execution_.options.fallback, execution_.context));
   }
@@ -62,6 +65,12 @@ std::string text_of(const Type& type, const series::Piece& piece, size_t field, 
   if (kind == series::Kind::bytes) return series::text_of(type, piece.bytes[word]);
   if (type.kind == TypeKind::float_) return floating_text(static_cast<float>(real_of(kind, word)));
   return kind == series::Kind::real ? floating_text(real_of(kind, word)) : std::to_string(series::integer_of(word));
+}
+
+Result<Bytes> clustering_value(const Type& type, const series::Piece& piece, size_t field, size_t row) {
+  if (!piece.columns[field].has(row)) return Bytes();
+  if (series::kind_of(type) == series::Kind::bytes) return piece.bytes[piece.columns[field].values[row]];
+  return parse_text(type.kind, text_of(type, piece, field, row));
 }
 
 Value value_of(const Type& type, BytesView bytes, Rows& texts) {

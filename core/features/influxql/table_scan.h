@@ -25,6 +25,7 @@ class TableScan {
 };
 
 std::string text_of(const Type& type, const series::Piece& piece, size_t field, size_t row);  // empty without a value
+Result<Bytes> clustering_value(const Type& type, const series::Piece& piece, size_t field, size_t row);
 // Of a field of Kind::bytes. A text points into `bytes` or `texts`.
 Value value_of(const Type& type, BytesView bytes, Rows& texts);
 

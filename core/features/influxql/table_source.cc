@@ -18,12 +18,6 @@ using Wants = series::Scan::Wants;
 
 constexpr size_t kSeriesPerScan = 256;
 
-Window millisecond_of(Time time) {
-  constexpr int64_t kLength = 1'000'000;
-  const int64_t past = (time % kLength + kLength) % kLength;
-  return {moved(time, -past), moved(time, kLength - 1 - past)};
-}
-
 class TableSource final : public Source {
  public:
   TableSource(Execution& execution, const Plan& plan, const Measurement& measurement, std::span<const std::string> tags,
@@ -59,8 +53,8 @@ class TableSource final : public Source {
     if (can_summarize_ && list_.labels.size() == 1 && plan_.condition.is_true())
       series.push_back({{measurement_.name}});  // stands for all partitions
     else
-      CO_TRY_STATUS(
-          co_await list_.find(plan_.series.is_all() || needs_rows_ ? times : Window{}, needs_rows_, part, series));
+      CO_TRY_STATUS(co_await list_.find(plan_.series.is_all() || needs_rows_ ? times : Window{},
+                                        needs_rows_ || !plan_.series.is_all(), part, series));
     series::Scan& scan = table_.scan;
     scan.wants = can_summarize_ && list_.is_decided ? Wants::summaries : Wants::points;
     if (scan.wants == Wants::points) co_return Status{};

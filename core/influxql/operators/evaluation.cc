@@ -56,7 +56,11 @@ Evaluation::Evaluation(const Plan& plan, series::Windows& windows, Window times,
     streams_.emplace_back(plan, call, windows, with_lead(plan, windows, times, call.lead), filled);
     needs_.push_back(needs_of(plan, call));
   }
-  if (plan.rows.end() < UINT32_MAX) windows_max_ = static_cast<size_t>(plan.rows.end());
+  const auto ranks = std::ranges::count_if(plan.calls, [](const Call& call) {
+    return call.aggregate == Aggregate::median || call.aggregate == Aggregate::percentile;
+  });
+  if (ranks != 0 && !is_ordered_) rank_bytes_ = bytes_limit / 3 / static_cast<size_t>(ranks);
+  if (plan.rows.end() < UINT32_MAX && plan.subqueries.empty()) windows_max_ = static_cast<size_t>(plan.rows.end());
 }
 
 // --- reads ---
@@ -72,10 +76,23 @@ bool Evaluation::begin_next_lead() {
   wanted_ = with_lead(plan_, windows_, times_, lead_);
   is_looking_back_ = plan_.fill.look_back != 0 && wanted_.first != INT64_MIN;
   if (is_looking_back_) wanted_ = {moved(wanted_.first, -plan_.fill.look_back), wanted_.first - 1};
+  whole_ = wanted_;
   return true;
 }
 
+bool Evaluation::repeats_read() {
+  constexpr int kRepeatsMax = 24;  // each one narrows the search at least fivefold, unless the data changes
+  bool repeats = false;
+  if (rank_bytes_ != SIZE_MAX)
+    for (auto& [_, reducers] : open_)
+      for (Reducer& reducer : reducers) repeats |= reducer.end_pass();
+  repeats_ = repeats ? repeats_ + 1 : 0;
+  has_overflowed_ |= repeats_ > kRepeatsMax;
+  return repeats;
+}
+
 std::optional<Window> Evaluation::next_read() {
+  if (repeats_read()) return reading_;
   if (reading_ != wanted_) windows_max_ = open_.size() + open_.size() / 4 + 1;  // about as many will fit next time
   close_windows(0);
   if (reading_.last < wanted_.last)
@@ -83,7 +100,7 @@ std::optional<Window> Evaluation::next_read() {
   else if (reading_.first > wanted_.first)
     wanted_.last = reading_.first - 1;
   else if (std::exchange(is_looking_back_, false))
-    wanted_ = with_lead(plan_, windows_, times_, lead_);
+    whole_ = wanted_ = with_lead(plan_, windows_, times_, lead_);
   else if (!begin_next_lead())
     return std::nullopt;
   return reading_ = wanted_;
@@ -104,13 +121,15 @@ Reducer* Evaluation::open_window(Time first) {
   return recent_->second.data();
 }
 
-// The result of a subquery depends on its range, so it cannot be read in parts.
+// A subquery may date rows outside its range. The cut must lie within it, so that every row belongs to one of the parts.
 void Evaluation::postpone_windows() {
-  if (is_ordered_ || !plan_.subqueries.empty()) return;
+  if (is_ordered_) return;
   while (open_.size() > 1 && (window_bytes_ > window_bytes_max_ || open_.size() > windows_max_)) {
+    const Window last = windows_.at(rank(std::next(open_.rbegin())->first));
+    const Time cut = plan_.is_descending ? last.first : last.last;
+    if (!wanted_.contains(cut) || cut == (plan_.is_descending ? wanted_.first : wanted_.last)) return;
     window_bytes_ -= bytes_of(open_.rbegin()->second);
     recent_ = open_.erase(std::prev(open_.end()));
-    const Window last = windows_.at(rank(open_.rbegin()->first));
     reading_ = plan_.is_descending ? Window{last.first, reading_.last} : Window{reading_.first, last.last};
   }
 }
@@ -148,10 +167,10 @@ bool Evaluation::add(Values rows) {
     if (reducers == nullptr) return false;
     for (size_t i = 0; i < streams_.size(); ++i) {
       const Call& call = plan_.calls[i];
-      if (!is_read(i)) continue;
+      if (!is_read(i) || (repeats_ != 0 && !reducers[i].is_repeating())) continue;
       if (!call.needs_order()) {
         window_bytes_ -= reducers[i].bytes();
-        reducers[i].add(plan_, call, rows.first(end), bytes_limit_);
+        reducers[i].add(plan_, call, rows.first(end), bytes_limit_, rank_bytes_);
         window_bytes_ += reducers[i].bytes();
       } else if (!is_looking_back_) {
         const size_t before = streams_[i].bytes();

@@ -1,7 +1,7 @@
 // Turns the input of one group into the rows of one result series. Pure.
 //
 // The caller reads the group once for each range that next_read() asks for, and takes the finished rows after every step. There are
-// several reads if calls need different ranges, or if the windows do not fit into memory at once.
+// several reads if calls need different ranges, or if the windows or the values to rank do not fit into memory at once.
 #pragma once
 
 #include "core/influxql/operators/call_stream.h"
@@ -20,7 +20,8 @@ class Evaluation {
   Evaluation(const Plan& plan, series::Windows& windows, Window times, size_t window_bytes, uint64_t& filled,
              size_t bytes_limit = SIZE_MAX);
 
-  std::optional<Window> next_read();  // also ends the previous one
+  std::optional<Window> next_read();            // also ends the previous one
+  Window whole_read() const { return whole_; }  // of which that is a part
 
   // Returns false if the rest of this series is not needed. The rows must stay until they are drained.
   bool add(Values rows);
@@ -45,6 +46,7 @@ class Evaluation {
   Reducer* open_window(Time first);
   void postpone_windows();
   void close_windows(size_t keep);
+  bool repeats_read();
   bool begin_next_lead();
   bool join_calls();
   const Value* next_raw_row();
@@ -59,7 +61,9 @@ class Evaluation {
   std::vector<series::Needs> needs_;
 
   int64_t lead_ = -1;  // of the calls that are being read
-  Window wanted_, reading_;
+  Window whole_, wanted_, reading_;
+  int repeats_ = 0;  // of `reading_`, for ranks
+  size_t rank_bytes_ = SIZE_MAX;
   bool is_looking_back_ = false, is_complete_ = false;
   OpenWindows open_;
   OpenWindows::iterator recent_ = open_.end();

@@ -75,10 +75,7 @@ void Reducer::add_numbers(const Plan& plan, const Call& call, Values rows) {
     size_t count = 0;
     for (; at < rows.size() && count < words.size(); at += width)
       if (!rows[at].is_null()) words[count++] = rows[at].word;
-    if (needs != 0)
-      summary_.add(kind(call), needs, {}, {words.data(), count});
-    else
-      words_.insert(words_.end(), words.data(), words.data() + count);
+    summary_.add(kind(call), needs, {}, {words.data(), count});
   }
 }
 
@@ -126,15 +123,14 @@ void Reducer::tally(const Plan& plan, const Call& call, Values row, std::string&
   if (call.is_ranking() && tallies_.size() > 3 * static_cast<size_t>(call.argument)) keep_best_tallies(call);
 }
 
-void Reducer::add(const Plan& plan, const Call& call, Values rows, size_t bytes_limit) {
+void Reducer::add(const Plan& plan, const Call& call, Values rows, size_t bytes_limit, size_t rank_bytes) {
   using enum Aggregate;
   const Aggregate aggregate = call.aggregate;
   const size_t width = plan.input_width();
-  if (aggregate <= stddev || aggregate == median || (aggregate == percentile && !plan.keeps_rows)) {
-    if (aggregate == percentile && shows_point_time(plan))
-      for (size_t at = 0; at < rows.size(); at += width)
-        if (!rows[at + call.slot].is_null()) samples_.push_back({rows[at].integer(), rows[at + call.slot].word});
-    return add_numbers(plan, call, rows);
+  if (aggregate <= stddev) return add_numbers(plan, call, rows);
+  if (aggregate == median || (aggregate == percentile && !plan.keeps_rows)) {
+    if (!search_) search_ = std::make_unique<RankSearch>(call, shows_point_time(plan), rank_bytes);
+    return search_->add(rows, width);
   }
   Values best;
   std::string key;
@@ -151,12 +147,18 @@ void Reducer::add(const Plan& plan, const Call& call, Values rows, size_t bytes_
   if (!best.empty()) offer(call, best[0].integer(), best[call.slot], plan.keeps_rows ? best : Values{});
 }
 
+bool Reducer::end_pass() {
+  is_repeating_ = search_ && !search_->is_decided();
+  if (is_repeating_) search_->begin_next_pass();
+  return is_repeating_;
+}
+
 // The deviation of one value is NaN: it shows as null, but its window is not empty.
 Value Reducer::number(const Call& call) {
   using enum Aggregate;
   const series::Kind input = kind(call);
   const bool is_real = input == series::Kind::real;
-  if (summary_.count == 0 && words_.empty() && tallies_.empty()) return {};
+  if (summary_.count == 0 && points_.empty() && tallies_.empty()) return {};
   switch (call.aggregate) {
     case sum:
       return is_real ? Value::of_real(summary_.sum(input)) : Value::of_integer(summary_.integer_sum.wrapped);
@@ -167,10 +169,10 @@ Value Reducer::number(const Call& call) {
       return Value::of_real(real_of(input, summary_.max.value) - real_of(input, summary_.min.value));
     case stddev:
       return Value::of_real(summary_.count > 1 ? summary_.standard_deviation() : NAN);
-    case median:
-      return Value::of_real(series::median(input, words_));
     case percentile: {
-      const auto word = series::percentile(input, words_, call.argument);
+      std::vector<series::Word> words;
+      for (const Point& point : points_) words.push_back(point.value.word);
+      const auto word = series::percentile(input, words, call.argument);
       return word ? Value{*word, 0, call.input_type} : Value{};
     }
     default:
@@ -187,7 +189,9 @@ void Reducer::finish(const Plan& plan, const Call& call, std::vector<Point>& res
     results = std::move(points_);
     return;
   }
-  if (call.aggregate == mode) {
+  if (search_) {
+    best_ = search_->result();
+  } else if (call.aggregate == mode) {
     uint64_t most = 0;
     for (const auto& [_, tally] : tallies_) {
       if (tally.count > most || (tally.count == most && compare(tally.point.value, best_.value) < 0))
@@ -195,11 +199,8 @@ void Reducer::finish(const Plan& plan, const Call& call, std::vector<Point>& res
       most = std::max(most, tally.count);
     }
   } else if (call.aggregate < min || call.aggregate > last) {
-    for (const Point& point : points_) words_.push_back(point.value.word);
     best_ = {INT64_MAX, number(call)};
     if (best_.value.is_null()) return;
-    for (const series::Sample sample : samples_)
-      if (sample.value == best_.value.word) best_.time = std::min(best_.time, sample.time);
     for (const Point& point : points_)
       if (point.value.word == best_.value.word && point.time <= best_.time) best_ = point;
   }

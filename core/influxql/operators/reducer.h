@@ -1,6 +1,9 @@
 // The state of one aggregate in one window. Points and summaries may arrive in any order. Pure.
 #pragma once
 
+#include <memory>
+
+#include "core/influxql/operators/rank_search.h"
 #include "core/influxql/operators/rows.h"
 #include "core/influxql/plan.h"
 
@@ -10,16 +13,17 @@ series::Needs needs_of(const Plan& plan, const Call& call);  // 0: a summary is 
 
 class Reducer {
  public:
-  void add(const Plan& plan, const Call& call, Values rows, size_t bytes_limit);  // stops once bytes() exceeds it
+  // Stops once bytes() exceeds the limit. Beyond `rank_bytes`, a median or a percentile needs further passes instead.
+  void add(const Plan& plan, const Call& call, Values rows, size_t bytes_limit, size_t rank_bytes);
   void add(const Call& call, series::Needs needs, const series::Summary& summary) {
     summary_.merge(kind(call), needs, summary);
   }
   void offer(const Call& call, Time time, Value value, Values row = {});  // to min, max, first or last
+  bool end_pass();                                                        // returns is_repeating()
+  bool is_repeating() const { return is_repeating_; }                     // it needs the same rows again
   // Puts the results into an empty vector, in the plan's order. Only those of selectors have a time.
   void finish(const Plan& plan, const Call& call, std::vector<Point>& results);
-  size_t bytes() const {
-    return sizeof(Reducer) + (words_.capacity() + 2 * samples_.capacity()) * sizeof(series::Word) + point_bytes_;
-  }
+  size_t bytes() const { return sizeof(Reducer) + (search_ ? search_->bytes() : 0) + point_bytes_; }
 
  private:
   struct Tally {
@@ -38,8 +42,8 @@ class Reducer {
 
   series::Summary summary_;
   Point best_;
-  std::vector<series::Word> words_;
-  std::vector<series::Sample> samples_;  // to find the time of a percentile
+  std::unique_ptr<RankSearch> search_;
+  bool is_repeating_ = false;
   std::vector<Point> points_;
   std::map<std::string, Tally> tallies_;
   size_t point_bytes_ = 0;

@@ -35,7 +35,7 @@ namespace {
 using influxql::Statement;
 using Kind = Statement::Kind;
 
-constexpr size_t kChunkRows = 10'000, kErrorHeaderBytesMax = 1024;
+constexpr size_t kChunkRows = 10'000, kErrorHeaderBytesMax = 1024, kAuditedBytesMax = 1000;
 // How long a query may wait for its client in one turn before it is parked, or ended if there is no room and new queries wait.
 constexpr Duration kParkAfter = millis(20), kEndAfter = seconds(1);
 // For a statement whose table was replaced before any of its rows were sent.
@@ -69,7 +69,8 @@ bool is_device_probe(const Request& request) {
 ResultStyle style_of(const Request& request) {
   const std::string_view accepted = request.header("accept").value_or("");
   ResultStyle style{.is_csv = accepted.find("/csv") < accepted.find("/json"),
-                    .is_pretty = input(request, "pretty") == "true"};
+                    .is_pretty = input(request, "pretty") == "true",
+                    .escapes_formulas = input(request, "escape_formulas") == "true"};
   if (const std::string epoch = input(request, "epoch"); !epoch.empty() && epoch != "rfc3339")
     style.epoch_ns = epoch == "us" ? 1 : ingest::time_unit_ns(epoch).value_or(1);
   if (input(request, "chunked") != "true") return style;
@@ -106,7 +107,10 @@ class QueryRequest final : influxql::ResultSink {
         request_(request),
         style_(style_of(request)),
         encoder_(style_),
-        options_{.who = who, .database = input(request, "db"), .policy = input(request, "rp")},
+        options_{.who = who,
+                 .database = input(request, "db"),
+                 .policy = input(request, "rp"),
+                 .address = host_of(request.peer)},
         memory_(queue.places.place_bytes()),
         context_{.clock = clock_, .deadline = clock_.now() + seconds(kInfluxqlSecondsMax), .memory = &memory_} {
     MUST(request.responder != nullptr);
@@ -152,14 +156,17 @@ class QueryRequest final : influxql::ResultSink {
     text_ = input(request_, "q");
     if (text_.find_first_not_of(" \t\r\n") == text_.npos)
       return fail(Errc::invalid, R"(missing required parameter "q")");
-    TRY(level_, level_of(request_));
+    TRY(const auto level, level_of(request_));
+    // A write is acknowledged by any one replica, so the default is to ask all of them, and fewer only while some are down.
+    options_.level = level.value_or(Consistency::all);
+    options_.fallback = level || node_.is_alone() ? nullptr : &fallback_;
     TRY(auto statements, influxql::parse(text_, input(request_, "params")));
     for (const Statement& statement : statements)
       if (statement.kind == Kind::unsupported && !statement.database.empty())
         without_history_.insert(statement.database);
     for (const Statement& statement : statements) {
       if (statement.kind == Kind::unsupported) return fail(Errc::invalid, statement.advice);
-      if (statement.kind == Kind::read && node_.info().is_witness)
+      if ((statement.kind == Kind::read || statement.deletes()) && node_.info().is_witness)
         return fail(Errc::invalid, "this node is a witness and stores no rows: send the query to a data node");
     }
     return statements;
@@ -170,14 +177,18 @@ class QueryRequest final : influxql::ResultSink {
     for (const std::string& database : without_history_)
       co_await influxql::note_continuous_query(node_, options_.who, database);
     if (!statements) co_return reject(statements.error());
+    if (std::ranges::any_of(*statements, &Statement::deletes))
+      if (auto refusal = refusal_to_delete()) co_return styled(*std::move(refusal));
     Status done;
     for (const Statement& statement : *statements) {
       if (!done) {
         if (!style_.is_csv) encoder_.end_statement("not executed");
         continue;
       }
-      warning_.clear();
-      if (!statement.changes_schema()) {
+      warning_ = statement.warning;
+      if (statement.deletes()) {
+        done = co_await remove(statement);
+      } else if (!statement.changes_schema()) {
         done = co_await read(statement);
       } else if (auto refusal = co_await change_database(node_, request_, options_.who, statement, warning_)) {
         if (!has_sent_) co_return styled(*std::move(refusal));
@@ -195,12 +206,36 @@ class QueryRequest final : influxql::ResultSink {
     co_return std::move(response_);
   }
 
-  // A write is acknowledged by any one replica, so the default is to ask all of them, and fewer only while some are down.
+  std::optional<Response> refusal_to_delete() const {
+    if (node_.info().is_export_only) return refuse(409, "this node runs with --export-only and accepts no changes");
+    if (request_.method == "POST") return std::nullopt;
+    Response refusal = refuse(405, "a GET changes nothing: send DELETE and DROP with POST");
+    refusal.headers.emplace_back("Allow", "POST");
+    return refusal;
+  }
+
+  Task<Status> remove(const Statement& statement) {
+    Status done = context_.check();
+    if (done) done = co_await influxql::run_deletion(node_, statement, options_, warning_, context_);
+    if (done && fallback_.level != Consistency::all)
+      warning_.append(warning_.empty() ? "" : ". ")
+          .append(
+              "Some replicas did not respond, so points that only they have may remain: repeat this when they are "
+              "back");
+    if (!done && LevelFallback::lacks_replicas(done.error()))
+      done.error().detail += ". Some points may have been deleted: repeat the statement for the rest";
+    if (!done && !warning_.empty()) done.error().detail += ". " + warning_;
+    if (!std::exchange(is_audited_, true) || !done)
+      node_.env().log.write(
+          done ? LogLevel::info : LogLevel::warning, "audit",
+          printable(options_.who.name + " from " + options_.address + " in " + options_.database.substr(0, 64) +
+                    (done ? ": " : " failed: ") + text_.substr(0, kAuditedBytesMax)));
+    co_return done;
+  }
+
   Task<Status> read(const Statement& statement) {
     StatementRun counted(&counts(), clock_, text_);
     counted.is(StatementKind::select);
-    options_.level = level_.value_or(Consistency::all);
-    options_.fallback = level_ || node_.is_alone() ? nullptr : &fallback_;
     Status done = context_.check();
     for (int retries = 0; done; ++retries) {
       done = co_await influxql::run(node_, statement, options_, *this, context_);
@@ -219,8 +254,8 @@ class QueryRequest final : influxql::ResultSink {
     if (!done && done.error().code == Errc::timeout && clock_.now() >= context_.deadline)
       done.error().detail = "query-timeout limit exceeded (" + std::to_string(kInfluxqlSecondsMax) +
                             " seconds): select a shorter time range, or query a roll-up";
-    const std::string address = host_of(request_.peer);
-    node_.troubles().ended(counted.begun(), {text_, options_.who.name, address, 0, options_.database.substr(0, 64)},
+    node_.troubles().ended(counted.begun(),
+                           {text_, options_.who.name, options_.address, 0, options_.database.substr(0, 64)},
                            done ? nullptr : &done.error());
     co_return counted.ended(std::move(done));
   }
@@ -310,12 +345,11 @@ class QueryRequest final : influxql::ResultSink {
   MemoryBudget memory_;
   RequestContext context_;
   std::string text_, warning_;
-  std::optional<Consistency> level_;  // that the client asked for
-  LevelFallback fallback_;            // otherwise
-  Duration waited_{};                 // for the client, in this turn
+  LevelFallback fallback_;  // unless the client asks for a level
+  Duration waited_{};       // for the client, in this turn
   Response response_;
   Instant working_since_ = clock_.now();
-  bool has_sent_ = false;
+  bool has_sent_ = false, is_audited_ = false;
 };
 
 Task<Response> query(Node& node, Queue& queue, const Request& request, const Identity& who) {
@@ -337,6 +371,8 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
           .parameter("params", field::string, "A JSON object with a value for each `$name`.")
           .parameter("epoch", field::string, "Times as numbers: `ns`, `u`, `ms`, `s`, `m` or `h`.")
           .parameter("pretty", field::boolean, "Indents the JSON.")
+          .parameter("escape_formulas", field::boolean,
+                     "In CSV, puts an apostrophe before text that a spreadsheet would run as a formula.")
           .parameter("chunked", field::boolean, "One JSON document for each series or chunk.")
           .parameter("chunk_size", field::integer, "Rows per chunk. Default: 10,000.")
           .parameter("consistency", field::string,
@@ -350,10 +386,12 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
           .for_devices(is_device_probe),
       queries);
   routes.add_for_caller(
-      RouteSpec("POST", "/query", Need::login, "The same, and creates keyspaces or sets their retention.")
-          .parameter("q", field::string,
-                     "Also `CREATE DATABASE`, and `CREATE` or `ALTER RETENTION POLICY`. Parameters may be fields of a "
-                     "form in the body.")
+      RouteSpec("POST", "/query", Need::login,
+                "The same, and deletes points, creates keyspaces or sets their retention.")
+          .parameter(
+              "q", field::string,
+              "Also [`DELETE`, `DROP SERIES` and `DROP MEASUREMENT`](influxql-delete.md), `CREATE DATABASE`, and "
+              "`CREATE` or `ALTER RETENTION POLICY`. Parameters may be fields of a form in the body.")
           .parses_own_input()
           .succeeds_with({{200}, {200, "text/csv"}})
           .returns("`results`.")

@@ -40,6 +40,12 @@ void append_json_head(std::string& out, const SeriesHead& head) {
 
 }  // namespace
 
+void ResultEncoder::append_text(std::string& out, std::string_view text) const {
+  if (!style_.is_csv) return append_json_text(out, text);
+  if (!style_.escapes_formulas) return append_csv_text(out, text);
+  append_spreadsheet_text(out, text);
+}
+
 void ResultEncoder::begin_series(const SeriesHead& head) {
   series_text_.clear();
   if (style_.is_csv) return begin_csv_series(head);
@@ -52,7 +58,7 @@ void ResultEncoder::begin_series(const SeriesHead& head) {
 void ResultEncoder::begin_csv_series(const SeriesHead& head) {
   if (!std::exchange(has_series_, true) || head.columns != csv_columns_) {
     text_ += was_taken_ || !text_.empty() ? "\nname,tags" : "name,tags";
-    for (const std::string& column : head.columns) append_csv_text(text_ += ',', column);
+    for (const std::string& column : head.columns) append_text(text_ += ',', column);
     text_ += '\n';
     csv_columns_ = head.columns;
   }
@@ -62,8 +68,8 @@ void ResultEncoder::begin_csv_series(const SeriesHead& head) {
     append_tag_text(tags += tags.empty() ? "" : ",", key);
     append_tag_text(tags += '=', value);
   }
-  append_csv_text(series_text_, head.name);
-  append_csv_text(series_text_ += ',', tags);
+  append_text(series_text_, head.name);
+  append_text(series_text_ += ',', tags);
   series_text_ += ',';
 }
 
@@ -126,7 +132,7 @@ ResultEncoder::Rows ResultEncoder::add_rows(const SeriesHead& head, Rows rows) {
     for (const Value& value : rows.first(width)) {
       if (value.type == ValueType::text || out > scratch + kScratchBytes) spill();
       if (value.type == ValueType::text)
-        (style_.is_csv ? append_csv_text : append_json_text)(text_, value.text());
+        append_text(text_, value.text());
       else
         out = put_scalar(out, value, head.zone);
       *out++ = ',';
@@ -157,7 +163,7 @@ void ResultEncoder::end_statement(std::string_view error, std::string_view warni
     }
     text_ += style_.chunk_rows == 0 ? "}" : "}]}\n";
   } else if (!error.empty()) {
-    append_csv_text(text_ += "\nerror\n", error);
+    append_text(text_ += "\nerror\n", error);
     text_ += '\n';
   }
   ++statement_;

@@ -11,8 +11,9 @@ namespace ringlet::http {
 
 struct ResultStyle {
   bool is_csv = false, is_pretty = false;
-  int64_t epoch_ns = 0;   // the unit of times; 0: RFC 3339, or nanoseconds in CSV
-  size_t chunk_rows = 0;  // 0: the response is one JSON document
+  int64_t epoch_ns = 0;           // the unit of times; 0: RFC 3339, or nanoseconds in CSV
+  size_t chunk_rows = 0;          // 0: the response is one JSON document
+  bool escapes_formulas = false;  // in CSV
 };
 
 class ResultEncoder {
@@ -32,6 +33,7 @@ class ResultEncoder {
   void take(std::string& out);  // replaces `out` with the text since the last call, and reuses its buffer
 
  private:
+  void append_text(std::string& out, std::string_view text) const;
   void begin_csv_series(const influxql::SeriesHead& head);
   void open_result();
   void open_series();

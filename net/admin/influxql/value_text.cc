@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "core/base/bytes.h"
+#include "core/base/formula_text.h"
 #include "core/base/utf8.h"
 #include "core/data/time_text.h"
 
@@ -112,6 +113,10 @@ void append_csv_text(std::string& out, std::string_view text) {
   out += '"';
   for (const char c : text) out.append(c == '"' ? 2 : 1, c);
   out += '"';
+}
+
+void append_spreadsheet_text(std::string& out, std::string_view text) {
+  append_csv_text(out, without_formula(std::string(text)));
 }
 
 }  // namespace ringlet::http

@@ -18,5 +18,6 @@ char* put_rfc3339(char* out, int64_t time_ns, int64_t offset_ns);
 // In quotes. HTML's special characters are escaped, and invalid UTF-8 becomes U+FFFD.
 void append_json_text(std::string& out, std::string_view text);
 void append_csv_text(std::string& out, std::string_view text);
+void append_spreadsheet_text(std::string& out, std::string_view text);  // CSV that cannot run as a formula
 
 }  // namespace ringlet::http

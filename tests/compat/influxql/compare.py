@@ -16,8 +16,9 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
+import requests_test  # noqa: F401 (it adds its tests)
 from free_port import free_port
-from generator import Queries, Scene, points, scene
+from generator import HOUR, Queries, Scene, points, scene
 from kit import INFLUXDB, Server, listens, running, until
 from suite import Folder, done, run_all, test
 
@@ -60,7 +61,7 @@ def influxdb() -> Iterator[Client]:
         port, settings = free_port(), folder / "influxdb.conf"
         text = INFLUXDB.format(folder=folder, port=port, rpc_port=free_port())
         settings.write_text(text.replace("[data]", "[data]\n  query-log-enabled = false"))
-        with running("env", "GOMAXPROCS=1", "GOGC=800", "influxd", "run", "-config", settings, log=folder / "log"):
+        with running("env", "GOMAXPROCS=1", "GOGC=800", "TZ=UTC", "influxd", "run", "-config", settings, log=folder / "log"):
             until("InfluxDB listens", lambda: listens(port))
             client = Client("127.0.0.1", port)
             client.ask(["CREATE DATABASE plant WITH SHARD DURATION 5000w NAME autogen"])
@@ -137,6 +138,55 @@ def one_node() -> None:
         compare(rng, ringlet, oracle, scenes, QUERIES - QUERIES // 10)
 
 
+def expect_same(ringlet: Client, oracle: Client, queries: list[str], after: str = "") -> None:
+    for query, ours, theirs in zip(queries, ringlet.ask(queries), oracle.ask(queries), strict=True):
+        assert verdict(query, ours, theirs) != "different", f"{after}\n{query}\n  Ringlet:  {ours}\n  InfluxDB: {theirs}"
+
+
+def compare_deletions(rng: random.Random, ringlet: Client, oracle: Client, where: Scene, count: int) -> None:
+    lines = points(rng, where)
+    source = f'"{where.name}", "{where.name}_b"'
+    for number in range(count):
+        statement, again = Queries(rng, where).deletion(lines), rng.sample(lines, len(lines) // 2)
+        for client in (ringlet, oracle):
+            if number % 2 == 0:
+                client.write(again)
+            assert (answer := client.ask([statement])) == [[]], (statement, answer)
+        expect_same(ringlet, oracle, [f"SELECT f, i, s, b, k FROM {source} GROUP BY host, room", f'SHOW SERIES FROM "{where.name}"',
+                                      f"SHOW TAG VALUES FROM {source} WITH KEY = host"], statement)
+
+
+@test
+def deletions() -> None:
+    """After deletions, and after deleted points are written again, a node has the same points and series as InfluxDB."""
+    with influxdb() as oracle, Server("--shards", 2) as node:
+        compare_deletions(random.Random(SEED), Client(node.host, node.http_port), oracle, scene(0), 50 + QUERIES // 100)
+
+
+@test
+def rare_forms() -> None:
+    """Constants, repeated ranges, fixed zones, and questions that need several passes at 64M get InfluxDB's answers."""
+    hours = "time >= 42h AND time < 48h"
+    month = "time >= 0 AND time < 30d"
+    with influxdb() as oracle, Server() as node:
+        ringlet = Client(node.host, node.http_port)
+        for client in (ringlet, oracle):
+            client.write([f"meter,h={'abc'[hour % 3]} kwh={hour} {hour * HOUR}" for hour in [*range(72), 4800]])
+            for phase in range(4):
+                client.write([f"power,phase={phase} w={(minute * 4 + phase) * 7919 % 172801} {minute * HOUR // 60}" for minute in range(43200)])
+        expect_same(ringlet, oracle, [
+            *(f"SELECT sum(d) FROM (SELECT {call} AS d FROM meter) WHERE {hours} GROUP BY time(1d) ORDER BY time {order}"
+              for call in ("difference(kwh)", "derivative(kwh)", "elapsed(kwh)", "moving_average(kwh, 2)") for order in ("ASC", "DESC")),
+            f"SELECT kwh FROM meter WHERE (h = 'a' AND {hours}) OR (h = 'b' AND {hours})",
+            "SELECT percentile(kwh, 90+5) FROM meter WHERE time < 3d GROUP BY time(12h*2)",
+            "SHOW TAG VALUES FROM meter WITH KEY = h ORDER BY time DESC",
+            "SELECT count(kwh) FROM meter WHERE _name = 'meter'",
+            *(f"SELECT sum(kwh) FROM meter WHERE time > 199d AND time < 201d GROUP BY time(1d) tz('{zone}')" for zone in ("EST", "MST", "Local")),
+            f"SELECT max(y) FROM (SELECT sum(x) AS y FROM (SELECT mean(w) AS x FROM power WHERE {month} GROUP BY time(1m), phase) WHERE {month} GROUP BY time(1m))",
+            "SELECT percentile(w, 95) FROM power",
+            f"SELECT median(w), count(w), percentile(w, 1) FROM power WHERE {month} GROUP BY time(20d)"])
+
+
 def wait_for_ring(nodes: list[Server]) -> None:
     def sees_all(node: Server) -> bool:
         return [member["state"] for member in node.request("GET", "/api/v1/ring").json().get("nodes", [])] == ["up"] * len(nodes)
@@ -172,6 +222,14 @@ def ring_with_stale_replica() -> None:
         sums = ["SELECT sum(f) FROM m0"]
         assert Client(stale.host, stale.http_port, "one").ask(sums) != oracle.ask(sums), "the replica is not stale"
         compare(rng, Client(stale.host, stale.http_port), oracle, scenes, QUERIES // 10)
+        clients = [Client(node.host, node.http_port) for node in nodes]
+        for client in clients:
+            compare_deletions(rng, client, oracle, scenes[0], 4)
+        clients[0].write(["m0 f=1 1"])
+        assert clients[0].ask(["DROP MEASUREMENT m0"]) == [[]]
+        until("all nodes have dropped it", lambda: not any(client.ask(["SHOW FIELD KEYS FROM m0"])[0] for client in clients))
+        names = done(first.command("snapshot", "list", "--names")).out.split()
+        assert [name.partition("-")[0] for name in names if re.search(r"-m0(\.\d+)?$", name)] == ["deleted"], names
 
 
 if __name__ == "__main__":

@@ -167,7 +167,7 @@ class Queries:
                                f"SELECT {self.exact(self.pick('fi'))} AS v FROM {source} GROUP BY {interval}{self.maybe(0.3, ' fill(0)')}{zone}",
                                f"SELECT w + 1 AS v FROM (SELECT f AS w FROM {source})"])
             fields = self.maybe(0.4, "v", "*", "v * 2", "cumulative_sum(v)", "top(v, 2)") or self.exact("v")
-        can_group = "(" in fields and "cumulative" not in fields and "difference" not in inner
+        can_group = "(" in fields and "cumulative" not in fields
         windows = self.maybe(0.5 * can_group, interval)
         is_outside = bool(windows) or interval not in inner
         inner = inner.replace("RANGE", "time > 0" if is_outside else times)
@@ -180,6 +180,15 @@ class Queries:
         return self.pick([f"SHOW TAG VALUES FROM {source} WITH KEY {key}{where}{self.page()}", f"SHOW TAG KEYS ON plant FROM {source}{where}",
                           f"SHOW FIELD KEYS FROM {self.source()}", f"SHOW SERIES FROM {source}{where}",
                           f"SHOW MEASUREMENTS WITH MEASUREMENT =~ /(?i){self.scene.name.upper()}/{self.page()}"])
+
+    def deletion(self, lines: list[str]) -> str:
+        """Its times are those of the lines, or a nanosecond beside them."""
+        low, high = sorted(int(self.pick(lines).rpartition(" ")[2]) + self.pick([0, 0, 0, 1, -1]) for _ in range(2))
+        times = self.pick([f"time = {low}", f"time <= {low}", f"time > {high}", f"time >= {low} AND time < {high}"])
+        name = f'"{self.scene.name}"'
+        source = self.pick([f" FROM {name}", f" FROM /^{self.scene.name}/", ""])
+        return (self.maybe(0.1, f"DROP MEASUREMENT {name}", f"DELETE FROM {name}")
+                or self.maybe(0.25, f"DROP SERIES{source} WHERE {self.pick(TAG_CONDITIONS)}") or f"DELETE{source}{self.where(times, TAG_CONDITIONS)}")
 
     def next(self) -> str:
         if self.scene.shares_times:

@@ -48,7 +48,7 @@ def version_1_clients_start() -> None:
         policies = influxql(node, "GET", 'SHOW RETENTION POLICIES ON "iobroker"').has(200).json()["results"][0]["series"][0]
         assert dict(zip(policies["columns"], policies["values"][0], strict=True)).items() >= {"duration": "0s", "default": True}.items()
         influxql(node, "GET", 'ALTER RETENTION POLICY "autogen" ON "iobroker" DURATION 60s').has(405, "retention with CQL")
-        influxql(node, "GET", "DELETE FROM m").has(400, "CQL")
+        influxql(node, "GET", "DELETE FROM m").has(405, "POST")
         influxql(node, "POST", "CREATE DATABASE brief WITH DURATION 1y").has(400, "such as 30d")
         assert "brief" not in databases(node)
 

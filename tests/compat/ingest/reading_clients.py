@@ -25,7 +25,8 @@ def with_influx_shell() -> None:
         assert influx("SELECT last(v) FROM m GROUP BY room", "-precision", "rfc3339").split()[-2:] == ["1970-01-01T00:00:02Z", "2"]
         assert '[["m,room=a"],["m,room=b"]]' in influx("SHOW SERIES", "-format", "json")
         assert "undefined function" in influx("SELECT nothing(v) FROM m", code=1)
-        assert "CQL" in influx("DROP MEASUREMENT m", code=1)
+        assert "CQL" in influx("DROP DATABASE plant", code=1)
+        assert "ringlet restore" in influx("DROP MEASUREMENT m")
 
 
 @test

@@ -51,7 +51,8 @@ TEST_SUITE("influxql") {
   TEST_CASE("InfluxQL: what is not supported names Ringlet's way") {
     CHECK(problem_with("SELECT v INTO b FROM a").contains("ringlet rollup"));
     CHECK(problem_with("SHOW SERIES; DROP CONTINUOUS QUERY q ON d").contains("ringlet rollup"));
-    CHECK(problem_with("DELETE FROM m WHERE h =~ /';$/").contains("CQL's DELETE"));
+    CHECK(problem_with("EXPLAIN SELECT v FROM m WHERE h =~ /';$/").contains("TRACING"));
+    CHECK(problem_with("DROP DATABASE d").contains("DROP KEYSPACE"));
     CHECK(problem_with("CREATE USER u WITH PASSWORD 'p'").contains("ringlet role"));
     CHECK(problem_with("from(bucket: \"b\")").contains("Flux"));
   }
