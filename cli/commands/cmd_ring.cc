@@ -90,13 +90,16 @@ int invite(const Inviting& inviting) {
 struct Leaving {
   AdminOptions admin;
   std::string node;
-  bool accept_data_loss = false;
+  bool accept_data_loss = false, strands_sites = false;
 };
 
 int decommission(const Leaving& leaving) {
   Json wanted = {{"leaves", leaving.node}};
   if (leaving.accept_data_loss) wanted["accept_data_loss"] = true;
+  if (leaving.strands_sites) wanted["strand_sites"] = true;
   const auto print = [&leaving](const Json& ring) {
+    if (ring.contains("warning"))
+      std::fprintf(stderr, "warning: %s\n", printable(ring.at("warning").get<std::string>()).c_str());
     print_ring(ring);
     std::printf(
         "The removal of %s has started. It is complete when `ringlet ring list` on the remaining nodes does not list "
@@ -164,6 +167,8 @@ void add_decommission(CommandLine& line) {
                       "address or ID of a dead node to remove (default: decommission the node given by --host)");
   command->add_flag("--accept-data-loss", leaving->accept_data_loss,
                     "remove a dead node even if it stores the last copy of some rows");
+  command->add_flag("--strand-sites", leaving->strands_sites,
+                    "remove this node although some sites know no other node of their hub");
   add_admin_options(*command, leaving->admin);
   command->add_examples(
       {{"ringlet decommission", "remove this node; stop it once `ringlet ring list` on another node stops listing it"},

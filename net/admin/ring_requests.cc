@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/catalog/member_names.h"
 #include "core/env/run_on.h"
+#include "core/features/fleet/sites/hub.h"
 #include "core/features/jobs/ring_jobs.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/change_blockers.h"
@@ -73,7 +75,7 @@ void add_place(const RingNode& entry, Json& json) {
   if (entry.state > RingNode::State::normal && entry.state != RingNode::State::joined) json["state"] = "leaving";
 }
 
-Task<Response> show_ring(Node& node) {
+Task<Response> show_ring(Node& node, std::string warning = "") {
   const RingRef ring = co_await node.catalog().ring();
   Json own = co_await own_facts(node);
   const RingVersions versions = node.version_gate().versions();
@@ -106,6 +108,7 @@ Task<Response> show_ring(Node& node) {
     if (Peers* const peers = node.membership().peers(); peers != nullptr && peers->fence().has_failing_log(entry.id))
       json["trouble"] = "its disk hangs or fails";
     add_place(entry, json);
+    if (auto name = member_name(*node.catalog().entries(), entry.id); !name.empty()) json["advertised_name"] = name;
     add_node_version(versions, entry.id, json);
     json["owns"] = all > 0 ? owned[i] / all : 0;
     json["rows"] = std::min(1.0, owned[i]);
@@ -118,6 +121,7 @@ Task<Response> show_ring(Node& node) {
   body["imbalance"] = imbalance(placement);
   body["rebalancing"] = is_rebalance_wanted(node.catalog()) || ring->token_mover() != nullptr;
   body["waits_for"] = change_blockers(state);
+  if (!warning.empty()) body["warning"] = warning;
   co_return Response{.body = dump(body)};
 }
 
@@ -163,14 +167,21 @@ Task<Response> let_go(const Call& call, Node& node) {
   const bool accepts = is_set(call.body, "accept_data_loss");
   // A dead node can always be removed, because a job may be waiting for it.
   const std::string leaves = string_of(call.body, "leaves");
-  if (leaves.empty() || leaves == node.info().address || leaves == to_string(node.info().host_id))
+  const bool is_self = leaves.empty() || leaves == node.info().address || leaves == to_string(node.info().host_id) ||
+                       leaves == node.info().advertised_name;
+  if (is_self)
     if (const Status free = check_can_start(node, JobKind::topology); !free) co_return refuse(free.error());
   if (!accepts && !node.is_alone())
-    if (const Status sent = co_await node.service<Uplinks>().check_can_leave(leaves); !sent)
+    if (const Status sent = co_await node.service<Uplinks>().check_can_leave(is_self ? "" : leaves); !sent)
       co_return refuse(sent.error());
+  Result<std::string> warning;
+  if (auto* const hub = node.find_service<fleet::Hub>();
+      hub != nullptr && is_self && !is_set(call.body, "strand_sites"))
+    warning = co_await hub->check_can_leave();
+  if (!warning) co_return refuse(warning.error());
   const Status begun = co_await node.ring_keeper().let_go(leaves, accepts, unrepaired_of(node));
   if (!begun) co_return refuse(begun.error());
-  co_return co_await show_ring(node);
+  co_return co_await show_ring(node, *warning);
 }
 
 }  // namespace
@@ -184,7 +195,8 @@ void add_ring_requests(Routes& routes, Node& node) {
               "`host_id`, `data_center`, `rack`, `state` (`up`, `full`, `down`, `joining`, `replacing` or "
               "`leaving`), `since_ms`, `owns` (its share of all copies, 0 to 1), `rows` (the share of the rows that it "
               "has a copy of), "
-              "`votes` and, where they apply, `progress`, `moves_tokens` and `trouble`. A ring of several nodes has "
+              "`votes` and, where they apply, `advertised_name`, `progress`, `moves_tokens` and `trouble`. A ring of "
+              "several nodes has "
               "`imbalance` (the largest relative distance from an even share), `rebalancing` and `waits_for` (the down "
               "nodes that hold up a topology change). "
               "Its nodes have `witness` (true or false), and its data nodes `copy` (`current`, `stale` or "
@@ -199,8 +211,10 @@ void add_ring_requests(Routes& routes, Node& node) {
                  .field("accept_data_loss", field::boolean,
                         "Remove a dead node even if it stores the last copy of some rows. Without it, the request is "
                         "rejected and names the tables.")
+                 .field("strand_sites", field::boolean,
+                        "Remove this node although some sites know no other node of their hub.")
                  .example(R"({"leaves": "10.0.0.8"})")
-                 .returns("The same as GET."),
+                 .returns("The same as GET, with a `warning` if some sites have not reported which nodes they know."),
              [&node](const Call& call) { return let_go(call, node); });
   routes.add(RouteSpec("POST", "/api/v1/ring/rebalance", Need::administrator,
                        "Starts to [even out](cluster.md#rebalance-a-ring) the nodes' shares of the rows.")

@@ -6,8 +6,6 @@
 #include "core/base/json.h"
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_client.h"
-#include "core/membership/membership.h"
-#include "core/membership/ring_keys.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/shapes.h"
@@ -89,20 +87,19 @@ Task<Response> list_sites(const Call& call, Hub* hub) {
 
 // A token with an address that the certificate lacks would fail only at the site, far from the administrator.
 Result<std::vector<UplinkHost>> hosts_in(const Json& json, const Node& node, const CertificateState* own_certificate) {
-  std::vector<UplinkHost> members, hosts;
-  for (const RingNode& member : node.membership().keys().list().members())
-    if (member.state == RingNode::State::normal) members.push_back({member.address, member.cql_port});
-  if (members.size() < 2) members = {{node.info().address, node.info().cql_port}};
+  const std::vector<HubNode> members = node.service<Hub>().nodes();
+  std::vector<UplinkHost> hosts;
   const std::vector<std::string> addresses = strings_of(json, "addresses");
   for (const std::string& address : addresses) {
     TRY(const cli::HostPort parsed, cli::parse_host_port(address));
     if (own_certificate != nullptr && std::ranges::count(own_certificate->node.hosts, parsed.host) == 0 &&
-        std::ranges::count(members, parsed.host, &UplinkHost::host) == 0)
+        std::ranges::count(members, parsed.host, &HubNode::address) == 0 &&
+        std::ranges::count(members, parsed.host, &HubNode::name) == 0)
       return fail(Errc::invalid, "the site would reject the hub's certificate, which is not valid for " + parsed.host +
                                      ": restart the hub's nodes with --host-names " + parsed.host);
     hosts.push_back({parsed.host, parsed.port.value_or(node.info().cql_port)});
   }
-  return hosts.empty() ? members : hosts;
+  return hosts.empty() ? default_hub_addresses(members, string_of(json, "name")) : hosts;
 }
 
 Status read_invitation(const Call& call, const Node& node, const CertificateState& certificate, std::string& action,
@@ -219,7 +216,8 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
                  "`invite`, `set`, `revoke`, `remove` or `reviewed`.")
           .field("name", field::string, "The site's name.")
           .field("keyspaces", field::string.list(), "The keyspaces that it sends.")
-          .field("addresses", field::string.list(), "`HOST:PORT` at which it reaches the hub. Default: the nodes' own.")
+          .field("addresses", field::string.list(),
+                 "`HOST:PORT` at which it reaches the hub. Default: the nodes' addresses and advertised names.")
           .field("ca", field::string, "The issuer of `--tls-cert`, in PEM.")
           .field("hours", field::integer, "How long the token is valid. Default: 168.")
           .field("replace", field::boolean, "Lets another box take the name over.")

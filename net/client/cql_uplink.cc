@@ -147,7 +147,7 @@ void CqlUplink::hang_up() {
   host_ = (host_ + 1) % settings_.to.size();
 }
 
-// Tries each host once, and returns the first one's error.
+// Tries each host once, and returns the first one's error. A rejected login says more than any other error, and an unknown name less.
 Task<Status> CqlUplink::connect() {
   forget_dead_link();
   Status first;
@@ -156,7 +156,9 @@ Task<Status> CqlUplink::connect() {
     const Status connected = co_await connect_to(settings_.to[host_]);
     if (connected) break;
     if (!link_ && connected.error().code != Errc::io) past_bytes_ += kFailedHandshakeBytes;
-    if (first) first = fail(with_remedy(connected.error(), settings_));
+    if (first || (first.error().code == Errc::not_found && connected.error().code != Errc::not_found) ||
+        connected.error().code == Errc::bad_credentials)
+      first = fail(with_remedy(connected.error(), settings_));
     hang_up();
   }
   co_return link_ ? Status{} : first;

@@ -164,6 +164,25 @@ def new_ca_and_rebuild() -> None:
             assert "restored" not in done(hub.ask("site")).out
 
 
+@test
+def grown_hub() -> None:
+    """Health names a site that knows one node of its hub, and that node leaves only once the site knows another"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
+        done(box.ask("hub", "join", hub.invite("north")))
+        with Box(folder / "second", "--join", f"127.0.0.1:{hub.peer_port}", "--token", done(hub.ask("invite")).out.strip()) as second:
+            second.login = hub.login
+            until(lambda: "1 site is dependent on one node" in hub.ask("status").out, True)
+            until(lambda: "cut off: north" in hub.ask("decommission").err, True)
+            done(box.ask("uplink", "set", "hub", "--to", f"127.0.0.1:{hub.port},127.0.0.1:{second.port}"))
+            done(box.ask("hub", "report"))
+            hub.invite("south")
+            until(lambda: "dependent on one node" in hub.ask("status").out, False)
+            until(lambda: "have not reported which nodes they know: south" in hub.ask("decommission").err, True)
+            until(lambda: len(json.loads(second.ask("ring", "--json").out)["nodes"]), 1)
+            hub.kill()
+            until(lambda: box.ask("hub", "report").code, 0)
+
+
 def across_releases(hub_binary: str | None, site_binary: str | None) -> None:
     """One of the two runs the last release. It is upgraded in place while there is a backlog, goes back, is upgraded again and is finalized."""
     if not PREVIOUS:

@@ -7,6 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/logins/site_logins.h"
+#include "core/catalog/member_names.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
 #include "core/features/fleet/sites/hub_backup.h"
@@ -19,7 +20,7 @@ namespace ringlet::fleet {
 namespace {
 
 constexpr Duration kListPause = seconds(60), kTrafficPause = seconds(900), kMarkPause = seconds(300);
-constexpr size_t kEnrollingMax = 16, kRecentReportsMax = 60, kPageRows = 100, kSecretBytes = 16, kAddressesMax = 16;
+constexpr size_t kEnrollingMax = 16, kRecentReportsMax = 60, kPageRows = 100, kSecretBytes = 16;
 constexpr uint64_t kInvitationHoursMax = uint64_t{366} * 24;
 
 Status check(const Invitation& invitation) {
@@ -33,7 +34,7 @@ Status check(const Invitation& invitation) {
     if (keyspace.starts_with("ringlet_") || keyspace == "telemetry")
       return fail(Errc::invalid, "sites cannot write to " + keyspace + ", which is reserved for the hub's own tables");
   }
-  if (token.hosts.empty() || token.hosts.size() > kAddressesMax)
+  if (token.hosts.empty() || token.hosts.size() > kTokenAddressesMax)
     return fail(Errc::invalid, "name 1 to 16 addresses of the hub, with --address");
   if (invitation.hours == 0 || invitation.hours > kInvitationHoursMax)
     return fail(Errc::invalid, "an invitation must last 1 to " + grouped(kInvitationHoursMax) + " hours");
@@ -152,6 +153,17 @@ std::vector<std::string> Hub::authorities() const {
   return all;
 }
 
+std::vector<HubNode> Hub::nodes() const {
+  const NodeInfo& own = node_.info();
+  std::vector<HubNode> serving;
+  for (const RingNode& member : node_.membership().keys().list().members())
+    if (member.state == RingNode::State::normal)
+      serving.push_back(
+          {member.id, member.address, member_name(*node_.catalog().entries(), member.id), member.cql_port});
+  if (serving.size() < 2) return {{own.host_id, own.address, own.advertised_name, own.cql_port}};
+  return serving;
+}
+
 // --- the operator's commands --------------------------------------------------------------------------------------------
 
 // An edit that clears the name removes the site.
@@ -245,6 +257,26 @@ Task<Status> Hub::prepare_rotation() {
                                  ". Repeat the command after their next report, or lock them out with --strand-sites");
 }
 
+Task<Result<std::string>> Hub::check_can_leave() {
+  CO_TRY(const std::vector<SiteLine> lines, co_await list());
+  const std::vector<HubNode> serving = nodes();
+  std::vector<std::string> stranded, unknown;
+  for (const SiteLine& line : lines) {
+    const HubNode* const only = only_node_dialed(line.total.dialed, serving);
+    if (only != nullptr && only->id == node_.info().host_id) stranded.push_back(line.role->name);
+    if (line.total.dialed.empty() && line.state != SiteState::revoked && line.state != SiteState::expired)
+      unknown.push_back(line.role->name);
+  }
+  if (!stranded.empty())
+    co_return fail(
+        Errc::invalid,
+        "these sites know no other node of the hub, and would be cut off: " + name_list(stranded) +
+            ". On each, run `ringlet uplink set hub --to HOST,HOST` and `ringlet hub report`, or add --strand-sites");
+  if (unknown.empty()) co_return std::string();
+  co_return "these sites have not reported which nodes they know: " + name_list(unknown) +
+      ". Check with `ringlet hub status` that each has the address of a remaining node";
+}
+
 // --- the list -----------------------------------------------------------------------------------------------------------
 
 Task<Result<std::vector<SiteLine>>> Hub::list() {
@@ -273,6 +305,9 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
   }
   add_limit_findings(lines);
   facts_ = facts_of(lines);
+  const std::vector<HubNode> serving = lines.empty() ? std::vector<HubNode>() : nodes();
+  for (const SiteLine& line : lines)
+    if (only_node_dialed(line.total.dialed, serving) != nullptr) facts_.on_one_node.push_back(line.role->name);
   co_return lines;
 }
 
@@ -461,8 +496,9 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   CO_TRY_STATUS(authorize(*node_.catalog().schema(), call, SiteRequest::Action::call));
   const SiteRoleRef role = find_site(*node_.catalog().schema(), call.client.identity.site->name);
   if (++recent_reports_[role->name] > kRecentReportsMax) co_return fail(Errc::overloaded, "the site reports too often");
-  const auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
+  auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
+  if (!require_format(node_.catalog().format(), kDialedAddressesFormat, "a site's addresses")) report->dialed.clear();
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
     answer.authorities.clear();

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "core/env/periodic_task.h"
+#include "core/features/fleet/sites/hub_addresses.h"
 #include "core/features/fleet/sites/site_list.h"
 #include "core/node/calls.h"
 
@@ -45,6 +46,9 @@ class Hub final : public PeriodicService {
   // Prepares the next CA if sites depend on the present one. Errc::busy names the online sites that lack it.
   Task<Status> prepare_rotation();
   Task<Result<HubSerial>> store_serial();
+  std::vector<HubNode> nodes() const;  // those that serve sites
+  // Errc::invalid names the sites that dial no other node than this one. Returns a warning about sites whose addresses are unknown, or "".
+  Task<Result<std::string>> check_can_leave();
 
   std::function<Task<UpdateOffer>(std::string site, UpdateStatus)> offer_update;
 

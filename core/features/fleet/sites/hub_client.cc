@@ -8,6 +8,7 @@
 #include "core/catalog/logins/site_logins.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/features/fleet/sites/hub_addresses.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/ring_keeper.h"
@@ -16,7 +17,7 @@ namespace ringlet::fleet {
 namespace {
 
 constexpr const char* kKnownRestoreSetting = "hub-restore";
-constexpr Duration kCallTimeout = seconds(60), kFindingsPause = seconds(10);
+constexpr Duration kCallTimeout = seconds(60), kFindingsPause = seconds(10), kOlderHubPause = seconds(21600);
 constexpr uint64_t kFirstRetrySeconds = 15, kFirstRejectedSeconds = 120, kRejectedSecondsMax = uint64_t{4} * 3600;
 constexpr uint32_t kFailuresBeforeFinding = 7;  // about a quarter of an hour
 
@@ -430,8 +431,19 @@ Task<Status> HubClient::send_report() {
     for (const std::string& pem : link_.token.authorities) report.authorities.push_back(short_hash(pem));
   if (update_status && is_reporter()) report.update = update_status();
   reported_findings_ = finding_codes_of(node_);
+  const std::optional<UplinkSettings> settings = uplink();
+  if (settings && node_.catalog().format() >= kDialedAddressesFormat && node_.env().clock.now() >= report_dialed_after_)
+    for (const UplinkHost& host : settings->to) report.dialed.push_back(dialed_address(host));
   Bytes message = to_bytes(report);
-  CO_TRY_STATUS(co_await exchange(uplink(), CallKind::report, message));
+  Status sent = co_await exchange(settings, CallKind::report, message);
+  // A hub does not announce its release. One of 0.3.0 rejects a report with addresses, and keeps the connection open.
+  if (!sent && sent.error().code == Errc::invalid && !report.dialed.empty()) {
+    report.dialed.clear();
+    message = to_bytes(report);
+    sent = co_await exchange(settings, CallKind::report, message);
+    if (sent) report_dialed_after_ = node_.env().clock.now() + kOlderHubPause;
+  }
+  if (!sent) co_return sent;
   CO_TRY(ReportAnswer answer, from_bytes<ReportAnswer>(message));
   last_answer_ = answer.at;
   if (report.update && on_offer) on_offer(answer.update);

@@ -92,7 +92,7 @@ class HubClient final : public NodeService {
   uint32_t run_ = 0;
   Timestamp last_answer_{0}, last_stored_{0};
   std::string reported_findings_;
-  Instant early_report_after_{};
+  Instant early_report_after_{}, report_dialed_after_{};
   bool has_sent_secret_ = false, is_report_wanted_ = false;
   Semaphore turn_{1};  // for target_ and the entries
   TaskGroup waiting_;

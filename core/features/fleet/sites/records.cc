@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kTokenPrefix = "site-", kPemBegin = "-----BEGIN CERTIFICATE-----\n";
 constexpr size_t kFindingsMax = 5, kCodeBytesMax = 32, kTitleBytesMax = 100, kPeersMax = 16, kPemLineBytes = 48;
-constexpr size_t kAuthorityBytesMax = 8192, kSerialsMax = 32;
+constexpr size_t kAuthorityBytesMax = 8192, kSerialsMax = 32, kDialedMax = 32;
 
 std::string pem_of(BytesView der) {
   std::string pem(kPemBegin);
@@ -75,6 +75,7 @@ void limit_report(SiteReport& report) {
   report.peers.resize(std::min(report.peers.size(), kPeersMax));
   report.authorities.resize(std::min<size_t>(report.authorities.size(), 2));
   report.serials.resize(std::min(report.serials.size(), kSerialsMax));
+  report.dialed.resize(std::min(report.dialed.size(), kDialedMax));
   report.findings.resize(std::min(report.findings.size(), kFindingsMax));
   for (SiteFinding& finding : report.findings) {
     limit_text(finding.code, kCodeBytesMax);
@@ -103,7 +104,7 @@ void fields_of(Fields& f, HubLinkEntry& entry) {
 }
 
 void fields_of(Fields& f, SiteReport& report) {
-  f.version(1);
+  const uint8_t version = f.version(report.dialed.empty() ? 1 : 2, 1, 2);
   f(report.node, report.run, report.peers, report.last_answer, report.next_seconds, report.authorities,
     report.known_restore, report.version, report.newest, report.backlog_rows, report.lost_rows, report.disk_free_bytes,
     report.disk_total_bytes);
@@ -113,6 +114,7 @@ void fields_of(Fields& f, SiteReport& report) {
   });
   optional_field(f, report.update);
   f(report.last_stored, report.serials, report.clock);
+  if (version == 2) f(report.dialed);
   if (f.is_reading()) limit_report(report);
 }
 

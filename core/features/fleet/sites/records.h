@@ -9,7 +9,7 @@
 
 namespace ringlet::fleet {
 
-inline constexpr FormatVersion kSitesFormat{3};
+inline constexpr FormatVersion kSitesFormat{3}, kDialedAddressesFormat{4};
 inline constexpr const char* kHubUplink = "hub";
 inline constexpr const char* kHubLinkEntry = "fleet/hub";
 inline constexpr const char* kJoiningEntry = "fleet/joining";
@@ -44,6 +44,8 @@ struct SiteFinding {
   HealthLevel level = HealthLevel::warn;
 };
 
+using DialedAddress = std::pair<uint32_t, uint16_t>;  // a hash of the host, and the port
+
 // Of one node of a site.
 struct SiteReport {
   uint32_t node = 0, run = 0;   // a hash of its host ID, and a random number for each start
@@ -60,6 +62,7 @@ struct SiteReport {
   Timestamp last_stored{0};            // ReportAnswer::at of the last report that a quorum stored, in any run
   std::vector<HubSerial> serials = {};
   Seconds clock{0};
+  std::vector<DialedAddress> dialed = {};  // of its uplink; a report with any needs kDialedAddressesFormat
 };
 uint32_t short_hash(BytesView bytes);
 void limit_report(SiteReport& report);

@@ -125,6 +125,7 @@ SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_c
     add_node(run.report, line.total);
   }
   line.nodes = nodes.size();
+  line.total.dialed = newest.dialed;
   line.total.next_seconds = newest.next_seconds;
   line.state = line.total.findings.empty() && line.total.lost_rows == 0 ? ok : unhealthy;
   if (is_silent(line.last_contact, newest.next_seconds, now)) line.state = silent;

@@ -26,6 +26,7 @@ struct SiteLine {
 struct SiteFacts {
   std::vector<std::string> silent, unhealthy, cloned, without_ca;
   bool need_review = false;  // since a restore
+  std::vector<std::string> on_one_node = {};
 };
 
 std::span<const SiteRoleRef> sites_in(const AccessRef& access);

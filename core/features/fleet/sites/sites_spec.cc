@@ -37,6 +37,11 @@ std::optional<Finding> find_sites_unhealthy(Node& node) { return sites_unhealthy
 
 std::optional<Finding> find_sites_lack_ca(Node& node) { return sites_lack_ca(node.service<Hub>().facts()); }
 
+std::optional<Finding> find_sites_on_one_node(Node& node) {
+  return about_sites(node.service<Hub>().facts().on_one_node, "dependent on one node of the hub.",
+                     "Give each site several nodes: run `ringlet uplink set hub --to HOST,HOST` there.");
+}
+
 std::optional<Finding> find_sites_need_review(Node& node) { return sites_need_review(node.service<Hub>().facts()); }
 
 std::optional<Finding> find_hub_unreachable(Node& node) {
@@ -89,6 +94,7 @@ FeatureSpec sites_spec() {
                               {"sites_unhealthy", find_sites_unhealthy, true},
                               {kSitesUnmerged, find_sites_unmerged, true},
                               {"sites_lack_ca", find_sites_lack_ca, true},
+                              {"sites_on_one_node", find_sites_on_one_node, true},
                               {"sites_need_review", find_sites_need_review, true},
                               {"hub_unreachable", find_hub_unreachable, true}}},
       .backup = hub_backup_share(),

@@ -1,6 +1,7 @@
 // The records of sites, and what a hub concludes from them.
 #include <doctest/doctest.h>
 
+#include "core/features/fleet/sites/hub_addresses.h"
 #include "core/features/fleet/sites/site_list.h"
 
 namespace ringlet::fleet {
@@ -41,8 +42,26 @@ TEST_CASE("sites: the records keep their bytes") {
   CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "01020206000001000178");
   CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}),
            "01020101010206010163016b");
+  CHECK_EQ(hex_of_record(SiteReport{.dialed = {{1, 2}}}), "02000000000000000000000000000000000000010102");
   CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "010204");
   CHECK_EQ(hex_of_record(MonthlyTraffic{1, {{"n", 2}}}), "010101016e02");
+}
+
+TEST_CASE("sites: a site depends on one node if all its known addresses lead there") {
+  std::vector<HubNode> nodes{{{}, "10.0.0.7", "db-0", 9042}, {{}, "10.0.0.8", "", 9042}, {{}, "10.0.0.8", "", 9043}};
+  const auto only = [&nodes](const std::vector<UplinkHost>& hosts) {
+    std::vector<DialedAddress> dialed(hosts.size());
+    std::ranges::transform(hosts, dialed.begin(), dialed_address);
+    return only_node_dialed(dialed, nodes);
+  };
+  CHECK(only({{"10.0.0.7"}, {"db-0"}}) == &nodes[0]);
+  CHECK(only({{"10.0.0.99"}, {"DB-0", 443}}) == &nodes[0]);
+  CHECK(only({{"10.0.0.8", 9043}}) == &nodes[2]);
+  CHECK(only({{"balancer"}}) == nullptr);
+  CHECK(only(default_hub_addresses(nodes, "north")) == nullptr);
+  nodes.resize(1);
+  CHECK(only({{"db-0"}}) == nullptr);
+  CHECK_EQ(default_hub_addresses(std::vector(20, nodes[0]), "north").size(), kTokenAddressesMax);
 }
 
 TEST_CASE("sites: a token survives line breaks, and a shortened one is rejected") {
