@@ -1,6 +1,7 @@
 // Each file is judged by the code that will read it later.
 #include "cli/gateway/boot_file.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/client/text_input.h"
@@ -11,7 +12,9 @@
 #include "cli/gateway/recovery_order.h"
 #include "cli/gateway/stored_settings.h"
 #include "cli/serve/data_directory.h"
+#include "cli/serve/member_settings.h"
 #include "cli/serve/serve_settings.h"
+#include "core/membership/ring_secret.h"
 #include "core/os/os_host_probe.h"
 #include "net/admin/network_settings.h"
 #include "net/transport/certificate.h"
@@ -21,20 +24,44 @@ namespace ringlet::cli {
 namespace {
 
 constexpr size_t kTextBytesMax = 64 << 10;
+constexpr const char* kGatewayRingSecret = "/data/ring-secret.txt";
 
 // The node would refuse these roles at every start, and say why only on the serial console.
 Status check_role(const ServeConfig& config) {
   const bool is_new = !holds_node(config.data);
   if (config.export_only && is_new) return fail(Errc::invalid, "export-only is set, but this gateway has no data");
   if (!config.witness) return {};
-  if (is_new && config.join.empty())
-    return fail(Errc::invalid, "a witness needs join and token too: `ringlet invite` prints a token");
+  if (is_new && config.join.empty() && config.members.empty())
+    return fail(Errc::invalid, "a witness needs members, or join and token: `ringlet invite` prints a token");
   if (access((config.data + "/certs/ca.key").c_str(), F_OK) == 0)  // a witness never has that key
     return fail(Errc::invalid, "this gateway is a data node. To erase it and make it a witness, add reset.txt");
   return {};
 }
 
-Status check_settings(const std::string& text, const std::string& name) {
+// With the name and the address that image/root/etc/node will pass.
+Status check_gateway_is_listed(ServeConfig config) {
+  if (const http::NetworkSettings network = network_in_use(); config.advertise.empty()) {
+    config.advertise = network.address.substr(0, network.address.find('/'));
+    if (config.advertise_name.empty()) config.advertise_name = network.name + ".local";
+  }
+  if (check_is_listed(config)) return {};
+  return fail(Errc::invalid,
+              "members does not list this gateway: set its name in network.txt, and list it as NAME.local");
+}
+
+Status add_ring_secret(ServeConfig& config, std::string& text) {
+  if (!config.ring_secret_file.empty())
+    return fail(Errc::invalid, "a gateway has no ring-secret-file: put the secret in ring-secret.txt");
+  if (config.members.empty()) return {};
+  if (chmod(kGatewayRingSecret, 0640) != 0)  // store_setting() leaves a mode that the node rejects
+    return fail(Errc::invalid, "members needs the ring's secret: add ring-secret.txt");
+  config.ring_secret_file = kGatewayRingSecret;
+  text.insert(0, "ring-secret-file = \"" + config.ring_secret_file + "\"\n");
+  return check_gateway_is_listed(config);
+}
+
+// Returns the text to store.
+Result<std::string> checked_settings(std::string text, const std::string& name) {
   ServeConfig config{.data = "/data/ringlet", .memory = "64M"};
   TRY_STATUS(read_settings(text, name, config));
   // An address may change, and the self-test asks on loopback.
@@ -49,9 +76,11 @@ Status check_settings(const std::string& text, const std::string& name) {
   }
   if (!config.proxy_password_file.empty())
     return fail(Errc::invalid, "a gateway has no proxy-password-file: write proxy = \"USER:PASSWORD@HOST:PORT\"");
+  TRY_STATUS(add_ring_secret(config, text));
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
-  return check_role(config);
+  TRY_STATUS(check_role(config));
+  return text;
 }
 
 Status check_own_certificate(const std::string& text) {
@@ -98,7 +127,10 @@ Status take_boot_file(const std::string& path, const std::string& name) {
     TRY(const auto settings, http::with_wifi_password(http::read_typed_network_text(text), network_in_use()));
     text = http::network_text(settings);
   } else if (name == "ringlet.toml") {
-    TRY_STATUS(check_settings(text, name));
+    TRY(text, checked_settings(text, name));
+  } else if (name == "ring-secret.txt") {
+    TRY(text, password_in(text, name));
+    TRY_STATUS(check_ring_secret(text));
   } else if (name == kHubOrderFile) {
     TRY_STATUS(read_hub_order(text));
   } else if (name == "admin-password.txt") {

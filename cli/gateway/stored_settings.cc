@@ -52,7 +52,7 @@ Status store_setting(const std::string& name, const std::string& text) {
 
 Status mend_settings() {
   Status first;
-  for (const char* name : {"network.txt", "authority.pem", "certificate.pem", "ringlet.toml"})
+  for (const char* name : {"network.txt", "authority.pem", "certificate.pem", "ring-secret.txt", "ringlet.toml"})
     if (const Status mended = mend_setting(name); first) first = mended;
   return first;
 }

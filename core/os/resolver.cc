@@ -2,6 +2,8 @@
 #include "core/os/resolver.h"
 
 #include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <poll.h>
 #include <sys/random.h>
 #include <sys/socket.h>
@@ -78,10 +80,11 @@ std::string text_of(const Bytes& address) {
 struct Server {
   sockaddr_storage address{};
   socklen_t size = 0;
+  bool is_multicast = false;
 };
 
 Server server_at(const std::string& text, uint16_t port) {
-  Server server;
+  Server server{.is_multicast = text == kLocalNetwork};
   auto* v4 = reinterpret_cast<sockaddr_in*>(&server.address);
   auto* v6 = reinterpret_cast<sockaddr_in6*>(&server.address);
   if (inet_pton(AF_INET, text.c_str(), &v4->sin_addr) == 1) {
@@ -102,9 +105,27 @@ struct Question {
   std::optional<std::vector<Bytes>> answer;
 };
 
+// The default route may be missing, or lead to another network than that of the host which is sought.
+bool send_on_every_interface(int fd, const Server& group, BytesView message) {
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return false;
+  bool is_sent = false;
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
+    if ((one->ifa_flags & (IFF_UP | IFF_MULTICAST | IFF_POINTOPOINT)) != (IFF_UP | IFF_MULTICAST)) continue;
+    const in_addr from = reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr;
+    is_sent |= ::setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &from, sizeof from) == 0 &&
+               ::sendto(fd, message.data(), message.size(), 0, reinterpret_cast<const sockaddr*>(&group.address),
+                        group.size) >= 0;
+  }
+  ::freeifaddrs(all);
+  return is_sent;
+}
+
 bool send_question(int fd, const Server& server, const std::string& name, Question& question) {
   if (::getrandom(&question.id, sizeof question.id, 0) != sizeof question.id) return false;
   const auto bytes = encode_dns_question(question.id, name, question.type);
+  if (bytes && server.is_multicast && send_on_every_interface(fd, server, *bytes)) return true;
   const auto* to = reinterpret_cast<const sockaddr*>(&server.address);
   return bytes && ::sendto(fd, bytes->data(), bytes->size(), 0, to, server.size) >= 0;
 }
