@@ -28,6 +28,7 @@ void translate_scylla_compaction(Map& compaction, std::vector<std::string>& warn
     if (compaction.erase(name) != 0) warn_no_effect(name, warnings);
   };
   if (replace_class(compaction, "IncrementalCompactionStrategy", kSizeTiered, warnings)) ignore("sstable_size_in_mb");
+  replace_class(compaction, "InMemoryCompactionStrategy", kSizeTiered, warnings);
   if (replace_class(compaction, "NullCompactionStrategy", kSizeTiered, warnings)) compaction["enabled"] = "false";
   for (const char* name :
        {"space_amplification_goal", "min_sstable_age", "cold_reads_to_omit", "enable_optimized_twcs_queries"})

@@ -5,7 +5,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 quick="celery thingsboard cassio"
-long="zipkin kairosdb janusgraph reaper jaeger"
+long="zipkin kairosdb janusgraph reaper jaeger temporal"
 
 java_archive() {  # FILE GROUP:ARTIFACT:VERSION[:jar:CLASSIFIER]: one archive that holds all that it needs
   need_java
@@ -36,6 +36,17 @@ get_jaeger() {
     install -m 644 "$(go list -m -f '{{.Dir}}' github.com/jaegertracing/jaeger)/plugin/storage/cassandra/schema/v004.cql.tmpl" schema.cql
     fresh compiled "$here"/jaeger/*
   )
+}
+
+# Temporal's module pins its own dependencies. Without optimization, it compiles in about six CPU-minutes.
+get_temporal() {
+  local module=go.temporal.io/server@v1.29.1
+  if [ -d temporal/source ] && [ "$(readlink temporal/source)" = "$GOMODCACHE/$module" ]; then return; fi
+  need_recent_go
+  mkdir -p temporal
+  go mod download "$module"
+  go -C "$GOMODCACHE/$module" test -c -vet=off -p 2 -gcflags='all=-N -l -dwarf=false' -o "$PWD/temporal/suite" ./common/persistence/tests
+  ln -sfn "$GOMODCACHE/$module" temporal/source
 }
 
 applications=("$@")
