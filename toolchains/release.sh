@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # release.sh [ARCH...]: builds what people install, for amd64, arm64 and armhf (or some of them), into build/dist.
 #
-# For each: a tarball, a Debian package, a container image and a symbol file. Beside them SHA256SUMS and its signature, made with the private key
+# For each: a tarball, a Debian package, a container image and a symbol file. Beside them a Compose file, a StatefulSet,
+# SHA256SUMS and its signature, made with the private key
 # (PEM, P-256) that RINGLET_SIGNING_KEY names, or with one of this checkout. The same binaries make the same files, whenever they are packed;
 # only signatures differ.
 set -euo pipefail
@@ -76,6 +77,7 @@ for arch in "$@"; do
   lay_out "$arch"
   pack "$arch"
 done
+for file in ringlet-compose.yaml ringlet-kubernetes.yaml; do sed "s/ringlet:VERSION/ringlet:$version/" "toolchains/release/$file" >"$dist/$file"; done
 (cd "$dist" && sha256sum ringlet[-_]* >SHA256SUMS)
 sign
 ls -l "$dist"

@@ -7,7 +7,7 @@
 
 namespace ringlet::cli {
 
-// Errc::config where the file cannot be read, or others may read it, or it holds no password.
+// Errc::config where the file cannot be read, or others may read it and the user could change that, or it holds no password.
 Result<std::string> read_password_file(const std::string& path);
 Result<std::string> password_in(std::string text, const std::string& path);  // of such a file
 

@@ -27,7 +27,7 @@ std::span<const Setting> serve_settings();
 // A TOML file's text. Errc::config names the file, the line and the setting.
 Status read_settings(std::string_view text, const std::string& path, ServeConfig& config);
 
-// Flags write into `flags`; merge_settings() then joins what was given of them with the file: a flag wins.
+// Flags write into `flags`; merge_settings() then joins what was given of them with the environment and the file, in that order of precedence.
 void add_serve_flags(Verb& command, ServeConfig& flags);
 Result<ServeConfig> merge_settings(const Verb& command, const ServeConfig& flags);
 

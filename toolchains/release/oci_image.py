@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""oci_image.py BINARY CA_BUNDLE ARCH VERSION SECONDS OUT.tar: a container image with nothing in it but the binary and the public CAs.
+"""oci_image.py BINARY CA_BUNDLE ARCH VERSION SECONDS OUT.tar: a container image with nothing in it but the binary, its settings and the public CAs.
 
 The file is an OCI image layout, and has Docker's manifest beside, so that `podman load` and `docker load` of any age take it. Times in it
 are SECONDS since 1970: the same binary makes the same bytes.
@@ -14,13 +14,15 @@ import sys
 import tarfile
 
 USER = 10001  # nobody on the host, and the owner of /data
+# A file rather than flags, so that RINGLET_SERVE_ variables override it.
+SETTINGS = b'data = "/data"\nlisten = "0.0.0.0"\nhttp-listen = "0.0.0.0"\nadvertise = "127.0.0.1"\n'
 
 CONFIG = {
     "User": f"{USER}:{USER}",
     "ExposedPorts": {"9042/tcp": {}, "8080/tcp": {}, "7000/tcp": {}},
     "Env": ["PATH=/usr/bin"],
     "Entrypoint": ["ringlet"],
-    "Cmd": ["serve", "--data", "/data", "--listen", "0.0.0.0", "--http-listen", "0.0.0.0", "--advertise", "127.0.0.1"],
+    "Cmd": ["serve", "--config", "/etc/ringlet.toml"],
     "Volumes": {"/data": {}},
     "StopSignal": "SIGTERM",
 }
@@ -59,6 +61,7 @@ def main(binary, ca_bundle, arch, version, seconds, out):
     with open(binary, "rb") as file:
         layer = tar_of([("usr", None, 0o755, 0), ("usr/bin", None, 0o755, 0), ("usr/bin/ringlet", file.read(), 0o755, 0),
                         ("etc", None, 0o755, 0), ("etc/ssl", None, 0o755, 0), ("etc/ssl/certs", None, 0o755, 0),
+                        ("etc/ringlet.toml", SETTINGS, 0o644, 0),
                         ("etc/ssl/certs/ca-certificates.crt", roots, 0o644, 0), ("data", None, 0o750, USER)], seconds)
     platform = {"os": "linux", "architecture": "arm" if arch == "armhf" else arch}
     if arch == "armhf":
