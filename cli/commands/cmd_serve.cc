@@ -13,7 +13,10 @@
 #include "cli/command.h"
 #include "cli/serve/data_directory.h"
 #include "cli/serve/machine.h"
+#include "cli/serve/member_settings.h"
+#include "cli/serve/member_start.h"
 #include "cli/serve/migrate_at_start.h"
+#include "cli/serve/own_address.h"
 #include "cli/serve/self_restart.h"
 #include "cli/serve/serve_log.h"
 #include "cli/serve/serve_settings.h"
@@ -143,14 +146,15 @@ Status check_before_new(const ServeConfig& config) {
   if (holds_node(config.data)) return {};
   if (config.export_only)
     return fail(Errc::config, "--export-only: " + config.data + " is not a node's data directory");
-  if (config.witness && config.join.empty())
-    return fail(Errc::config, "--witness requires --join HOST:PORT and a --token from `ringlet invite` on that node");
+  if (config.witness && config.join.empty() && config.members.empty())
+    return fail(Errc::config,
+                "--witness requires --join HOST:PORT and a --token from `ringlet invite` on that node, or --members");
   for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca})
     if (!file.empty()) TRY_STATUS(read_whole_file(file));
   if (!config.witness) TRY_STATUS(can_listen(config.listen, config.cql_port));
   TRY_STATUS(HttpListeners::check_available(config));
   if (config.mqtt_port != 0) TRY_STATUS(can_listen(config.listen, config.mqtt_port));
-  return config.join.empty() ? Status{} : can_listen(config.listen, config.peer_port);
+  return config.join.empty() && config.members.empty() ? Status{} : can_listen(config.listen, config.peer_port);
 }
 
 Status check_certificates(const ServeConfig& config) {
@@ -178,8 +182,24 @@ Status check_files(const ServeConfig& config) {
   return check_data_format(*disk, kNewestFormat);
 }
 
-int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
-  if (const Status named = resolve_addresses(config); !named) return fail_with(named.error());
+bool waits_for_members(const ServeConfig& config) { return !config.members.empty() && !config.export_only; }
+
+// With --members, a name that does not resolve yet is no error.
+Result<ServeConfig> with_addresses(const ServeConfig& given, bool only_checks) {
+  if (!waits_for_members(given)) return resolve_addresses(given, !only_checks);
+  TRY_STATUS(read_member_list(given));
+  if (!holds_node(given.data)) TRY_STATUS(check_is_listed(given));
+  if (!only_checks) return wait_for_own_address(given, block_stop_signals());
+  auto resolved = resolve_addresses(given, false);
+  return resolved || resolved.error().code != Errc::not_found ? resolved : given;
+}
+
+// Returns the exit code, or none if the node must start again.
+std::optional<int> serve(const ServeConfig& given, bool only_checks, SelfRestart& restart) {
+  tune_allocator();
+  auto resolved = with_addresses(given, only_checks);
+  if (!resolved) return resolved.error().code == Errc::cancelled ? kDone : fail_with(resolved.error());
+  ServeConfig& config = *resolved;
   const std::optional<uint64_t> host_memory_bytes = OsHostProbe().read_now().memory_total_bytes;
   const std::string cgroup_warning = fit_memory_to_cgroup(config);
   const bool lacks_peer_port = yield_default_peer_port(config);
@@ -194,7 +214,6 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   }
   options->versions.slots = std::make_shared<http::GatewaySlots>();
   const sigset_t signals = block_stop_signals();
-  tune_allocator();
   options->trim_heap = [] { malloc_trim(0); };
   raise_descriptor_limit();
   const OsLog::Options log = log_options(config);
@@ -214,6 +233,8 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   if (const Status fits = check(config, host_memory_bytes); !fits)
     (*machine)->env().log.warning("node", fits.error().detail + "; lower it, or the node may run out of memory");
   if (!cgroup_warning.empty()) (*machine)->env().log.warning("node", cgroup_warning);
+  if (const Status listed = check_is_listed(config); !listed)
+    (*machine)->env().log.warning("ring", listed.error().detail);
   if (lacks_peer_port)
     (*machine)->env().log.warning(
         "ring", "the default peer port is used for CQL or HTTP; set --peer-port so that other nodes can connect");
@@ -223,10 +244,20 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
                                [&restart] { restart.request(); }};
   Server server(**machine, config, std::move(process), is_migrated);
   LoopExecutor& first = *(*machine)->loops().front();
-  const Status started = run_and_wait(first, server.start(*std::move(options)));
+  const bool waits = waits_for_members(config);
+  const Status started = waits ? start_member(server, **machine, *std::move(options), given, signals)
+                               : run_and_wait(first, server.start(*std::move(options)));
+  if (waits && !started && started.error().code == Errc::stale_ring) return std::nullopt;
+  if (waits && !started && started.error().code == Errc::cancelled) return kDone;
   if (!started) return fail_to_serve(started.error(), log.format);
   tell_ready(server, config);
-  run_until_told((*machine)->env(), signals, restart);
+  {
+    const AddressWatch watch(given, config, [&](const std::string& why) {
+      (*machine)->env().log.warning("ring", why);
+      restart.request();
+    });
+    run_until_told((*machine)->env(), signals, restart);
+  }
   const Status stopped = run_and_wait(first, server.stop());
   if (!stopped) return fail_to_serve(stopped.error(), log.format);
   (*machine)->env().log.info("node", "stopped cleanly");
@@ -245,7 +276,8 @@ void add_serve(CommandLine& line) {
   add_serve_flags(*command, *config);
   command
       ->add_option("--config", &config->config_file,
-                   "TOML file with settings named like these flags; flags override the file")
+                   "TOML file with settings named like these flags; RINGLET_SERVE_ variables override the file, and "
+                   "flags override both")
       ->type_name("FILE");
   auto only_checks = std::make_shared<bool>(false);
   command->add_flag("--check", *only_checks,
@@ -255,15 +287,18 @@ void add_serve(CommandLine& line) {
         "start a node for clients on this machine, with CQL on port 9042 and the web console on port 8080"},
        {"ringlet serve --data second --listen 127.0.0.2 --join 127.0.0.1:7000 --token TOKEN",
         "start a second node that joins the first one's ring; `ringlet invite` on the first node prints the token"},
+       {"ringlet serve --data mydata --listen 0.0.0.0 --members db-0,db-1,db-2 --ring-secret-file ring.secret",
+        "run this on the machines db-0, db-1 and db-2 to form a ring"},
        {"ringlet serve --config ringlet.toml",
         "read settings from a file, where the line `memory = \"512M\"` means --memory 512M"}});
   command->runs([command, config, only_checks] {
     auto merged = merge_settings(*command, *config);
     if (!merged) return fail_with(merged.error());
     SelfRestart restart;
-    const int exit_code = serve(*std::move(merged), *only_checks, restart);
+    std::optional<int> exit_code;
+    while (!exit_code) exit_code = serve(*merged, *only_checks, restart);
     SelfRestart::execute();  // also after a failed stop: the commit log has every acknowledged write
-    return exit_code;
+    return *exit_code;
   });
 }
 

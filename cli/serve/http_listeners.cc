@@ -11,20 +11,18 @@ bool is_open_on_listen_address(const ServeConfig& config) {
   return config.http_listen.empty() && !is_loopback(config.listen) && config.insecure_listen == kAcceptRisk;
 }
 
-// A wildcard address includes loopback, and cannot share its port with a second socket there. Loopback alone is then the fallback.
-bool is_wildcard(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
-
-std::vector<std::string> addresses_of(const ServeConfig& config) {
-  if (!is_open_on_listen_address(config)) return {http_address(config)};
-  return {config.listen, http_address(config)};
-}
-
 bool is_local_client(const http::Request& request) {
   const std::string host = host_of(request.peer);
   return is_loopback(host) || host.starts_with("::ffff:127.");
 }
 
 }  // namespace
+
+// A wildcard address includes loopback, and cannot share its port with a second socket there. Loopback alone is then the fallback.
+std::vector<std::string> HttpListeners::addresses_of(const ServeConfig& config) {
+  if (!is_open_on_listen_address(config)) return {http_address(config)};
+  return {config.listen, http_address(config)};
+}
 
 Status HttpListeners::check_available(const ServeConfig& config) {
   Status available;

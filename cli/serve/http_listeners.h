@@ -17,6 +17,7 @@ namespace ringlet::cli {
 
 class HttpListeners {
  public:
+  static std::vector<std::string> addresses_of(const ServeConfig& config);
   static Status check_available(const ServeConfig& config);
   // `remote` is what other machines reach in the configuration described above. Everything passed in outlives the listeners.
   static Result<std::unique_ptr<HttpListeners>> open(LoopExecutor& loop, const ServeConfig& config, http::AdminApi& api,

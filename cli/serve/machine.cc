@@ -9,6 +9,9 @@
 namespace ringlet::cli {
 namespace {
 
+// A second name server gets its turn, and the names of two dead members still leave time for a live one.
+constexpr int kPeerLookupMillisMax = 7000;
+
 void run_loop(LoopExecutor& loop, OsDisk& disk) {
   const SignalStack signal_stack;
   const std::unique_ptr<IoRing> ring =
@@ -43,7 +46,10 @@ Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory
   }
   machine->net_ =
       std::make_unique<PeerNet>(machine->clock_, machine->log_, *machine->handshakes_, machine->loop_pointers_);
-  machine->net_->resolve_with(*machine->names_, [](const std::string& host) { return resolve_host(host); });
+  machine->peer_names_ = std::make_unique<WorkerExecutor>(machine->clock_, "peer names");
+  const NameSources sources{.wait_ms_max = kPeerLookupMillisMax, .cancelled = &machine->is_resolving_cancelled_};
+  machine->net_->resolve_with(*machine->peer_names_,
+                              [sources](const std::string& host) { return resolve_host(host, sources); });
   machine->env_ = std::make_unique<Env>(Env{machine->clock_, *machine->view_, *machine->net_, machine->rng_,
                                             machine->log_, std::move(executors), *machine->background_,
                                             *machine->merges_, *machine->local_, *machine->hashing_, *machine->asked_});

@@ -4,6 +4,7 @@
 // core/os and net/ to core/env.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <thread>
@@ -33,15 +34,18 @@ class Machine {
   Executor& handshakes() { return *handshakes_; }  // of TLS: a millisecond of computing each, on small boards ten
   Executor& names() { return *names_; }            // finds addresses: seconds, where there is no network
   Executor& transfers() { return *transfers_; }    // uploads and downloads backups
+  void cancel_peer_lookups() { is_resolving_cancelled_ = true; }  // for good, so that no name server delays a stop
 
  private:
   explicit Machine(OsLog::Options log) : log_(log) {}
   OsClock clock_;
   OsRng rng_;
   OsLog log_;
+  std::atomic<bool> is_resolving_cancelled_{false};
   std::unique_ptr<OsDisk> disk_;
   std::unique_ptr<Disk> view_;  // what the node sees: disk_, with snapshots and backups of release 49c4b78 converted
   std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_, transfers_;
+  std::unique_ptr<WorkerExecutor> peer_names_;  // a member's name must not wait behind that of an unreachable uplink
   std::vector<std::unique_ptr<LoopExecutor>> loops_;
   std::vector<LoopExecutor*> loop_pointers_;
   std::unique_ptr<PeerNet> net_;

@@ -7,13 +7,14 @@
 #include <climits>
 
 #include "cli/commands/password_file.h"
+#include "cli/serve/data_directory.h"
+#include "cli/serve/member_settings.h"
 #include "cli/serve/process_limits.h"
 #include "cli/serve/serve_settings.h"
 #include "cli/sizes.h"
 #include "cli/version.h"
 #include "core/base/numbers.h"
 #include "core/node/memory_plan.h"
-#include "core/os/resolver.h"
 #include "core/peer/admission.h"
 #include "net/client/node_address.h"
 #include "net/transport/subnet.h"
@@ -28,28 +29,20 @@ std::string http_address(const ServeConfig& config) {
   return is_loopback(config.listen) ? config.listen : "127.0.0.1";
 }
 
-std::vector<std::string> host_names(const ServeConfig& config) {
+bool is_wildcard(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
+
+std::vector<std::string> split_names(std::string_view list) {
   std::vector<std::string> names;
-  if (!config.advertise.empty()) names.push_back(config.advertise);
-  for (std::string_view rest = config.host_names; !rest.empty();) {
-    const size_t end = std::min(rest.find_first_of(", "), rest.size());
-    if (end != 0) names.emplace_back(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+  while (!list.empty()) {
+    const size_t end = std::min(list.find_first_of(", \t\r\n"), list.size());
+    if (end != 0) names.emplace_back(list.substr(0, end));
+    list.remove_prefix(std::min(end + 1, list.size()));
   }
   return names;
 }
 
-Status resolve_addresses(ServeConfig& config) {
-  for (std::string* address : {&config.listen, &config.advertise, &config.http_listen}) {
-    if (address->empty()) continue;
-    TRY(const HostPort named, parse_host_port(*address));
-    TRY(const auto found, resolve_host(named.host));
-    if (found.front() != named.host) config.host_names += "," + named.host;
-    *address = found.front();
-    if (named.port && address == &config.listen) config.cql_port = *named.port;
-    if (named.port && address == &config.http_listen) config.http_port = *named.port;
-  }
-  return {};
+std::vector<std::string> host_names(const ServeConfig& config) {
+  return split_names(config.advertise + "," + config.host_names);
 }
 
 bool is_guarded(const ServeConfig& config) {
@@ -65,11 +58,10 @@ static Status check_ports(const ServeConfig& config) {
                {"--http-port", http_address(config), config.http_port},
                {"--peer-port", config.listen, config.peer_port},
                {"--mqtt-port", config.listen, config.mqtt_port}};
-  const auto is_every = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
   for (const Port& one : ports)
     for (const Port& other : ports) {
       if (&one >= &other || one.number == 0 || one.number != other.number) continue;
-      if (one.host == other.host || is_every(one.host) || is_every(other.host))
+      if (one.host == other.host || is_wildcard(one.host) || is_wildcard(other.host))
         return fail(Errc::config, std::string(one.flag) + " and " + other.flag + " are both " +
                                       std::to_string(one.number) + ": each needs its own port");
     }
@@ -101,6 +93,8 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   TRY_STATUS(check_ports(config));
   TRY_STATUS(check_device_subnet(config));
   TRY_STATUS(proxy_of(config));
+  TRY_STATUS(read_member_list(config));
+  if (!holds_node(config.data)) TRY_STATUS(check_is_listed(config));
   if (config.witness && config.export_only) return fail(Errc::config, "--export-only: a witness has no rows to export");
   if (config.shards > kShardsMax) return fail(Errc::config, "--shards must be at most " + std::to_string(kShardsMax));
   if (config.tombstone_failure_threshold == 0 || config.tombstone_failure_threshold < config.tombstone_warn_threshold)
@@ -119,7 +113,8 @@ bool is_given(const ServeConfig& config, std::string_view setting) {
 }
 
 bool yield_default_peer_port(ServeConfig& config) {
-  if (is_given(config, "peer-port") || !config.join.empty() || check_ports(config)) return false;
+  if (is_given(config, "peer-port") || !config.join.empty() || !config.members.empty() || check_ports(config))
+    return false;
   config.peer_port = 0;
   return true;
 }
@@ -177,7 +172,11 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
   info.address = !config.advertise.empty()      ? config.advertise
                  : config.listen == "localhost" ? "127.0.0.1"
                                                 : config.listen;
-  if (info.address == "0.0.0.0" || info.address == "::")
+  info.advertised_name = advertised_name(config);
+  TRY(options.members, read_member_list(config));
+  if (is_wildcard(info.address) && !config.members.empty() && !info.advertised_name.empty())
+    info.address = info.advertised_name;  // the settings are only checked, so it was not resolved
+  if (is_wildcard(info.address))
     return fail(Errc::config,
                 "--listen " + config.listen +
                     " listens on all addresses: use --advertise to specify the address that clients connect to");

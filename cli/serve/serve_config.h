@@ -19,9 +19,11 @@ struct ServeConfig {
   std::string http_listen;  // empty: the listen address, where that is loopback; else 127.0.0.1
   std::string host_names;   // further ones that clients and browsers know the node by, with commas between them
   uint16_t cql_port = 9042, http_port = 8080;
-  uint16_t peer_port = 7000;  // 0: none, and nobody can join
-  uint16_t mqtt_port = 0;     // 0: no listener
-  std::string join, token;    // HOST:PORT of a node whose ring this one joins at its first start, and the invitation
+  uint16_t peer_port = 7000;   // 0: none, and nobody can join
+  uint16_t mqtt_port = 0;      // 0: no listener
+  std::string join, token;     // HOST:PORT of a node whose ring this one joins at its first start, and the invitation
+  std::string advertise_name;  // empty: see member_settings.h
+  std::string members, ring_secret_file;
   bool witness = false, export_only = false, restored = false;
   std::string memory = "256M";
   uint16_t shards = 0;      // 0: cores - 1, as far as the memory goes; at least 1
@@ -61,8 +63,6 @@ inline constexpr const char* kAcceptRisk = "i-accept-the-risk";
 
 // What makes no sense on a host with so much memory (nullopt: not known) is Errc::config and names the flag.
 Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes);
-// Names that stand for addresses become those, and are among --host-names from then on; a port behind one is that of CQL or HTTP.
-Status resolve_addresses(ServeConfig& config);
 // Defaults that later releases introduced must not break what worked in 49c4b78. Neither function overrides a given setting.
 // Returns whether the peer port was disabled, because CQL or HTTP is configured to use its default number.
 bool yield_default_peer_port(ServeConfig& config);
@@ -73,6 +73,8 @@ uint16_t shard_count(const ServeConfig& config);
 // Lowers the default of --memory to fit the process's cgroup. Returns a warning if --memory exceeds that limit, and otherwise "".
 std::string fit_memory_to_cgroup(ServeConfig& config);
 bool is_loopback(const std::string& host);
+bool is_wildcard(const std::string& host);
+std::vector<std::string> split_names(std::string_view list);  // at commas and spaces
 bool is_guarded(const ServeConfig& config);  // others can reach a port: then they need TLS and a password
 std::string http_address(const ServeConfig& config);
 std::vector<std::string> host_names(const ServeConfig& config);  // of --host-names, and --advertise

@@ -1,8 +1,11 @@
 // A file's setting of an unknown name, or with a value that does not fit, is an error that names the file and the setting.
 #include "cli/serve/serve_settings.h"
 
+#include <unistd.h>
+
 #include "cli/client/text_input.h"
 #include "cli/client/toml.h"
+#include "cli/serve/environment_settings.h"
 #include "cli/sizes.h"
 #include "cli/words/nearest.h"
 
@@ -30,7 +33,10 @@ constexpr Setting kSettings[] = {
     {kReached, "host-names", &C::host_names, "NAMES",
      "comma-separated additional host names that clients and browsers use for this node"},
     {kReached, "advertise", &C::advertise, "HOST",
-     "address that clients and other nodes connect to (default: --listen)"},
+     "address or host name that clients and other nodes connect to (default: --listen)"},
+    {kReached, "advertise-name", &C::advertise_name, "NAME",
+     "host name by which other nodes find this one when its address changes (default: a name in --advertise or "
+     "--listen, or this machine's entry in --members)"},
     {kReached, "cql-port", &C::cql_port, "PORT", "port for CQL"},
     {kReached, "http-port", &C::http_port, "PORT",
      "port for the web console, metrics, line protocol and the admin API"},
@@ -43,6 +49,11 @@ constexpr Setting kSettings[] = {
      "node whose ring to join at the first start; later starts contact it if no member responds at its known address"},
     {kReached, "token", &C::token, "TOKEN",
      "join token for --join, printed by `ringlet invite` on a member of the ring"},
+    {kReached, "members", &C::members, "HOSTS",
+     "comma-separated names of all nodes of the ring, each with an optional peer port; an empty node joins their ring, "
+     "or founds it once all are empty"},
+    {kReached, "ring-secret-file", &C::ring_secret_file, "FILE",
+     "file with the random secret that all --members share, of at least 32 characters"},
     {kReached, "witness", &C::witness, "",
      "join as the third vote of two data nodes; a witness stores no rows and opens no CQL port"},
     {kReached, "tls-cert", &C::tls_cert, "FILE",
@@ -157,6 +168,15 @@ bool take(const toml::node& node, std::string& into) {
   const auto value = node.value<std::string>();
   if (value) into = *value;
   return value.has_value();
+}
+
+bool take_list(const toml::array& items, std::string& into) {
+  into.clear();
+  for (const toml::node& item : items) {
+    if (!item.is_string()) return false;
+    into += (into.empty() ? "" : ",") + item.as_string()->get();
+  }
+  return true;
 }
 
 bool take(const toml::node& node, bool& into) {
@@ -285,7 +305,8 @@ Status read_settings(std::string_view text, const std::string& path, ServeConfig
       return fail(Errc::config, where + "unknown setting '" + name + "'" +
                                     meant_or(name, names, "; `ringlet config` lists all settings"));
     }
-    if (!std::visit([&](auto member) { return take(node, config.*member); }, setting->member))
+    const bool is_list = name == "members" && node.is_array() && take_list(*node.as_array(), config.members);
+    if (!is_list && !std::visit([&](auto member) { return take(node, config.*member); }, setting->member))
       return fail(Errc::config,
                   where + "'" + name + "' must be " +
                       std::visit([](auto member) { return std::string(kind_of(member)); }, setting->member));
@@ -321,6 +342,7 @@ Result<ServeConfig> merge_settings(const Verb& command, const ServeConfig& flags
     if (!text) return fail(Errc::config, text.error().detail);
     TRY_STATUS(read_settings(*text, flags.config_file, config));
   }
+  TRY_STATUS(read_environment(environ, config));
   for (const Setting& setting : kSettings)
     if (command.find(std::string("--") + setting.name)->is_given()) {
       std::visit([&](auto member) { config.*member = flags.*member; }, setting.member);

@@ -10,6 +10,7 @@
 #include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
+#include "cli/serve/waiting_port.h"
 #include "cli/version.h"
 #include "core/data/time_text.h"
 #include "core/features/backup/remote_backups.h"
@@ -17,6 +18,7 @@
 #include "core/features/fleet/updates/update_file.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/ingest.h"
+#include "core/membership/formation.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
@@ -70,25 +72,37 @@ Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl
       is_migrated_(is_migrated),
       peer_port_(machine, config.listen, config.peer_port) {}
 
-Task<Status> Server::start(NodeOptions options) {
+Task<Status> Server::start(NodeOptions options, WaitingPort* waiting) {
   CO_TRY(proxy_, proxy_of(config_));
   machine_.env().clock.vouch(config_.clock_trusted);
   CO_TRY(node_, co_await start_node(machine_.env(), std::move(options)));
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
   const std::string crash = dated_crash(crash_file_in(config_.data));
   if (!crash.empty()) machine_.env().log.error("node", "the previous run crashed: " + crash);
-  const Status started = co_await start_services(crash);
+  const Status started = co_await start_services(crash, waiting);
   if (started) clear_stored_crash(crash_file_in(config_.data));
   if (!started) (void)co_await stop();
   co_return started;
 }
 
-Task<Status> Server::start_services(const std::string& crash) {
+Task<void> Server::cancel_join() {
+  if (!std::exchange(is_joining_, false)) co_return;
+  node_->membership().cancel_join();
+  machine_.cancel_peer_lookups();
+  if (node_->is_alone()) co_await machine_.peers().stop();  // ends a request for admission
+}
+
+Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiting) {
   NodeServices& services = node_->services();
   services.add_steps({.stop = [this] { return machine_.peers().stop(); }});
   node_->invitations().keep_time_while(has_time_of_peer);
+  if (waiting != nullptr)
+    node_->membership().formation().on_wait([waiting](const std::string& reason) { waiting->set_reason(reason); });
   // A joining node receives the authority for its certificates, so this comes before they are read.
-  CO_TRY_STATUS(co_await node_->membership().join_ring(peer_port_, node_->membership().entry().token));
+  is_joining_ = true;
+  const Status joined = co_await node_->membership().join_ring(peer_port_, node_->membership().entry().token);
+  is_joining_ = false;
+  CO_TRY_STATUS(joined);
   CO_TRY_STATUS(co_await start_certificates());
   if (RingTime::is_possible() && !config_.export_only) services.add(std::make_unique<RingTime>(machine_, *node_));
   services.add_steps({.stop = [this] { return stop_cql(); }});
@@ -110,6 +124,7 @@ Task<Status> Server::start_services(const std::string& crash) {
   if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};
+  if (waiting != nullptr) co_await waiting->close();
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation
   services.add_steps({.start = [this] { return accept_clients(); }, .stop = [this] { return drain_clients(); }});
@@ -174,9 +189,11 @@ Task<Status> Server::accept_clients() {
   if (cql_) cql_->run();
   node_->ring_keeper().set_serves_clients(true);
   // Drivers must not mistake this node for a ring's missing node at the same address (core/membership/missed_node.h).
-  const auto close = [this] { closing_cql_.spawn(close_cql(Duration{})); };
-  node_->missed_node().on_close(close);
-  if (node_->missed_node().is_closed()) close();
+  const auto follow = [this] {
+    if (closing_cql_.running() == 0) closing_cql_.spawn(follow_missed_node());
+  };
+  node_->missed_node().on_change(follow);
+  follow();
   if (uploads_) uploads_->run();
   http_->run();
   co_return Status{};
@@ -193,12 +210,26 @@ Task<void> Server::drain_clients() {
 
 Task<void> Server::close_cql(Duration grace) { return cql_->stop(machine_.env().clock.now() + grace); }
 
+Task<void> Server::follow_missed_node() {
+  while (is_cql_closed_ != node_->missed_node().is_closed()) {
+    if (!is_cql_closed_) {
+      co_await close_cql(Duration{});
+    } else if (const Status opened = cql_->reopen(config_.listen); !opened) {
+      machine_.env().log.error("node", opened.error().detail + ", then restart this node");
+      co_return;
+    }
+    is_cql_closed_ = !is_cql_closed_;
+  }
+}
+
 Task<void> Server::stop_cql() {
+  node_->missed_node().on_change({});
   co_await closing_cql_.join();
   if (cql_) co_await close_cql(kAnswersWithin);
 }
 
 Task<Status> Server::stop() {
+  machine_.cancel_peer_lookups();
   const Status stopped = co_await node_->stop(machine_.env().clock.now() + kStopWithin);
   // An admin request may be waiting for long work, such as a compaction, that only the node's shutdown cancels.
   if (http_) co_await http_->join();

@@ -14,6 +14,8 @@
 
 namespace ringlet::cli {
 
+class WaitingPort;
+
 inline constexpr Duration kStopWithin = seconds(7);
 
 class Server {
@@ -21,21 +23,25 @@ class Server {
   // `machine` and `config` outlive the server. `is_migrated`: release 49c4b78 created the data directory.
   Server(Machine& machine, const ServeConfig& config, http::ProcessControl process, bool is_migrated);
 
-  Task<Status> start(NodeOptions options);  // after an error nothing runs
-  Task<Status> stop();                      // flushes what it can within kStopWithin. REQUIRES: start() succeeded
+  // After an error nothing runs. `waiting` has the HTTP port until the node can serve.
+  Task<Status> start(NodeOptions options, WaitingPort* waiting = nullptr);
+  Task<void> cancel_join();  // makes start() fail if it is waiting for the ring
+  Task<Status> stop();       // flushes what it can within kStopWithin. REQUIRES: start() succeeded
 
+  const ServeConfig& config() const { return config_; }
   Node& node() const { return *node_; }
   const CqlServer& cql() const { return *cql_; }
   const HttpListeners& http() const { return *http_; }
 
  private:
-  Task<Status> start_services(const std::string& crash);
+  Task<Status> start_services(const std::string& crash, WaitingPort* waiting);
   Task<Status> start_certificates();
   Status bind_ports();
   Task<void> let_others_join();
   Task<Status> accept_clients();
   Task<void> drain_clients();
   Task<void> close_cql(Duration grace);
+  Task<void> follow_missed_node();
   Task<void> stop_cql();
 
   Machine& machine_;
@@ -54,7 +60,8 @@ class Server {
   std::unique_ptr<HttpListeners> http_;
   std::unique_ptr<MqttListener> mqtt_;
   std::unique_ptr<Uploads> uploads_;  // null on a witness
-  TaskGroup closing_cql_;             // while the node keeps running
+  bool is_joining_ = false, is_cql_closed_ = false;
+  TaskGroup closing_cql_;  // while the node keeps running
 };
 
 }  // namespace ringlet::cli

@@ -78,6 +78,15 @@ void Catalog::found_at(FormatVersion version) {
     format_.store(version, std::memory_order_release);
 }
 
+Task<Result<SchemaRef>> Catalog::found(CatalogCommand first) {
+  co_await steps_.acquire();
+  MUST(state_.schema->version.raw == 0 && members_.voters.empty());
+  first_start_ = FirstStart::own_ring;
+  raft_.reset();
+  steps_.release();
+  co_return co_await propose(std::move(first));
+}
+
 Task<RingRef> Catalog::ring() {
   const auto look = [&] { return state_.ring; };
   co_return co_await run_on(owner_, look);

@@ -60,6 +60,8 @@ class Catalog {
   FormatVersion format() const { return format_.load(std::memory_order_acquire); }  // the active one; from any thread
   // An empty catalog that founds a ring starts at this version, and stores it with its first command.
   void found_at(FormatVersion version);
+  // Makes an empty catalog that was opened for joining the only voter of a new ring. One transaction stores that and the command.
+  Task<Result<SchemaRef>> found(CatalogCommand first);
   // Awaited before a state of a newer format version is stored. If it fails, so does that step of Raft.
   void before_format(std::function<Task<Status>(FormatVersion)> prepare) { before_format_ = std::move(prepare); }
   // `spread` returns once the other nodes that are alive have the change too, or it has waited long enough.
@@ -128,7 +130,7 @@ class Catalog {
   LocalStore& local_;
   Executor& owner_;
   const NodeId self_;
-  const FirstStart first_start_;
+  FirstStart first_start_;
   const std::unique_ptr<Rng> dice_;
   CatalogState state_;                               // as of the last command that is committed
   std::atomic<FormatVersion> format_{kFirstFormat};  // of state_, or the founding version while that is empty

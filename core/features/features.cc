@@ -9,6 +9,7 @@
 #include "core/features/fleet/sites/sites_spec.h"
 #include "core/features/fleet/updates/installer.h"
 #include "core/features/fleet/updates/updates_spec.h"
+#include "core/features/health/member_findings.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/influxql/influxql_spec.h"
 #include "core/features/ingest/ingest_spec.h"
@@ -23,11 +24,14 @@
 namespace ringlet {
 namespace {
 
+FeatureSpec members_spec() { return {.health = member_health(), .has_passive_health = true}; }
+
 constexpr FeatureSpec (*kFeatures[])() = {
     retention_spec,      rollup_spec,         data_set_spec,
     backup_spec,  // after those that watch restores
     alerts::alerts_spec, ingest::ingest_spec, influxql_spec, uplink_spec, fleet::sites_spec,
     updates_spec,  // needs sites
+    members_spec,
 };
 
 std::vector<FeatureHealth> health_of_features(bool is_passive) {

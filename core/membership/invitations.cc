@@ -8,9 +8,12 @@
 #include "core/catalog/logins/password_hash.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
+#include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
+#include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
+#include "core/membership/ring_secret.h"
 #include "core/membership/version_gate.h"
 #include "core/time/client_clock.h"
 
@@ -22,14 +25,15 @@ constexpr size_t kInvitationsMax = 64;  // open at a time
 
 // Over more than kClocksApartMicros the later write does not win any more. A clock from before this release was made has never been set:
 // two of those differ by how long their machines have run, and neither is better.
-Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info) {
+Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info, const char* next_step) {
   const bool is_near = guest.raw >= own.raw - kClocksApartMicros && guest.raw <= own.raw + kClocksApartMicros;
   if (is_near || std::max(guest, own) < info.built) return {};
   const auto text = [](Timestamp at) { return timestamp_text(at.raw / 1000).substr(0, 16) + " UTC"; };
   return fail(Errc::unauthorized, "this machine's clock reads " + text(guest) + " and the clock of node " +
                                       info.address + " " + text(own) +
                                       ", but they must be within an hour of each other: correct the wrong clock, "
-                                      "preferably with NTP, and start again with the same token");
+                                      "preferably with NTP" +
+                                      next_step);
 }
 
 // A secret as it is stored. It matches no token after the next change of the CA.
@@ -40,17 +44,18 @@ Bytes bound_to_authority(Bytes secret, const KeyList& keys) {
 
 }  // namespace
 
-Invitations::Invitations(Env& env, LocalStore& local, RingKeeper& keeper, RingKeys& keys, MissedNode& missed,
-                         const VersionGate& versions, const NodeInfo& info)
+Invitations::Invitations(Env& env, LocalStore& local, Membership& membership, const VersionGate& versions,
+                         const NodeInfo& info, Bytes ring_secret)
     : env_(env),
       local_(local),
-      keeper_(keeper),
-      keys_(keys),
-      missed_(missed),
+      membership_(membership),
+      keeper_(membership.ring_keeper()),
+      keys_(membership.keys()),
       versions_(versions),
       info_(info),
+      ring_secret_(std::move(ring_secret)),
       home_(*Executor::current()) {
-  keeper.on_return([this](NodeId node) { return revoke_replacements_of(node); });
+  keeper_.on_return([this](NodeId node) { return revoke_replacements_of(node); });
 }
 
 Task<void> Invitations::revoke_replacements_of(NodeId node) {
@@ -135,7 +140,7 @@ Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
   if (!is_repeated) CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
   CO_TRY_STATUS(keys_.check_joining(entry));
   if (is_repeated) co_return replaced;
-  CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_));
+  CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_, ", and start again with the same token"));
   found->used_by.insert(node);
   CO_TRY_STATUS(co_await store(all));
   co_return replaced;
@@ -157,8 +162,10 @@ Task<Bytes> Invitations::answer(PeerRequest question) {
 }
 
 Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
-  if (auto* missed = std::get_if<TellMissed>(&question); missed != nullptr && keeper_.is_alone())
-    co_await missed_.hear(std::move(*missed));
+  if (auto* missed = std::get_if<TellMissed>(&question);
+      missed != nullptr && membership_.is_alone() && !membership_.is_forming())
+    co_await membership_.missed_node().hear(std::move(*missed));
+  if (const auto* asked = std::get_if<AskMissed>(&question)) co_return StillMissed{keeper_.may_miss(*asked)};
   if (std::holds_alternative<AskTime>(question)) {
     if (env_.clock.system_trusted() && !(is_second_hand_ && is_second_hand_())) co_return env_.clock.wall();
     co_return Error{Errc::unavailable, "this node's clock is not trusted"};
@@ -168,7 +175,7 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   if (entry == nullptr) co_return AuthorityCertificate{authority_.certificate};
   auto admission = co_await admit(*entry);
   if (!admission) {
-    admission.error().detail += keeper_.note_refused(entry->node);
+    if (!has_ring_secret(*entry)) admission.error().detail += keeper_.note_refused(entry->node);
     co_return admission.error();
   }
   env_.log.info("ring",
@@ -176,11 +183,37 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   co_return *std::move(admission);
 }
 
+bool Invitations::has_ring_secret(const AskEntry& entry) const {
+  const std::string& own_key = keys_.held().node_key;  // empty until this node has a ring
+  return !ring_secret_.empty() && !own_key.empty() && !entry.key.empty() && !entry.name.empty() &&
+         same_bytes(entry.secret, join_proof(ring_secret_, own_key, entry));
+}
+
+// An open invitation to replace a member is the operator's approval, so a node whose settings cannot change needs no token.
+Task<Result<RingRef>> Invitations::add_by_secret(const AskEntry& entry) {
+  if (!keys_.is_signer()) co_return fail(Errc::unauthorized, "it holds no signing key");
+  CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
+  CO_TRY_STATUS(keys_.check_joining(entry));
+  CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_, ""));
+  CO_TRY(const std::vector<Invitation> all, co_await load());
+  RingKeeper::Permit permit{.has_secret = true};
+  for (const Invitation& invitation : all)
+    if (invitation.replaced) permit.approved.insert(*invitation.replaced);
+  if (const Repairs* const repairs = membership_.repairs())
+    permit.unrepaired = [repairs] { return repairs->unrepaired_replications(); };
+  co_return co_await keeper_.let_in(entry, std::move(permit));
+}
+
 // The token is checked twice, because this node may learn of a removal or a new CA only while it changes the ring.
-Task<Result<Admission>> Invitations::admit(const AskEntry& entry) {
+Task<Result<RingRef>> Invitations::add_by_token(const AskEntry& entry) {
   CO_TRY(const std::optional<NodeId> replaced, co_await use_exclusively(entry));
-  CO_TRY(const RingRef ring, co_await keeper_.let_in(entry.node, entry.format, replaced));
+  CO_TRY(const RingRef ring, co_await keeper_.let_in(entry, {.replaced = replaced}));
   CO_TRY_STATUS(co_await use_exclusively(entry));
+  co_return ring;
+}
+
+Task<Result<Admission>> Invitations::admit(const AskEntry& entry) {
+  CO_TRY(const RingRef ring, co_await (has_ring_secret(entry) ? add_by_secret(entry) : add_by_token(entry)));
   Admission admission{authority_.certificate, authority_.key, info_.cluster_name, {}};
   CO_TRY_STATUS(co_await keys_.admit(entry, admission));
   ByteWriter out(admission.ring);

@@ -7,6 +7,7 @@
 //   - an invitation to replace a node ends when that node is back, because it may then get rows that no other node has
 //   - an invitation ends when a node that used it is removed, and when a change of the CA is prepared or completed
 //   - they are kept in metadata.db, and known to this node alone
+//   - a proof of the ring's secret (ring_secret.h) takes the place of an invitation
 // On shard 0's executor, but for answer().
 #pragma once
 
@@ -24,7 +25,7 @@
 namespace ringlet {
 
 class Fields;
-class MissedNode;
+class Membership;
 class RingKeeper;
 class RingKeys;
 class VersionGate;
@@ -36,8 +37,8 @@ struct RingAuthority {
 
 class Invitations final : public PeerService {
  public:
-  Invitations(Env& env, LocalStore& local, RingKeeper& keeper, RingKeys& keys, MissedNode& missed,
-              const VersionGate& versions, const NodeInfo& info);
+  Invitations(Env& env, LocalStore& local, Membership& membership, const VersionGate& versions, const NodeInfo& info,
+              Bytes ring_secret);
 
   void speak_for(RingAuthority authority) { authority_ = std::move(authority); }  // before that nobody is invited
   // A time that came from a peer is not told on: two nodes would keep each other's clocks trusted for ever.
@@ -58,6 +59,9 @@ class Invitations final : public PeerService {
   Task<Result<std::vector<Invitation>>> load();  // those that still count
   Task<void> revoke_replacements_of(NodeId node);
   Task<Status> store(const std::vector<Invitation>& invitations);
+  bool has_ring_secret(const AskEntry& entry) const;
+  Task<Result<RingRef>> add_by_secret(const AskEntry& entry);
+  Task<Result<RingRef>> add_by_token(const AskEntry& entry);
   Task<Result<Admission>> admit(const AskEntry& entry);
   Task<AdmissionAnswer> answer_here(AdmissionQuestion question);
   Task<Result<std::optional<NodeId>>> use(const AskEntry& entry);  // whom it replaces
@@ -65,11 +69,12 @@ class Invitations final : public PeerService {
 
   Env& env_;
   LocalStore& local_;
+  Membership& membership_;
   RingKeeper& keeper_;
   RingKeys& keys_;
-  MissedNode& missed_;
   const VersionGate& versions_;
   const NodeInfo& info_;
+  const Bytes ring_secret_;  // empty: only invitations admit
   Executor& home_;
   RingAuthority authority_;
   std::function<bool()> is_second_hand_;

@@ -1,7 +1,9 @@
 // The join sequence of membership.h. `ringlet serve` and the simulator both run it, each with its own PeerPort.
 #include <algorithm>
 
+#include "core/membership/formation.h"
 #include "core/membership/membership.h"
+#include "core/membership/missed_node.h"
 #include "core/membership/peer_port.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
@@ -31,9 +33,11 @@ Task<Status> Membership::join_ring(PeerPort& port, std::string token) {
 }
 
 Task<Status> Membership::run_join_sequence(PeerPort& port, std::string token) {
+  if (entry_.asks_members) CO_TRY_STATUS(co_await formation_->enter(port));
   if (entry_.has_to_ask()) CO_TRY_STATUS(co_await get_admitted(port, std::move(token)));
   if (is_alone()) co_return Status{};
   CO_TRY_STATUS(co_await open_peer_port(port));
+  CO_TRY_STATUS(co_await formation_->wait_until_formed(port));
   co_return co_await wait_for_schema(parts_.env.clock.now() + kSchemaTimeout);
 }
 
@@ -42,10 +46,23 @@ Task<Status> Membership::get_admitted(PeerPort& port, std::string token) {
   if (!admission)
     co_return fail(admission.error().code,
                    "cannot join the ring through " + entry_.through + ": " + admission.error().detail);
-  CO_TRY_STATUS(co_await keys_->store_admission(port, *admission));
+  co_return co_await accept_admission(port, entry_.through, *std::move(admission));
+}
+
+Task<Status> Membership::found_ring(CatalogCommand first) {
+  CO_TRY_STATUS(co_await parts_.catalog.found(std::move(first)));
+  entry_.asks_members = false;
+  if (replicas() == nullptr) co_return fail(Errc::io, "this node cannot take part in its new ring: see its log");
+  co_return Status{};
+}
+
+Task<Status> Membership::accept_admission(PeerPort& port, std::string through, Admission admission) {
+  CO_TRY_STATUS(co_await keys_->store_admission(port, admission));
+  entry_.through = std::move(through);
+  entry_.asks_members = false;
   entry_.token.clear();
-  entry_.cluster_name = parts_.info.cluster_name = std::move(admission->cluster_name);
-  entry_.ring = std::move(admission->ring);
+  entry_.cluster_name = parts_.info.cluster_name = std::move(admission.cluster_name);
+  entry_.ring = std::move(admission.ring);
   CO_TRY_STATUS(co_await store_ring_entry(parts_.local, entry_));
   co_return co_await take_part_in_admitting_ring();
 }
@@ -59,7 +76,7 @@ Task<Result<Admission>> Membership::ask_until_admitted(PeerPort& port, std::stri
   const Instant deadline = clock.now() + kAdmissionTimeout;
   while (!is_stopped_) {
     auto admission = co_await ask_for_admission(port.guest_net(), clock, entry_.through, parsed, own_node(), deadline,
-                                                parts_.versions.supported(), key);
+                                                parts_.versions.supported(), key, parts_.info.advertised_name);
     const Instant retry_at = clock.now() + kAdmissionRetryPause;
     if (admission || admission.error().code == Errc::unauthorized || retry_at > deadline) co_return admission;
     if (!is_stopped_) (void)co_await progress_.wait_until(retry_at);
@@ -69,11 +86,16 @@ Task<Result<Admission>> Membership::ask_until_admitted(PeerPort& port, std::stri
 
 Task<Status> Membership::open_peer_port(PeerPort& port) {
   CO_TRY_STATUS(co_await keys_->open(port));
-  ring_keeper_->reach_strangers([&net = port.guest_net()](std::string address, Bytes question, Instant deadline) {
-    return net.ask_as_guest(std::move(address), {}, std::move(question), deadline);
-  });
+  ring_keeper_->use(port.guest_net());
+  missed_node_->use(port.guest_net());
   keys_->on_authority([this](const RingAuthority& authority) { invitations_->speak_for(authority); });
-  co_return port.listen(*invitations_);
+  co_return listen(port);
+}
+
+Status Membership::listen(PeerPort& port) {
+  if (!is_listening_) TRY_STATUS(port.listen(*formation_));
+  is_listening_ = true;
+  return {};
 }
 
 // A node that was removed while it was down gets no Raft log, so it asks its peers. A node that was down does not serve clients with its

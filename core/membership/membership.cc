@@ -1,12 +1,15 @@
 // Follows the ring in the catalog. Peers is created when the node first has a ring that lists it, and is then kept for good.
 #include "core/membership/membership.h"
 
+#include "core/catalog/member_names.h"
 #include "core/env/run_on.h"
+#include "core/membership/formation.h"
 #include "core/membership/invitations.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
+#include "core/membership/ring_secret.h"
 #include "core/membership/version_gate.h"
 #include "core/peer/node_services.h"
 #include "core/replication/left_batches.h"
@@ -19,12 +22,15 @@ constexpr Duration kPropagationTimeout = seconds(2);
 Membership::Membership(Parts parts, RingEntry entry)
     : parts_(std::move(parts)),
       entry_(std::move(entry)),
-      ring_keeper_(std::make_unique<RingKeeper>(parts_.env, parts_.local, parts_.catalog, parts_.info,
-                                                parts_.seed_address, parts_.on_ring_event)),
-      missed_node_(std::make_unique<MissedNode>(parts_.env, parts_.local, parts_.catalog, parts_.is_new_node)),
+      ring_keeper_(std::make_unique<RingKeeper>(
+          parts_.env, parts_.local, parts_.catalog, parts_.info, parts_.seed_address, parts_.on_ring_event,
+          parts_.members.secret.empty() ? Bytes() : secret_fingerprint(parts_.members.secret))),
+      missed_node_(
+          std::make_unique<MissedNode>(parts_.env, parts_.local, parts_.catalog, parts_.info, parts_.is_new_node)),
       keys_(std::make_unique<RingKeys>(parts_.env, parts_.local, parts_.catalog, *this)),
-      invitations_(std::make_unique<Invitations>(parts_.env, parts_.local, *ring_keeper_, *keys_, *missed_node_,
-                                                 parts_.versions, parts_.info)),
+      invitations_(std::make_unique<Invitations>(parts_.env, parts_.local, *this, parts_.versions, parts_.info,
+                                                 parts_.members.secret)),
+      formation_(std::make_unique<Formation>(parts_, *this)),
       version_in_force_(parts_.catalog.schema()->version) {
   ring_keeper_->on_fetching([this] { note_progress(); });
   ring_keeper_->stay_while(
@@ -38,7 +44,8 @@ Task<Status> Membership::start() {
   if (parts_.info.is_export_only) co_return Status{};
   CO_TRY_STATUS(co_await check_not_removed(parts_.local));
   // A node that joins is no longer the empty stranger that the ring found here, so its CQL port opens again.
-  if (entry_.through.empty()) CO_TRY_STATUS(co_await missed_node_->load());
+  const bool joins = entry_.has_to_ask() || entry_.is_let_in();
+  CO_TRY_STATUS(co_await (joins ? missed_node_->forget() : missed_node_->load()));
   co_await keys_->follow_catalog();
   RingRef ring = co_await parts_.catalog.ring();
   if (ring && is_released(*ring, parts_.catalog.members(), parts_.info.host_id))
@@ -52,15 +59,29 @@ Task<Status> Membership::start() {
 
 // The join sequence ends here and not in join(), because it could otherwise create Peers after the network has stopped.
 Task<void> Membership::stop() {
-  is_stopped_ = true;
   ring_keeper_->stop();
+  missed_node_->stop();
   keys_->close();
-  note_progress();
+  cancel_join();
   co_await joining_.join();
+}
+
+void Membership::cancel_join() {
+  is_stopped_ = true;
+  formation_->stop();
+  note_progress();
+}
+
+bool Membership::is_forming() const {
+  if (parts_.info.is_export_only) return false;
+  const bool awaits_catalog = entry_.is_let_in() && parts_.catalog.schema()->version.raw == 0;
+  return entry_.asks_members || (awaits_catalog && !parts_.members.names.empty()) ||
+         parts_.catalog.entries()->contains(kFormingEntry);
 }
 
 Task<Status> Membership::join() {
   co_await ring_keeper_->join();
+  co_await missed_node_->join();
   co_await keys_->wait_until_closed();
   co_return Status{};
 }

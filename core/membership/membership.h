@@ -25,6 +25,7 @@ namespace ringlet {
 
 struct Admission;
 class CompactionBudget;
+class Formation;
 class Invitations;
 class LeftBatches;
 class MissedNode;
@@ -64,6 +65,9 @@ class Membership final : public Service {
     bool is_new_node, stopped_cleanly, is_declared_copy;
     RingListener on_ring_event;
     CopyObserver before_copy;
+    const MemberList& members;
+    std::function<Task<Status>()>
+        create_administrator;  // if the node has a password for one, and the ring has no roles
   };
   Membership(Parts parts, RingEntry entry);
   ~Membership() override;
@@ -74,11 +78,21 @@ class Membership final : public Service {
 
   // Runs the join sequence, and returns when this node may serve clients. A lone node that was not told to join returns at once.
   // `token` is used only if the node has not been admitted yet. Errc::cancelled after stop().
+  // Errc::stale_ring: stop the node and start it again (formation.h).
   Task<Status> join_ring(PeerPort& port, std::string token);
+  void cancel_join();
+  // Whether join_ring() has to wait for the nodes of --members.
+  bool is_forming() const;
+  bool has_member_list() const { return !parts_.members.names.empty(); }
   // Lets other nodes connect, and makes invitations possible. join_ring() does this itself, except on a lone node.
   Task<Status> open_peer_port(PeerPort& port);
   // The last step of the sequence. Errc::config if the node was removed or its data is too old; Errc::timeout if no schema arrived.
   Task<Status> wait_for_schema(Instant deadline);
+
+  // Steps that Formation takes.
+  Status listen(PeerPort& port);  // later calls do nothing
+  Task<Status> found_ring(CatalogCommand first);
+  Task<Status> accept_admission(PeerPort& port, std::string through, Admission admission);
 
   // Answers the peers of `ring`, or moves on to this newer version of it. REQUIRES: the ring lists this node.
   Task<Status> take_part(RingRef ring);
@@ -95,6 +109,7 @@ class Membership final : public Service {
   Peers* peers() { return peers_.get(); }  // null: the node is alone
   Repairs* repairs();                      // null: the node is alone
   RingKeeper& ring_keeper() { return *ring_keeper_; }
+  Formation& formation() { return *formation_; }
   RingKeys& keys() { return *keys_; }
   MissedNode& missed_node() { return *missed_node_; }
   Invitations& invitations() { return *invitations_; }
@@ -117,10 +132,11 @@ class Membership final : public Service {
   std::unique_ptr<MissedNode> missed_node_;
   std::unique_ptr<RingKeys> keys_;
   std::unique_ptr<Invitations> invitations_;
+  std::unique_ptr<Formation> formation_;
   SchemaVersion version_in_force_;  // on every shard
   uint64_t progress_count_ = 0;     // counts the notifications of progress_, so that a waiter that was busy misses none
   Event progress_;                  // something that the join sequence waits for may have happened
-  bool is_stopped_ = false;
+  bool is_stopped_ = false, is_listening_ = false;
   TaskGroup joining_;
 };
 

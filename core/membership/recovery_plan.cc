@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/catalog/member_names.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/replication/rules/placement.h"
 
@@ -156,6 +157,7 @@ Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts, Uuid id) {
     (survives ? plan.survivors : plan.lost).push_back(node);
     (survives ? plan.epoch.pending : plan.epoch.lost).insert(node.id);
   }
+  retire_secrets_of(plan.lost, *facts.catalog.entries, plan.command);
   for (const NodeId& earlier : facts.epoch.lost)
     if (!survivors.contains(earlier) && plan.epoch.lost.size() < kEpochListMax) plan.epoch.lost.insert(earlier);
   plan.lost_rows = assess_safety({facts.catalog.ring, facts.catalog.schema, lost, {}, {}}).unavailable;

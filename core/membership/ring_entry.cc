@@ -20,6 +20,12 @@ Task<Status> store_ring_entry(LocalStore& local, const RingEntry& entry) {
   co_return co_await local.set_setting(kSetting, encode_record(entry, ring_entry_fields));
 }
 
+static Task<Result<bool>> has_catalog(LocalStore& local) {
+  CO_TRY(const LocalStore::RaftLog log, co_await local.raft_log());
+  CO_TRY(const LocalStore::Catalog catalog, co_await local.catalog());
+  co_return !log.raft.empty() || catalog.snapshot || !catalog.commands.empty();
+}
+
 Task<Result<RingEntry>> load_ring_entry(LocalStore& local, RingEntry asked) {
   CO_TRY(const auto stored, co_await local.setting(kSetting));
   RingEntry known;
@@ -30,20 +36,25 @@ Task<Result<RingEntry>> load_ring_entry(LocalStore& local, RingEntry asked) {
     known.through = std::move(asked.through);
     CO_TRY_STATUS(co_await store_ring_entry(local, known));
   }
+  if (asked.asks_members && !known.is_let_in()) {
+    if (known.has_to_ask()) CO_TRY_STATUS(co_await store_ring_entry(local, RingEntry{}));  // forgets an unused token
+    CO_TRY(const bool is_used, co_await has_catalog(local));
+    co_return RingEntry{.asks_members = !is_used};
+  }
   if (known.is_let_in() || asked.through.empty()) co_return known;
-  if (!stored) {
+  if (known.through.empty()) {
     CO_TRY(const auto is_in_ring, co_await local.setting("in-ring"));
     if (is_in_ring && asked.token.empty()) co_return known;  // the node that began the ring looks for the others
     if (is_in_ring)
       co_return fail(Errc::config,
                      "--token: this node founded its ring and already has its data. To find the other nodes at a new "
                      "address, use --join without --token");
-    CO_TRY(const LocalStore::RaftLog log, co_await local.raft_log());
-    CO_TRY(const LocalStore::Catalog catalog, co_await local.catalog());
-    if (!log.raft.empty() || catalog.snapshot || !catalog.commands.empty())
-      co_return fail(
-          Errc::config,
-          "--join: this node already has its own ring and data: to join another ring, start with an empty --data");
+    CO_TRY(const bool is_used, co_await has_catalog(local));
+    if (is_used && !asked.token.empty())
+      co_return fail(Errc::config,
+                     "--join: this node already has its own ring and data: keyspaces, roles, rules or snapshots. To "
+                     "join another ring, keep this directory and start with another --data; `ringlet export` and "
+                     "`ringlet import` move the rows");
   }
   if (asked.token.empty()) asked.token = known.token;
   if (asked.token.empty())

@@ -24,12 +24,6 @@ std::string how_to_replace(const std::string& address) {
          "` on a node of the ring prints a token with which a node with an empty --data can replace it";
 }
 
-const RingNode* find_node(const Ring& ring, const std::string& which) {
-  const auto is_meant = [&](const RingNode& node) { return node.address == which || to_string(node.id) == which; };
-  const auto found = std::ranges::find_if(ring.nodes(), is_meant);
-  return found == ring.nodes().end() ? nullptr : &*found;
-}
-
 std::string news_of(const CatalogChange& change, const Ring& ring, const PeerHealth& health) {
   if (const auto* drop = std::get_if<DropNode>(&change))
     return "node " + ring.node(*ring.find(drop->node)).address + " has left the ring";
@@ -49,58 +43,10 @@ RingNode RingKeeper::own_entry() const {
           info_.data_center, info_.rack,    info_.tokens,    State::normal};
 }
 
-Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported, std::optional<NodeId> replaced) {
-  const bool is_witness = guest.is_witness();
-  if (is_witness) CO_TRY_STATUS(require_format(catalog_.format(), kWitnessFormat, "a witness"));
-  while (true) {
-    guest.state = is_witness ? State::witness : State::joining;
-    guest.copy = RingNode::Copy::current;
-    guest.tokens.clear();
-    guest.move = {};
-    const SchemaVersion base = catalog_.schema()->version;
-    RingRef ring = co_await catalog_.ring();
-    CO_TRY_STATUS(check_joining_format(supported, catalog_.format()));
-    if (ring && ring->find(guest.id)) co_return ring;
-    if (ring)
-      for (const RingNode& node : ring->nodes())
-        if (node.address == guest.address && node.peer_port == guest.peer_port && node.id != replaced)
-          co_return fail(Errc::invalid, "each node of a ring needs its own address");
-    if (ring) CO_TRY_STATUS(check_place_for(*ring, is_witness, replaced));
-    CatalogCommand command{base, {}};
-    if (!ring) command.changes.emplace_back(PutNode{own_entry()});
-    if (replaced) CO_TRY_STATUS(replace(ring, *replaced, guest, command));
-    if (ring && guest.state == State::joining)
-      CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), guest, State::joining));
-    command.changes.emplace_back(PutNode{guest});
-    const auto done = co_await catalog_.propose(std::move(command));
-    if (!done && done.error().code != Errc::schema_conflict) co_return fail(done.error());
-  }
-}
-
-// With the same tokens in the same rack nothing moves: `guest` only has to fetch what `lost` had.
-Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& guest, CatalogCommand& command) const {
-  const auto at = ring ? ring->find(lost) : std::nullopt;
-  if (!at)
-    return fail(Errc::invalid,
-                "the node to be replaced is no longer in the ring: join with a token from plain `ringlet invite`");
-  const RingNode& node = ring->node(*at);
-  if (!replicas_->health().is_down(lost))
-    return fail(Errc::invalid, "node " + node.address + " is up: only a node that is down can be replaced");
-  command.changes.emplace_back(DropNode{lost});
-  if (node.state == State::joining || node.is_witness()) return {};  // it had no rows
-  if (node.state != State::normal && node.state != State::replacing)
-    return fail(Errc::invalid,
-                "node " + node.address +
-                    " is joining or leaving and cannot be replaced: join with a token from plain `ringlet invite`");
-  if (node.data_center != guest.data_center || node.rack != guest.rack)
-    return fail(Errc::invalid, "the replacement for node " + node.address +
-                                   " must be in the same data center and rack: --dc " + node.data_center + " --rack " +
-                                   node.rack);
-  guest.state = State::replacing;
-  guest.tokens = node.tokens;
-  if (node.copy != RingNode::Copy::current) guest.copy = RingNode::Copy::stale;
-  TRY_STATUS(make_way(*ring, node, command));
-  return check_change_can_finish(state_of(ring, {}), node, State::replacing);
+const RingNode* RingKeeper::find_node(const Ring& ring, const std::string& which) const {
+  const auto is_meant = [&](const RingNode& node) { return node.address == which || to_string(node.id) == which; };
+  const auto found = std::ranges::find_if(ring.nodes(), is_meant);
+  return found == ring.nodes().end() ? find_named(ring, *catalog_.entries(), which) : &*found;
 }
 
 Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
@@ -147,21 +93,6 @@ void RingKeeper::note_lost(const RingNode& node) {
   env_.log.error("ring", "node " + node.address +
                              " appears to have lost its data: a different node is running at its address. " +
                              how_to_replace(node.address));
-}
-
-// It closes its port for clients then (missed_node.h). Now and then again, for it may have begun anew once more.
-Task<void> RingKeeper::tell_stranger(const RingNode& missed) {
-  constexpr Duration kTellEvery = seconds(20);
-  Instant& again = tell_again_[missed.id];
-  if (!ask_stranger_ || env_.clock.now() < again) co_return;
-  TellMissed told{missed.address, peer_address(info_.address, info_.peer_port)};
-  if (info_.is_witness)  // it issues no invitations
-    for (const RingNode& node : ring_->nodes())
-      if (node.id != missed.id && !node.tokens.empty()) told.there = peer_address(node.address, node.peer_port);
-  const Instant deadline = env_.clock.now() + kLookEvery;
-  const auto heard =
-      co_await ask_stranger_(peer_address(missed.address, missed.peer_port), encode_question(told), deadline);
-  if (heard) tell_again_[missed.id] = env_.clock.now() + kTellEvery;
 }
 
 void RingKeeper::tell(RingEvent::What what, const RingNode& node) {
@@ -248,6 +179,7 @@ void RingKeeper::stop() {
 Task<void> RingKeeper::join() {
   co_await task_.join();
   co_await running_.join();
+  if (names_) co_await names_->join();
 }
 
 Task<void> RingKeeper::run() {
@@ -261,6 +193,8 @@ Task<void> RingKeeper::run() {
     running_.spawn(tell_place(ring, *std::move(moved)));
   if (!placing_ && !task_.is_stopping() && !was_let_go() && replicas_->member().generations.has_to_fetch())
     running_.spawn(replace_self(ring));
+  if (!placing_ && !task_.is_stopping() && !was_let_go() && listed_at_ != catalog_.schema()->version)
+    running_.spawn(list_own_name());
   task_.run_by(env_.clock.now() + pause);
 }
 
@@ -274,6 +208,7 @@ Task<void> RingKeeper::greet_all(const Ring& ring) {
     replicas_->member().own_disk = disk_level(info_.guardrails, disk_usage_.percent());
   }
   show_disks();
+  search_by_name(ring);
   look_elsewhere(ring);
 }
 
@@ -323,6 +258,7 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
 Task<void> RingKeeper::greet(NodeId node) {
   FailureDetector& detector = replicas_->detector();
   const bool is_changing = std::ranges::any_of(ring_->nodes(), &RingNode::is_moving);
+  const std::string address = replicas_->member().places.address_of(node);
   const bool has_replied =
       (co_await (is_changing ? detector.heartbeat(node) : detector.current_heartbeat(node))).has_value();
   const PeerHealth& health = replicas_->health();
@@ -333,11 +269,9 @@ Task<void> RingKeeper::greet(NodeId node) {
   if (const std::optional<bool> serves = answers ? health.serves_clients(node) : replicas_->member().is_cut_off.load();
       serves.has_value() && has_place(ring_, node))
     tell_of_service(ring_->node(*ring_->find(node)), *serves);
-  if (const auto at = ring_->find(node);
-      at && health.is_stranger(node) && !replicas_->member().places.has_moved(node)) {
-    const RingNode missed = ring_->node(*at);
-    if (!answers) note_lost(missed);
-    co_await tell_stranger(missed);
+  if (const auto at = ring_->find(node); at && health.is_stranger(node) && is_expected_at(ring_->node(*at), address)) {
+    if (!answers) note_lost(ring_->node(*at));
+    co_await tell_stranger(node, address);
   }
   Sight& sight = sights_[node];
   sight.clock_ahead_s = health.clock_ahead_s(node);
@@ -346,7 +280,10 @@ Task<void> RingKeeper::greet(NodeId node) {
   const auto at = ring_->find(node);
   sight.progress = at && ring_->node(*at).is_moving() ? std::max(sight.progress, health.thousandths(node) / 1000.0) : 0;
   if (answers) sight.has_lost_data = false;
-  if (std::exchange(sight.answers, answers) != answers) sight.since = env_.clock.wall();
+  if (std::exchange(sight.answers, answers) != answers) {
+    sight.since = env_.clock.wall();
+    sight.changed_at = env_.clock.now();
+  }
   // A witness is in the ring before it listens, and votes only afterwards.
   const bool is_voting_witness = at && ring_->node(*at).is_witness() && catalog_.members().voters.contains(node);
   if (!has_place(ring_, node) && !is_voting_witness) co_return;
@@ -380,6 +317,15 @@ NodeSet RingKeeper::who_answers(const Ring& ring) const {
   return answering;
 }
 
+NodeSet RingKeeper::long_dead(const Ring& ring) const {
+  constexpr Duration kLongDeadAfter = seconds(300);  // longer than a reboot
+  NodeSet dead;
+  for (size_t i = 0; i < ring.nodes().size(); ++i)
+    if (const auto sight = sights_.find(ring.nodes()[i].id); sight != sights_.end())
+      dead[i] = !sight->second.answers && env_.clock.now() >= sight->second.changed_at + kLongDeadAfter;
+  return dead;
+}
+
 // A replacement tells by itself that it has its place. By then the lost node's vote must have passed on, or the next loss ends the majority.
 bool RingKeeper::waits_for_votes(const Ring& ring) const {
   const auto own = ring.find(info_.host_id);
@@ -393,6 +339,7 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
   if (!catalog_.leads() && !is_only_voter) co_return kLookEvery;
   NodeSet answering = who_answers(*ring);
   auto next_vote = next_members(*ring, members, info_.host_id, answering);
+  if (!next_vote) next_vote = without_dead_vote(*ring, members, answering, long_dead(*ring));
   const bool votes_are_settled = !next_vote;
   const Duration pause = votes_are_settled ? kLookEvery : kLookSoon;
   // A leader that has left lets its successor remove its vote. Otherwise a power cut could leave that change only in its own log, and it
@@ -586,6 +533,7 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
     leaving.state = is_joining ? State::left : is_self ? State::leaving : State::dead;
     if (is_joining) leaving.tokens.clear();
     CatalogCommand command{base, {PutNode{leaving}}};
+    if (!is_self && replicas_->health().is_silent(found->id)) retire_secrets_of({*found}, *catalog_.entries(), command);
     if (!is_joining) CO_TRY_STATUS(make_way(*ring, leaving, command));
     if (leaving.state == State::leaving)
       CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), *found, State::leaving));

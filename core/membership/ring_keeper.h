@@ -15,32 +15,46 @@
 #pragma once
 
 #include "core/catalog/catalog.h"
+#include "core/catalog/member_names.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/data_safety.h"
+#include "core/membership/name_search.h"
 #include "core/membership/ring_event.h"
+#include "core/peer/admission.h"
 #include "core/query/disk_usage.h"
 #include "core/replication/range_transfer.h"
 #include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 
+// The code of the reminder that an automatic replacement leaves.
+inline constexpr const char* kMemberReplaced = "member_replaced";
+
 class RingKeeper {
  public:
   // `through`: where this node once came into the ring, or has to look for it now that it finds nobody; may be empty.
+  // `secret`: the fingerprint of this node's ring secret, or empty.
   RingKeeper(Env& env, LocalStore& local, Catalog& catalog, const NodeInfo& info, std::string through,
-             RingListener listener)
+             RingListener listener, Bytes secret)
       : env_(env),
         local_(local),
         catalog_(catalog),
         info_(info),
         through_(std::move(through)),
         listener_(std::move(listener)),
+        secret_(std::move(secret)),
         dice_(env.rng.stream("ring")),
         task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
 
-  // A node that was invited: in the ring from now on, though without tokens yet, or in the place of `replaced`, which has lost its data. The
-  // ring as it is then.
-  Task<Result<RingRef>> let_in(RingNode guest, FormatVersion supported, std::optional<NodeId> replaced);
+  // What entitles a node to join: a token, or the ring's secret.
+  struct Permit {
+    std::optional<NodeId> replaced = {};  // by its token
+    bool has_secret = false;
+    std::set<NodeId> approved = {};                 // see plan_return()
+    std::function<Replications()> unrepaired = {};  // see RingState
+  };
+  // Puts a node into the ring: without tokens, or in the place of a member that has lost its data. Returns the ring as it is then.
+  Task<Result<RingRef>> let_in(AskEntry entry, Permit permit);
   // Whose place an invitation may promise, by address or id: it is in the ring, and does not answer.
   Task<Result<NodeId>> find_lost(std::string which);
   // Errc::invalid if that node cannot be replaced, or stores the last replica of any rows. `unrepaired`: see RingState.
@@ -50,9 +64,9 @@ class RingKeeper {
   // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.
   std::string note_refused(const RingNode& guest);
 
-  // How a node is asked that is not of this ring; set before the node takes part.
-  using AskStranger = std::function<Task<Result<Bytes>>(std::string address, Bytes question, Instant deadline)>;
-  void reach_strangers(AskStranger ask) { ask_stranger_ = std::move(ask); }
+  void use(GuestNet& net);  // to resolve names, and to reach nodes that are not in this ring
+  // False only if this node knows that its ring expects no member where the asking node is.
+  bool may_miss(const AskMissed& asked) const;
 
   // Called when this node, started from an old copy of its directory, has told the ring that it is fetching the missing rows.
   void on_fetching(std::function<void()> listener) { on_fetching_ = std::move(listener); }
@@ -78,10 +92,14 @@ class RingKeeper {
   void stop();
   Task<void> join();  // once the catalog has stopped, which ends what waits for it
 
+  RingNode own_entry() const;  // as the first node of a ring
+  ListedMember own_listing() const;
+  const RingRef& ring() const { return ring_; }  // null: this node is alone
   const RangeTransfer& transfer() const { return transfer_; }
   struct Sight {
     bool answers = true;
-    Timestamp since{0};  // 0: since this node runs
+    Timestamp since{0};    // 0: since this node runs
+    Instant changed_at{};  // the same moment by the monotonic clock
     bool is_logged_as_down = false;
     bool has_lost_data = false;  // another node is at its address, or asks there to be let in
     int64_t clock_ahead_s = 0;   // of this node's
@@ -100,6 +118,16 @@ class RingKeeper {
   void show_disks();
   NodeSet who_answers(const Ring& ring) const;
   bool waits_for_votes(const Ring& ring) const;
+  NodeSet long_dead(const Ring& ring) const;
+  const RingNode* find_node(const Ring& ring, const std::string& which) const;  // by address, ID or name
+  Result<std::optional<NodeId>> choose_replaced(const RingRef& ring, const AskEntry& entry, const Permit& permit) const;
+  Status check_secret(const RingRef& ring, const AskEntry& entry) const;
+  Result<CatalogCommand> plan_admission(const RingRef& ring, const AskEntry& entry, const Permit& permit) const;
+  Task<void> refresh_health();
+  void search_by_name(const Ring& ring);
+  std::vector<std::string> resolved_addresses(const NodeId& node) const;
+  bool is_expected_at(const RingNode& node, const std::string& address) const;
+  Task<void> list_own_name();
   void look_elsewhere(const Ring& ring);
   void look_where_told(const Ring& ring, const NodeId& missed);
   std::optional<RingNode> find_moved(const Ring& ring) const;
@@ -113,13 +141,12 @@ class RingKeeper {
   Task<void> bring(RingRef ring);
   Task<void> greet(NodeId node);
   void note_lost(const RingNode& node);
-  Task<void> tell_stranger(const RingNode& missed);
+  Task<void> tell_stranger(NodeId missed, std::string address);
   Status replace(const RingRef& ring, const NodeId& lost, RingNode& guest, CatalogCommand& command) const;
   Status make_way(const Ring& ring, const RingNode& changing, CatalogCommand& command) const;
   bool is_another_down(const Ring& ring, const NodeId& beside) const;
   void tell(RingEvent::What what, const RingNode& node);
   void tell_of_service(const RingNode& node, bool serves);
-  RingNode own_entry() const;
 
   Env& env_;
   LocalStore& local_;
@@ -127,6 +154,7 @@ class RingKeeper {
   const NodeInfo& info_;
   const std::string through_;
   const RingListener listener_;
+  const Bytes secret_;
   RangeTransfer transfer_;
   const std::unique_ptr<Rng> dice_;
   Replicas* replicas_ = nullptr;  // null: this node is alone
@@ -137,8 +165,10 @@ class RingKeeper {
   bool serves_clients_ = false;
   std::atomic<bool> has_stepped_aside_{false};
   DiskUsage disk_usage_;
-  AskStranger ask_stranger_;
-  std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
+  GuestNet* guests_ = nullptr;
+  std::optional<NameSearch> names_;
+  std::map<std::string, Instant> tell_again_;  // the strangers at these addresses
+  SchemaVersion listed_at_;                    // the catalog in which this node last found its name and secret
   bool bringing_ = false;
   bool placing_ = false, told_of_conflict_ = false;  // of an entry
   std::optional<Instant> alone_since_;               // no majority answers

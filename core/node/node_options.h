@@ -26,6 +26,7 @@ struct NodeOptions {
   uint32_t auto_snapshot_hours = 24;  // for which dropped and truncated data is kept; 0: not at all
   bool is_restored = false;           // the directory is an older copy, whether or not a peer can know
   RingEntry join = {};  // `through` and `token` of a node that shall join a ring; a later start needs neither
+  MemberList members = {};
   VersionOptions versions = {};
   void (*trim_heap)() = nullptr;  // returns freed memory to the system, from any thread
 };

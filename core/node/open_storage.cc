@@ -5,11 +5,14 @@
 #include <set>
 
 #include "core/base/planted.h"
+#include "core/catalog/data_format.h"
+#include "core/catalog/member_names.h"
 #include "core/data/value_index.h"
 #include "core/membership/peers.h"
 #include "core/node/node_parts.h"
 #include "core/node/startup/commit_log_recovery.h"
 #include "core/node/startup/host_id.h"
+#include "core/node/unused_directory.h"
 #include "core/node/upkeep/file_guardrails.h"
 #include "core/node/upkeep/usable_space.h"
 #include "core/snapshot/snapshot_folder.h"
@@ -50,19 +53,37 @@ Task<Result<std::unique_ptr<DirectoryLock>>> lock_directory(Env& env) {
   }
 }
 
-Task<Status> open_directory(NodeParts& node) {
+Task<Status> open_metadata(NodeParts& node) {
   Env& env = node.env;
-  CO_TRY(node.lock, co_await lock_directory(env));
-  CO_TRY_STATUS(
-      VersionGate::open_directory(env, node.info, node.options.versions.supported, !node.options.join.through.empty()));
+  const bool joins = !node.options.join.through.empty() || !node.options.members.names.empty();
+  CO_TRY_STATUS(finish_emptying(env.disk));
+  CO_TRY_STATUS(VersionGate::open_directory(env, node.info, node.options.versions.supported, joins));
   for (const char* folder : {"commitlog", "sstables", "hints", "snapshots", "backups", "certs"})
     CO_TRY_STATUS(env.disk.make_directory(folder));
   // A node that was killed after it created a table's folder may have left the folder's name unsynced.
   CO_TRY_STATUS(env.disk.sync_directory("sstables"));
   CO_TRY_STATUS(clear_half_snapshots(env.disk));
   CO_TRY(node.local, co_await open_or_rebuild(env, node.rebuild_report));
-  node.services.add_steps({.join = [&node] { return node.local->close(); }});
   co_return Status{};
+}
+
+Task<Status> close_metadata(NodeParts& node) {
+  if (!node.local) co_return Status{};
+  co_return co_await node.local->close();
+}
+
+Task<Status> open_directory(NodeParts& node) {
+  CO_TRY(node.lock, co_await lock_directory(node.env));
+  node.services.add_steps({.join = [&node] { return close_metadata(node); }});
+  CO_TRY_STATUS(co_await open_metadata(node));
+  CO_TRY(const bool is_unused, co_await must_empty_directory(node.env.disk, *node.local, node.options));
+  if (!is_unused) co_return Status{};
+  node.env.log.info("ring", "this node holds no users' tables or roles, so it joins its ring as an empty node");
+  const Status closed = co_await close_metadata(node);
+  node.local.reset();
+  CO_TRY_STATUS(closed);
+  CO_TRY_STATUS(begin_emptying(node.env.disk));
+  co_return co_await open_metadata(node);
 }
 
 // After an unclean shutdown the last counter increments are unknown, so this run counts into new counter shards.
@@ -117,8 +138,11 @@ Status use_role_from_ring(RingRef ring, const RingEntry& entry, NodeInfo& info) 
 }
 
 Task<Result<RingEntry>> open_catalog(NodeParts& node) {
-  CO_TRY(RingEntry entry, co_await load_ring_entry(*node.local, node.options.join));
-  const bool joins = !entry.through.empty();
+  RingEntry asked = node.options.join;
+  asked.asks_members = !node.options.members.names.empty() && asked.token.empty();
+  CO_TRY(RingEntry entry, co_await load_ring_entry(*node.local, std::move(asked)));
+  if (entry.asks_members) CO_TRY_STATUS(raise_data_format(node.env.disk, kMemberNamesFormat));
+  const bool joins = entry.asks_members || !entry.through.empty();
   if (entry.is_let_in()) node.info.cluster_name = entry.cluster_name;
   CO_TRY(node.catalog, co_await Catalog::open(node.env, *node.local, node.info.host_id,
                                               joins ? Catalog::FirstStart::joining : Catalog::FirstStart::own_ring));

@@ -176,6 +176,14 @@ void make_request_path(NodeParts& node) {
   }
 }
 
+// Only once in the life of a ring: the password is ignored if there are roles.
+Task<Status> create_administrator(NodeParts& node) {
+  if (node.options.admin_password.empty() || node.catalog->schema()->access || node.info.is_witness) co_return Status{};
+  CO_TRY_STATUS(co_await node.logins->make_administrator("admin", node.options.admin_password));
+  node.options.admin_password.clear();
+  co_return Status{};
+}
+
 void make_membership(NodeParts& node, RingEntry entry) {
   const std::string& asked = node.options.join.through;
   Membership::Parts parts{.env = node.env,
@@ -201,7 +209,9 @@ void make_membership(NodeParts& node, RingEntry entry) {
                           .before_copy =
                               [&node](NodeId to, const std::vector<Mutation>& mutations) {
                                 return node.features.before_copy(to, mutations);
-                              }};
+                              },
+                          .members = node.options.members,
+                          .create_administrator = [&node] { return create_administrator(node); }};
   node.membership = std::make_unique<Membership>(std::move(parts), std::move(entry));
   node.catalog->on_change(
       [&node](CatalogState before, CatalogState after) {
@@ -262,11 +272,10 @@ Task<Status> report_start(NodeParts& node) {
   co_return Status{};
 }
 
-// Only once in the life of a ring: the password is ignored if there are roles, or if the roles will come from another node.
-Task<Status> create_administrator(NodeParts& node) {
-  const bool joins = !node.membership->entry().through.empty();
-  if (node.options.admin_password.empty() || node.catalog->schema()->access || joins) co_return Status{};
-  co_return co_await node.logins->make_administrator("admin", std::move(node.options.admin_password));
+// The roles of a joining node come from its ring. A ring that is forming creates its administrator itself.
+Task<Status> create_own_administrator(NodeParts& node) {
+  if (!node.membership->entry().through.empty() || node.membership->is_forming()) co_return Status{};
+  co_return co_await create_administrator(node);
 }
 
 // --- the order -----------------------------------------------------------------------------------------------------------
@@ -305,7 +314,7 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add(std::make_unique<DiskFailover>(node.env, *node.log, *node.catalog, *node.coordinators.front(),
                                               node.membership->ring_keeper()));
   services.add_unowned(*node.version_gate);
-  services.add_steps({.start = [&node] { return create_administrator(node); }});
+  services.add_steps({.start = [&node] { return create_own_administrator(node); }});
 }
 
 }  // namespace

@@ -1,10 +1,13 @@
 // Encodes and decodes. Whatever is left over or missing makes a message corrupt: a stranger has sent it.
 #include "core/peer/admission.h"
 
+#include "core/catalog/member_names.h"
+
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kVersion = 2, kAskFormat = 5, kAskEntryWithFormat = 6, kFormatAnswer = 4;
+constexpr uint8_t kVersion = 2, kAskFormat = 5, kAskEntryWithFormat = 6, kAskMissed = 7;
+constexpr uint8_t kFormatAnswer = 4, kMissedAnswer = 5;
 constexpr size_t kFingerprintDigits = 32;
 
 // 0 if the bytes hold no valid version.
@@ -35,6 +38,11 @@ Bytes encode_question(const AdmissionQuestion& question) {
   Bytes bytes;
   ByteWriter out(bytes);
   out.u8(kVersion);
+  if (const auto* asked = std::get_if<AskMissed>(&question)) {
+    out.u8(kAskMissed);
+    for (const auto* part : {&asked->missed, &asked->address, &asked->name}) out.sized_bytes(*part);
+    return bytes;
+  }
   const auto* entry = std::get_if<AskEntry>(&question);
   const bool has_format = entry != nullptr && entry->format > kFirstFormat;
   out.u8(has_format ? kAskEntryWithFormat : static_cast<uint8_t>(question.index() + 1));
@@ -43,7 +51,9 @@ Bytes encode_question(const AdmissionQuestion& question) {
     encode_node(entry->node, out);
     out.signed_vint(entry->wall.raw);
     if (has_format) out.unsigned_vint(entry->format.raw);
-    if (has_format && !entry->key.empty()) out.sized_bytes(entry->key);
+    const bool has_name = entry->format >= kMemberNamesFormat && !entry->name.empty();
+    if (has_name || (has_format && !entry->key.empty())) out.sized_bytes(entry->key);
+    if (has_name) out.sized_bytes(entry->name);
   }
   if (const auto* missed = std::get_if<TellMissed>(&question))
     for (const auto* part : {&missed->address, &missed->there}) out.sized_bytes(*part);
@@ -63,7 +73,14 @@ Result<AdmissionQuestion> decode_question(BytesView bytes) {
     entry.wall = Timestamp{in.signed_vint()};
     if (kind == kAskEntryWithFormat) entry.format = read_format(in);
     if (kind == kAskEntryWithFormat && !in.done()) entry.key = in.sized_bytes();
-    if (!in.bad() && in.done() && (kind == 2 || entry.format > kFirstFormat)) return entry;
+    if (entry.format >= kMemberNamesFormat && !in.done()) entry.name = in.sized_bytes();
+    if (!in.bad() && in.done() && entry.name.size() <= kHostNameBytesMax && (kind == 2 || entry.format > kFirstFormat))
+      return entry;
+  }
+  if (version == kVersion && kind == kAskMissed) {
+    AskMissed asked;
+    for (auto* part : {&asked.missed, &asked.address, &asked.name}) *part = in.sized_bytes();
+    if (!in.bad() && in.done()) return asked;
   }
   if (version == kVersion && kind == 3) {
     TellMissed missed;
@@ -87,6 +104,7 @@ Bytes encode_answer(const AdmissionAnswer& answer) {
   }
   if (const auto* wall = std::get_if<Timestamp>(&answer)) out.signed_vint(wall->raw);
   if (const auto* format = std::get_if<FormatVersion>(&answer)) out.unsigned_vint(format->raw);
+  if (const auto* still = std::get_if<StillMissed>(&answer)) out.u8(still->is_missed ? 1 : 0);
   return bytes;
 }
 
@@ -106,7 +124,8 @@ Result<AdmissionAnswer> decode_answer(BytesView bytes) {
   if (kind == 3) answer = Timestamp{in.signed_vint()};
   const FormatVersion format = kind == kFormatAnswer ? read_format(in) : kFirstFormat;
   if (kind == kFormatAnswer) answer = format;
-  if (version != kVersion || kind > kFormatAnswer || format < kFirstFormat || in.bad() || !in.done())
+  if (kind == kMissedAnswer) answer = StillMissed{in.u8() != 0};
+  if (version != kVersion || kind > kMissedAnswer || format < kFirstFormat || in.bad() || !in.done())
     return fail(Errc::corrupt, "the response is malformed or has an unsupported version");
   return answer;
 }

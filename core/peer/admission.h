@@ -14,6 +14,8 @@
 // From format version 2 on, question 5 asks which format version a new node must support, answer 4 has it as a vint, and question 6 is
 // question 2 followed by that vint. Release 0.1.0 rejects question 5, which means version 1, and is then sent question 2.
 // Question 6 may end with the node's sized key, and answer 2 then ends with the sized entries of node_keys.h if the ring lists keys.
+// From format version 4 on, the node's sized name may follow its key. Question 7 has the three sized texts of AskMissed, and answer 5 one
+// byte. Earlier releases reject that question.
 // Their checksums are the connection's.
 #pragma once
 
@@ -41,6 +43,7 @@ struct AskEntry {
   Timestamp wall{0};                    // its clock
   FormatVersion format = kFirstFormat;  // the ring's, which the node supports
   std::string key = {};                 // as NodeKey has it; sent from format version 2 on
+  std::string name = {};                // its host name; sent from format version 4 on
 };
 struct TellMissed {
   std::string address;  // of the node that is missed
@@ -48,7 +51,12 @@ struct TellMissed {
 };
 struct AskTime {};  // refused by a node whose clock is not trusted
 struct AskFormat {};
-using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed, AskTime, AskFormat>;
+// Does the ring still expect a member where the asking node is?
+struct AskMissed {
+  std::string missed;         // TellMissed::address
+  std::string address, name;  // of the asking node
+};
+using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed, AskTime, AskFormat, AskMissed>;
 
 struct AuthorityCertificate {
   std::string certificate;  // PEM
@@ -59,7 +67,10 @@ struct Admission {
   Bytes ring;       // as it is now, with the new node in it
   Bytes keys = {};  // the catalog's entries of node_keys.h; empty: the ring lists no keys yet
 };
-using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission, Timestamp, FormatVersion>;
+struct StillMissed {
+  bool is_missed = true;
+};
+using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission, Timestamp, FormatVersion, StillMissed>;
 
 Bytes encode_question(const AdmissionQuestion& question);
 Result<AdmissionQuestion> decode_question(BytesView bytes);  // Errc::corrupt

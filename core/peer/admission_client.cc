@@ -36,12 +36,13 @@ static Task<Result<FormatVersion>> ask_for_format(GuestNet& net, std::string add
 }
 
 Task<Result<Admission>> ask_for_admission(GuestNet& net, const Clock& clock, std::string address, JoinToken token,
-                                          RingNode self, Instant deadline, FormatVersion supported, std::string key) {
+                                          RingNode self, Instant deadline, FormatVersion supported, std::string key,
+                                          std::string name) {
   CO_TRY(std::string authority, co_await ask_for_authority(net, address, token, deadline));
   CO_TRY(const FormatVersion format, co_await ask_for_format(net, address, authority, deadline));
   // If the ring's version is too new for this node, the ring rejects the request with that reason.
-  AdmissionQuestion question =
-      AskEntry{std::move(token.secret), std::move(self), clock.wall(), std::min(format, supported), std::move(key)};
+  AdmissionQuestion question = AskEntry{std::move(token.secret),     std::move(self), clock.wall(),
+                                        std::min(format, supported), std::move(key),  std::move(name)};
   CO_TRY(AdmissionAnswer answer, co_await ask(net, address, std::move(authority), std::move(question), deadline));
   if (auto* admission = std::get_if<Admission>(&answer)) co_return std::move(*admission);
   co_return fail(Errc::corrupt, "the node sent an unexpected response");

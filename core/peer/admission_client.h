@@ -11,7 +11,7 @@ namespace ringlet {
 // shard's executor.
 Task<Result<Admission>> ask_for_admission(GuestNet& net, const Clock& clock, std::string address, JoinToken token,
                                           RingNode self, Instant deadline, FormatVersion supported = kNewestFormat,
-                                          std::string key = {});
+                                          std::string key = {}, std::string name = {});
 
 // The first step of that: the certificate of the authority that the token names.
 Task<Result<std::string>> ask_for_authority(GuestNet& net, std::string address, JoinToken token, Instant deadline);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -18,6 +19,11 @@ class GuestNet {
   // From a shard's executor.
   virtual Task<Result<Bytes>> ask_as_guest(std::string address, std::string authority, Bytes question,
                                            Instant deadline) = 0;
+  // The same, but the question is sent only to a node that proves that it has `key` (NodeKey::key).
+  virtual Task<Result<Bytes>> ask_key_holder(std::string address, std::string key, Bytes question,
+                                             Instant deadline) = 0;
+  // The first few addresses of a host, and at least one. It can take seconds.
+  virtual Task<Result<std::vector<std::string>>> resolve(std::string host) = 0;
   virtual Result<std::string> fingerprint_of(
       const std::string& certificate) const = 0;  // SHA-256, in hexadecimal digits
 };

@@ -7,6 +7,8 @@
 #include "core/base/json.h"
 #include "core/catalog/logins/logins.h"
 #include "core/features/spec/reminders.h"
+#include "core/membership/membership.h"
+#include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/replication/rules/node_info.h"
@@ -35,6 +37,10 @@ Task<Response> show_health(Reporter& reporter) {
 }
 
 Task<Response> dismiss_finding(std::string code, Reporter& reporter) {
+  if (MissedNode& missed = reporter.node().missed_node(); code == "ring_looks_here" && missed.is_closed()) {
+    if (const Status done = co_await missed.dismiss(); !done) co_return refuse(done.error());
+    co_return co_await show_health(reporter);
+  }
   Catalog& catalog = reporter.node().catalog();
   if (reminders_in(*catalog.entries(), code).empty())
     co_return refuse(404, "there is no such finding that can be dismissed: any other ends with its cause");
@@ -92,13 +98,27 @@ Task<Response> say_healthy(const HealthMonitor& monitor) {
   co_return say("healthy", false, fault->title, fault->todo);
 }
 
+// A supervisor stops the next member as soon as this one is ready.
+bool is_streaming_member(Node& node) {
+  const RingRef& ring = node.ring_keeper().ring();
+  const auto own = ring && node.membership().has_member_list() ? ring->find(node.info().host_id) : std::nullopt;
+  return own &&
+         (ring->node(*own).state == RingNode::State::joining || ring->node(*own).state == RingNode::State::replacing);
+}
+
+Task<Response> say_alive() { co_return say("alive", true, {}, {}); }
+
 Task<Response> say_ready(Node& node, const HealthMonitor& monitor) {
   if (!node.logins().claim_code().empty() && node.catalog().schema()->access == nullptr)
     co_return say("ready", false, "The node has no administrator yet.",
                   "Run `ringlet role claim` to create the first one.");
   const Finding* against = monitor.latest().against_writes();
+  if (const MissedNode& missed = node.missed_node(); against == nullptr && missed.is_closed())
+    co_return say("ready", false, missed.what_it_means(), missed.what_to_do());
   if (against == nullptr && (node.ring_keeper().has_stepped_aside() || is_disk_hung(node.env().clock, monitor)))
     co_return say("ready", false, "The disk fails or is not responding.", "Check the disk or memory card.");
+  if (against == nullptr && is_streaming_member(node))
+    co_return say("ready", false, "The node is still streaming its rows.", "`ringlet ring` shows its progress.");
   co_return against == nullptr ? say("ready", true, {}, {}) : say("ready", false, against->title, against->todo);
 }
 
@@ -145,9 +165,13 @@ void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& moni
                        "Health probe for this node alone; it ignores findings about the ring.")
                  .returns("Status 200 with `healthy` true, or 503 with `why` and `todo` of the most serious finding."),
              [&](const Request&) { return say_healthy(monitor); });
+  routes.add(RouteSpec("GET", "/livez", Need::nothing, "Liveness probe for supervisors that restart a node that hangs.")
+                 .returns("Status 200 with `alive` true, also while the node is unhealthy or waits for its ring."),
+             [](const Request&) { return say_alive(); });
   routes.add(RouteSpec("GET", "/readyz", Need::nothing, "Readiness probe for load balancers.")
                  .returns("Status 200 with `ready` true, or 503 with `why` and `todo` if the node has no administrator "
-                          "yet or rejects writes."),
+                          "yet or rejects writes. With `--members`, it is also 503 until the ring has formed and the "
+                          "node has its rows."),
              [&](const Request&) { return say_ready(node, monitor); });
 }
 

@@ -198,6 +198,15 @@ Task<void> CqlServer::stop(Instant patience) {
   co_await home.hop();
 }
 
+Status CqlServer::reopen(const std::string& host) {
+  MUST(stopping_ && accepting_.running() == 0);
+  TRY(listener_, TcpListener::open(*loops_.front(), host, port()));
+  stopping_ = false;
+  for (const auto& part : parts_) part->stopping = false;  // no shard has a connection that could read it
+  run();
+  return {};
+}
+
 Task<uint64_t> CqlServer::requests() {
   uint64_t sum = 0;
   Executor& home = *Executor::current();

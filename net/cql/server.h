@@ -30,6 +30,7 @@ class CqlServer {
   Task<void> announce_shutdown();
   // Answers what is in flight, closes every connection. At `patience` nobody waits for answers, or for clients to take them.
   Task<void> stop(Instant patience);
+  Status reopen(const std::string& host);  // on the same port, after stop() has returned
   size_t connections() const { return connections_.load(std::memory_order_relaxed); }
   Task<uint64_t> requests();  // served so far, by all shards
 

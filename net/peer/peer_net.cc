@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "core/base/must.h"
 #include "core/base/ring_limits.h"
@@ -16,7 +17,7 @@ constexpr Duration kBetweenDials = millis(100), kHandshake = seconds(5), kGuestS
 constexpr size_t kGuestsMax = 8, kGuestMessageBytesMax = 4096;  // of a loop at a time
 constexpr size_t kUnprovenMax = 16,
                  kUnprovenMessageBytesMax = 60u << 10;  // the same, for nodes that this one cannot verify
-constexpr size_t kAddressesTriedMax = 4;
+constexpr size_t kAddressesTriedMax = 4;                // of a name, and at a time for a link
 constexpr size_t kShakingMax = 32;  // hands: the same; each takes some 40 KB, and who is let go tries again
 
 struct HostAndPort {
@@ -81,7 +82,7 @@ class PeerNet::ForPeers final : public PeerService {
 struct PeerNet::Link {
   std::shared_ptr<PeerConnection> connection;  // null: there is none
   Remote remote;
-  bool dialling = false;
+  std::set<std::string> dialling;  // addresses
   Event changed;
   uint64_t certificate = 0;  // under which it was made
   Instant again{};           // no dialling before, unless a member has connected since the last dial began
@@ -204,13 +205,14 @@ Task<Result<Bytes>> PeerNet::call_by(Route route, Bytes head, SharedBytes body, 
   bool has_dialled = false;
   while (!link.connection) {
     if (part.stopping) co_return fail(Errc::unavailable, "this node is shutting down");
-    if (!link.dialling) {
+    if (std::string address = address_of(route.peer);
+        !link.dialling.contains(address) && link.dialling.size() < kAddressesTriedMax) {
       const uint64_t arrivals = arrivals_.load();
       if (clock_.now() < link.again && (link.arrivals == arrivals || has_dialled)) co_return fail(link.problem);
       link.arrivals = arrivals;
       has_dialled = true;
-      link.dialling = true;
-      part.tasks.spawn(connect(part, link, route.peer));
+      link.dialling.insert(address);
+      part.tasks.spawn(connect(part, link, route.peer, std::move(address)));
       continue;
     }
     if (!co_await link.changed.wait_until(deadline)) co_return fail(Errc::unavailable, "timed out while connecting");
@@ -227,10 +229,11 @@ Task<void> PeerNet::retire(Part& part, std::shared_ptr<PeerConnection> connectio
   connection->stop();
 }
 
-Task<void> PeerNet::connect(Part& part, Link& link, NodeId peer) {
+Task<void> PeerNet::connect(Part& part, Link& link, NodeId peer, std::string address) {
   const uint64_t certificate = certificate_.load();
-  auto stream = co_await dial(part, peer, address_of(peer));
-  link.dialling = false;
+  auto stream = co_await dial(part, peer, address);
+  link.dialling.erase(address);
+  if (link.connection) co_return;  // another address was faster
   if (stream && !part.stopping) {
     link.certificate = certificate;
     link.remote = {credentials_of(**stream).value_or(PeerCredentials{})};
@@ -254,18 +257,23 @@ void PeerNet::resolve_with(Executor& names, Resolve resolve) {
   resolve_ = std::move(resolve);
 }
 
-// A numeric address never waits behind a slow name server. Of a name's addresses, the first that accepts is used.
+// A numeric address never waits behind a slow name server.
+Task<Result<std::vector<std::string>>> PeerNet::resolve(std::string host) {
+  if (names_ == nullptr || is_numeric_address(host)) co_return std::vector{std::move(host)};
+  const auto look_up = [&] { return resolve_(host); };
+  CO_TRY(std::vector<std::string> hosts, co_await run_on(*names_, look_up));
+  hosts.resize(std::min(hosts.size(), kAddressesTriedMax));
+  co_return hosts;
+}
+
+// Of a name's addresses, the first that accepts is used.
 Task<Result<std::unique_ptr<Stream>>> PeerNet::open_tcp(Part& part, std::string address) {
   const HostAndPort at = split(address);
-  std::vector<std::string> hosts{at.host};
-  if (names_ != nullptr && !is_numeric_address(at.host)) {
-    const auto look_up = [&] { return resolve_(at.host); };
-    CO_TRY(hosts, co_await run_on(*names_, look_up));
-  }
+  CO_TRY(const std::vector<std::string> hosts, co_await resolve(at.host));
   MUST(!hosts.empty());
   for (size_t tried = 1;; ++tried) {
     auto connected = co_await tcp_connect(*part.loop, hosts[tried - 1], at.port, seconds(kPeerSilenceSeconds));
-    if (connected || tried == std::min(hosts.size(), kAddressesTriedMax)) co_return connected;
+    if (connected || tried == hosts.size()) co_return connected;
   }
 }
 
@@ -377,15 +385,29 @@ Task<void> PeerNet::hear_briefly(Part& part, std::unique_ptr<Stream> stream, Nod
 
 Task<Result<Bytes>> PeerNet::ask_as_guest(std::string address, std::string authority, Bytes question,
                                           Instant deadline) {
+  return ask_once(std::move(address), std::move(authority), std::nullopt, std::move(question), deadline);
+}
+
+Task<Result<Bytes>> PeerNet::ask_key_holder(std::string address, std::string key, Bytes question, Instant deadline) {
+  return ask_once(std::move(address), {}, std::move(key), std::move(question), deadline);
+}
+
+Task<Result<Bytes>> PeerNet::ask_once(std::string address, std::string authority, std::optional<std::string> key,
+                                      Bytes question, Instant deadline) {
   Part& part = here();
   CO_TRY(auto context, TlsContext::make(TlsContext::Client{std::move(authority), {}}));
   CO_TRY(auto connected, co_await open_tcp(part, address));
   CO_TRY(auto stream, co_await begin_tls(std::move(connected), std::move(context), kPeerName, handshakes_, part.scratch,
                                          clock_, std::min(deadline, clock_.now() + kHandshake)));
+  if (key && (key->empty() || stream->tls()->key_fingerprint != *key))
+    co_return fail(Errc::unauthorized, "the TLS key at " + address +
+                                           " is not that member's: check that no proxy ends TLS on the peer port");
   PeerConnection connection(clock_, std::move(stream), {}, nullptr);
   TaskGroup running;
   running.spawn(connection.run());
+  const auto at = part.heard.insert(part.heard.end(), &connection);  // so that stop() ends the call
   auto answer = co_await connection.call(Traffic::control, question, deadline);
+  part.heard.erase(at);
   connection.stop();
   co_await running.join();
   co_return answer;

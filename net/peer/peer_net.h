@@ -6,6 +6,7 @@
 //   - each shard has connections of its own, one for each class of traffic: none waits for another's. They are made when first needed,
 //     and made again after a failure, not more often than ten times a second. A member that connects ends that pause, so a call to a node
 //     that has restarted does not fail with the error of an earlier attempt
+//   - a dial to a peer's new address does not wait for one to its old address
 //   - a probe uses the connection for data, or a second one while a large message occupies that
 //   - a peer that is gone without a word is noticed within kPeerSilenceSeconds
 // Until use() and listen() this node is alone: every call is Errc::unavailable.
@@ -16,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "core/catalog/node_keys.h"
@@ -53,6 +55,8 @@ class PeerNet final : public Net, public GuestNet {
 
   Task<Result<Bytes>> ask_as_guest(std::string address, std::string authority, Bytes question,
                                    Instant deadline) override;
+  Task<Result<Bytes>> ask_key_holder(std::string address, std::string key, Bytes question, Instant deadline) override;
+  Task<Result<std::vector<std::string>>> resolve(std::string host) override;
   Result<std::string> fingerprint_of(const std::string& certificate) const override;
 
   Task<Result<Bytes>> call(NodeId to, Traffic traffic, Bytes request, Instant deadline) override;
@@ -75,7 +79,9 @@ class PeerNet final : public Net, public GuestNet {
   bool is_peer(const NodeId& node) const;
   Task<Result<Bytes>> call_by(Route route, Bytes head, SharedBytes body, Instant deadline);
   Task<void> retire(Part& part, std::shared_ptr<PeerConnection> connection);
-  Task<void> connect(Part& part, Link& link, NodeId peer);
+  Task<void> connect(Part& part, Link& link, NodeId peer, std::string address);
+  Task<Result<Bytes>> ask_once(std::string address, std::string authority, std::optional<std::string> key,
+                               Bytes question, Instant deadline);
   Task<Result<std::unique_ptr<Stream>>> open_tcp(Part& part, std::string address);
   Task<Result<std::unique_ptr<Stream>>> dial(Part& part, NodeId peer, std::string address);
   Task<void> accept_loop();

@@ -2,9 +2,11 @@
 #include <cstdint>
 
 #include "core/base/must.h"
+#include "core/catalog/member_names.h"
 #include "core/catalog/node_keys.h"
 #include "core/membership/copy_report.h"
 #include "core/membership/key_message.h"
+#include "core/membership/ring_secret.h"
 #include "core/membership/sealed_secrets.h"
 #include "core/membership/secrets_plan.h"
 #include "core/peer/admission.h"
@@ -17,6 +19,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto answer = decode_answer(bytes)) MUST(encode_answer(*answer).size() <= size);
   if (const auto own = decode_node_key(bytes)) MUST(decode_node_key(*key_entry({}, *own).value) == *own);
   if (const auto ca = decode_listed_authority(bytes)) MUST(decode_listed_authority(*authority_entry(*ca).value) == *ca);
+  if (const auto member = decode_listed_member(bytes))
+    MUST(decode_listed_member(*member_entry({}, *member).value) == *member);
+  if (const auto retired = decode_retired_secrets(bytes)) MUST(retired->size() <= size);
+  if (const auto nonce = decode_report_request(bytes)) MUST(encode_report_request(*nonce) == bytes);
+  MUST(!decode_member_report(bytes, "a secret that no input knows", "nonce"));  // it decodes the fields first
   if (const auto text = decode_key_message(bytes)) MUST(encode_key_message(*text).size() <= size);
   if (const auto listed = decode_listed_secrets_key(bytes))
     MUST(decode_listed_secrets_key(encode_listed_secrets_key(*listed)) == *listed);

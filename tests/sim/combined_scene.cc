@@ -85,6 +85,8 @@ void Scene::configure(size_t m) {
   MachineSettings settings = read_settings_(plan.settings_file());
   NodeDriver& driver = cluster.node(m);
   settings.options.join = driver.options().join;
+  settings.options.members = driver.options().members;
+  settings.options.info.advertised_name = driver.options().info.advertised_name;
   driver.options() = settings.options;
   driver.enable_services().telemetry = settings.has_telemetry;
   cluster.set_shards(m, settings.shards);
@@ -95,6 +97,12 @@ void Scene::configure(size_t m) {
 
 Task<void> Scene::start_machines() {
   for (size_t m = 0; m < cluster.size(); ++m) configure(m);
+  if (cluster.size() > 1 && plan["names"] == "--members") {
+    cluster.give_member_list();
+    for (size_t m = cluster.size(); m-- > 0;) co_await cluster.power_on(m);
+    co_return co_await settle(cluster, cluster.size());
+  }
+  if (cluster.size() > 1 && plan.has("names")) cluster.give_names();
   co_await cluster.found({});
   for (size_t m = 1; m < cluster.size(); ++m) co_await cluster.join(m);
   if (cluster.size() > 1) co_await settle(cluster, cluster.size());
@@ -132,6 +140,8 @@ Task<void> Scene::keep_watch(const TaskGroup& story) {
       if (cluster.is_up(m) || machines_[m].back_at > now()) continue;
       if (plan["changes"].contains("options"))
         trace("the setting " + plan.redraw(Scope::setting, dice) + " is drawn again");
+      if (cluster.size() > 1 && plan.has("names") && chance(50))
+        cluster.move(m, "address " + std::to_string(cluster.scheduler.steps()));
       configure(m);
       cluster.world(m).disk.clear_faults();
       co_await cluster.wake(m, dice.below(100));

@@ -11,7 +11,7 @@ namespace {
 // As a node of the ring does; whether the port for CQL was closed over it.
 Task<bool> say_missed(NodeDriver& driver) {
   bool closed = false;
-  driver.node().missed_node().on_close([&closed] { closed = true; });
+  driver.node().missed_node().on_change([&closed] { closed = true; });
   PeerRequest request{.bytes = encode_question(TellMissed{"10.0.0.8", "10.0.0.7:7000"})};
   (void)co_await driver.node().invitations().answer(std::move(request));
   co_return closed;

@@ -52,6 +52,7 @@ Task<bool> is_settled(SimCluster& cluster, size_t nodes) {
   size_t agree = 0;
   for (size_t machine = 0; machine < cluster.size(); ++machine) {
     if (!cluster.is_up(machine)) continue;
+    if (!cluster.serves(machine)) co_return false;
     RingRef ring;
     bool is_out = false;
     const auto look = [&](Node& node) -> Task<Status> {

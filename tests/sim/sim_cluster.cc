@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/membership/missed_node.h"
 #include "core/membership/peer_port.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
@@ -23,13 +24,16 @@ Token token_of_turn(size_t turn, size_t turns) {
 
 }  // namespace
 
-// A machine's peer port, without TLS. A guest reaches only the node that it was told to join through, which is the first machine.
+// A machine's peer port, without TLS. A guest without a name reaches only the node that it was told to join through, which is the first machine.
 // Keys are texts that survive a power cut. A node in the rack "keyless" holds no signing key.
 class SimCluster::Port final : public PeerPort, public GuestNet, public PeerService {
  public:
   Port(SimCluster& cluster, Machine& machine) : cluster_(cluster), machine_(machine) {}
   bool is_listening() const { return guests_ != nullptr; }
-  void close() { guests_ = nullptr; }
+  void close() {
+    guests_ = nullptr;
+    machine_.world.net.set_open_to_guests(false);
+  }
 
   GuestNet& guest_net() override { return *this; }
   Task<void> set_clock_from(std::string, JoinToken) override { co_return; }
@@ -69,12 +73,14 @@ class SimCluster::Port final : public PeerPort, public GuestNet, public PeerServ
   }
   Status listen(PeerService& guests) override {
     guests_ = &guests;
+    machine_.world.net.set_open_to_guests(machine_.is_named());
     machine_.join_progress.notify_all();
     return {};
   }
 
   Result<std::string> fingerprint_of(const std::string&) const override { return fingerprint(); }
   Task<Result<Bytes>> ask_as_guest(std::string address, std::string, Bytes question, Instant deadline) override {
+    if (machine_.is_named()) co_return co_await ask_key_holder(std::move(address), {}, std::move(question), deadline);
     const Port& host = *cluster_.machines_.front()->port;
     if (!machine_.up || address != machine_.node.options().join.through || !host.is_listening())
       co_return fail(Errc::unavailable, "nobody answers there");
@@ -86,6 +92,29 @@ class SimCluster::Port final : public PeerPort, public GuestNet, public PeerServ
     };
     CO_TRY_STATUS(co_await cluster_.ask(0, deliver));
     co_return answer;
+  }
+  Task<Result<Bytes>> ask_key_holder(std::string address, std::string key, Bytes question, Instant deadline) override {
+    SimNetwork& network = cluster_.network;
+    SimNet* const there = network.machine_at(address);
+    const Error silence{Errc::unavailable, "nobody answers there", {}};
+    if (there == nullptr || !co_await network.carry_for_guest(machine_.world.net, *there, question.size()))
+      co_return fail(silence);
+    size_t number = 0;
+    while (&cluster_.world(number).net != there) ++number;
+    const Port& host = *cluster_.machines_[number]->port;
+    Bytes answer;
+    const auto deliver = [&](Node& node) -> Task<Status> {
+      if (!host.is_listening() || (!key.empty() && key != key_of(node.info().host_id))) co_return fail(silence);
+      PeerRequest request{.bytes = std::move(question), .deadline = deadline};
+      answer = co_await host.guests_->answer(std::move(request));
+      co_return Status{};
+    };
+    CO_TRY_STATUS(co_await cluster_.ask(number, deliver));
+    if (!co_await network.carry_for_guest(*there, machine_.world.net, answer.size())) co_return fail(silence);
+    co_return answer;
+  }
+  Task<Result<std::vector<std::string>>> resolve(std::string host) override {
+    return cluster_.network.resolve(std::move(host));
   }
 
  private:
@@ -140,11 +169,56 @@ Task<void> SimCluster::run_node(Machine& machine) {
   const Status started = co_await machine.node.start(machine.shards);
   if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
   if (ring_) require_ok(co_await machine.node.node().membership().take_part(ring_));
-  if (started && !ring_ && !machine.node.node().is_alone())
+  machine.wants_restart = false;
+  machine.is_waiting = started && machine.node.node().membership().is_forming();
+  if (started && machine.is_named() && !machine.node.node().membership().entry().has_to_ask() &&
+      !machine.node.node().info().is_export_only)
+    (void)co_await machine.node.node().membership().open_peer_port(*machine.port);
+  else if (started && !ring_ && !machine.node.node().is_alone())
     (void)co_await machine.node.node().membership().keys().open(*machine.port);  // fails where the power does
   if (started) machine.node.node().ring_keeper().set_serves_clients(true);
   co_await caller.hop();
   machine.up = started.has_value();
+  if (machine.is_waiting) machine.joining.spawn(run_formation(machine));
+}
+
+Task<void> SimCluster::run_formation(Machine& machine) {
+  Executor& caller = *Executor::current();
+  co_await machine.world.shards.front()->hop();
+  Status joined = fail(Errc::cancelled, "the machine has no power");
+  if (machine.up) joined = co_await machine.node.node().membership().join_ring(*machine.port, "");
+  machine.clients.enter();
+  if (joined && machine.up) joined = co_await machine.node.start_services();
+  machine.clients.leave();
+  machine.is_waiting = !joined;
+  machine.wants_restart = !joined && machine.up;
+  co_await caller.hop();
+}
+
+void SimCluster::give_names() {
+  for (size_t m = 0; m < size(); ++m) {
+    node(m).options().info.advertised_name = name_of(m);
+    network.dns[name_of(m)] = world(m).net.address();
+  }
+}
+
+void SimCluster::give_member_list() {
+  give_names();
+  MemberList list{.secret = "the secret of the simulated members"};
+  for (size_t m = 0; m < size(); ++m) list.names.push_back(peer_address(name_of(m), 7000));
+  for (size_t m = 0; m < size(); ++m) node(m).options().members = list;
+}
+
+void SimCluster::move(size_t machine, const std::string& address) {
+  world(machine).net.move_to(address);
+  network.dns[name_of(machine)] = address;
+}
+
+Task<void> SimCluster::power_on(size_t machine) { return run_node(*machines_[machine]); }
+
+bool SimCluster::serves(size_t number) const {
+  Machine& machine = *machines_[number];
+  return machine.up && !machine.is_waiting && !machine.node.node().missed_node().is_closed();
 }
 
 Task<Status> SimCluster::end_node(Machine& machine, Instant deadline) {
@@ -251,7 +325,7 @@ Task<void> SimCluster::run_join(Machine& machine) {
 
 // Returns as soon as the node is admitted, so that tests can interfere with the rest of its join.
 Task<void> SimCluster::let_in(Machine& machine) {
-  if (!machine.up || !machine.node.node().membership().entry().has_to_ask()) co_return;
+  if (!machine.up || machine.is_waiting || !machine.node.node().membership().entry().has_to_ask()) co_return;
   machine.joining.spawn(run_join(machine));
   if (machine.joining.running() > 0) co_await machine.join_progress.wait();
 }
@@ -324,7 +398,7 @@ void SimCluster::lose_disk(size_t number) {
 Task<void> SimCluster::replace(size_t number) {
   MUST(number != 0);  // who invites it
   lose_disk(number);
-  machines_[number]->replaced = world(number).net.name();
+  machines_[number]->replaced = machines_[number]->is_named() ? name_of(number) : world(number).net.name();
   co_await wake(number, 0);
 }
 
@@ -349,6 +423,7 @@ Task<Result<QueryResult>> SimCluster::query(size_t number, std::string text, std
                                             Consistency serial) {
   Machine& machine = *machines_[number];
   if (!machine.up) co_return fail(Errc::unavailable, "the machine has no power");
+  if (!serves(number)) co_return fail(Errc::unavailable, "the CQL port is closed");
   CqlClient client(machine.world, machine.node);
   machine.clients.enter();
   auto answer = co_await client.run(std::move(text), 0, level, serial);

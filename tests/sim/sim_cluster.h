@@ -38,6 +38,16 @@ class SimCluster {
   // The first machine alone, with these tables; the others come in as real ones do, each when it is told to.
   Task<void> found(std::vector<Table> tables);
   Task<void> join(size_t machine);  // through the first; returns when it is let in, or has no power
+  // Gives the machines the names db-0, db-1, ..., with DNS records. Named nodes reach each other as guests too.
+  void give_names();
+  // The same, and each gets all names as --members, with one secret.
+  void give_member_list();
+  static std::string name_of(size_t machine) { return "db-" + std::to_string(machine); }
+  void move(size_t machine, const std::string& address);  // with its DNS record
+  Task<void> power_on(size_t machine);                    // its first start; it does not wait for a ring
+  bool serves(size_t machine) const;                      // `ringlet serve` would accept clients
+  // `ringlet serve` would start this node again by itself. Here the test does that, because it owns the power.
+  bool wants_restart(size_t machine) const { return machines_[machine]->wants_restart; }
   // As an operator who asks the node itself. An error where the machine lost power meanwhile, whatever it had said.
   Task<Status> ask(size_t machine, std::function<Task<Status>(Node&)> work);
   Task<Status> let_go(size_t asked,
@@ -78,11 +88,14 @@ class SimCluster {
     std::string replaced;  // address of the node whose place it is to take
     size_t shards = world.shards.size();
     bool up = false;
+    bool is_waiting = false, wants_restart = false;  // for the nodes of --members
+    bool is_named() { return !node.options().info.advertised_name.empty(); }
     bool may_have_left = false;  // its ring: then its node does not start again
   };
   Task<void> run_node(Machine& machine);
   Task<Status> make_tables(Machine& machine, const std::vector<Table>& tables);
   Task<void> let_in(Machine& machine);
+  Task<void> run_formation(Machine& machine);
   Task<void> run_join(Machine& machine);
   Task<Result<std::string>> invite(const Machine& guest);
   Task<Status> end_node(Machine& machine, Instant deadline);

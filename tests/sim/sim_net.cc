@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/ring_limits.h"
+#include "core/env/run_on.h"
 
 namespace ringlet::sim {
 
@@ -28,12 +29,13 @@ Task<Result<Bytes>> SimNet::call(NodeId to, Traffic traffic, Bytes request, Inst
   const auto known = std::ranges::find(peers_, to, &PeerAddress::id);
   if (known == peers_.end()) co_return fail(Errc::unavailable, "this ring has no such node");
   if (network_ == nullptr) co_return fail(Errc::unavailable, "this machine is alone");
-  const auto is_there = [&](const SimNet* other) { return known->address.starts_with(other->address_ + ":"); };
-  const auto end = std::ranges::find_if(network_->ends_, is_there);
-  if (end == network_->ends_.end()) co_return fail(Errc::unavailable, "nobody answers there");
-  if ((*end)->self_ != to && (*end)->service_ == nullptr) co_return fail(Errc::unavailable, "nobody answers there");
-  if ((*end)->self_ != to)
-    co_return fail((*end)->knows(self_) ? Errc::unavailable : Errc::unauthorized, "another node answers there");
+  SimNet* const end = network_->machine_at(known->address);
+  if (end == nullptr) co_return fail(Errc::unavailable, "nobody answers there");
+  if (end->service_ == nullptr && end->is_open_to_guests_)
+    co_return fail(Errc::unauthorized, "a stranger answers there");
+  if (end->self_ != to && end->service_ == nullptr) co_return fail(Errc::unavailable, "nobody answers there");
+  if (end->self_ != to)
+    co_return fail(end->knows(self_) ? Errc::unavailable : Errc::unauthorized, "another node answers there");
   if (request.size() > kPeerMessageBytesMax) co_return fail(Errc::invalid, "the message is too large");
   const size_t bytes = request.size();
   if (bytes_to_[to] + bytes > kPeerBytesMax) co_return fail(Errc::overloaded, "too much is under way to this peer");
@@ -41,7 +43,7 @@ Task<Result<Bytes>> SimNet::call(NodeId to, Traffic traffic, Bytes request, Inst
   Executor& home = *Executor::current();
   const auto call = std::make_shared<SimCall>(home);
   waiting_.push_back(call);
-  const auto parcel = std::make_shared<SimNetwork::Parcel>(call, *this, **end, traffic, std::move(request), deadline);
+  const auto parcel = std::make_shared<SimNetwork::Parcel>(call, *this, *end, traffic, std::move(request), deadline);
   co_await network_->wires_.hop();
   network_->under_way_.spawn(network_->carry(parcel));
   co_await home.hop();
@@ -84,6 +86,26 @@ void SimNet::fail_calls(const Error& error) {
 
 SimNetwork::SimNetwork(SimScheduler& scheduler, RngSource& dice)
     : scheduler_(scheduler), wires_(scheduler, "network"), timeline_(scheduler), dice_(dice.stream("network")) {}
+
+Task<Result<std::vector<std::string>>> SimNetwork::resolve(std::string host) {
+  if (const auto record = dns.find(host); record != dns.end()) co_return std::vector{record->second};
+  co_await Executor::current()->sleep_until(scheduler_.now() + dns_failure_time);
+  co_return fail(Errc::not_found, "cannot resolve " + host);
+}
+
+SimNet* SimNetwork::machine_at(const std::string& address) const {
+  std::string host = address.substr(0, address.rfind(':'));
+  if (const auto record = dns.find(host); record != dns.end()) host = record->second;
+  SimNet* found = nullptr;
+  for (SimNet* end : ends_)
+    if (end->address_ == host && (found == nullptr || (!found->powered_ && end->powered_))) found = end;
+  return found;
+}
+
+Task<bool> SimNetwork::carry_for_guest(SimNet& from, SimNet& to, size_t bytes) {
+  const auto carry = [&] { return travel(from, to, "a guest's message", bytes); };
+  co_return co_await run_on(wires_, carry);
+}
 
 void SimNetwork::cut(const SimNet& from, const SimNet& to) {
   cuts_.insert({from.name(), to.name()});

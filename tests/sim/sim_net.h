@@ -50,6 +50,8 @@ class SimNet final : public Net {
     uint64_t messages = 0, bytes = 0;
   };
   const Totals& totals() const { return totals_; }  // of the requests and responses from and to this machine
+  // Its peer port is open although it is in no ring, so the nodes that call it meet a stranger.
+  void set_open_to_guests(bool is_open) { is_open_to_guests_ = is_open; }
   void move_to(std::string address) { address_ = std::move(address); }
 
  private:
@@ -68,7 +70,7 @@ class SimNet final : public Net {
   Totals totals_;
   size_t answering_ = 0;
   Event idle_;
-  bool powered_ = true;
+  bool powered_ = true, is_open_to_guests_ = false;
 };
 
 class SimNetwork {
@@ -82,9 +84,15 @@ class SimNetwork {
 
   SimNetwork(SimScheduler& scheduler, RngSource& dice);
   Weather weather;
-  void cut(const SimNet& from, const SimNet& to);  // this direction alone
-  void mend();                                     // all cuts, and the weather
-  Task<void> settle();                             // until nothing is under way; from any executor
+  // From names to addresses. A record stays as it is when its machine moves, until the test changes it.
+  std::map<std::string, std::string> dns;
+  Duration dns_failure_time = seconds(2);
+  Task<Result<std::vector<std::string>>> resolve(std::string host);
+  SimNet* machine_at(const std::string& address) const;  // HOST:PORT; a machine without power gives way to another
+  Task<bool> carry_for_guest(SimNet& from, SimNet& to, size_t bytes);  // false: the message never arrives
+  void cut(const SimNet& from, const SimNet& to);                      // this direction alone
+  void mend();                                                         // all cuts, and the weather
+  Task<void> settle();                                                 // until nothing is under way; from any executor
   SimTimeline& timeline() { return timeline_; }
   uint64_t faults() const { return faults_; }  // messages that were lost, late, doubled or cut off
 

@@ -142,7 +142,7 @@ TEST_CASE("sim: a replacement, a join or a leave that needs a dead node is rejec
       RingNode guest = node.membership().own_node();
       guest.id = random_uuid(1, 1);
       guest.address = "guest";
-      CO_TRY_STATUS(co_await node.ring_keeper().let_in(guest, kNewestFormat, {}));
+      CO_TRY_STATUS(co_await node.ring_keeper().let_in({.node = guest, .format = kNewestFormat}, {}));
       co_return Status{};
     };
     co_await cluster.crash(3);

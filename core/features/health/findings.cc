@@ -357,8 +357,12 @@ Found left_ring(Facts facts) {
 Found ring_looks_here(Facts facts) {
   if (!facts.looked_for) return {};
   const auto& [means, todo] = *facts.looked_for;
-  return against_writes(
-      make_finding(HealthLevel::bad, "A ring expects one of its nodes at this address.", means, todo));
+  return Finding{.level = HealthLevel::bad,
+                 .title = "A ring expects one of its nodes at this address.",
+                 .means = means,
+                 .todo = todo,
+                 .stops_writes = true,
+                 .is_dismissible = true};
 }
 
 Found memory_near_cap(Facts facts) {

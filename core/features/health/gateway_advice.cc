@@ -51,8 +51,9 @@ constexpr GatewayAdvice kGatewayAdvice[] = {
      "`token`. This erases the gateway."},
     {"ring_looks_here",
      "Put the original card back if you have it. Otherwise run `ringlet invite --replace ADDRESS` against another "
-     "node, "
-     "and put `reset.txt` on this gateway's boot partition, with a `ringlet.toml` that sets `join` and that `token`."}};
+     "node, and set `join` and that `token` in this gateway's `ringlet.toml`. If it already has tables, keep its card "
+     "for an export and use a new one. If it is an unrelated gateway, run `ringlet status --dismiss "
+     "ring_looks_here`."}};
 
 }  // namespace
 

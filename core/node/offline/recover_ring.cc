@@ -1,6 +1,7 @@
 // Entries of the log whose commit is unknown are applied, because the lost majority may have acknowledged them.
 #include "core/node/offline/recover_ring.h"
 
+#include "core/catalog/member_names.h"
 #include "core/membership/fence.h"
 #include "core/node/offline/stopped_node.h"
 
@@ -50,6 +51,15 @@ Task<void> probe_survivors(Env& env, RecoveryFacts& facts) {
   TaskGroup probes;
   for (const RingNode& node : facts.catalog.ring->nodes())
     if (node.id != facts.self) probes.spawn(probe_survivor(env, node.id, facts));
+  co_await probes.join();
+  // Without a majority, the catalog cannot have a survivor's new address.
+  std::vector<PeerAddress> named;
+  for (const RingNode& node : facts.catalog.ring->nodes())
+    if (const std::string name = member_name(*facts.catalog.entries, node.id);
+        !name.empty() && node.id != facts.self && !facts.replies.contains(node.id))
+      named.push_back({node.id, peer_address(name, node.peer_port)});
+  env.net.set_peers(named);
+  for (const PeerAddress& peer : named) probes.spawn(probe_survivor(env, peer.id, facts));
   co_await probes.join();
 }
 

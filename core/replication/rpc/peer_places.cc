@@ -41,6 +41,12 @@ void PeerPlaces::guess(const NodeId& node, const std::string& address) {
   tell_net();
 }
 
+std::string PeerPlaces::address_of(const NodeId& node) const {
+  const auto found = places_.find(node);
+  if (found == places_.end()) return {};
+  return found->second.said.empty() ? found->second.listed : found->second.said;
+}
+
 bool PeerPlaces::has_moved(const NodeId& node) const {
   const auto found = places_.find(node);
   return found != places_.end() && !found->second.said.empty();

@@ -24,7 +24,8 @@ class PeerPlaces {
   // Nobody was found: from now on the node is looked for there; empty: where the ring has it. It has no effect for a few
   // seconds after heard(), because a node that has just returned still counts as down.
   void guess(const NodeId& node, const std::string& address);
-  bool has_moved(const NodeId& node) const;  // the ring does not have its address yet
+  std::string address_of(const NodeId& node) const;  // HOST:PORT at which it is called now; empty: it is no peer
+  bool has_moved(const NodeId& node) const;          // the ring does not have its address yet
   // By the node's own word, where the ring does not have that yet.
   struct Word {
     std::string host;

@@ -34,6 +34,7 @@ struct NodeInfo {
   std::string cluster_name = "ringlet";
   std::string data_center = "datacenter1", rack = "rack1";
   std::string address = "127.0.0.1";  // where clients reach it; never a wildcard
+  std::string advertised_name;        // the host name by which peers find it; empty: it has none
   uint16_t cql_port = 9042, http_port = 8080, peer_port = 7000;
   std::vector<Token> tokens;  // ring positions it owns
   std::string version;        // Ringlet's own

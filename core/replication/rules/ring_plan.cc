@@ -75,6 +75,22 @@ std::optional<raft::Members> next_members(const Ring& ring, const raft::Members&
   return std::nullopt;
 }
 
+std::optional<raft::Members> without_dead_vote(const Ring& ring, const raft::Members& members, const NodeSet& answering,
+                                               const NodeSet& dead) {
+  std::optional<NodeId> dead_voter;
+  bool has_heir = false;
+  for (size_t i = 0; i < ring.nodes().size(); ++i) {
+    const RingNode& node = ring.nodes()[i];
+    if (dead[i] && !answering[i] && members.voters.contains(node.id)) dead_voter = node.id;
+    has_heir |= answering[i] && node.state == RingNode::State::normal && members.learners.contains(node.id);
+  }
+  if (!dead_voter || !has_heir || members.voters.size() == 1) return std::nullopt;
+  raft::Members next = members;
+  next.voters.erase(*dead_voter);
+  next.learners.insert(*dead_voter);
+  return next;
+}
+
 bool is_released(const Ring& ring, const raft::Members& members, const NodeId& node) {
   return ring.has_left(node) && !(ring.find(node) && members.voters.contains(node));
 }

@@ -25,6 +25,11 @@ namespace ringlet {
 std::optional<raft::Members> next_members(const Ring& ring, const raft::Members& members, const NodeId& leader,
                                           const NodeSet& answering);
 
+// Takes the vote from one of the `dead` nodes if a live node has none, to which next_members() then gives it. Dropping the vote first
+// never needs more live voters than before. REQUIRES: next_members() has no change.
+std::optional<raft::Members> without_dead_vote(const Ring& ring, const raft::Members& members, const NodeSet& answering,
+                                               const NodeSet& dead);
+
 // Whether the ring can do without this node. One that has left is needed until its vote is gone, because it may be half of the majority.
 bool is_released(const Ring& ring, const raft::Members& members, const NodeId& node);
 

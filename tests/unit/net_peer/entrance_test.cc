@@ -82,6 +82,22 @@ TEST_SUITE("entrance") {
     CHECK(impostor.secrets.empty());
   }
 
+  TEST_CASE("a proof goes only to the holder of the expected key, even if the ring's CA has signed another") {
+    const TlsAuthority ring;
+    Host newcomer(ring, ring), member(ring, ring), relay(ring, ring);
+    const KeyAndCertificate own = make_certificate(ring.own, {{kPeerName}, peer_identity({}), kNoEnd}).value();
+    CHECK(member.net.use(own, ring.own.certificate));
+    const Bytes question = encode_question(AskEntry{.secret = token_for(ring).secret, .wall = Timestamp{1}});
+    const auto ask = [&](const Host& host) {
+      return run_and_wait(newcomer.loop, newcomer.net.ask_key_holder("127.0.0.1:" + std::to_string(host.net.port()),
+                                                                     read_certificate(own.certificate)->key_fingerprint,
+                                                                     question, newcomer.clock.now() + seconds(20)));
+    };
+    CHECK(ask(member));
+    CHECK_FALSE(ask(relay));
+    CHECK(relay.secrets.empty());
+  }
+
   TEST_CASE("a node joins through a host name, which is resolved off its loop and never by the C library") {
     const TlsAuthority ring, other;
     Host newcomer(other, other), member(ring, ring);

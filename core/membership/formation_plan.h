@@ -1,0 +1,43 @@
+// The decisions of nodes that share --members: to found, to join, to replace, to start again or to wait. README.md has the reasons. Pure.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/catalog/catalog_entries.h"
+#include "core/membership/data_safety.h"
+#include "core/membership/ring_secret.h"
+
+namespace ringlet {
+
+struct PolledMember {
+  std::string name;     // NAME:PORT, as it is listed
+  std::string address;  // HOST:PORT at which it responded
+  Result<MemberReport> report;
+};
+using MemberPoll = std::vector<PolledMember>;  // every listed member, including this node, sorted by name
+
+struct FormationStep {
+  enum class Kind : uint8_t { wait, confirm, found, join };  // confirm: poll again at once
+  Kind kind = Kind::wait;
+  std::string reason = {};  // to wait
+  MemberPoll through = {};  // the members to ask for admission
+};
+// For an empty node. `previous` is a poll that had ended before this one began, or empty.
+FormationStep plan_formation(const MemberReport& own, const MemberPoll& poll, const MemberPoll& previous);
+
+// Whether a ring that is still forming has lost its majority to erased disks, so that this member must start again as an empty node.
+bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::set<NodeId>& voters);
+
+// The listed members that have not finished joining.
+std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries& entries,
+                                         const std::vector<std::string>& names);
+
+// The member that an empty node with the ring's secret replaces, or none if it is a new member. An error says why it must wait.
+// An operator has agreed to the replacement of the `approved` nodes.
+Result<std::optional<NodeId>> plan_return(const RingState& state, const CatalogEntries& entries, const AskEntry& entry,
+                                          const std::set<NodeId>& approved);
+
+}  // namespace ringlet
