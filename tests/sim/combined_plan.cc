@@ -146,6 +146,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "short retention", {kUnset, kUnset, "undone"}},
 
       // Only for three nodes.
+      {kScene, "names", {kUnset, "advertised", "--members"}},  // with names, a start may change the address
       {kScene, "last replication factor", {"1", "1", "2", "3"}},
       {kScene, "exchanged nodes", {"1", "1", "2"}},
   };
@@ -221,6 +222,7 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
   constexpr const char* kRejects = "it only rejects a request, which is then not acknowledged";
   constexpr const char* kDirectory = "the simulated disk is the data directory";
   constexpr const char* kJoin = "the dimension `nodes` forms the ring with it";
+  constexpr const char* kNames = "the dimension `names` sets it";
   static const std::map<std::string, std::string> settings = {
       {"data", kDirectory},
       {"must-exist", kDirectory},
@@ -243,6 +245,9 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"admin-password-file", "it reads a real file, and logins decide only who may write"},
       {"join", kJoin},
       {"token", kJoin},
+      {"advertise-name", kNames},
+      {"members", kNames},
+      {"ring-secret-file", kNames},
       {"witness", "a witness stores no rows; witness_sim_test.cc has its rings"},
       {"restored", "older_copy_sim_test.cc has the directories that go back"},
       {"export-only", "such a node takes no writes and runs no services"},
