@@ -36,7 +36,8 @@ Task<Status> MissedNode::load() {
   CO_TRY(const auto name, co_await local_.setting(kOwnNameSetting));
   const bool has_same_name =
       !info_.advertised_name.empty() && name.value_or(info_.advertised_name) == info_.advertised_name;
-  if (has_same_name || address.value_or(told_->address) == info_.address) co_return Status{};
+  has_moved_ = address.value_or(told_->address) != info_.address;
+  if (has_same_name || !has_moved_) co_return Status{};
   co_return co_await reopen("it has left the address at which a ring expected a member");
 }
 
@@ -52,7 +53,7 @@ void MissedNode::use(GuestNet& net) {
 
 Task<void> MissedNode::ask_ring() {
   if (!closed_) co_return;
-  Bytes question = encode_question(AskMissed{told_->address, info_.address, info_.advertised_name});
+  Bytes question = encode_question(AskMissed{has_moved_ ? "" : told_->address, info_.address, info_.advertised_name});
   const auto bytes =
       co_await net_->ask_as_guest(told_->there, {}, std::move(question), env_.clock.now() + kAskRingTimeout);
   const auto answer = decode_answer(bytes.value_or(Bytes()));
@@ -87,6 +88,7 @@ Task<void> MissedNode::hear(TellMissed told) {
   if (told.address == dismissed_) co_return;
   const bool is_news = !told_;
   told_ = std::move(told);
+  has_moved_ = false;
   if (!is_news) co_return;
   closed_ = has_little_to_lose();
   tell();

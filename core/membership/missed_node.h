@@ -57,6 +57,7 @@ class MissedNode {
   std::optional<TellMissed> told_;
   std::optional<std::string> dismissed_;  // TellMissed::address
   bool closed_ = false;
+  bool has_moved_ = false;  // to another address since the ring found it
   std::function<void()> on_change_;
   PeriodicTask task_;
 };

@@ -53,7 +53,7 @@ struct AskTime {};  // refused by a node whose clock is not trusted
 struct AskFormat {};
 // Does the ring still expect a member where the asking node is?
 struct AskMissed {
-  std::string missed;         // TellMissed::address
+  std::string missed;         // TellMissed::address; empty if the asking node has moved since
   std::string address, name;  // of the asking node
 };
 using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed, AskTime, AskFormat, AskMissed>;

@@ -385,9 +385,7 @@ TEST_SUITE("members_sim") {
           cluster.move(1, "room 1");
           co_await cluster.wake(1, 1);
         } else if (end == "the node moves") {
-          co_await cluster.crash(0);
           cluster.move(2, "room 2");
-          ring.options(2).info.advertised_name.clear();
           co_await ring.restart(2);
         } else {
           CHECK(co_await cluster.ask(2, [](Node& node) { return node.missed_node().dismiss(); }));
