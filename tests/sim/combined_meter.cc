@@ -45,12 +45,22 @@ class MeterFeature final : public Feature {
                                    : row.at("v::boolean").front();
     if (found != readings_ && !scene_.may_have_lost_unsynced)
       scene_.violate("a field and its sibling give the last value", "after " + last_line_);
+    if (!found.empty() && !scene_.may_have_lost_unsynced) co_await check_held_value(found.rbegin()->second);
     co_await scene_.insist("the meter's table learns its name", [this](Node& node) { return check_table(node); });
     co_await scene_.sleep(millis(2));
   }
 
  private:
   bool is_limited() const { return scene_.plan["meter"] != "yes"; }
+
+  Task<void> check_held_value(double last) {
+    const Records rows =
+        co_await scene_.select({std::string("SELECT time_weighted_avg(v) AS held FROM meter.\"") + kMeterTable +
+                                "\" WHERE time >= 5000 AND time < 6000 ALLOW FILTERING"});
+    if (rows.empty() || !rows[0].contains("held") ||
+        std::bit_cast<double>(load_big<uint64_t>(rows[0].at("held").data())) != last)
+      scene_.violate("a field's last value holds into a later range", "after " + last_line_);
+  }
 
   Task<void> change_limits(int round) {
     if (round == 0) {
