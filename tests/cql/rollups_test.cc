@@ -390,6 +390,9 @@ TEST_SUITE("rollups") {
       co_await plant.run("DELETE FROM r WHERE series = 'room=a' AND time IN (1, 2)");
       co_await plant.settle();
       CHECK_EQ(co_await plant.shown("SELECT room, samples, v_max FROM r_60s"), "'a' 1 1");
+      co_await plant.run("DELETE FROM r WHERE series = 'room=a' AND time = 3 AND nanos <= 5");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT v_max FROM r_60s"), "1");
     });
   }
 

@@ -110,7 +110,9 @@ void Rollups::keep_row_changes(const Rollup& rollup, std::vector<Cells>& changes
   const auto is_one_instant = [&](const Cells& end) {
     for (size_t i = 0; i <= rollup.series_columns + kTicks; ++i)
       if (range_start.empty() || !end[i] || end[i] != range_start[i]) return false;
-    return true;
+    // Bounds within a millisecond are the last piece of a longer period.
+    const size_t last = rollup.series_columns + kFirstKey + rollup.key_cells - 1;
+    return rollup.key_cells == 1 || (!range_start[last] && !end[last]);
   };
   for (Cells& change : changes) {
     const ChangeOperation operation = operation_in(change[rollup.series_columns + kOperation]);
