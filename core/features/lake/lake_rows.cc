@@ -74,7 +74,7 @@ Result<std::unique_ptr<LakeRows>> LakeRows::open(const LakeReading& reading, con
   if (!table->dropped.empty())
     rows->merged_ = without_hidden(std::move(rows->merged_),
                                    std::make_shared<const std::vector<HiddenColumn>>(hidden_columns(*table)));
-  rows->live_.begin(*rows->merged_, rows->now_, false, UINT32_MAX);
+  rows->live_.begin(*rows->merged_, rows->now_, false, UINT32_MAX, nullptr);
   return rows;
 }
 
