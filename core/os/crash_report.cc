@@ -83,12 +83,16 @@ _Unwind_Reason_Code add_address(_Unwind_Context* frame, void* argument) {
   return line.frames < kHandlerFrames + kAddressesMax ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
 
-[[noreturn]] void end_by_signal(int number) {
-  signal(number, SIG_DFL);
+void unblock_signal(int number) {
   sigset_t only;
   sigemptyset(&only);
   sigaddset(&only, number);
   pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
+}
+
+[[noreturn]] void end_by_signal(int number) {
+  signal(number, SIG_DFL);
+  unblock_signal(number);
   raise(number);
   _exit(128 + number);  // the first process of a container survives its own signals
 }
@@ -123,6 +127,7 @@ void on_fatal_signal(int number) {
   for (const char* part : parts) line.add(part);
   line.store();
   unfinished_line = &line;
+  for (const int fatal : kFatalSignals) unblock_signal(fatal);  // the thread sanitizer would ignore SA_NODEFER
   _Unwind_Backtrace(add_address, &line);
   unfinished_line = nullptr;
   print_and_end(line);
@@ -135,7 +140,7 @@ void report_crashes(std::string_view program) {
   dl_iterate_phdr(learn_executable, nullptr);
   struct sigaction action{};
   action.sa_handler = on_fatal_signal;
-  action.sa_flags = SA_ONSTACK | SA_NODEFER;
+  action.sa_flags = SA_ONSTACK;
   for (const int number : kFatalSignals) MUST(sigaction(number, &action, nullptr) == 0);
 }
 
