@@ -199,7 +199,7 @@ def all_parts_agree():
 
 
 def firing(box):
-    return sorted((one["rule"], one["series"]) for one in json.loads(box.ask("alert", "list", "--json"))["alerts"])
+    return sorted((one["rule"], one["series"]) for one in json.loads(box.ask("alert", "list", "--json"))["firing"])
 
 
 @test

@@ -4,7 +4,8 @@ set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
+python_with "$here/../python/requirements.txt" python
 need mosquitto_pub mosquitto-clients
 RINGLET_PREVIOUS=$("$here/../releases/unpack.sh" d7b394f)
-export RINGLET_PREVIOUS PYTHONPATH=$here/..:$here/../alerts
-exec python3 -B "$here/plant_test.py" "$@"
+export RINGLET_PREVIOUS PYTHONPATH=$here/..:$here/../alerts:$here/../backup
+exec "$python" -B -W ignore "$here/plant_test.py" "$@"
