@@ -18,6 +18,14 @@ bool is_blank_line(const CsvRecord& record, size_t fields) {
          record.fields[0].value_or("").find_first_not_of(" \t") == std::string::npos;
 }
 
+// A row of units has no time or number, apart from a unit such as 1. An editor may have removed that row.
+bool is_legend(const CsvRecord& record) {
+  return std::ranges::none_of(record.fields, [](const std::optional<std::string>& text) {
+    return text && text->size() > 1 && text->find_first_of("0123456789") != std::string::npos &&
+           text->find_first_not_of("0123456789 .,:-/") == std::string::npos;
+  });
+}
+
 }  // namespace
 
 bool FileOptions::is_null(std::string_view text) const { return std::ranges::find(nulls, text) != nulls.end(); }
@@ -84,6 +92,7 @@ Status ImportSource::find_columns(const FileOptions& given, std::span<const Tabl
   columns_.assign(columns.begin(), columns.end());
   skipped_ = options.columns_left;
   TRY_STATUS(read_head(options));
+  legend_rows_ = is_toa5_ ? 2 : 0;
   if (!annotated_ && !json_) TRY_STATUS(skip_columns());
   for (uint64_t row = 0; row < options.rows_skipped; ++row) {
     TRY(const CsvReader::Next skipped, next());
@@ -264,7 +273,11 @@ Result<CsvReader::Next> ImportSource::next() {
   while (true) {
     TRY(const CsvReader::Next next, next_record());
     if (next == CsvReader::Next::record) {
-      if (const uint64_t line = reader_.record().line; is_toa5_ && (line == 3 || line == 4)) continue;
+      if (legend_rows_ > 0 && is_legend(reader_.record())) {
+        --legend_rows_;
+        continue;
+      }
+      legend_rows_ = 0;
       if (has_short_rows_ || is_toa5_) complete_row();
     }
     if (!annotated_ || next != CsvReader::Next::record) return next;

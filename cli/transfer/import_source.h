@@ -94,6 +94,7 @@ class ImportSource {
   std::optional<CsvRecord>
       row_;  // if it is not the reader's. For JSON, `begin` and `end` count only the objects' bytes
   bool has_short_rows_ = false, is_toa5_ = false, has_json_ended_ = false;
+  int legend_rows_ = 0;  // that may still follow the header of TOA5
   uint64_t block_ = 0;
   std::string problem_;  // of a record that is valid CSV
   bool has_own_columns_ = false, is_cut_ = false;

@@ -11,14 +11,16 @@ namespace ringlet::cli {
 namespace {
 
 std::string advice_on_width(const CsvRecord& record, size_t expected) {
+  if (record.fields.size() > expected) return {};
   for (const char other : {';', '\t', '|', ','}) {
     size_t count = 0;
     for (const auto& text : record.fields) count += text ? static_cast<size_t>(std::ranges::count(*text, other)) : 0;
-    if (count > 0 && count + 1 >= record.fields.size() && (record.fields.size() == 1 || count + 1 >= expected))
+    if (count > 0 && count + 1 >= record.fields.size() &&
+        (record.fields.size() == 1 || (other != ',' && count + 1 >= expected)))
       return "; if the file has another delimiter, add --delimiter '" +
              (other == '\t' ? "tab" : std::string(1, other)) + "'";
   }
-  return std::string(record.fields.size() < expected ? kShortRowsAdvice : "");
+  return std::string(kShortRowsAdvice);
 }
 
 }  // namespace

@@ -117,7 +117,7 @@ Status Importer::report_repeats() {
   if (counts && counts->differing > 0 && is_key_guessed_)
     return fail(Errc::invalid, source_.input().name() + ": rows were lost, because the key of " + options_.table +
                                    " was chosen from the first rows: " + repeats_text(counts->repeats, counts->rows) +
-                                   " or from a file");
+                                   ". From a file, the key is chosen from all rows");
   if (!counts) tell(counts.error().detail);
   if (counts && (options_.creates_table ? counts->repeats : counts->differing) > 0)
     tell(repeats_text(counts->repeats, counts->rows));

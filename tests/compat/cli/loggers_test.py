@@ -93,6 +93,9 @@ def ordinary_files_are_read_or_get_advice() -> None:
     for flags in ((), ("--skip-lines", "1", "--skip-rows", "2", "--null", "NAN")):
         assert "2 rows" in done(load("cli_usual.toa", toa5, "--set", "series=hill", *flags)).out
         assert rows("SELECT airt FROM cli_usual.toa") == [{"airt": None}, {"airt": 1.5}]
+    edited = toa5.replace('"","","Avg"\r\n', "")
+    assert "2 rows" in done(load("cli_usual.toa", edited, "--set", "series=hill")).out
+    assert "--delimiter" not in load("cli_usual.hobo", 'Title\n"#","Time, GMT","Temp, C"\n').err
     history = "entity_id,state,last_changed,target\nclimate.a,heat,2026-01-05T00:00Z,21\ndoor.b,on,2026-01-05T00:00Z\n"
     refused(load("cli_usual.home", history), "add --short-rows")
     done(load("cli_usual.home", history, "--short-rows"))
