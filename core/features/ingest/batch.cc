@@ -3,6 +3,7 @@
 #include "core/features/ingest/batch.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "core/base/checksum.h"
 #include "core/base/error_payload.h"
@@ -134,6 +135,14 @@ bool Batch::is_full() const {
 Batch::Slice Batch::keep(BytesView bytes) {
   const Slice slice = make_room(bytes.size());
   std::ranges::copy(bytes, bytes_.data() + slice.at);
+  return slice;
+}
+
+Batch::Slice Batch::keep_short_decimal(const Value& value) {
+  const std::optional<double> number = short_decimal(value);
+  if (!number) return {};
+  const Slice slice = make_room(sizeof(double));
+  store_big(bytes_.data() + slice.at, std::bit_cast<uint64_t>(*number));
   return slice;
 }
 

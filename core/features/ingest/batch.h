@@ -256,6 +256,7 @@ class Batch {
   Slice make_room(size_t bytes);
   Slice keep(BytesView bytes);
   Slice keep_unconverted(const Value& value, TypeKind type, bool is_tag);  // nothing if it needs a conversion
+  Slice keep_short_decimal(const Value& value);
   Cells keep(std::vector<Cell>& cells);
   bool add_plain(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
   bool take_plain_fields(TableUse& use, const Destination& to, const Point& point);
@@ -389,6 +390,7 @@ class Batch {
     store_big(bytes_.data() + kept.at, value.bits);
     return kept;
   }
+  if (type == TypeKind::double_) return keep_short_decimal(value);
   return type == TypeKind::text && (is_tag || value.kind == Value::Kind::string) ? keep(value.text) : Slice{};
 }
 

@@ -140,9 +140,10 @@ def own_tables():
         assert count(node, "plant.r") == 3 and count(node, "plant.r_cdc_log") >= 3
         node.write("r,hall=7 value=1").has(400, "no value for the key column 'sensor'")
         node.write("r,sensor=a,hall=north value=1").has(400, "'hall' has the type int")
-        node.write("r,sensor=a,hall=7 level=1.5").has(400, "'level' has the type int")
-        node.write("r,sensor=a,hall=7 level=3000000000i").has(400, "'level' has the type int")
-        node.write("r,sensor=a,hall=7 value=1e300").has(400, "'value' has the type float")
+        node.write('r,sensor=a,hall=7 level="high"').has(400, "'level' has the type int")
+        node.write("r,sensor=b,hall=7 level=1.5 2\nr,sensor=b,hall=7 level=3000000000i,value=1e300 1", "db=plant&precision=s").has(204)
+        assert node.values("""SELECT level, "level::float", value, "value::float" FROM plant.r WHERE sensor = 'b' ALLOW FILTERING""") == [
+            (None, 1.5, None, None), (None, 3e9, None, 1e300)]
         node.write("r_cdc_log value=1").has(400, "r_cdc_log")
         node.write("hits n=1i").has(400, "counters")
 

@@ -17,6 +17,7 @@ namespace ringlet::ingest {
 namespace {
 
 constexpr size_t kMessageOverheadBytes = 128;
+constexpr size_t kExaminedMessagesMax = 32;
 
 // Also without a byte order mark, and without the zero that ends a C string.
 std::string_view trimmed_payload(std::string_view text) {
@@ -165,7 +166,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
     added = fail(std::move(is_done).error());
   } else {
     const Field field{rule.column, {.text = is_binary ? message.payload : payload}};
-    added = add_keys(rule, {}, to, message.clues);
+    added = add_keys(rule, {}, to);
     if (added) batch.add(to, {.fields = {&field, 1}}, message.arrival_ns, source);
   }
   if (!added) batch.reject(source, std::move(added).error());
@@ -179,9 +180,10 @@ Result<bool> MessageSource::add_json(Message& message, Destination to, Batch& ba
   const MqttRule& rule = rules_[message.rule];
   JsonPoints objects;
   TRY_STATUS(objects.find(json, rule.points));
-  if (filled_.objects == 0 && table_) {
-    message.clues = {.is_json = true, .has_points = objects.has_member()};
-    if (rule.points.empty()) message.clues.note_array(*table_, *objects[0].own);
+  examined_ = table_ && clues_.size() < kExaminedMessagesMax ? &clues_[filled_.message] : nullptr;
+  if (examined_ != nullptr && filled_.objects == 0) {
+    *examined_ = {.is_json = true, .has_points = objects.has_member()};
+    if (rule.points.empty()) examined_->note_array(*table_, *objects[0].own);
   }
   if (objects.size() > 1) to.objects = &filled_.rows;
   to.is_only_point = objects.size() == 1;
@@ -193,8 +195,7 @@ Result<bool> MessageSource::add_json(Message& message, Destination to, Batch& ba
 }
 
 // A key member that is missing is empty in a text column of the key, and left out of a tag set.
-Status MessageSource::add_keys(const MqttRule& rule, std::span<const JsonMember> members, Destination& to,
-                               PayloadClues& clues) {
+Status MessageSource::add_keys(const MqttRule& rule, std::span<const JsonMember> members, Destination& to) {
   if (rule.keys.empty() || !table_) return {};
   tags_with_keys_ = tags_;
   key_values_.clear();
@@ -203,7 +204,7 @@ Status MessageSource::add_keys(const MqttRule& rule, std::span<const JsonMember>
     std::string_view value;
     if (const auto member = std::ranges::find(members, name, &JsonMember::name); member != members.end()) {
       value = member->value->text;
-      clues.keys |= 1U << i;
+      if (examined_ != nullptr) examined_->keys |= 1U << i;
       if (!member->value->items.empty() || !is_valid_utf8(value))
         return fail(Errc::invalid,
                     "the key member " + excerpt(name) + " is neither text nor a number: name another with --key");
@@ -224,7 +225,7 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
     return table == nullptr ? nullptr : table->find(member.name);
   };
   TRY(const std::vector<JsonMember> members, points.members(filled_.objects, rule.flatten, table));
-  TRY_STATUS(add_keys(rule, members, to, message.clues));
+  TRY_STATUS(add_keys(rule, members, to));
   const JsonValue* time_member = nullptr;
   bool is_rules_member = false;
   fields_.clear();
@@ -232,7 +233,7 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
     const bool is_named = member.name == rule.time_member, is_key = std::ranges::count(rule.keys, member.name) > 0;
     const bool holds_time =
         time_ != nullptr && (member.name == time_->name || (is_named && takes_time_member(rule, *table)));
-    message.clues.has_time |= is_named;
+    if (examined_ != nullptr) examined_->has_time |= is_named;
     if (member.is_collision && (holds_time || is_key || is_in_key(column_of(member))))
       return fail(collision_of(member));
     if (member.is_collision || is_key) continue;
@@ -242,15 +243,15 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
     } else if (!is_rules_member || is_named) {
       // The member that the rule names wins over one that merely has the name of the time column.
       time_member = member.value;
-      is_rules_member = is_named && member.name != MqttRule().time_member;
+      is_rules_member = is_named && member.name != series::kTimeColumn;
     }
   }
   Point point{.fields = fields_};
   TRY_STATUS(read_time(rule, time_member, message, point));
-  if (table != nullptr) message.clues.note_identifiers(*table, fields_, to.key_values);
-  if (table != nullptr && filled_.objects == 1)
+  if (examined_ != nullptr) examined_->note_identifiers(*table, fields_, to.key_values);
+  if (examined_ != nullptr && filled_.objects == 1)
     if (const auto first = points.members(0, rule.flatten, table))
-      message.clues.compare(rule, *table, *first, members, time_member);
+      examined_->compare(rule, *table, *first, members, time_member);
   const auto source = static_cast<uint32_t>(filled_.message);
   if (!batch.add(to, point, message.arrival_ns + static_cast<int64_t>(filled_.objects), source)) return {};
   for (const JsonMember& member : members)

@@ -26,7 +26,6 @@ struct Message {
   bool is_repeat = false;        // so it was not stored
   bool has_object_as_text = false;
   bool has_doubtful_unit = false;  // of a time: see is_doubtful_guess()
-  PayloadClues clues = {};
 };
 
 class MessageSource final : public PointSource {
@@ -38,6 +37,8 @@ class MessageSource final : public PointSource {
   void fill(Batch& batch) override;
   void commit(const Batch& batch) override;
 
+  // By the index of their message. Of a burst, only the first JSON messages are examined.
+  const std::map<size_t, PayloadClues>& clues() const { return clues_; }
   size_t committed() const { return committed_.message; }  // so many messages are done
   Consistency level() const { return level_; }             // the highest of their rules
 
@@ -52,7 +53,7 @@ class MessageSource final : public PointSource {
   bool add_message(Message& message, Batch& batch);
   Result<bool> add_json(Message& message, Destination to, Batch& batch);
   Status add_object(Message& message, const JsonPoints& points, Destination to, Batch& batch);
-  Status add_keys(const MqttRule& rule, std::span<const JsonMember> members, Destination& to, PayloadClues& clues);
+  Status add_keys(const MqttRule& rule, std::span<const JsonMember> members, Destination& to);
   void open_table(const MqttRule& rule, const Schema& schema);
 
   const std::span<Message> messages_;
@@ -64,6 +65,8 @@ class MessageSource final : public PointSource {
   const Column* time_ = nullptr;  // of that table
   std::vector<Tag> tags_, tags_with_keys_;
   Bytes key_values_;
+  std::map<size_t, PayloadClues> clues_;
+  PayloadClues* examined_ = nullptr;  // those of the current JSON message, or null
   std::vector<Field> fields_;
   LineParser parser_;
 };

@@ -117,7 +117,7 @@ Result<Preview> preview_message(const SchemaRef& schema, const CatalogEntries& e
   source.commit(batch);
   if (source.bytes_left() > 0) return fail(too_large);
   if (message.rejection) preview.rejection = message.rejection->detail;
-  preview.suggestions = Suggestions::for_sample(rule, message.clues);
+  if (!source.clues().empty()) preview.suggestions = Suggestions::for_sample(rule, source.clues().at(0));
   return preview;
 }
 

@@ -254,6 +254,27 @@ TypeKind natural_type_with_states(const Value& value) {
   return is_state || value.kind == Kind::untyped ? TypeKind::double_ : natural_type(value);
 }
 
+// The digits and the power of ten are both exact, so their quotient is correctly rounded.
+std::optional<double> short_decimal(const Value& value) {
+  if ((value.kind != Kind::json && value.kind != Kind::untyped) || value.text.size() > kExactDigitsMax)
+    return std::nullopt;
+  const bool is_negative = value.text.starts_with('-');
+  const std::string_view text = value.text.substr(is_negative ? 1 : 0);
+  if (text.empty() || text.front() == '.' || text.back() == '.') return std::nullopt;
+  int64_t digits = 0, divisor = 0;  // 0 before the point
+  for (const char c : text) {
+    if (c == '.' && divisor == 0) {
+      divisor = 1;
+      continue;
+    }
+    if (c < '0' || c > '9') return std::nullopt;
+    digits = (digits * 10) + (c - '0');
+    divisor *= 10;
+  }
+  const double number = static_cast<double>(digits) / static_cast<double>(std::max<int64_t>(divisor, 1));
+  return is_negative ? -number : number;
+}
+
 Result<Bytes> convert(const Value& value, const Column& column) {
   Result<Bytes> bytes = bytes_of(value, *column.type);
   if (bytes)

@@ -33,6 +33,9 @@ bool is_missing_value(const Value& value, const Type& type);
 // "1.5e3" becomes "1500". Any other text, and a number whose exponent is beyond that of a double, is returned as it is.
 std::string without_exponent(std::string_view text);
 
+// What convert() gives a double column, for a JSON member or bare value like -21.5 with at most 15 characters. Otherwise nullopt.
+std::optional<double> short_decimal(const Value& value);
+
 // A number fits any numeric column that can hold it. Outside the key, a JSON member or a bare value that names one of two states, such as
 // ON or closed, fits a boolean or a numeric column. Errc::invalid.
 Result<Bytes> convert(const Value& value, const Column& column);

@@ -33,8 +33,9 @@ void Placement::place(const Value& value, std::optional<TypeKind> type, const Co
   replaced.clear();
   const auto fill = [&](const Column* column) {
     std::optional<Bytes> bytes = fitted(value, *column);
-    if (bytes) cells.emplace_back(column, *std::move(bytes));
-    return bytes.has_value();
+    if (!bytes) return false;
+    cells.emplace_back(column, *std::move(bytes));
+    return true;
   };
   const bool fits_own = own != nullptr && fill(own);
   has_number = fits_own && series::holds_numbers(*own->type);

@@ -67,13 +67,14 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
   const Instant now = node_.env().clock.now();
+  for (const auto& [index, clues] : source.clues())
+    if (index < done && current == rules_)
+      suggestions_[(*current)[messages[index].rule].filter].note(messages[index].topic, clues, now);
   for (const Message& message : messages.first(done)) {
     if (message.is_skipped) continue;
     const MqttRule* const rule = message.rule < current->size() ? &(*current)[message.rule] : nullptr;
     count(message, counts_);
     if (rule != nullptr) count(message, by_filter_[rule->filter]);
-    if (rule != nullptr && message.clues.is_json && current == rules_)
-      suggestions_[rule->filter].note(message.topic, message.clues, now);
     if (rule != nullptr && message.has_doubtful_unit) warn_of_doubtful_unit(message, *rule);
     if (message.is_repeat && !message.has_marked_rounds) warn_of_unmarked_bridge(publisher);
     if (message.rejection) {

@@ -7,6 +7,7 @@
 #include "core/data/keys.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/mqtt/message_source.h"
+#include "core/features/ingest/schema/conversion.h"
 #include "tests/unit/features/ingest/ingest_kit.h"
 
 namespace ringlet::ingest {
@@ -261,6 +262,20 @@ TEST_SUITE("ingest batches") {
     CHECK_FALSE(run.batch.needs_reads());
     CHECK_EQ(run.mutations, 0);
     CHECK_EQ(run.cells.at("-/3/a::float") + run.cells.at("-/3/b::float") + run.cells.at("-/3/c"), 7.5);
+  }
+  TEST_CASE("the fast path for short decimals gives the same bits as the full conversion") {
+    const Column column{.name = "v", .type = native_type(TypeKind::double_), .kind = ColumnKind::regular};
+    SeededRng rng(1);
+    int taken = 0;
+    for (int i = 0; i < 20'000; ++i) {
+      std::string text(static_cast<size_t>(rng.below(18)), ' ');
+      for (char& c : text) c = "0123456789001234567899..-e"[rng.below(26)];
+      const std::optional<double> fast = short_decimal({.text = text});
+      if (!fast) continue;
+      ++taken;
+      REQUIRE_EQ(std::bit_cast<uint64_t>(*fast), load_big<uint64_t>(convert({.text = text}, column).value().data()));
+    }
+    CHECK_GT(taken, 5000);
   }
   TEST_CASE("a refused change of the schema rejects only the lines that need it") {
     BatchRun run;
