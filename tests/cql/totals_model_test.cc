@@ -149,7 +149,7 @@ class Plant {
       const int64_t groups =
           (by_id ? std::ssize(ids) : 1) * (hours != 0 ? (until - 1) / length - from / length + 1 : 1);
       const auto page = static_cast<int32_t>(1 + groups / (1 + below(6)));
-      const auto rows = co_await ask(node, text, page, below(2) == 0 ? 96u << 10 : 16u << 20);
+      const auto rows = co_await ask(node, text, page, below(2) == 0 ? 160u << 10 : 16u << 20);
       CHECK_MESSAGE(rows.has_value(), layout_.key, ": ", text, ": ", (rows ? "" : rows.error().detail));
       if (!rows) continue;
       double total = 0;
