@@ -38,8 +38,8 @@ Status check_role(const ServeConfig& config) {
   return {};
 }
 
-// With the name and the address that image/root/etc/node will pass.
-Status check_gateway_is_listed(ServeConfig config) {
+// Adds the name and the address that image/root/etc/node will pass, which the later checks need too.
+Status check_gateway_is_listed(ServeConfig& config) {
   if (const http::NetworkSettings network = network_in_use(); config.advertise.empty()) {
     config.advertise = network.address.substr(0, network.address.find('/'));
     if (config.advertise_name.empty()) config.advertise_name = network.name + ".local";

@@ -65,8 +65,8 @@ def renumber(suffix: str) -> None:
         start_router("10.76.1", [10, 11, 12])
         for server in servers:
             server.boot()
-        wait_for_quorum(servers, "the first start")
         members = client.wait_for_ring([server.address for server in servers])
+        wait_for_quorum(servers, "the first start")
 
         for event, numbers, late in (("a new subnet", [20, 21, 22], servers[0]), ("an exchange of addresses", [21, 22, 20], servers[2])):
             for server in servers:

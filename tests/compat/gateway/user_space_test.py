@@ -257,23 +257,30 @@ def ring_from_files():
             ip("netns", "add", net)
             stack.callback(ip, "netns", "delete", net)
             ip("link", "add", f"cable{number}", "up", "master", "hall", "type", "veth", "peer", "name", "eth0", "netns", net)
-            boxes[number] = stack.enter_context(Box(files))
+            boxes[number] = stack.enter_context(Box())
             boxes[number].net = net
 
-        def boot(numbers, first_address):
+        def boot(numbers, first_address, words="self-test passed"):
             for number in numbers:
                 box = boxes[number]
                 box.host = f"10.26.0.{first_address + number}"
                 box.put({"network.txt": f"name = press-{number}\naddress = {box.host}/24\n"})
                 box.start()
             for number in numbers:
-                boxes[number].hear("self-test passed")
+                boxes[number].hear(words)
 
         def at_quorum(box, statement):
             login = box.login(box.host)
             return ringlet("cql", *login[:2], *login[4:], "-e", f"CONSISTENCY QUORUM; {statement}")
 
-        boot((3, 1, 2), 10)
+        boot([3], 10)  # this one has run alone before
+        boxes[3].cut_power()
+        for box in boxes.values():
+            box.put({**files, "admin-password.txt": PASSWORD})
+        boot((3, 1), 10, "not serving yet")
+        boot([2], 10)
+        for box in boxes.values():
+            box.hear("self-test passed")
         until("all three vote", lambda: sum(node["votes"] and node["state"] == "up" for node in boxes[2].ask("/api/v1/ring")["nodes"]) == 3)
         done(at_quorum(boxes[1], "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3};"
                        "CREATE TABLE plant.readings (value text PRIMARY KEY); INSERT INTO plant.readings (value) VALUES ('before')"))
