@@ -81,7 +81,6 @@ Usage usage_of(const CommandLine& line) {
                     {"cql", "open a CQL shell, or run statements"},
                     {"import", "load CSV or line protocol"},
                     {"export", "write a table to a CSV file"},
-                    {"report", "print a month as CSV, with a column for each series"},
                     {"mqtt", "map MQTT topics to tables"},
                     {"alert", "send messages about readings, silent sensors and health"},
                     {"rollup", "aggregate a table by time window"},

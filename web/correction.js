@@ -92,12 +92,12 @@ export const mayCorrect = ({ table }) =>
   table.may_modify && !table.series.is_rollup && table.columns.every(({ type }) => type !== "counter");
 
 /**
- * Offers the readings behind a point, and preselects the one that is furthest from their mean.
+ * Offers the readings behind a point, and preselects the one that is furthest from the usual value.
  * @param {Layout} charted
- * @param {{ series: import("./readings.js").Series, name: string, range: import("./plot.js").Range, mean: number }} point `name` is the field's
+ * @param {{ series: import("./readings.js").Series, name: string, range: import("./plot.js").Range, usual: number }} point `name` is the field's
  * @param {() => void} changed
  */
-export async function correctionForm(charted, { series, name, range, mean }, changed) {
+export async function correctionForm(charted, { series, name, range, usual }, changed) {
   // The field may have gained a column since the chart was opened.
   const [table] = (await tablesNamed(charted.table.keyspace, [charted.table.table])).values(),
     layout = table && layoutOf(table),
@@ -110,10 +110,10 @@ export async function correctionForm(charted, { series, name, range, mean }, cha
     pointOf(time, text).map((point) => ({ ...point, text, key })),
   );
   if (readings.length === 0) throw new Error("The table no longer has the readings of this point.");
-  const distances = readings.map(({ value }) => Math.abs(value - mean));
+  const distances = readings.map(({ value }) => Math.abs(value - usual));
   const choice = selectField(
       "Reading",
-      readings.map(({ at, text }, i) => [i, `${timeText(at, 1)}: ${text}`]),
+      readings.map(({ at, text }, i) => [i, `${text} on ${timeText(at, 1)}`]),
       distances.indexOf(Math.max(...distances)),
       readings.length > 1 ? `This point has ${readings.length} readings.` : "",
     ),

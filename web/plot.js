@@ -244,7 +244,7 @@ export function plot(label, move) {
   const selectable = () =>
     visible().flatMap((points, i) => (lines[i].correct ? points.map((point) => ({ line: lines[i], point })) : []));
 
-  /** @param {typeof selected} chosen */
+  /** @param {{ line: Line, point: Point } | undefined} chosen */
   function select(chosen) {
     selected = chosen;
     selection.hidden = !chosen;

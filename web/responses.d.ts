@@ -2,6 +2,58 @@
 // Long because: it has a type for each route.
 export type Tags = Record<string, string>;
 
+export interface SchemaColumn {
+  name: string;
+  type: string;
+  kind: string;
+  order: string;
+}
+
+export interface SeriesTag {
+  name: string;
+  column: string;
+}
+
+export interface SeriesField {
+  name: string;
+  column: string;
+  numbers: string[];
+  others: string[];
+}
+
+export interface SeriesDescription {
+  has_readings: boolean;
+  is_rollup: boolean;
+  time: string | null;
+  nanos: string | null;
+  ticks: string | null;
+  tag_set: string | null;
+  site: string | null;
+  key: string[];
+  buckets: string[];
+  ties: string[];
+  undecided: string[];
+  tags: SeriesTag[];
+  fields: SeriesField[];
+}
+
+export interface SchemaTable {
+  keyspace: string;
+  table: string;
+  may_modify: boolean;
+  columns: SchemaColumn[];
+  series: SeriesDescription;
+}
+
+export interface SchemaPage {
+  tables: SchemaTable[];
+  next: string | null;
+}
+
+export interface ReportSeries {
+  tags: Record<string, string>;
+}
+
 export interface RetentionRule {
   everySeconds?: number;
   type?: unknown;
@@ -194,6 +246,20 @@ export interface PostQuery {
   trace?: boolean;
 }
 
+export interface PostReport {
+  keyspace: string;
+  table: string;
+  column?: string;
+  month?: string;
+  from?: string;
+  to?: string;
+  every?: string;
+  aggregate?: string;
+  time_zone?: string;
+  series?: ReportSeries[];
+  consistency?: string;
+}
+
 export interface PostMqttListener {
   port: number;
 }
@@ -207,6 +273,9 @@ export interface PostMqttPreview {
   format?: string;
   column?: string;
   flatten?: boolean;
+  key?: string[];
+  points?: string;
+  arrival_time?: boolean;
   time_member?: string;
   time_unit?: string;
   time_zone?: string;
@@ -221,6 +290,9 @@ export interface PostMqtt {
   format?: string;
   column?: string;
   flatten?: boolean;
+  key?: string[];
+  points?: string;
+  arrival_time?: boolean;
   time_member?: string;
   time_unit?: string;
   time_zone?: string;
@@ -239,6 +311,9 @@ export interface PostMqttChange {
   format?: string;
   column?: string;
   flatten?: boolean;
+  key?: string[];
+  points?: string;
+  arrival_time?: boolean;
   time_member?: string;
   time_unit?: string;
   time_zone?: string;
@@ -474,6 +549,7 @@ export interface PostJobsCancel {
 export interface PostRing {
   leaves: string;
   accept_data_loss?: boolean;
+  strand_sites?: boolean;
 }
 
 export interface PostRingRebalance {
@@ -650,6 +726,7 @@ export interface PostUploadImport {
 
 export interface Bodies {
   "/api/v1/query": PostQuery;
+  "/api/v1/report": PostReport;
   "/api/v1/mqtt/listener": PostMqttListener;
   "/api/v1/mqtt/preview": PostMqttPreview;
   "/api/v1/mqtt": PostMqtt | DeleteMqtt;

@@ -239,15 +239,17 @@ export async function seriesView(path) {
       range: range(),
     });
 
-  /** @type {(series: Series, field: string, interval: number) => import("./plot.js").Line["correct"]} */
-  const correctorOf =
-    (series, field, interval) =>
-    ({ at, value }) =>
-      correctionForm(
-        layout,
-        { series, name: field, range: { from: at, to: at + (interval || 1) }, mean: value },
-        restart,
-      );
+  /** @type {(subject: number, field: number) => import("./plot.js").Line["correct"]} */
+  const correctorOf = (i, k) => (point) => {
+    const { points, interval } = loaded[i],
+      neighbour = points[k].findLast(({ at }) => at < point.at) ?? points[k][1] ?? point,
+      covered = { from: point.at, to: point.at + (interval || 1) };
+    return correctionForm(
+      layout,
+      { series: chosen[i], name: fields[k].name, range: covered, usual: neighbour.value },
+      restart,
+    );
+  };
 
   /** @param {string} [activity] */
   function draw(activity) {
@@ -266,7 +268,7 @@ export async function seriesView(path) {
         latest: isAggregated() || !loaded[i]?.interval ? undefined : subject.recent?.[k].at(-1),
         isMean: isAggregated() && options.aggregate === "avg",
         isTotal: isTotal(options.aggregate),
-        correct: isCorrectable() ? correctorOf(chosen[i], field.name, loaded[i]?.interval) : undefined,
+        correct: isCorrectable() ? correctorOf(i, k) : undefined,
       })),
     );
     const { from, to } = range(),

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from files_test import fresh_keyspace
+from files_test import CQL, fresh_keyspace
 from suite import BINARY, HOST, HTTP_PORT, Folder, Node, done, refused, ringlet, test
 
 ADMIN = ["--host", HOST, "--http-port", HTTP_PORT]
@@ -75,6 +75,16 @@ def report_names() -> None:
         assert (outcome.code, outcome.out) == (2, ""), (flags, outcome)
 
 
+def report_look_back() -> None:
+    """A report warns if another meter's rows hide the reading before its period."""
+    fresh_keyspace("cli_report", "CREATE TABLE cli_report.m (k int, at timestamp, meter text, v int, PRIMARY KEY (k, at, meter))",
+                   *inserts("m (k, at, meter, v)", "1, 0, 'rare', 1", "1, '2025-01-02', 'rare', 2"))
+    rows = "".join(f"1,{1_700_000_000_000 + n},busy,1\n" for n in range(100_001))
+    done(ringlet("import", "cli_report.m", "-", *CQL, stdin="k,at,meter,v\n" + rows))
+    outcome = done(ringlet("report", "cli_report.m", "--month", "2025-01", "--aggregate", "increase", "--tag", "meter=rare", *ADMIN))
+    assert outcome.out.splitlines()[-1].startswith("WARNING: ") and "look-back" in outcome.err, outcome
+
+
 def report_fails_halfway() -> None:
     """A report whose table or node disappears ends with a line that says so, and with exit code 1."""
     with Folder() as folder, Node(folder / "data") as node:
@@ -92,5 +102,5 @@ def report_fails_halfway() -> None:
             assert process.returncode == 1 and reason in errors, errors
 
 
-for each in (report_aggregates, report_layouts, report_names, report_fails_halfway):
+for each in (report_aggregates, report_layouts, report_names, report_look_back, report_fails_halfway):
     test(each)

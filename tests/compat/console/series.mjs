@@ -29,7 +29,7 @@ test("A hub's chart joins overlapping buckets and all columns of a field, and ke
   const page = await open(address("tables", "sharded"));
   await page.getByRole("row", { name: /north \/ 2 -5/ }).waitFor();
   await page.getByRole("row", { name: /north \/ 1 1,199/ }).getByRole("link").click();
-  for (const [name, points] of [["All", 400], ["1 d", 25]]) {
+  for (const [name, points] of [["All", 600], ["1 d", 25]]) {
     await page.getByRole("radio", { name, exact: true }).check();
     await settled(page);
     same([name, await pointsDrawn(page)], [name, points]);
@@ -41,6 +41,24 @@ test("A hub's chart joins overlapping buckets and all columns of a field, and ke
   await press(page, /^Run/);
   await page.getByText("The chart has all 1,201 rows").waitFor();
   same([await page.locator(".line-keys bdi").allTextContents(), await pointsDrawn(page)], [["north / 1", "north / 2"], 1200]);
+});
+
+test("A roll-up stands in for a field of several columns in buckets, and is itself one line for each aggregate", async () => {
+  await cql(`CREATE TABLE ${space}.varied (id int, week int, at timestamp, v boolean, "v::float" double, PRIMARY KEY ((id, week), at))`);
+  const values_list = [[0, start - 20 * day, true, null], ...Array.from({ length: 1200 }, (_, n) => [3, start + n * 1000, ...(n % 2 ? [null, 5] : [false, null])])];
+  await query(`INSERT INTO ${space}.varied (id, week, at, v, "v::float") VALUES (1, ?, ?, ?, ?)`, { values_list });
+  await call(base, "/api/v1/rollups", { keyspace: space, table: "varied", every_seconds: 3600, keep: ["avg", "min", "max"] });
+  await until("the roll-up is filled", async () => (await call(base, "/api/v1/rollups")).rollups.some((one) => one.state === "up to date" && one.written_windows === 2));
+  const page = await open(address("chart", "varied", [["1"]], []));
+  await page.getByRole("radio", { name: "30 d" }).check();
+  await page.getByText("come from the roll-up varied_3600s").waitFor();
+  await settled(page);
+  await page.locator(".canvas").press("ArrowLeft");
+  same([await pointsDrawn(page), await page.locator(".at-cursor > :not(.silence)").allTextContents()], [2, ["2.5", "0 to 5"]]);
+  await page.goto(address("tables", "varied_3600s"));
+  await page.getByRole("row", { name: /1 2\.5/ }).waitFor();
+  same((await page.getByLabel("Column", { exact: true }).locator("option").allTextContents()).sort(), ["samples", "v_avg", "v_max", "v_min"]);
+  await fetch(`${base}/api/v1/rollups`, { method: "DELETE", body: JSON.stringify({ keyspace: space, table: "varied_3600s" }) });
 });
 
 test("A corrected value goes only into columns that can hold it", () => {
@@ -77,6 +95,7 @@ test("A chart changes a spike, and deletes a reading from all columns of its fie
   await page.getByRole("radio", { name: "1 d", exact: true }).check();
   await settled(page);
   for (const key of ["Escape", "ArrowLeft", "Enter"]) await page.locator(".canvas").press(key);
+  await page.locator("#notice").evaluate((notice) => notice.replaceChildren());
   await onDarkPhone(page, "selected-point");
   await page.keyboard.press("Enter");
   await submit(page, "Delete");
@@ -124,7 +143,7 @@ test("The Query view asks before InfluxQL deletes", async () => {
 test("A report needs SELECT and a quorum, and only a role with MODIFY is offered corrections", () =>
   withNodes(async ({ folder, start: startNode }) => {
     const password = "long enough";
-    writeFileSync(join(folder, "password"), password);
+    writeFileSync(join(folder, "password"), password, { mode: 0o600 });
     const { url, peerPort } = await startNode("127.0.0.1", ["--admin-password-file", join(folder, "password")]);
     /** @type {(role: string, path: string, body?: object) => Promise<Response>} */
     const as = (role, path, body) => fetch(`${url}/api/v1/${path}`, { method: body ? "POST" : "GET", body: JSON.stringify(body), headers: { Authorization: `Basic ${btoa(`${role}:${password}`)}` } });
