@@ -4,6 +4,7 @@
 //   - a window stays pending until its batch is written
 #include <algorithm>
 
+#include "core/catalog/catalog.h"
 #include "core/data/change_log.h"
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
@@ -11,6 +12,7 @@
 #include "core/features/rollup/rollup_window.h"
 #include "core/features/rollup/rollups.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 namespace {
