@@ -152,8 +152,13 @@ def compare_deletions(rng: random.Random, ringlet: Client, oracle: Client, where
             if number % 2 == 0:
                 client.write(again)
             assert (answer := client.ask([statement])) == [[]], (statement, answer)
-        expect_same(ringlet, oracle, [f"SELECT f, i, s, b, k FROM {source} GROUP BY host, room", f'SHOW SERIES FROM "{where.name}"',
-                                      f"SHOW TAG VALUES FROM {source} WITH KEY = host"], statement)
+        everything = [f"SELECT f, i, s, b, k FROM {source} GROUP BY host, room"]
+        expect_same(ringlet, oracle, everything, statement)
+        # InfluxDB's index sometimes keeps a series without points, so its points say what must be listed.
+        left = [(series["name"], series["tags"]["host"]) for series in oracle.ask(everything)[0]]
+        keys, hosts = ringlet.ask([f"SHOW SERIES FROM {source}", f"SHOW TAG VALUES FROM {source} WITH KEY = host"])
+        assert sum(len(series["values"]) for series in keys) == len(left), statement
+        assert {(series["name"], host) for series in hosts for _, host in series["values"]} == set(left), statement
 
 
 @test
@@ -230,6 +235,10 @@ def ring_with_stale_replica() -> None:
         until("all nodes have dropped it", lambda: not any(client.ask(["SHOW FIELD KEYS FROM m0"])[0] for client in clients))
         names = done(first.command("snapshot", "list", "--names")).out.split()
         assert [name.partition("-")[0] for name in names if re.search(r"-m0(\.\d+)?$", name)] == ["deleted"], names
+        clients[0].write(["m1 f=1 1"])
+        stale.kill()
+        assert b"did not respond" in Client(first.host, first.http_port, "").post("/query", "q=DELETE+FROM+m1")
+        assert clients[1].ask(["SELECT f FROM m1"]) == [[]]
 
 
 if __name__ == "__main__":
