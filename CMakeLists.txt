@@ -127,7 +127,7 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                    LINKS core/compression core/storage core/os net/transport)
 # The combined simulation reads its nodes' settings as `ringlet serve` does.
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc cli/serve/serve_config.cc cli/serve/serve_settings.cc
-                                     cli/commands/password_file.cc cli/sizes.cc
+                                     cli/serve/member_settings.cc cli/commands/password_file.cc cli/sizes.cc
                    LINKS core/node net/cql tests/sim ringlet_cli_parts)
 ringlet_planted_tests(LINKS core/node net/cql tests/sim ringlet_cli_parts)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
