@@ -110,7 +110,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "payloads", {"plain", "as devices send them"}},
       {kScene, "shared topic", {kUnset, kUnset, "with device times", "with arrival times"}},
       {kScene, "meter", {kUnset, kUnset, "yes", "with keyspace retention"}},
-      {kScene, "series", {"long", "short", "long and short"}},
+      {kScene, "series length", {"long", "short", "long and short"}},
       {kScene, "rows", {"dense", "sparse", "large"}},
       {kScene, "values", {"steady", "walk", "random"}},
       {kScene, "times", {"in order", "some late"}},

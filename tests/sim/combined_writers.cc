@@ -171,7 +171,7 @@ bool Writers::can_import(const std::string& series, const std::vector<Point>& po
 }
 
 Task<void> Writers::write_round() {
-  const std::string& shape = scene_.plan["series"];
+  const std::string& shape = scene_.plan["series length"];
   const size_t requests = (shape == "long" ? 1 : 3) + scene_.below(3);
   for (size_t i = 0; i < requests && !scene_.has_failed(); ++i) {
     const bool is_long = shape == "long" || (shape != "short" && scene_.chance(35));
@@ -185,7 +185,7 @@ Task<void> Writers::write_round() {
 // A gateway sends one reading of each of several series, so its reading block is split between shards.
 void Writers::draw_companions(const std::string& series) {
   for (size_t count = scene_.below(6); count > 0; --count) {
-    const std::string other = draw_series(scene_.plan["series"] == "long");
+    const std::string other = draw_series(scene_.plan["series length"] == "long");
     if (other == series) continue;
     const int64_t time = *free_times(other, draw_times(other, 1), Way::line_protocol).begin();
     Point& point = companions_[other] = draw_point(other, time, Way::line_protocol);
@@ -250,7 +250,7 @@ Task<void> Writers::delete_some() {
 }
 
 Task<void> Writers::delete_series() {
-  co_await delete_where(draw_series(scene_.plan["series"] != "short"), {INT64_MIN, INT64_MAX}, "", "");
+  co_await delete_where(draw_series(scene_.plan["series length"] != "short"), {INT64_MIN, INT64_MAX}, "", "");
 }
 
 Task<void> Writers::delete_where(std::string series, Interval times_ms, std::string column, std::string condition) {
