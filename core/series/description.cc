@@ -31,8 +31,10 @@ std::string_view without_suffix(std::string_view name, std::string_view suffix) 
 
 bool looks_like_bucket(const Column& column) {
   constexpr std::array<std::string_view, 7> kNames = {"bucket", "date", "day", "hour", "month", "week", "year"};
-  return column.type->kind == TypeKind::date || column.type->kind == TypeKind::timestamp ||
-         std::ranges::count(kNames, column.name) > 0 || column.name.ends_with("_bucket");
+  if (column.type->kind == TypeKind::date) return true;
+  if (column.kind != ColumnKind::partition_key) return false;
+  return column.type->kind == TypeKind::timestamp || std::ranges::count(kNames, column.name) > 0 ||
+         column.name.ends_with("_bucket");
 }
 
 Columns& list_for(const Column& column, bool follows_time, const SeriesOption& option, Description& description) {
@@ -41,7 +43,7 @@ Columns& list_for(const Column& column, bool follows_time, const SeriesOption& o
     return follows_time ? description.ties : description.buckets;
   }
   if (follows_time) return column.type->kind == TypeKind::text ? description.key : description.undecided;
-  return column.kind == ColumnKind::partition_key && looks_like_bucket(column) ? description.buckets : description.key;
+  return description.time != nullptr && looks_like_bucket(column) ? description.buckets : description.key;
 }
 
 // At a hub, a site's own tag `site` keeps its suffix, because the hub's column has that name.

@@ -30,6 +30,7 @@ class GroupedSelect final : public SelectReader {
     CO_TRY_STATUS(filler_.bind(request_.evaluation, times, table_.holds_until(), *from));
     if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
     ranks_parts_ = can_rank_parts();
+    if (groups_.has_steps) warn_of_undecided_column();
     while (from && rows_wanted() != 0) {
       table_.begin_pass(*from, groups_wanted());
       CO_TRY_STATUS(co_await read_pass(*from));
@@ -51,6 +52,14 @@ class GroupedSelect final : public SelectReader {
   struct SortedRow {
     Bytes group_key, cells;
   };
+
+  void warn_of_undecided_column() {
+    for (const Column* column : groups_.description.undecided)
+      if (std::ranges::count(groups_.key_sources, column) == 0)
+        warning_ = "increase() and time_weighted_avg() take each value of the column " + column->name +
+                   " for a series of its own. If it is a sequence number, they are wrong: name the columns of a series "
+                   "with the table option `series`";
+  }
 
   // One more is for the last group of the previous page, and some are for groups that only carry held values.
   size_t groups_wanted() const {

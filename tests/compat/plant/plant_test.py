@@ -277,6 +277,18 @@ def option_names_the_series():
 
 
 @test
+def sequence_numbers():
+    """A total warns about a key column after the time until the option says what it is, and steps across a date before the time"""
+    with Folder() as folder, Box(folder / "a") as box:
+        box.rows(KEYSPACE + "CREATE TABLE p.t (id int, d date, at timestamp, seq int, v int, PRIMARY KEY (id, d, at, seq));" + "".join(
+            f"INSERT INTO p.t (id, d, at, seq, v) VALUES (1, '2026-01-0{n}', '2026-01-0{n}', {n // 3}, {n});" for n in (1, 2, 3)))
+        undecided = done(box.cql("SELECT increase(v) AS x FROM p.t", "--json"))
+        assert undecided.rows() == [{"x": 1}] and "column seq" in undecided.err, undecided
+        decided = done(box.cql("ALTER TABLE p.t WITH series = {'key': 'id'}; SELECT increase(v) AS x FROM p.t", "--json"))
+        assert decided.rows() == [{"x": 2}] and "column seq" not in decided.err, decided
+
+
+@test
 def hub_of_the_last_release():
     """A table with the option reaches a hub that does not know it"""
     if not os.environ.get("RINGLET_PREVIOUS"):
