@@ -81,12 +81,7 @@ Status read_environment(const char* const* environment, ServeConfig& config) {
       return fail(Errc::config, std::string(name) + ": " + set.error().detail);
   }
   if (guardrails.empty()) return {};
-  Status read = read_settings("[guardrails]\n" + guardrails, "", config);
-  if (!read) {
-    std::string& detail = read.error().detail;  // begins with the number of a line that the user never saw
-    detail.replace(0, detail.find(':'), std::string(kGuardrailVariablePrefix) + "*");
-  }
-  return read;
+  return read_settings("[guardrails]\n" + guardrails, std::string(kGuardrailVariablePrefix) + "*", config);
 }
 
 }  // namespace ringlet::cli

@@ -183,6 +183,17 @@ def grown_hub() -> None:
             until(lambda: box.ask("hub", "report").code, 0)
 
 
+@test
+def stranded_on_purpose() -> None:
+    """With --strand-sites, the only node that a site knows may leave"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
+        done(box.ask("hub", "join", hub.invite("north")))
+        with Box(folder / "second", "--join", f"127.0.0.1:{hub.peer_port}", "--token", done(hub.ask("invite")).out.strip()):
+            until(lambda: hub.ask("ring").out.count(" up "), 2)
+            until(lambda: "cut off: north" in hub.ask("decommission").err, True)
+            until(lambda: hub.ask("decommission", "--strand-sites").code, 0)
+
+
 def across_releases(hub_binary: str | None, site_binary: str | None) -> None:
     """One of the two runs the last release. It is upgraded in place while there is a backlog, goes back, is upgraded again and is finalized."""
     if not PREVIOUS:
