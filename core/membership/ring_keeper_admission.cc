@@ -48,9 +48,10 @@ Status RingKeeper::check_secret(const RingRef& ring, const AskEntry& entry) cons
                 "the ring's secret was retired when a dead member was removed: put a new one into --ring-secret-file "
                 "on every node, and restart them one by one");
   if (const auto index = ring ? ring->find(entry.node.id) : std::nullopt;
-      index && ring->node(*index).state == RingNode::State::normal)
+      index && (ring->node(*index).state == RingNode::State::normal ||
+                member_name(*catalog_.entries(), entry.node.id) != entry.name))
     return fail(Errc::unauthorized,
-                "this node's directory is a copy from before it joined: start it with its present directory, or with "
+                "this node's directory is an early copy of a member's: start it with its present directory, or with "
                 "an empty --data");
   return {};
 }

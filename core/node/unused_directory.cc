@@ -1,4 +1,4 @@
-// Only the node's own telemetry is lost. Its log, its key and the files of a gateway's firmware stay.
+// Only the node's own telemetry is lost. Its key goes too, because machines that were cloned from one image share it.
 #include "core/node/unused_directory.h"
 
 #include <algorithm>
@@ -57,7 +57,8 @@ Status finish_emptying(Disk& disk) {
       TRY(const bool exists, disk.exists(folder));
       if (exists) TRY_STATUS(remove_tree(disk, folder));
     }
-    for (const char* file : {"metadata.db-wal", "schema.log", "FORMAT", "certs/node.pem"}) {
+    for (const char* file :
+         {"metadata.db-wal", "schema.log", "FORMAT", "certs/node.pem", "certs/peer.key", "certs/peer-spare.key"}) {
       TRY(const bool exists, disk.exists(file));
       if (exists) TRY_STATUS(disk.remove(file));
     }

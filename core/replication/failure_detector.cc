@@ -28,8 +28,14 @@ Task<std::optional<KnownVersions>> FailureDetector::current_heartbeat(NodeId nod
   co_return co_await heartbeat(node);
 }
 
+// A peer with an older ring may have neither this node's address nor its name, and cannot catch up until it reaches the leader.
 Bytes FailureDetector::greeting_for(const NodeId& node) const {
-  return horizons_.add_to_request(node, encode_greeting(view_.known(), make_greeting(context_, *view_.ring())));
+  Greeting greeting = make_greeting(context_, *view_.ring());
+  const NodeInfo& self = context_.member.info;
+  if (const auto last = versions_.find(node);
+      !self.advertised_name.empty() && last != versions_.end() && last->second.ring < view_.known().ring)
+    greeting.address = peer_address(self.address, self.peer_port);
+  return horizons_.add_to_request(node, encode_greeting(view_.known(), greeting));
 }
 
 Task<std::optional<KnownVersions>> FailureDetector::take_response(NodeId node, Result<Bytes> bytes) {

@@ -154,7 +154,7 @@ TEST_SUITE("members_sim") {
   }
 
   TEST_CASE("sim: listed members form their ring although one loses power or its disk at any step") {
-    for (const uint64_t seed : seeds(36))
+    for (const uint64_t seed : seeds(120))
       run_members(seed, 3, [seed](Members ring) -> Task<void> {
         SimCluster& cluster = ring.cluster;
         SeededRng dice(seed);

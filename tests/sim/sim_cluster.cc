@@ -393,6 +393,8 @@ Task<Status> SimCluster::let_go(size_t asked, std::string which) {
 void SimCluster::lose_disk(size_t number) {
   MUST(!is_up(number));
   machines_[number]->world.disk.restart(DiskState());
+  if (std::string& through = node(number).options().join.through; machines_[number]->is_named() && !through.empty())
+    through = peer_address(world(0).net.address(), 7000);  // the inviting machine may have moved
 }
 
 Task<void> SimCluster::replace(size_t number) {

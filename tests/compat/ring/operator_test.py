@@ -160,6 +160,33 @@ def lost_data():
 
 
 @test
+def unrelated_node() -> None:
+    """a node at a stopped member's address reopens when the member is found, or when it is told to, and can join although it has run"""
+    with Ring(2) as ring:
+        one, two = ring.members
+        other = ring.member()
+        two.kill()
+        other.address, two.address = two.address, other.address
+        other.start()
+        until("it is closed", lambda: refuses(other))
+        two.start()
+        until("it reopens", lambda: not refuses(other))
+        done(other.ask("cql", "-e", "SELECT key FROM system.local"))
+        until("the ring has the new address", lambda: all_up(one, two))
+
+        other.kill()
+        two.kill()
+        other.address, two.address = two.address, other.address
+        other.start("--telemetry", "on")
+        until("it is closed again", lambda: refuses(other))
+        other.ask("status", "--dismiss", "ring_looks_here")
+        until("it has telemetry", lambda: other.ask("cql", "-e", "SELECT * FROM telemetry.latest").code == 0)
+        other.kill()
+        other.start("--join", one.address, "--token", done(one.ask("invite", "--replace", other.address)).out.strip())
+        until("it has joined", lambda: all_up(one, other))
+
+
+@test
 def from_backup():
     """a node that is replaced gets back from its snapshot what it alone had; what others keep for it meanwhile can be inspected"""
     with Ring() as ring:
