@@ -38,7 +38,7 @@ get_jaeger() {
   )
 }
 
-# Temporal's module pins its own dependencies. Without optimization, it compiles in about six CPU-minutes.
+# Temporal's module pins its own dependencies. Without optimization, it compiles in about five CPU-minutes.
 get_temporal() {
   local module=go.temporal.io/server@v1.29.1
   if [ -d temporal/source ] && [ "$(readlink temporal/source)" = "$GOMODCACHE/$module" ]; then return; fi
