@@ -42,6 +42,17 @@ std::optional<std::pair<size_t, size_t>> nanos_and_time(std::span<const TableCol
   return std::nullopt;
 }
 
+// Ingest copies all numbers of a field into its double sibling, and readers prefer that.
+std::string note_on_siblings(std::span<const TableColumn> of_file, std::span<const TableColumn> of_table) {
+  for (const TableColumn& column : of_file) {
+    const std::string sibling = series::sibling_name(column.name, *native_type(TypeKind::double_));
+    if (find_column(sibling, of_table) && !find_column(sibling, of_file))
+      return "a stored value in the column " + sibling + " hides the file's " + column.name +
+             " from charts, roll-ups and alerts; to correct stored readings, give the file both columns";
+  }
+  return {};
+}
+
 // The timestamp that sorts the rows, or else the first.
 std::optional<size_t> reported_time(const FileColumns& file) {
   std::optional<size_t> found;
@@ -172,6 +183,7 @@ Status Importer::prepare() {
     return has_counters ? fail(Errc::invalid, "annotated CSV cannot be imported into a counter table")
                         : check_file_against_horizon();
   TRY_STATUS(use_fields());
+  if (const std::string note = note_on_siblings(file_.columns, facts_.columns); !note.empty()) tell(printable(note));
   if (!has_counters) return prepare_rows(client);
   if (options_.ttl_seconds) return fail(Errc::invalid, "counter tables do not support a TTL: import without one");
   if (!options_.constants.empty()) return fail(Errc::invalid, "--set does not support counter tables");

@@ -8,6 +8,7 @@
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
 #include "core/catalog/sites/site_access.h"
+#include "core/cql/groups/group_plan.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/data/original_names.h"
@@ -227,7 +228,9 @@ Task<Result<QueryResult>> Processor::run(const PreparedStatement& statement, con
   } else {
     request.parts.push_back({&std::get<cql::ModifyPlan>(statement.plan), &evaluation});
   }
-  co_return co_await write(request, options, client, context);
+  Result<QueryResult> written = co_await write(request, options, client, context);
+  if (written) std::ranges::copy(statement.warnings, std::back_inserter(written->warnings));
+  co_return written;
 }
 
 const Guardrails* Processor::guardrails_for(const Identity& who) {
@@ -301,6 +304,10 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
   ReadSize size;
   QueryResult result;
   result.warnings = statement.warnings;
+  if (plan.group_plan() != nullptr && plan.group_plan()->has_time_weights && home().stamps.behind())
+    result.warnings.emplace_back(
+        "time_weighted_avg() holds no value beyond now, but this node's clock is behind its data: check it with "
+        "`ringlet clock`");
   if (guardrails != nullptr && !plan.table()->is_virtual)
     CO_TRY_STATUS(check_read(bound, options.page_size, *guardrails, result.warnings));
   if (plan.table()->is_virtual) {

@@ -9,6 +9,7 @@
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/query/processor_impl.h"
+#include "core/query/sibling_warning.h"
 
 namespace ringlet {
 namespace {
@@ -161,6 +162,9 @@ Result<std::shared_ptr<PreparedStatement>> Processor::plan(std::string_view text
     TRY(statement->replication_factor, factor_of(*plan.table()));
     statement->partition_key_binds = plan.partition_key_binds();
     statement->conditional = plan.conditional();
+    if constexpr (!std::is_same_v<decltype(ast), const cql::Insert&>)
+      if (std::string warning = sibling_warning(*plan.table(), ast); !warning.empty() && site == nullptr)
+        statement->warnings.push_back(std::move(warning));
     statement->plan = std::move(plan);
     return {};
   };

@@ -111,6 +111,19 @@ TEST_SUITE("tombstones") {
     });
   }
 
+  TEST_CASE("in a table of readings, deleted cells count and expired ones do not") {
+    const SceneOptions options{.setup = {"CREATE TABLE t (k int, at timestamp, a int, b int, PRIMARY KEY (k, at))",
+                                         "INSERT INTO t (k, at, a, b) VALUES (1, 1, 1, null) USING TTL 5",
+                                         "INSERT INTO t (k, at, b) VALUES (1, 2, null)",
+                                         "UPDATE t USING TTL 5 SET a = 1 WHERE k = 1 AND at IN (2, 3)",
+                                         "DELETE FROM t WHERE k = 1 AND at = 4"},
+                               .tombstones = {.warn = 0, .fail = 100}};
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      co_await scene.pass(seconds(6));
+      CHECK_EQ(co_await warning_of(scene, "SELECT * FROM t WHERE k = 1"), met(2));
+    });
+  }
+
   TEST_CASE("deleted partitions fail no scan, and deleted rows no query by an index") {
     SceneOptions options{
         .setup = {"CREATE TABLE t (k int, c int, v int, PRIMARY KEY (k, c))", "CREATE INDEX ON t (v)",

@@ -241,6 +241,22 @@ TEST_SUITE("totals model") {
     });
   }
 
+  TEST_CASE("a weighted mean warns while the clock is behind the data") {
+    cqltest::with_node({.setup = {layouts()[0].table()}}, [](cqltest::NodeScene& scene) -> Task<void> {
+      co_await write_counting_meters(scene.node, 1, 2);
+      ClientState client;
+      const RequestContext context{scene.world.clock};
+      const QueryOptions options;
+      for (const size_t warnings : {0, 1}) {
+        const auto result =
+            co_await scene.node.processor(ShardId{0})
+                .query("SELECT time_weighted_avg(v) FROM test.t WHERE id = 0", options, client, context);
+        CHECK((result && result->warnings.size() == warnings));
+        scene.world.clock.set_wall(Timestamp{0});
+      }
+    });
+  }
+
   TEST_CASE("the reading before a range costs a few rows of a long history") {
     cqltest::with_node({.setup = {layouts()[0].table()}}, [](cqltest::NodeScene& scene) -> Task<void> {
       co_await write_counting_meters(scene.node, 1, 1000);

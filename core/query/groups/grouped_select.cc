@@ -30,7 +30,7 @@ class GroupedSelect final : public SelectReader {
     CO_TRY_STATUS(filler_.bind(request_.evaluation, times, table_.holds_until(), *from));
     if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
     ranks_parts_ = can_rank_parts();
-    if (groups_.has_steps) warn_of_undecided_column();
+    if (groups_.interleaves_series) warn_of_undecided_column();
     while (from && rows_wanted() != 0) {
       table_.begin_pass(*from, groups_wanted());
       CO_TRY_STATUS(co_await read_pass(*from));

@@ -80,10 +80,8 @@ class ReportRun {
 
   Task<Response> respond() {
     Status done = co_await write_all();
-    if (done && lacks_edge_)
-      response_.body.append(kReportWarning) +=
-          "some values may lack the last reading before their window because the search for it reached the look-back "
-          "limit: select only series that have this column or give each device its own partition\n";
+    std::erase_if(warning_, [](char c) { return std::string_view(",;\"\t\r\n").contains(c); });  // so it stays one cell
+    if (done && !warning_.empty()) response_.body.append(kReportWarning).append(warning_) += '\n';
     if (done) co_return std::move(response_);
     if (done.error().code == Errc::unavailable)
       done.error().detail +=
@@ -188,7 +186,8 @@ class ReportRun {
     CO_TRY(QueryResult result, co_await node_.processor(ShardId{0}).query(statement, options, client_, context_));
     pace_.charge(began, clock.now());
     // CQL's other warnings are about speed.
-    for (const std::string& warning : result.warnings) lacks_edge_ |= warning.contains("limit \"look-back\"");
+    for (const std::string& warning : result.warnings)
+      if (warning.contains("time_weighted_avg()")) warning_ = warning;
     const TableRef current = node_.catalog().schema()->table(table_->keyspace, table_->name);
     if (!current || current->id != table_->id)
       co_return fail(Errc::schema_conflict, "the table was replaced while it was read: run the report again");
@@ -204,7 +203,8 @@ class ReportRun {
   RequestContext context_;
   TableRef table_;
   Response response_{.content_type = "text/csv; charset=utf-8"};
-  bool has_sent_ = false, lacks_edge_ = false;
+  bool has_sent_ = false;
+  std::string warning_;
 };
 
 Task<Response> run_report(Node& node, ReportQueue& queue, const Call& call, const Identity& who) {

@@ -46,6 +46,10 @@ class Box(Node):
     def write(self, *lines):
         self.post("/write?db=p&precision=s", "\n".join(lines))
 
+    def publish(self, topic, messages):
+        subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(self.mqtt_port), "-t", topic, "-q", "1", "-l"],
+                       input="\n".join(messages), text=True, check=True, timeout=120)
+
     def influx(self, statement):
         [result] = json.loads(self.post("/query?db=p&epoch=s", urllib.parse.urlencode({"q": statement})))["results"]
         assert "error" not in result, result
@@ -91,8 +95,7 @@ def feed(box, tables):
     box.rows("BEGIN UNLOGGED BATCH " + "".join(logged(one.name, *sent) for one in tables["logger"] for sent in one.sent) + "APPLY BATCH")
     box.ask("mqtt", "add", "meters", "--table", "p.meter", "--flatten", "--key", "id", "--time-member", "at")
     messages = sorted(json.dumps({"at": iso(at), "id": one.name, "v": value}) for one in tables["meter"] for at, value in one.sent)
-    subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(box.mqtt_port), "-t", "meters", "-q", "1", "-l"],
-                   input="\n".join(messages), text=True, check=True, timeout=120)
+    box.publish("meters", messages)
     first, *rest = [f"climate,id={one.name} v={field_text(value)} {at}" for one in tables["climate"] for at, value in one.sent]
     box.write(first)
     box.ask("flush")
@@ -286,6 +289,29 @@ def sequence_numbers():
         assert undecided.rows() == [{"x": 1}] and "column seq" in undecided.err, undecided
         decided = done(box.cql("ALTER TABLE p.t WITH series = {'key': 'id'}; SELECT increase(v) AS x FROM p.t", "--json"))
         assert decided.rows() == [{"x": 2}] and "column seq" not in decided.err, decided
+
+
+@test
+def corrections_beside_a_sibling():
+    """A correction that a sibling column would hide says so"""
+    with Folder() as folder, Box(folder / "a") as box:
+        for line in ("m v=1i 1", "m v=2.5 2", "m v=85i 3"):
+            box.write(line)
+        row = " WHERE series = '-' AND time = 3000 AND nanos = 0"
+        for statement, warns, last in (("UPDATE p.m SET v = 3", True, 85), ('UPDATE p.m SET "v::float" = 4', False, 4),
+                                       ('DELETE "v::float" FROM p.m', True, 3), ('DELETE v, "v::float" FROM p.m', False, 2.5)):
+            assert ("the same field" in done(box.cql(statement + row)).err) == warns, statement
+            assert box.influx("SELECT last(v) FROM m")[0]["values"][0][1] == last, statement
+        assert "v::float hides" in done(ringlet("import", "p.m", "-", *box.cql_flags(), stdin=f"series,time,v\n-,{iso(2)},2\n")).err
+
+
+@test
+def empty_array():
+    """A message without points makes no series"""
+    with Folder() as folder, Box(folder / "a") as box:
+        box.ask("mqtt", "add", "k", "--table", "p.k", "--flatten", "--points", "values", "--key", "id")
+        box.publish("k", [json.dumps({"time": START, "values": values}) for values in ([], [{"id": "a", "v": 1}])])
+        assert box.rows("SELECT id FROM p.k") == [{"id": "a"}]
 
 
 @test

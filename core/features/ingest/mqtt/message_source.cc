@@ -246,6 +246,8 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
       is_rules_member = is_named && member.name != series::kTimeColumn;
     }
   }
+  if (fields_.empty() && points.has_member() && points[filled_.objects].outer == nullptr)
+    return {};  // an empty array, and only a time
   Point point{.fields = fields_};
   TRY_STATUS(read_time(rule, time_member, message, point));
   if (examined_ != nullptr) examined_->note_identifiers(*table, fields_, to.key_values);
