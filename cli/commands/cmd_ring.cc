@@ -22,6 +22,10 @@ std::string percent(double part) {
 }
 
 void print_ring(const Json& ring) {
+  std::vector<std::string> head{"address", "state", "owns", "rows", "votes", "dc/rack", "host id", "version"};
+  bool has_names = false;
+  for (const Json& node : ring.at("nodes")) has_names |= node.contains("advertised_name");
+  if (has_names) head.emplace_back("name");
   std::vector<std::vector<std::string>> rows;
   for (const Json& node : ring.at("nodes")) {
     std::string state = node.at("state");
@@ -35,9 +39,9 @@ void print_ring(const Json& ring) {
                     node.contains("rows") ? percent(node.at("rows")) : "?", votes,
                     node.at("data_center").get<std::string>() + "/" + node.at("rack").get<std::string>(),
                     node.at("host_id"), node.value("version", "?")});
+    if (has_names) rows.back().push_back(printable(node.value("advertised_name", "")));
   }
-  std::fputs(text_table({"address", "state", "owns", "rows", "votes", "dc/rack", "host id", "version"}, rows).c_str(),
-             stdout);
+  std::fputs(text_table(head, rows).c_str(), stdout);
   for (const Json& node : ring.at("nodes"))
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),

@@ -57,8 +57,9 @@ Result<ServeConfig> wait_for_own_address(const ServeConfig& given, const sigset_
     for (bool is_first = true; !is_cancelled; is_first = false) {
       resolved = resolve_addresses(given, is_first, &is_cancelled);
       if (resolved || resolved.error().code != Errc::not_found) return;
-      port.set_reason("this node's own name does not resolve yet: " + resolved.error().detail);
-      if (is_first) log.warning("ring", "waiting for the ring: " + port.reason());
+      const std::string& reason = resolved.error().detail;
+      if (reason != port.reason()) log.warning("ring", "waiting for the ring: " + reason);
+      port.set_reason(reason);
       std::this_thread::sleep_for(kOwnNameRetryPause);
     }
     resolved = fail(Errc::cancelled, "the node is shutting down");

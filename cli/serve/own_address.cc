@@ -1,4 +1,4 @@
-// An address that is not this machine's may be right behind NAT, or stale. The node starts with it, and the watch corrects a stale one.
+// An address that is not this machine's may be right behind NAT, or stale. Only --advertise can ask for one, and the watch corrects it.
 #include "cli/serve/own_address.h"
 
 #include <algorithm>
@@ -17,6 +17,8 @@ namespace ringlet::cli {
 namespace {
 
 constexpr std::chrono::seconds kAddressCheckPause{2}, kAddressCheckPauseBehindNat{300};
+// Debian's hosts file maps the machine's own name to this address, which no other machine can use.
+constexpr std::string_view kOwnNamePlaceholder = "127.0.1.1";
 constexpr int kQuickAddressLookups = 150;
 
 bool is_own_address(const std::string& address, const std::string& listen) {
@@ -31,11 +33,11 @@ std::string address_setting(const ServeConfig& config) {
   return listens_everywhere && !config.members.empty() ? advertised_name(config) : config.listen;
 }
 
-// Debian's hosts file maps the machine's own name to 127.0.1.1, which no other machine can use.
 Result<std::string> resolve_preferring_own(const std::string& host, const std::string& listen,
                                            const std::atomic<bool>* cancelled) {
   TRY(std::vector<std::string> found, resolve_host(host, {.cancelled = cancelled}));
-  if (found.front() == "127.0.1.1" && is_wildcard(listen))
+  if (is_wildcard(listen) && found.back() != kOwnNamePlaceholder) std::erase(found, kOwnNamePlaceholder);
+  if (found.front() == kOwnNamePlaceholder && is_wildcard(listen))
     found = resolve_host(host, {.hosts_file = "", .cancelled = cancelled}).value_or(found);
   const auto is_own = [&](const std::string& address) {
     return address.contains(':') == found.front().contains(':') && is_own_address(address, listen);
@@ -50,11 +52,28 @@ Result<std::string> last_address(const ServeConfig& config) {
                       read_listed_address(machine->env(), config.advertise_name, config.peer_port));
 }
 
+// The node's address, when `name` has resolved to `found`.
+Result<std::string> choose_own_address(const ServeConfig& config, const std::string& name, Result<std::string> found,
+                                       bool may_be_foreign, bool may_open_data) {
+  const bool is_placeholder = found && *found == kOwnNamePlaceholder && is_wildcard(config.listen);
+  if (is_numeric_address(name) || (found && !is_placeholder && is_own_address(*found, config.listen))) return found;
+  if (may_open_data && holds_node(config.data))
+    if (auto last = last_address(config); last && is_own_address(*last, config.listen)) return last;
+  if (config.members.empty() || config.export_only || (found && may_be_foreign && !is_placeholder)) return found;
+  const std::string problem =
+      !found ? "does not resolve yet"
+             : "resolves to " + *found +
+                   (is_placeholder ? ", which other machines cannot reach" : ", which this machine does not have");
+  return fail(Errc::not_found, "this node's own name " + name + " " + problem +
+                                   ". Correct DNS or /etc/hosts, or give its address with --advertise");
+}
+
 }  // namespace
 
 Result<ServeConfig> resolve_addresses(ServeConfig config, bool may_open_data, const std::atomic<bool>* cancelled) {
   const std::string own = address_setting(config);
   if (std::string name = advertised_name(config); !name.empty()) config.advertise_name = std::move(name);
+  const bool may_be_foreign = !config.advertise.empty();
   if (own != config.listen) config.advertise = own;
   const auto add_host_name = [&config](const std::string& name) {
     if (std::ranges::count(split_names(config.host_names), name) == 0) config.host_names += "," + name;
@@ -63,8 +82,8 @@ Result<ServeConfig> resolve_addresses(ServeConfig config, bool may_open_data, co
     if (address->empty()) continue;
     TRY(const HostPort named, parse_host_port(*address));
     auto found = resolve_preferring_own(named.host, address == &config.advertise ? config.listen : "", cancelled);
-    if (!found && *address == own && may_open_data && holds_node(config.data))
-      if (auto last = last_address(config); last && is_own_address(*last, config.listen)) found = std::move(last);
+    if (*address == own)
+      found = choose_own_address(config, named.host, std::move(found), may_be_foreign, may_open_data);
     TRY(*address, std::move(found));
     if (*address != named.host) add_host_name(named.host);
     if (named.port && address == &config.listen) config.cql_port = *named.port;

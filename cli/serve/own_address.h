@@ -17,7 +17,7 @@
 namespace ringlet::cli {
 
 // Each name becomes an address and is added to --host-names; a port behind one is that of CQL or HTTP. A member whose own name does not
-// resolve keeps its last address, if this machine still has it and `may_open_data`. Errc::not_found: a name does not resolve.
+// lead to this machine keeps its last address, if the machine still has it and `may_open_data`. Errc::not_found: wait for DNS.
 Result<ServeConfig> resolve_addresses(ServeConfig config, bool may_open_data,
                                       const std::atomic<bool>* cancelled = nullptr);
 

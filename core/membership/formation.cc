@@ -16,7 +16,7 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kQuickPollPause = millis(500), kSlowPollPause = seconds(3), kQuickPollsFor = seconds(30);
-constexpr Duration kReportTimeout = seconds(4), kEntryTimeout = seconds(20);
+constexpr Duration kReportTimeout = seconds(4), kEntryTimeout = seconds(20), kRivalPollPause = seconds(15);
 constexpr Duration kFormedCheckPause = millis(100), kReasonLogPause = seconds(3);
 
 Task<void> take_time_from(PeerPort& port, const PolledMember& member) {
@@ -26,7 +26,13 @@ Task<void> take_time_from(PeerPort& port, const PolledMember& member) {
 
 }  // namespace
 
+Formation::Formation(const Membership::Parts& parts, Membership& membership)
+    : parts_(parts),
+      membership_(membership),
+      rival_watch_(parts.env.clock, kRivalPollPause, [this] { return find_rivals(); }) {}
+
 void Formation::stop() {
+  rival_watch_.stop();
   is_stopped_ = true;
   stopped_.notify_all();
 }
@@ -98,10 +104,10 @@ Task<void> Formation::poll_member(GuestNet& net, PolledMember& member) {
   }
 }
 
-Task<MemberPoll> Formation::poll(GuestNet& net) {
+Task<MemberPoll> Formation::poll(GuestNet& net, const std::vector<std::string>& names) {
   const MemberReport own = co_await own_report();
   MemberPoll members;
-  for (const std::string& name : parts_.members.names) members.push_back({name, {}, own});
+  for (const std::string& name : names) members.push_back({name, {}, own});
   TaskGroup asking;
   for (PolledMember& member : members)
     if (member.name != own.name) asking.spawn(poll_member(net, member));
@@ -122,7 +128,7 @@ Task<Status> Formation::enter(PeerPort& port) {
   CO_TRY_STATUS(membership_.listen(port));
   const Instant slow_from = parts_.env.clock.now() + kQuickPollsFor;
   for (MemberPoll previous;;) {
-    MemberPoll members = co_await poll(port.guest_net());
+    MemberPoll members = co_await poll(port.guest_net(), parts_.members.names);
     CO_TRY_STATUS(co_await pause(Duration{}));
     const MemberReport own = co_await own_report();
     FormationStep step = plan_formation(own, members, previous);
@@ -186,6 +192,33 @@ Task<Result<Admission>> Formation::ask_member(PeerPort& port, const PolledMember
   co_return fail(Errc::corrupt, "the node sent an unexpected response");
 }
 
+// --- a node that had data before it had the list ---------------------------------------------------------------------
+
+// A ring that has all listed members sends nothing.
+Task<void> Formation::find_rivals() {
+  RingRef ring = co_await parts_.catalog.ring();
+  const std::vector<std::string> outside =
+      ring ? missing_members(*ring, *parts_.catalog.entries(), parts_.members.names) : parts_.members.names;
+  const MemberPoll members = co_await poll(*net_, outside);
+  ring = co_await parts_.catalog.ring();
+  const MemberReport own = co_await own_report();
+  rivals_ = rival_members(own, ring.get(), members);
+}
+
+Task<Status> Formation::watch_for_rivals(PeerPort& port) {
+  if (parts_.members.names.empty() || std::exchange(net_, &port.guest_net()) != nullptr) co_return Status{};
+  while (membership_.is_alone()) {
+    co_await find_rivals();
+    if (rivals_.empty()) break;
+    wait_because("this standalone node has data, and so has " + name_list(rivals_) +
+                 ". Only one can begin the ring. Save the other's rows with `ringlet serve --export-only`, start it "
+                 "with another --data, and import them");
+    CO_TRY_STATUS(co_await pause(kSlowPollPause));
+  }
+  if (!is_stopped_) rival_watch_.start(PeriodicTask::FirstRun::after_pause);
+  co_return Status{};
+}
+
 // --- a member of a ring that is forming ------------------------------------------------------------------------------
 
 Task<Status> Formation::wait_until_formed(PeerPort& port) {
@@ -233,7 +266,7 @@ Task<void> Formation::try_to_finish() {
 
 Task<Status> Formation::check_not_abandoned(GuestNet& net) {
   if (parts_.members.names.empty()) co_return Status{};
-  const MemberPoll members = co_await poll(net);
+  const MemberPoll members = co_await poll(net, parts_.members.names);
   std::set<NodeId> voters = parts_.catalog.members().voters;
   if (voters.empty())  // the catalog has not arrived
     for (const RingNode& node : parts_.coordinators.front()->replicas()->ring()->nodes())

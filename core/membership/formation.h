@@ -9,6 +9,7 @@
 #include <functional>
 #include <string>
 
+#include "core/env/periodic_task.h"
 #include "core/membership/formation_plan.h"
 #include "core/membership/membership.h"
 #include "core/membership/peer_port.h"
@@ -17,13 +18,17 @@ namespace ringlet {
 
 class Formation final : public PeerService {
  public:
-  Formation(const Membership::Parts& parts, Membership& membership) : parts_(parts), membership_(membership) {}
+  Formation(const Membership::Parts& parts, Membership& membership);
 
   // Returns when this empty node has founded a ring or has been admitted to one, and its peer port is open.
   Task<Status> enter(PeerPort& port);
   // Returns when the ring has formed, or has rejected this node. Errc::stale_ring: the ring was abandoned; start the node again.
   Task<Status> wait_until_formed(PeerPort& port);
+  // A standalone node waits here while another listed member has data too. Afterwards every node only reports such members.
+  Task<Status> watch_for_rivals(PeerPort& port);
+  const std::vector<std::string>& rivals() const { return rivals_; }
   void stop();
+  Task<void> wait_until_stopped() { return rival_watch_.join(); }
 
   // The listener gets each new reason to wait.
   void on_wait(std::function<void(const std::string&)> listener) { on_wait_ = std::move(listener); }
@@ -33,7 +38,8 @@ class Formation final : public PeerService {
 
  private:
   Task<MemberReport> own_report();
-  Task<MemberPoll> poll(GuestNet& net);
+  Task<MemberPoll> poll(GuestNet& net, const std::vector<std::string>& names);
+  Task<void> find_rivals();
   Task<void> poll_member(GuestNet& net, PolledMember& member);
   Task<Status> found(PeerPort& port, const MemberPoll& members);
   Task<Status> join(PeerPort& port, const MemberPoll& members);
@@ -51,6 +57,9 @@ class Formation final : public PeerService {
   Instant log_from_{INT64_MIN};
   std::function<void(const std::string&)> on_wait_;
   Event stopped_;
+  GuestNet* net_ = nullptr;
+  std::vector<std::string> rivals_;
+  PeriodicTask rival_watch_;
 };
 
 }  // namespace ringlet

@@ -94,6 +94,16 @@ bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::se
   return 2 * surviving <= voters.size();
 }
 
+// A node that was removed, or has just joined, has this ring's CA.
+std::vector<std::string> rival_members(const MemberReport& own, const Ring* ring, const MemberPoll& poll) {
+  std::vector<std::string> rivals;
+  for (const PolledMember& member : members_in_state(poll, Reported::formed))
+    if (member.name != own.name &&
+        (ring == nullptr || (!ring->find(member.report->node) && member.report->authority != own.authority)))
+      rivals.push_back(member.name);
+  return rivals;
+}
+
 std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries& entries,
                                          const std::vector<std::string>& names) {
   std::vector<std::string> missing = names;

@@ -31,6 +31,9 @@ FormationStep plan_formation(const MemberReport& own, const MemberPoll& poll, co
 // Whether a ring that is still forming has lost its majority to erased disks, so that this member must start again as an empty node.
 bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::set<NodeId>& voters);
 
+// The polled members that have data of another ring. `ring` is this node's, or null if it is standalone.
+std::vector<std::string> rival_members(const MemberReport& own, const Ring* ring, const MemberPoll& poll);
+
 // The listed members that have not finished joining.
 std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries& entries,
                                          const std::vector<std::string>& names);

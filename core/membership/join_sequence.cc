@@ -35,9 +35,11 @@ Task<Status> Membership::join_ring(PeerPort& port, std::string token) {
 Task<Status> Membership::run_join_sequence(PeerPort& port, std::string token) {
   if (entry_.asks_members) CO_TRY_STATUS(co_await formation_->enter(port));
   if (entry_.has_to_ask()) CO_TRY_STATUS(co_await get_admitted(port, std::move(token)));
-  if (is_alone()) co_return Status{};
+  if (is_alone() && !has_member_list()) co_return Status{};
   CO_TRY_STATUS(co_await open_peer_port(port));
   CO_TRY_STATUS(co_await formation_->wait_until_formed(port));
+  CO_TRY_STATUS(co_await formation_->watch_for_rivals(port));
+  if (is_alone()) co_return Status{};
   co_return co_await wait_for_schema(parts_.env.clock.now() + kSchemaTimeout);
 }
 

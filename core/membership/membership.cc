@@ -82,6 +82,7 @@ bool Membership::is_forming() const {
 Task<Status> Membership::join() {
   co_await ring_keeper_->join();
   co_await missed_node_->join();
+  co_await formation_->wait_until_stopped();
   co_await keys_->wait_until_closed();
   co_return Status{};
 }

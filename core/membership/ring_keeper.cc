@@ -420,7 +420,8 @@ Task<void> RingKeeper::bring(RingRef ring) {
                     " are lost");
   if (brought && moving.state == State::normal && !moving.moves_tokens())
     env_.log.info("ring", "this node has finished streaming the data of the node that it replaces");
-  if (!brought && !is_conflict(brought.error().code) && !task_.is_stopping()) {
+  const bool is_full = replicas_->member().space.full();  // health reports that
+  if (!brought && !is_conflict(brought.error().code) && !task_.is_stopping() && !is_full) {
     const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id) &&
                               partner_of(*ring, moving.id) == nullptr;
     env_.log.warning("ring",

@@ -423,6 +423,36 @@ TEST_SUITE("members_sim") {
     });
   }
 
+  TEST_CASE("sim: of two listed nodes that each have data, the second does not serve and the first reports it") {
+    run_members(1, 2, [](Members ring) -> Task<void> {
+      co_await ring.power_on();
+      ring.cluster.give_member_list();
+      for (const size_t m : {0, 1}) {
+        CHECK(co_await ring.create_table(m, 1));
+        co_await ring.restart(m);
+        co_await ring.pass(seconds(5));
+      }
+      CHECK(co_await ring.waits_with(1, "so has db-0"));
+      CHECK((ring.cluster.serves(0) && ring.finds(0, "members_split")));
+      co_await ring.erase(1, "room 1");
+      co_await settle(ring.cluster, 2);
+      CHECK(co_await ring.within(seconds(20), [&] { return !ring.finds(0, "members_split"); }));
+    });
+  }
+
+  TEST_CASE("sim: the ring reports a replacement that has no room for its rows") {
+    run_members(1, 3, [](Members ring) -> Task<void> {
+      co_await ring.form();
+      co_await ring.erase(0, "room 0");
+      CHECK(co_await ring.within(seconds(30), [&] { return ring.node(0).ring_keeper().ring() != nullptr; }));
+      ring.cluster.world(0).disk.plan({.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true});
+      CHECK(co_await ring.within(seconds(30), [&] { return ring.finds(1, "member_lacks_space"); }));
+      ring.cluster.world(0).disk.clear_faults();
+      co_await settle(ring.cluster, 3);
+      CHECK(co_await ring.has_row(0));
+    });
+  }
+
   TEST_CASE("sim: a power cut while an unused node prepares to join leaves a node that can join") {
     for (uint64_t cut = 1; cut <= 90; cut += 2)
       run_sim(cut, [cut](SimWorld& world) -> Task<void> {

@@ -42,7 +42,10 @@ Task<Status> NodeDriver::start(size_t shards) {
   NodeOptions options = options_;
   options.log.segment_bytes = log_segment_bytes_;
   CO_TRY(node_, co_await start_node(*env_, options));
-  if (node_->membership().entry().has_to_ask() || node_->membership().is_forming()) co_return Status{};
+  const Membership& membership = node_->membership();
+  if (membership.entry().has_to_ask() || membership.is_forming() ||
+      (membership.has_member_list() && membership.is_alone()))
+    co_return Status{};
   const Status started = co_await start_services();
   if (!started) (void)co_await stop(world_.clock.now());
   co_return started;

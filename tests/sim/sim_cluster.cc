@@ -170,7 +170,9 @@ Task<void> SimCluster::run_node(Machine& machine) {
   if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
   if (ring_) require_ok(co_await machine.node.node().membership().take_part(ring_));
   machine.wants_restart = false;
-  machine.is_waiting = started && machine.node.node().membership().is_forming();
+  machine.is_waiting =
+      started && (machine.node.node().membership().is_forming() ||
+                  (machine.node.node().membership().has_member_list() && machine.node.node().is_alone()));
   if (started && machine.is_named() && !machine.node.node().membership().entry().has_to_ask() &&
       !machine.node.node().info().is_export_only)
     (void)co_await machine.node.node().membership().open_peer_port(*machine.port);

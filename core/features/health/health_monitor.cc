@@ -12,6 +12,7 @@
 #include "core/features/health/card_life.h"
 #include "core/features/health/disk_forecast.h"
 #include "core/features/health/gateway_advice.h"
+#include "core/features/health/member_findings.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
@@ -199,6 +200,7 @@ Task<Result<Verdict>> HealthMonitor::look() {
   Verdict verdict = judge(known, std::move(of_features));
   const auto is_gateway = [this] { return node_.env().disk.exists("firmware/status").value_or(false); };
   if (!verdict.findings.empty() && co_await run_on(node_.env().local, is_gateway)) advise_for_gateway(verdict);
+  advise_for_streaming_node(node_, verdict);
   if (std::ranges::any_of(verdict.findings, is_about_space)) {
     const auto has_any = [this] {
       const auto names = node_.env().disk.list("snapshots");

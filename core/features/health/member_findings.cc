@@ -3,6 +3,7 @@
 
 #include "core/catalog/member_names.h"
 #include "core/catalog/reminder_entry.h"
+#include "core/membership/formation.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/node.h"
 
@@ -37,6 +38,42 @@ std::optional<Finding> find_ring_secret_retired(Node& node) {
                  .is_local = false};
 }
 
+std::optional<Finding> find_members_split(Node& node) {
+  const std::vector<std::string>& rivals = node.membership().formation().rivals();
+  if (rivals.empty()) return {};
+  return Finding{.level = HealthLevel::bad,
+                 .title = "The listed members belong to different rings.",
+                 .means = "These have data of their own, and never get this node's writes: " + name_list(rivals) + ".",
+                 .todo =
+                     "Choose the ring to keep. Save the other nodes' rows with `ringlet serve --export-only`, start "
+                     "them with another `--data`, and import the rows.",
+                 .is_local = false};
+}
+
+constexpr const char* kEnlargeDisk =
+    "Enlarge its disk, or remove other programs' files from it. It then continues by itself. Do not delete rows for "
+    "this, because that deletes them on every node.";
+
+bool is_receiving_rows(const RingNode& node) {
+  return node.state == RingNode::State::joining || node.state == RingNode::State::replacing;
+}
+
+std::optional<Finding> find_member_lacks_space(Node& node) {
+  const RingRef& ring = node.ring_keeper().ring();
+  if (!ring) return {};
+  for (const RingNode& member : ring->nodes()) {
+    if (!is_receiving_rows(member)) continue;
+    if (member.id == node.info().host_id ? node.local().reserve().full()
+                                         : node.ring_keeper().sight_of(member.id).is_full)
+      return Finding{.level = HealthLevel::warn,
+                     .title = "Node " + member.address + " has no room for its rows.",
+                     .means = "Its disk is full, so it cannot finish streaming, and does not count as a replica yet.",
+                     .todo = kEnlargeDisk,
+                     .is_local = false};
+  }
+  return {};
+}
+
 std::optional<Finding> find_address_changed(Node& node) {
   const RingRef& ring = node.ring_keeper().ring();
   const NodeInfo& info = node.info();
@@ -55,9 +92,19 @@ std::optional<Finding> find_address_changed(Node& node) {
 
 }  // namespace
 
+void advise_for_streaming_node(Node& node, Verdict& verdict) {
+  const RingRef& ring = node.ring_keeper().ring();
+  const auto own = ring ? ring->find(node.info().host_id) : std::nullopt;
+  if (!own || !is_receiving_rows(ring->node(*own))) return;
+  for (Finding& finding : verdict.findings)
+    if (finding.code == std::string_view("disk_full")) finding.todo = kEnlargeDisk;
+}
+
 FeatureHealth member_health() {
   return {.findings = {{"member_replaced", find_member_replaced, true},
                        {"ring_secret_retired", find_ring_secret_retired, true},
+                       {"members_split", find_members_split, true},
+                       {"member_lacks_space", find_member_lacks_space, true},
                        {"address_changed", find_address_changed}}};
 }
 

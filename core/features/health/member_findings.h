@@ -6,5 +6,7 @@
 namespace ringlet {
 
 FeatureHealth member_health();
+// A node that has no room for the rows that it is receiving must not advise deleting them.
+void advise_for_streaming_node(Node& node, Verdict& verdict);
 
 }  // namespace ringlet

@@ -28,7 +28,8 @@ Error DiskReserve::refusal() const {
   return {Errc::no_space,
           "the disk of " + disk_.place() + " is full: writes are rejected until " + std::to_string(needed.mebibytes) +
               " MiB are free. Delete old snapshots, TRUNCATE or DROP a table, or DELETE rows (an uplink deletes them "
-              "at its target too). On a server you can also remove other programs' files or enlarge the disk. Writes "
+              "at its target too). In a ring, these statements remove the rows from every node. On a server you can "
+              "also remove other programs' files or enlarge the disk. Writes "
               "resume automatically",
           needed};
 }
