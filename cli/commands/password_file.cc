@@ -31,6 +31,10 @@ static Status check_password_file_mode(int descriptor, const std::string& path) 
 Result<std::string> read_password_file(const std::string& path) {
   std::FILE* file = std::fopen(path.c_str(), "re");
   if (file == nullptr) return fail(Errc::config, path + ": cannot read the password file");
+  if (struct stat about{}; fstat(fileno(file), &about) == 0 && S_ISDIR(about.st_mode)) {
+    std::fclose(file);
+    return fail(Errc::config, path + " is a directory: name the file in it");
+  }
   const Status is_private = check_password_file_mode(fileno(file), path);
   std::string password(2 * (kPasswordBytesMax + 4), '\0');  // UTF-16 has two bytes a letter
   password.resize(std::fread(password.data(), 1, password.size(), file));

@@ -58,6 +58,8 @@ Status set_from_variable(std::string_view name, std::string_view value, ServeCon
     config.given.emplace_back(setting.name);
     return check_texts(config);
   }
+  if (name.substr(kServeVariablePrefix.size()) == "CONFIG")
+    return fail(Errc::config, "a file of settings can only be named with --config");
   const std::string meant = did_you_mean(name, known);
   return fail(Errc::config, "unknown setting" + (meant.empty() ? "; `ringlet config` lists all settings" : meant));
 }

@@ -29,7 +29,8 @@ std::string reason_to_stop(const CheckIn& reply, bool is_witness) {
   const std::string remedy =
       std::string(is_witness ? ""
                              : ". Its rows are kept: to export them, start it with `ringlet serve --export-only`") +
-      ". To join the ring again, start it with an empty --data and a new token from `ringlet invite`";
+      ". To join the ring again, start it with an empty --data and a new token from `ringlet invite`, or with an empty "
+      "--data and --members";
   if (reply.standing == Standing::clone)
     return "this node is a clone: another node with the same ID is already running at " + reply.twin + remedy;
   return (reply.standing == Standing::lost

@@ -70,8 +70,8 @@ FormationStep plan_formation(const MemberReport& own, const MemberPoll& poll, co
     if (const std::string doubt = doubt_about(member, own); !doubt.empty())
       doubts.push_back(member.name + " (" + doubt + ")");
   if (!doubts.empty())
-    return {.reason = "a ring is founded only when all members confirm that they are empty. Start or check " +
-                      name_list(doubts)};
+    return {.reason = "start or check " + name_list(doubts) +
+                      ". This node needs one member that has a ring, or all to confirm that they are empty"};
   MemberPoll data_nodes = members_in_state(poll, Reported::empty);
   const size_t witnesses = std::erase_if(data_nodes, [](const PolledMember& one) { return one.report->is_witness; });
   if (data_nodes.empty() || witnesses > 1 || (witnesses == 1 && poll.size() != kWitnessRingSize))

@@ -78,7 +78,8 @@ Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t por
   TRY_STATUS(
       socket.secure(host, context,
                     "--tls-ca specifies the CA to trust: the node's certs/ca.pem, or a copy of it, such as "
-                    "ca.pem on a gateway's boot partition. For a witness, use the certificate in its certs/node.pem"));
+                    "ca.pem on a gateway's boot partition. For a witness, use the certificate in its certs/node.pem. A "
+                    "node that waits for its --members has no valid certificate yet, and its log says why"));
   return socket;
 }
 

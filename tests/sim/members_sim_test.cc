@@ -249,6 +249,9 @@ TEST_SUITE("members_sim") {
       co_await ring.form(1);
       co_await ring.erase(0, "room 0");
       CHECK(co_await ring.waits_with(0, "--accept-data-loss"));
+      Verdict verdict{.findings = {{.code = "data_unavailable"}}};
+      advise_for_members(ring.node(1), verdict);
+      CHECK(verdict.findings.front().todo.contains("invite --replace db-0"));
       const auto approve = [](Node& node) -> Task<Status> {
         CO_TRY_STATUS(co_await node.invitations().invite(1, 1, "db-0"));
         co_return Status{};
@@ -445,9 +448,9 @@ TEST_SUITE("members_sim") {
       co_await ring.form();
       co_await ring.erase(0, "room 0");
       CHECK(co_await ring.within(seconds(30), [&] { return ring.node(0).ring_keeper().ring() != nullptr; }));
-      ring.cluster.world(0).disk.plan({.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true});
+      ring.cluster.world(0).disk.set_capacity(ring.cluster.world(0).disk.used_bytes() / 2);
       CHECK(co_await ring.within(seconds(30), [&] { return ring.finds(1, "member_lacks_space"); }));
-      ring.cluster.world(0).disk.clear_faults();
+      ring.cluster.world(0).disk.set_capacity(SimDisk::Options{}.capacity_bytes);
       co_await settle(ring.cluster, 3);
       CHECK(co_await ring.has_row(0));
     });

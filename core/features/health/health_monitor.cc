@@ -200,7 +200,7 @@ Task<Result<Verdict>> HealthMonitor::look() {
   Verdict verdict = judge(known, std::move(of_features));
   const auto is_gateway = [this] { return node_.env().disk.exists("firmware/status").value_or(false); };
   if (!verdict.findings.empty() && co_await run_on(node_.env().local, is_gateway)) advise_for_gateway(verdict);
-  advise_for_streaming_node(node_, verdict);
+  advise_for_members(node_, verdict);
   if (std::ranges::any_of(verdict.findings, is_about_space)) {
     const auto has_any = [this] {
       const auto names = node_.env().disk.list("snapshots");

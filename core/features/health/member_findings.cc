@@ -90,14 +90,32 @@ std::optional<Finding> find_address_changed(Node& node) {
       .is_local = false};
 }
 
+// Empty unless exactly one member is down, and an empty node runs in its place.
+std::string advice_for_empty_member(Node& node, const Ring& ring) {
+  std::vector<NodeId> down;
+  for (const RingNode& member : ring.nodes())
+    if (!node.ring_keeper().sight_of(member.id).answers) down.push_back(member.id);
+  if (down.size() != 1 || !node.ring_keeper().sight_of(down.front()).has_lost_data) return {};
+  const std::string name = member_name(*node.catalog().entries(), down.front());
+  if (name.empty() || !node.membership().has_member_list() || !node.catalog().leader()) return {};
+  return "A node without that member's data runs at " + name +
+         ", and its log says why it waits. If its disk is not mounted, mount it. If the data is lost, run `ringlet "
+         "invite --replace " +
+         name + "`, which names any rows that would be lost.";
+}
+
 }  // namespace
 
-void advise_for_streaming_node(Node& node, Verdict& verdict) {
+void advise_for_members(Node& node, Verdict& verdict) {
   const RingRef& ring = node.ring_keeper().ring();
   const auto own = ring ? ring->find(node.info().host_id) : std::nullopt;
-  if (!own || !is_receiving_rows(ring->node(*own))) return;
-  for (Finding& finding : verdict.findings)
-    if (finding.code == std::string_view("disk_full")) finding.todo = kEnlargeDisk;
+  if (!own) return;
+  const std::string for_empty = advice_for_empty_member(node, *ring);
+  for (Finding& finding : verdict.findings) {
+    const std::string_view code = finding.code;
+    if (code == "disk_full" && is_receiving_rows(ring->node(*own))) finding.todo = kEnlargeDisk;
+    if ((code == "nodes_silent" || code == "data_unavailable") && !for_empty.empty()) finding.todo = for_empty;
+  }
 }
 
 FeatureHealth member_health() {

@@ -6,7 +6,7 @@
 namespace ringlet {
 
 FeatureHealth member_health();
-// A node that has no room for the rows that it is receiving must not advise deleting them.
-void advise_for_streaming_node(Node& node, Verdict& verdict);
+// Replaces general advice that is wrong while a member is empty or is receiving its rows.
+void advise_for_members(Node& node, Verdict& verdict);
 
 }  // namespace ringlet

@@ -4,6 +4,7 @@ import os
 import shutil
 from unittest.mock import patch
 
+import own_address  # noqa: F401  (it registers its test)
 from lan import Process, kill, new_lab
 from ring_client import RingClient, request, wait_until, write_secrets
 from suite import BINARY, Folder, Node, done, refused, ringlet, run_all, test
@@ -27,7 +28,8 @@ def environment() -> None:
 @test
 def wrong_variables() -> None:
     """An unknown or invalid variable is an error that names it"""
-    cases = [("MEMROY", "1G", "RINGLET_SERVE_MEMORY"), ("MEMORY", "much", "RINGLET_SERVE_MEMORY"), ("CQL_PORT", "70000", "65535"),
+    cases = [("CONFIG", "file", "--config"), ("ADMIN_PASSWORD_FILE", "/", "is a directory"),
+             ("MEMROY", "1G", "RINGLET_SERVE_MEMORY"), ("MEMORY", "much", "RINGLET_SERVE_MEMORY"), ("CQL_PORT", "70000", "65535"),
              ("EXPORT_ONLY", "maybe", "true or false"), ("GUARDRAILS_TABLES", "1", "unknown guardrail 'tables'")]
     for name, value, words in cases:
         with Folder() as folder, patch.dict(os.environ, {f"RINGLET_SERVE_{name}": value}):
