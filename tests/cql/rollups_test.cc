@@ -367,6 +367,16 @@ TEST_SUITE("rollups") {
     });
   }
 
+  TEST_CASE("a window whose readings were all written again takes a reading with an old timestamp") {
+    with_plant({kReadings, insert(1, 1), insert(2, 2)}, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      for (const std::string& statement : {insert(1, 1), insert(2, 2), insert(3, 9, "USING TIMESTAMP 1000")})
+        co_await plant.run(statement);
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT samples, temp_avg FROM r_60s"), "3 4.0");
+    });
+  }
+
   TEST_CASE("a single deletion does not take other history with it") {
     for (const char* loss : {"DELETE FROM r WHERE d = 1 AND ts <= 1", "DELETE FROM r WHERE d = 1 AND ts IN (1, 3)",
                              "INSERT INTO r (d, ts, temp) VALUES (1, 3, 30) USING TTL 1"})

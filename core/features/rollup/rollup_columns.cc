@@ -197,15 +197,15 @@ ColumnCoverage column_coverage(const Table& source, const Table& target, FormatV
   const auto target_drops = drop_times(target);
   ColumnCoverage coverage;
   coverage.keep = definition.scope == ColumnScope::unrecorded ? aggregates_in(target) : definition.keep;
-  std::set<const Column*> read_by_others;
+  std::set<ColumnId> read_by_others;
   for (const KeptColumn& kept : all)
     for (const Column* column : kept.reads)
-      if (kept.state == KeptColumn::State::present && column != kept.source) read_by_others.insert(column);
+      if (kept.state == KeptColumn::State::present && column != kept.source) read_by_others.insert(column->id);
   for (auto kept = all.begin(); kept != all.end();) {
     const Column& column = *kept->source;
     ColumnMark mark = extend_mark(0, column.name, source_drops);
     // Only windows with a value in a sibling change when that joins its field, so the first column keeps its mark.
-    const bool is_read = read_by_others.contains(&column);
+    const bool is_read = read_by_others.contains(column.id);
     if (is_read && kept->field != &column) mark = extend_mark(mark, kept->field->name, source_drops);
     bool is_covered = false;
     bool is_needed = false;

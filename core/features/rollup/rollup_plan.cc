@@ -99,14 +99,14 @@ Result<std::string> wished_columns(const Table& source, const std::vector<KeptCo
   for (const std::string& name : wish.columns)
     if (const Column* column = source.find(name); column == nullptr || column->kind < ColumnKind::static_)
       return invalid(full_name(source) + " has no column " + name + " that is a regular or static column");
-  std::set<const Column*> fields;  // any column stands for its whole field
+  std::set<ColumnId> fields;  // any column stands for its whole field
   for (const KeptColumn& kept : all)
-    if (wish.columns.empty() || std::ranges::count(wish.columns, kept.source->name) > 0) fields.insert(kept.field);
+    if (wish.columns.empty() || std::ranges::count(wish.columns, kept.source->name) > 0) fields.insert(kept.field->id);
   std::string columns;
   const auto add = [&](std::string_view aggregate) {
     for (const KeptColumn& kept : all)
       if ((kept.aggregate ? kAggregateNames[static_cast<size_t>(*kept.aggregate)] : "") == aggregate &&
-          fields.contains(kept.field))
+          fields.contains(kept.field->id))
         append(columns, kept.definition());
   };
   for (const std::string& word : wish.keep) add(word);

@@ -125,8 +125,9 @@ bool Recount::has_lost(Timestamp horizon) const {
   if (now_.count < before_.count || !has_witness_) return true;
   if (now_.count == before_.count) return now_.digest != before_.digest;
   if (unchanged_ >= before_.count) return false;
-  // The earlier items that are not unchanged must be among the changed ones.
-  if (reduced(before_.digest ^ unchanged_digest_, changed_) != 0) return true;
+  // The earlier items that are not unchanged must be among the changed ones. If all were written again, as in a copy of a
+  // series, those that look unchanged were never counted.
+  if (reduced(before_.digest ^ unchanged_digest_, changed_) != 0 && reduced(before_.digest, changed_) != 0) return true;
   return changed_.size() > kConclusiveChangesMax && may_have_been_removed(horizon);
 }
 
