@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <span>
+#include "core/env/clock.h"
 
 namespace ringlet {
 
