@@ -2,6 +2,7 @@
 #include "core/snapshot/auto_snapshots.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
@@ -37,6 +38,46 @@ bool holds_table(Disk& disk, const std::string& name, const TableScope& table) {
   if (!name.contains(table.table.substr(0, kUncutChars))) return false;
   const auto manifest = read_snapshot(disk, name);
   return manifest && manifest->schema->table(table.keyspace, table.table);
+}
+
+// A node that was down lacks the closed snapshots of that time for good. If it chose one of their names again, its later state would pass
+// for a part of that snapshot.
+Task<Result<SnapshotSummary>> take_under_free_name(const Clock& clock, Snapshots& snapshots, RingSnapshots& ring,
+                                                   const char* what, TableScope scope) {
+  constexpr Duration kWaitMax = seconds(5), kRetryAfter = millis(50);
+  const auto name = [&](int count) {
+    return auto_snapshot_name(what, clock.wall(), scope.table.empty() ? scope.keyspace : scope.table, count);
+  };
+  if (!is_closed_snapshot(name(1))) co_return co_await snapshots.take_before(what, scope);
+  CO_TRY(const std::vector<SnapshotOfRing> known, co_await ring.list());
+  const Instant end = clock.now() + kWaitMax;
+  while (snapshots.progress() && clock.now() < end)
+    co_await Executor::current()->sleep_until(clock.now() + kRetryAfter);
+  for (int count = 1;; ++count) {
+    const std::string free = name(count);
+    if (std::ranges::any_of(known, [&](const SnapshotOfRing& one) { return one.all.name == free; })) continue;
+    auto taken = co_await snapshots.take_as(free, scope);
+    if (taken || taken.error().code != Errc::exists) co_return taken;
+  }
+}
+
+// A snapshot before a deletion that this node has missed in the last hour, and that covers the table without it. Empty if there is none.
+Task<std::string> find_missed_snapshot(RingSnapshots& ring, const std::vector<std::string>& own, TableScope table,
+                                       Timestamp now) {
+  const auto known = co_await ring.list();
+  if (!known) co_return std::string();
+  const auto is_table = [&](const SnapshotTable& one) {
+    return one.keyspace == table.keyspace && one.table == table.table;
+  };
+  for (const SnapshotOfRing& one : *known) {
+    if (!is_deletion_snapshot(one.all.name) || std::ranges::none_of(one.all.tables, is_table) ||
+        std::ranges::count(own, one.all.name) != 0 || std::abs(now.raw / 1000 - one.all.taken_at.raw / 1000) >= kHourMs)
+      continue;
+    const RestoreRequest undo{.snapshot = one.all.name, .incomplete = true};
+    if (const auto gaps = co_await ring.check_coverage(undo, &one); gaps && gaps->missing.empty())
+      co_return one.all.name;
+  }
+  co_return std::string();
 }
 
 }  // namespace
@@ -113,7 +154,7 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
   const bool of_column = what == nullptr;
   MUST(!of_column || tables->size() == 1);
   const auto taken = co_await (of_column ? SnapshotTurn::take_columns(snapshots_, tables->front(), nullptr)
-                                         : snapshots_.take_before(what, scope));
+                                         : take_under_free_name(env_.clock, snapshots_, ring_, what, scope));
   if (!taken)
     co_return fail(taken.error().code,
                    "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " + taken.error().detail);
@@ -166,7 +207,9 @@ Task<Result<std::string>> AutoSnapshots::find_or_take_before_deletion(TableScope
       if (holds_table(env_.disk, one.name, table)) return one.name;
     return std::string();
   };
-  if (const std::string name = co_await run_on(env_.background, find); !name.empty())
+  std::string name = co_await run_on(env_.background, find);
+  if (name.empty()) name = co_await find_missed_snapshot(ring_, names, table, env_.clock.wall());
+  if (!name.empty())
     co_return "No new snapshot was taken of " + full_name(table) +
         ", because it has one from the last hour: `ringlet restore " + name + as_copy(table) +
         "` restores it without later writes";

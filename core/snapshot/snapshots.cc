@@ -129,7 +129,7 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
 Task<Result<SnapshotSummary>> Snapshots::take_before(const char* what, TableScope scope) {
   const Instant patience = parts_.env.clock.now() + kPatience;  // a restore may take hours: then it is busy after all
   while (work_ && co_await ended_.wait_until(patience)) continue;
-  CO_TRY(const auto tables, tables_in(scope, std::string_view(what) == "expired"));
+  CO_TRY(const auto tables, tables_in(scope));
   const std::string of = scope.table.empty() ? scope.keyspace : scope.table;
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", of));
   co_return co_await take_own(what, of, tables);

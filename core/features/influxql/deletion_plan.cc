@@ -12,6 +12,7 @@
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/influxql/limits.h"
+#include "core/influxql/operators/evaluate.h"
 #include "core/influxql/time_range.h"
 #include "core/query/authorization.h"
 
@@ -29,6 +30,10 @@ class OnlyMeasurement final : public Measurements {
 
 // Makes each name in the condition a tag, also where a field has the same name.
 Status restrict_to_tags(Expr& condition, const Measurement& measurement) {
+  if (condition.op == Op::any && mentions_time(condition) && !std::ranges::all_of(condition.args, mentions_time))
+    return invalid(
+        "cannot use OR with time conditions in a deletion: send one statement for each side, or put the tags in "
+        "parentheses");
   if (condition.op <= Op::all) {
     for (Expr& part : condition.args) TRY_STATUS(restrict_to_tags(part, measurement));
     return {};
@@ -90,6 +95,19 @@ Result<std::vector<const Measurement*>> tables_to_delete_from(const Execution& e
   return covered;
 }
 
+// A misspelt tag is empty in every series, so `typo != 'a'` would match them all. The plans have the same condition and slots.
+Status check_unknown_tags(const Expr& condition, const std::vector<Plan>& plans) {
+  for (const Expr& part : condition.args) {
+    TRY_STATUS(check_unknown_tags(part, plans));
+    const auto has_tag = [&part](const Plan& plan) { return plan.inputs[part.slot - 1].type != ValueType::null; };
+    if (part.op != Op::tag_column || std::ranges::any_of(plans, has_tag)) continue;
+    if (const std::vector<Value> no_tags(plans.front().input_width()); evaluate(condition, no_tags.data()).is_true())
+      return invalid("nothing was deleted, because no series has the tag " + ingest::excerpt(part.text) +
+                     ", so its condition would match all of them: check the name with SHOW TAG KEYS");
+  }
+  return {};
+}
+
 size_t nodes_in(const Expr& expr) {
   size_t nodes = 1 + expr.text.size() / sizeof(Expr);
   for (const Expr& argument : expr.args) nodes += nodes_in(argument);
@@ -117,6 +135,7 @@ Result<std::vector<Plan>> plan_deletion(const Execution& execution, const Statem
       TRY(plans.emplace_back(), plan_query(of_table, only, execution.now));
     }
   }
+  if (!plans.empty()) TRY_STATUS(check_unknown_tags(plans.front().condition, plans));
   return plans;
 }
 

@@ -150,7 +150,7 @@ def compare_deletions(rng: random.Random, ringlet: Client, oracle: Client, where
         statement, again = Queries(rng, where).deletion(lines), rng.sample(lines, len(lines) // 2)
         for client in (ringlet, oracle):
             if number % 2 == 0:
-                client.write(again)
+                client.write(again if number else lines)
             assert (answer := client.ask([statement])) == [[]], (statement, answer)
         everything = [f"SELECT f, i, s, b, k FROM {source} GROUP BY host, room"]
         expect_same(ringlet, oracle, everything, statement)
@@ -199,6 +199,21 @@ def wait_for_ring(nodes: list[Server]) -> None:
     until("all nodes see each other", lambda: all(map(sees_all, nodes)))
 
 
+def delete_while_down(nodes: list[Server]) -> None:
+    """The node that has missed a snapshot neither takes a second one nor adds its later state to the first."""
+    first, _, last = nodes
+    Client(first.host, first.http_port, "all").write([f"away,d={name} v=1 1" for name in "abc"])
+    last.kill()
+    client = Client(first.host, first.http_port, "")
+    notice = client.post("/query", "q=DROP+SERIES+FROM+away+WHERE+d%3D'a'").decode()
+    assert "did not respond" in notice, notice
+    last.start()
+    wait_for_ring(nodes)
+    assert b"No new snapshot" in Client(last.host, last.http_port, "").post("/query", "q=DROP+SERIES+FROM+away+WHERE+d%3D'b'")
+    done(first.command(*notice.split("`")[1].split()[1:]))
+    assert [series["values"][0][1] for series in client.ask(["SELECT count(v) FROM away, away_restored"])[0]] == [1, 3]
+
+
 @test
 def ring_with_stale_replica() -> None:
     """At QUORUM, a node that has missed points and corrections answers like InfluxDB. Reads repair it, so there are many measurements."""
@@ -235,10 +250,7 @@ def ring_with_stale_replica() -> None:
         until("all nodes have dropped it", lambda: not any(client.ask(["SHOW FIELD KEYS FROM m0"])[0] for client in clients))
         names = done(first.command("snapshot", "list", "--names")).out.split()
         assert [name.partition("-")[0] for name in names if re.search(r"-m0(\.\d+)?$", name)] == ["deleted"], names
-        clients[0].write(["m1 f=1 1"])
-        stale.kill()
-        assert b"did not respond" in Client(first.host, first.http_port, "").post("/query", "q=DELETE+FROM+m1")
-        assert clients[1].ask(["SELECT f FROM m1"]) == [[]]
+        delete_while_down(nodes)
 
 
 if __name__ == "__main__":

@@ -185,10 +185,10 @@ class Queries:
         """Its times are those of the lines, or a nanosecond beside them."""
         low, high = sorted(int(self.pick(lines).rpartition(" ")[2]) + self.pick([0, 0, 0, 1, -1]) for _ in range(2))
         times = self.pick([f"time = {low}", f"time <= {low}", f"time > {high}", f"time >= {low} AND time < {high}"])
-        name = f'"{self.scene.name}"'
+        name, tags = f'"{self.scene.name}"', [condition for condition in TAG_CONDITIONS if "absent" not in condition]
         source = self.pick([f" FROM {name}", f" FROM /^{self.scene.name}/", ""])
         return (self.maybe(0.1, f"DROP MEASUREMENT {name}", f"DELETE FROM {name}")
-                or self.maybe(0.25, f"DROP SERIES{source} WHERE {self.pick(TAG_CONDITIONS)}") or f"DELETE{source}{self.where(times, TAG_CONDITIONS)}")
+                or self.maybe(0.25, f"DROP SERIES{source} WHERE {self.pick(tags)}") or f"DELETE{source}{self.where(times, tags)}")
 
     def next(self) -> str:
         if self.scene.shares_times:
