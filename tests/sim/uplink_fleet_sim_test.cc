@@ -1,4 +1,5 @@
 // An uplink's options for fleets: rounds, the monthly budget, sites, wildcards and a restored target.
+#include "core/snapshot/ring_snapshots.h"
 #include "core/storage/shard/shard.h"
 #include "tests/sim/uplink_scene.h"
 
@@ -79,6 +80,21 @@ Task<void> tags_travel_once(Scene& scene) {
   co_await scene.gateway.sleep(seconds(3600));
   CHECK_EQ(co_await send_readings(scene, 70), 20);
   CHECK_EQ((co_await scene.target.numbers(tagged + "70 ALLOW FILTERING")).at(0), 10);
+  co_await scene.end();
+}
+
+Task<void> tags_follow_a_restore(Scene& scene) {
+  co_await scene.begin(of_site(2));
+  co_await send_readings(scene, 10);
+  RingSnapshots& snapshots = scene.gateway.node.node().ring_snapshots();
+  CHECK((co_await snapshots.take("before", {})).has_value());
+  co_await scene.gateway.cql.must("UPDATE k.t USING TIMESTAMP 15 SET s = 'undone' WHERE p = 2");
+  CHECK(co_await scene.gets_through());
+  const RestoreRequest request{.snapshot = "before", .replace = true};
+  CHECK((co_await snapshots.restore(request)).has_value());
+  CHECK(co_await scene.gets_through());
+  co_await send_readings(scene, 20);
+  CHECK_EQ((co_await scene.target.numbers("SELECT count(*) FROM hub.t WHERE s = 'tag' ALLOW FILTERING")).at(0), 20);
   co_await scene.end();
 }
 
@@ -226,6 +242,9 @@ TEST_CASE("sim: an uplink's round sends each partition together, with its tags o
 }
 TEST_CASE("sim: a site omits unchanged tags, and no late write, deletion or TTL makes the target lack them") {
   play(1, tags_travel_once);
+}
+TEST_CASE("sim: after a restore, a repeated tag replaces the undone one at the target") {
+  play(1, tags_follow_a_restore);
 }
 TEST_CASE("sim: without a site's name, a repeated tag wins over another writer's older value at the target") {
   play(1, repeated_tags_beat_another_writer);

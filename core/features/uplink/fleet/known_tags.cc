@@ -94,7 +94,9 @@ void KnownTags::add_current(const Change& change, std::vector<Statement> current
     });
     batch.statements.push_back(std::move(update));
   }
-  if (!link_.is_shared && !values.hashes.empty() && values.hashes.size() <= kKnownStatementsMax)
+  // A restored table has forgotten later writes, which still win at the target over its copy.
+  if (!link_.is_shared && !change.oldest->is_copy && !values.hashes.empty() &&
+      values.hashes.size() <= kKnownStatementsMax)
     uses_.push_back({change.batch, partition_of(*change.oldest), std::move(values)});
 }
 
