@@ -243,7 +243,8 @@ TEST_SUITE("totals model") {
 
   TEST_CASE("a weighted mean warns while the clock is behind the data") {
     cqltest::with_node({.setup = {layouts()[0].table()}}, [](cqltest::NodeScene& scene) -> Task<void> {
-      co_await write_counting_meters(scene.node, 1, 2);
+      scene.world.clock.set_synchronized(false);
+      co_await write_counting_meters(scene.node, 1, 50);
       ClientState client;
       const RequestContext context{scene.world.clock};
       const QueryOptions options;
