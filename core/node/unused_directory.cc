@@ -12,7 +12,7 @@
 namespace ringlet {
 namespace {
 
-constexpr const char* kDiscardedMetadata = "metadata.discarded";
+constexpr const char* kDiscardedMetadata = "metadata.db.discarded";
 
 // The role that --admin-password-file creates is part of the settings.
 bool holds_nothing(const CatalogState& catalog, bool has_admin_password) {
