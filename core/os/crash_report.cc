@@ -97,9 +97,10 @@ void unblock_signal(int number) {
   _exit(128 + number);  // the first process of a container survives its own signals
 }
 
-[[noreturn]] void print_and_end(CrashLine& line) {
+void print_and_end(CrashLine& line) {
   line.add("\n");
   line.store();
+  ::close(line.file);  // the address sanitizer needs a descriptor before a call that does not return
   (void)!::write(STDERR_FILENO, line.text.data(), line.bytes);
   end_by_signal(line.signal_number);
 }
