@@ -5,6 +5,7 @@
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 namespace {

@@ -2,6 +2,7 @@
 #include "core/features/retention/retention.h"
 
 #include "core/base/planted.h"
+#include "core/catalog/catalog_command.h"
 #include "core/catalog/schema_difference.h"
 #include "core/data/retention_limits.h"
 #include "core/storage/retention/cutter.h"

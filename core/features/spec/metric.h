@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/data/schema.h"
 #include "core/node/node.h"
 #include "core/storage/engine_counts.h"
 #include "core/storage/shard/statement_counts.h"
