@@ -97,16 +97,17 @@ void unblock_signal(int number) {
   _exit(128 + number);  // the first process of a container survives its own signals
 }
 
-void print_and_end(CrashLine& line) {
+// Returns the signal that the report is about.
+int finish_report(CrashLine& line) {
   line.add("\n");
   line.store();
   ::close(line.file);  // the address sanitizer needs a descriptor before a call that does not return
   (void)!::write(STDERR_FILENO, line.text.data(), line.bytes);
-  end_by_signal(line.signal_number);
+  return line.signal_number;
 }
 
 void on_fatal_signal(int number) {
-  if (CrashLine* line = std::exchange(unfinished_line, nullptr)) print_and_end(*line);
+  if (CrashLine* line = std::exchange(unfinished_line, nullptr)) end_by_signal(finish_report(*line));
   if (crash_context.is_reporting.test_and_set()) {  // by another thread
     sleep(kHandlerSecondsMax);
     end_by_signal(number);
@@ -131,7 +132,7 @@ void on_fatal_signal(int number) {
   for (const int fatal : kFatalSignals) unblock_signal(fatal);  // the thread sanitizer would ignore SA_NODEFER
   _Unwind_Backtrace(add_address, &line);
   unfinished_line = nullptr;
-  print_and_end(line);
+  end_by_signal(finish_report(line));
 }
 
 }  // namespace
