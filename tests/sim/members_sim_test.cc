@@ -110,19 +110,19 @@ Task<void> write_everywhere(Members ring, std::set<TableId>& acknowledging) {
 }
 
 // One fault. The machine `keeper` keeps its disk.
-Task<void> disturb(Members ring, Rng& dice, size_t keeper) {
+Task<void> disturb(Members ring, Rng& rng, size_t keeper) {
   SimCluster& cluster = ring.cluster;
-  const size_t m = dice.below(cluster.size()), other = dice.below(cluster.size());
+  const size_t m = rng.below(cluster.size()), other = rng.below(cluster.size());
   const std::string name = SimCluster::name_of(m);
   if (!cluster.is_up(m)) {
-    std::string address = "room " + std::to_string(dice.below(5));
+    std::string address = "room " + std::to_string(rng.below(5));
     for (size_t i = 0; i < cluster.size(); ++i)
       if (cluster.world(i).net.address() == address) address = cluster.world(m).net.address();
     cluster.world(m).net.move_to(address);
-    if (dice.below(3) != 0) cluster.network.dns[name] = address;
-    co_return co_await cluster.wake(m, dice.below(100));
+    if (rng.below(3) != 0) cluster.network.dns[name] = address;
+    co_return co_await cluster.wake(m, rng.below(100));
   }
-  const uint64_t fault = dice.below(10);
+  const uint64_t fault = rng.below(10);
   if (fault < 4) co_await cluster.crash(m);
   if (fault < 2 && m != keeper) cluster.lose_disk(m);
   if (fault == 4) cluster.network.dns[name] = cluster.world(other).net.address();
@@ -140,14 +140,14 @@ TEST_SUITE("members_sim") {
   TEST_CASE("sim: with a member list at most one ring acknowledges writes while a member keeps its disk") {
     for (const uint64_t seed : seeds(24))
       run_members(seed, 3, [seed](Members ring) -> Task<void> {
-        SeededRng dice(seed);
+        SeededRng rng(seed);
         std::set<TableId> acknowledging;
         ring.cluster.give_member_list();
         co_await ring.power_on();
         for (int step = 0; step < 30 && acknowledging.size() <= 1; ++step) {
-          co_await ring.pass(millis(static_cast<int64_t>(dice.below(dice.below(2) == 0 ? 500 : 6000))));
+          co_await ring.pass(millis(static_cast<int64_t>(rng.below(rng.below(2) == 0 ? 500 : 6000))));
           co_await write_everywhere(ring, acknowledging);
-          co_await disturb(ring, dice, seed % 3);
+          co_await disturb(ring, rng, seed % 3);
         }
         CHECK(acknowledging.size() <= 1);
       });
@@ -157,18 +157,18 @@ TEST_SUITE("members_sim") {
     for (const uint64_t seed : seeds(120))
       run_members(seed, 3, [seed](Members ring) -> Task<void> {
         SimCluster& cluster = ring.cluster;
-        SeededRng dice(seed);
+        SeededRng rng(seed);
         const size_t victim = seed % 3;
         cluster.give_member_list();
         co_await ring.power_on();
-        cluster.world(victim).disk.plan({.op = DiskOp::sync, .nth = 1 + dice.below(60)});
+        cluster.world(victim).disk.plan({.op = DiskOp::sync, .nth = 1 + rng.below(60)});
         std::ignore =
             co_await ring.within(seconds(30), [&] { return cluster.world(victim).disk.crashed() || ring.all_serve(); });
         co_await cluster.crash(victim);
         cluster.world(victim).disk.clear_faults();
         if (seed % 2 == 0) cluster.lose_disk(victim);
         cluster.move(victim, "elsewhere");
-        co_await cluster.wake(victim, dice.below(100));
+        co_await cluster.wake(victim, rng.below(100));
         CHECK(co_await ring.within(seconds(90), [&] { return ring.all_serve(); }));
         co_await ring.fill(3);
       });

@@ -22,10 +22,10 @@ class Load(threading.Thread):
         self.outages = 0
 
     def run(self) -> None:
-        dice = random.Random(1)
+        rng = random.Random(1)
         while not self.stopping.wait(0.1):
             addresses = self.runner.serving
-            if not any(map(self.client.write, dice.sample(addresses, len(addresses)))) and self.client.acknowledged:
+            if not any(map(self.client.write, rng.sample(addresses, len(addresses)))) and self.client.acknowledged:
                 self.outages += 1
 
     def stop(self) -> None:

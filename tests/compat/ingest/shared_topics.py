@@ -147,13 +147,13 @@ def numbers_after_text() -> None:
 def overwrites_with_other_types() -> None:
     """Whichever type a field began with, each point reads as the last value that was sent for it."""
     numbers = {"1.5": 1.5, "-3i": -3, "true": 1, "false": 0, f"{2**53 + 1}i": 2**53, f"{2**64 - 1}u": 2**64}
-    dice = random.Random(1)
+    rng = random.Random(1)
     with Server() as node:
         for index, first in enumerate(['"unavailable"', "1.5", "-3i", "true"]):
             choices, sent = [*numbers, first, '""' if index == 0 else first], {99: first}
             node.write(f"m{index} v={first} 99").has(204)
             for _ in range(8):
-                points = [(dice.randrange(10), dice.choice(choices)) for _ in range(8)]
+                points = [(rng.randrange(10), rng.choice(choices)) for _ in range(8)]
                 node.write("\n".join(f"m{index} v={value} {at}" for at, value in points)).has(204)
                 sent.update(points)
                 assert node.values(f"SELECT nanos, reading(v) FROM plant.m{index}") == [(at, numbers.get(sent[at])) for at in sorted(sent)], sent
