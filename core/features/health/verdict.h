@@ -105,6 +105,13 @@ inline constexpr int64_t kRefusalSeconds = 300, kFailedSyncToldDays = 7, kCrashS
 enum class HealthLevel : uint8_t { note, warn, bad };
 const char* name_of(HealthLevel level);
 
+// What is wrong with one subject of a finding, such as one finding of one site. Its code and text may be that site's claims.
+struct FindingCause {
+  std::string subject, code;
+  HealthLevel level = HealthLevel::warn;
+  std::string text;  // sentences
+};
+
 struct Finding {
   std::string code;  // for programs: disk_full
   HealthLevel level = HealthLevel::warn;
@@ -115,6 +122,8 @@ struct Finding {
   bool is_local = true;                    // false: it is about the ring, and this node itself works
   std::vector<std::string> subjects = {};  // such as sites; each is an alert of its own
   bool is_dismissible = false;
+  std::vector<FindingCause> causes = {};  // if there are any, each is an alert of its own instead of `subjects`
+  bool names_sites = false;               // `means` and `causes` are hidden from roles without grants
 };
 Finding make_finding(HealthLevel level, std::string title, std::string means, std::string todo);
 std::string in_a_row(const std::vector<std::string>& all);  // separated by semicolons
