@@ -99,8 +99,10 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   # The names go into a file of their own, for toolchains/symbolize.sh.
   add_custom_command(TARGET ringlet POST_BUILD BYPRODUCTS ringlet.symbols
                      COMMAND llvm-objcopy-19 --only-keep-debug ringlet ringlet.symbols COMMAND llvm-strip-19 --strip-all-gnu ringlet)
-  # The command line and the admin API are built for size, and everything else for speed.
-  set_property(TARGET ringlet ringlet_cli_parts ringlet_net_admin APPEND PROPERTY COMPILE_OPTIONS -Os)
+  # Administration is built for size, and everything else for speed.
+  ringlet_targets_of(administration net/admin core/membership core/snapshot core/legacy core/node/startup core/features/backup core/features/dataset
+                                    core/features/fleet core/features/health core/features/jobs)
+  set_property(TARGET ringlet ringlet_cli_parts ${administration} APPEND PROPERTY COMPILE_OPTIONS -Os)
 endif()
 
 # --- tests --------------------------------------------------------------------------------------------------------
