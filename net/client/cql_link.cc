@@ -3,12 +3,16 @@
 
 #include <algorithm>
 
+#include <array>
 #include "net/transport/peer_deadline.h"
 
 namespace ringlet::client {
 
 static constexpr size_t kReadBytes = 16u << 10;
 static constexpr Duration kHeldFor = seconds(int64_t{70} * 60);
+// tinyproxy closes an idle tunnel after 10 minutes, and Squid after 15. One ping bridges the time between a site's reports.
+static constexpr Duration kTunnelPingEvery = seconds(int64_t{9} * 60);
+static constexpr int16_t kTunnelPingStream = INT16_MAX;
 
 Task<Result<std::unique_ptr<CqlLink>>> CqlLink::open(const Clock& clock, std::unique_ptr<Stream> stream,
                                                      std::string user, std::string password, Instant deadline) {
@@ -43,22 +47,46 @@ Task<Status> CqlLink::greet(const std::string& user, const std::string& password
 
 Task<Status> CqlLink::ask(BytesView requests, std::span<std::optional<CqlAnswer>> answers, Instant deadline) {
   idle_.reset();
+  stream_->keep_alive({});
   PeerDeadline patience(clock_, *stream_, PeerDeadline::Ends::all);
   patience.set(deadline);
   Status asked = co_await stream_->write_all(requests);
   if (asked) asked = co_await read_answers(answers);
   co_await patience.join();
-  idle_.emplace(*stream_, clock_.now() + kHeldFor);
+  become_idle();
   if (!asked && patience.passed()) co_return fail(Errc::timeout, stream_->peer() + " did not respond in time");
   co_return asked;
 }
 
-// Nothing is owed to a link without requests, so anything to read is its end.
+// An idle link expects only the responses to its pings, so anything else to read is its end.
 CqlLink::State CqlLink::state() {
-  if (idle_ && idle_->has_closed()) return State::closed;
-  char byte = 0;
-  const auto got = stream_->try_read({&byte, 1});
-  return !got ? State::dropped : *got ? State::closed : State::open;
+  if (idle_ && idle_->has_closed()) return is_dropped_ ? State::dropped : State::closed;
+  std::array<char, 512> piece{};
+  while (received_.size() <= kReadBytes) {
+    const auto got = stream_->try_read(piece);
+    if (!got) return State::dropped;
+    if (!*got) return State::open;
+    if (**got == 0 || unread_pings_ == 0) break;
+    received_.append(piece.data(), **got);
+  }
+  return State::closed;
+}
+
+void CqlLink::become_idle() {
+  const Instant now = clock_.now();
+  stream_->keep_alive(probe_after_);
+  idle_.emplace(
+      *stream_, now + kHeldFor,
+      IdleClose::Pings{is_tunnel_ ? now + kTunnelPingEvery : kNever, kTunnelPingEvery, [this] { return ping(); }});
+}
+
+bool CqlLink::ping() {
+  Bytes request;
+  append_options(kTunnelPingStream, request);
+  ++unread_pings_;
+  const Result<size_t> sent = stream_->try_write(request);
+  is_dropped_ = !sent;
+  return sent && *sent == request.size();
 }
 
 Task<Status> CqlLink::read_answers(std::span<std::optional<CqlAnswer>> answers) {
@@ -75,6 +103,10 @@ Task<Status> CqlLink::read_answers(std::span<std::optional<CqlAnswer>> answers) 
     }
     CO_TRY(CqlAnswer answer, decode_answer(BytesView(received_).substr(0, *whole)));
     received_.erase(0, *whole);
+    if (answer.stream == kTunnelPingStream && unread_pings_ > 0) {
+      --unread_pings_;
+      continue;
+    }
     const auto stream = static_cast<size_t>(answer.stream);
     if (answer.stream < 0 || stream >= answers.size() || answers[stream])
       co_return fail(Errc::protocol, stream_->peer() + " sent a response to no pending request");

@@ -8,19 +8,22 @@
 #include "core/os/resolver.h"
 #include "net/client/node_address.h"
 #include "net/client/proxy_tunnel.h"
+#include "net/transport/tls_session.h"
 
 namespace ringlet::client {
 namespace {
 
 constexpr int kConnectSecondsMax = 5;           // for each address
 constexpr int kLookupBesideProxyMillis = 1000;  // such a network may have no name server
+constexpr int kKeptSilenceSecondsMax = 5;       // a NAT may have forgotten a kept connection
+constexpr size_t kJoinedBodyBytesMax = 8192;    // a small body shares the packet of its head
 constexpr size_t kReceiveBytes = size_t{64} << 10;
 
-Result<std::string> head_of(const HttpRequest& request) {
+Result<std::string> head_of(const HttpRequest& request, bool keeps_connection) {
   HttpHeaders headers = request.headers;
   headers.emplace(headers.begin(), "Host", request.url.authority());
   if (!request.authorization.empty()) headers.emplace_back("Authorization", request.authorization);
-  headers.emplace_back("Connection", "close");
+  if (!keeps_connection) headers.emplace_back("Connection", "close");
   if (request.body_bytes) headers.emplace_back("Content-Length", std::to_string(*request.body_bytes));
   std::string head = request.method + " " + request.url.path + (request.url.query.empty() ? "" : "?") +
                      request.url.query + " HTTP/1.1\r\n";
@@ -54,24 +57,34 @@ Status HttpResponse::receive() {
   resize_for_overwrite(piece, kReceiveBytes);
   const auto bytes = socket_.receive(piece, waits_);
   if (!bytes) return network_failure(bytes.error());
-  if (*bytes > 0) return parser_.feed(BytesView(piece).substr(0, *bytes));
+  if (*bytes > 0) {
+    TRY_STATUS(parser_.feed(BytesView(piece).substr(0, *bytes)));
+    if (kept_ && parser_.allows_reuse()) {
+      *kept_ = std::exchange(socket_, {});
+      socket_.set_peer(kept_->peer());
+    }
+    return {};
+  }
   if (parser_.end_of_input()) return {};
   return fail(Errc::unavailable, socket_.peer() + " closed the connection " +
                                      (parser_.head() == nullptr ? "without responding" : "before the end of the file"));
 }
 
 Result<std::unique_ptr<HttpResponse>> HttpResponse::exchange(cli::ClientSocket socket, const HttpRequest& request,
-                                                             cli::SocketWaits waits) {
-  TRY(const std::string head, head_of(request));
+                                                             cli::SocketWaits waits, KeptSocket kept) {
+  TRY(std::string head, head_of(request, kept != nullptr));
   socket.set_nonblocking();
   std::unique_ptr<HttpResponse> response(new HttpResponse(std::move(socket), waits));
-  Status sent = response->socket_.send_all(head, waits);
-  for (uint64_t left = request.body_bytes.value_or(0); sent && left > 0;) {
-    TRY(const Bytes piece, request.body());
+  uint64_t left = request.body_bytes.value_or(0);
+  Status sent;
+  if (left == 0 || left > kJoinedBodyBytesMax) sent = response->socket_.send_all(std::exchange(head, {}), waits);
+  while (sent && left > 0) {
+    TRY(Bytes piece, request.body());
     if (piece.empty() || piece.size() > left) return fail(Errc::io, "the file changed size while it was being sent");
     left -= piece.size();
-    sent = response->socket_.send_all(piece, waits);
+    sent = response->socket_.send_all(piece.insert(0, std::exchange(head, {})), waits);
   }
+  if (sent) response->kept_ = std::move(kept);
   // A server that rejects an upload may respond and close before the body has been sent.
   if (!sent && sent.error().code != Errc::io) return fail(sent.error());
   Status received;
@@ -139,10 +152,14 @@ Result<cli::ClientSocket> HttpClient::connect(const Url& url) {
   if (url.tls && !tls_) {
     const Result<std::string> roots = options_.ca_pem.empty() ? cli::system_roots() : options_.ca_pem;
     if (!roots) return fail(Errc::config, roots.error().detail + ", or name the server's CA with " + options_.ca_flag);
-    TRY(tls_, TlsContext::make(TlsContext::Client{*roots, {}}));
+    TRY(tls_, TlsContext::make(TlsContext::Client{.authority = *roots,
+                                                  .own = {options_.certificate_pem, options_.key_pem},
+                                                  .session = std::make_shared<TlsSession>()}));
   }
   auto socket = dial(url);
   if (!socket) return network_failure(socket.error());
+  socket->count_at_close(closed_bytes_);
+  if (options_.resets_connection) socket->reset_at_close();
   if (!url.tls) return socket;
   const Status secured =
       socket->secure(url.host, tls_, (options_.ca_flag + " specifies the CA to trust").c_str(), &options_.waits);
@@ -150,7 +167,27 @@ Result<cli::ClientSocket> HttpClient::connect(const Url& url) {
   return socket;
 }
 
+Result<std::unique_ptr<HttpResponse>> HttpClient::send_and_keep(HttpRequest request) {
+  Bytes body;
+  while (body.size() < request.body_bytes.value_or(0)) {
+    TRY(const Bytes piece, request.body());
+    MUST(!piece.empty());
+    body += piece;
+  }
+  request.body = [&body]() -> Result<Bytes> { return body; };
+
+  const KeptSocket former = std::exchange(kept_, std::make_shared<cli::ClientSocket>());
+  if (std::exchange(kept_origin_, request.url).has_origin_of(request.url) && former && !former->has_ended()) {
+    former->limit_unacknowledged(kKeptSilenceSecondsMax);
+    auto response = HttpResponse::exchange(std::move(*former), request, options_.waits, kept_);
+    if (response || response.error().code != Errc::unavailable) return response;
+  }
+  TRY(cli::ClientSocket socket, connect(request.url));
+  return HttpResponse::exchange(std::move(socket), request, options_.waits, kept_);
+}
+
 Result<std::unique_ptr<HttpResponse>> HttpClient::send(const HttpRequest& request) {
+  if (options_.keeps_connection) return send_and_keep(request);
   TRY(cli::ClientSocket socket, connect(request.url));
   return HttpResponse::exchange(std::move(socket), request, options_.waits);
 }

@@ -1,4 +1,4 @@
-// The HTTP/1.1 client: one request per connection, with streamed bodies in both directions. Every call blocks its thread.
+// The HTTP/1.1 client: one request at a time, with streamed bodies in both directions. Every call blocks its thread.
 //
 // Always holds
 //   - credentials go only to the scheme, host and port that the caller named
@@ -27,12 +27,14 @@ struct HttpRequest {
   std::function<Result<Bytes>()> body;  // with `body_bytes`: the next piece; empty at the end
 };
 
+using KeptSocket = std::shared_ptr<cli::ClientSocket>;  // receives the connection when the response is complete
+
 class HttpResponse {
  public:
   // Sends the request and waits for the response's head. Errc::protocol: the server does not speak HTTP. Errc::unavailable: it closed
   // the connection too early. Other errors are the socket's, or those of the request's body.
   static Result<std::unique_ptr<HttpResponse>> exchange(cli::ClientSocket socket, const HttpRequest& request,
-                                                        cli::SocketWaits waits);
+                                                        cli::SocketWaits waits, KeptSocket kept = nullptr);
 
   const HttpHead& head() const { return *parser_.head(); }
   Result<Bytes> read();  // the next piece of the body, at most 64 KiB; empty at the end
@@ -45,6 +47,7 @@ class HttpResponse {
   cli::ClientSocket socket_;
   const cli::SocketWaits waits_;
   HttpResponseParser parser_;
+  KeptSocket kept_;
 };
 
 // A client of web servers. It reports every failure of the network as Errc::unavailable or Errc::timeout.
@@ -57,18 +60,31 @@ class HttpClient {
     Proxy proxy = {};
     // No address that this rejects is dialled. A proxy resolves a name itself, so the rule then sees only what the name means here.
     Status (*address_rule)(const std::string&) = nullptr;
+    // Reuses the connection of a response that was read to its end. If the server has closed it meanwhile, the request is sent again on a
+    // new one. So a request may arrive twice, and its body is held in memory.
+    bool keeps_connection = false;
+    bool resets_connection = false;  // after a time-out or a kill, the kernel does not go on sending a request
+    std::string certificate_pem{}, key_pem{};  // of this client, if it shows one
   };
   explicit HttpClient(Options options) : options_(std::move(options)) {}
+
+  void set_deadline(cli::SocketWaits::Time deadline) { options_.waits.deadline = deadline; }  // for later requests
+  // What all its connections have carried, with TLS and TCP/IP. It includes a response once that is complete or destroyed.
+  uint64_t wire_bytes() const { return *closed_bytes_ + (kept_ ? kept_->wire_bytes() : 0); }
 
   Result<std::unique_ptr<HttpResponse>> send(const HttpRequest& request);
   Result<std::unique_ptr<HttpResponse>> send_and_follow(HttpRequest request);  // REQUIRES: it has no body
 
  private:
+  Result<std::unique_ptr<HttpResponse>> send_and_keep(HttpRequest request);
   Result<cli::ClientSocket> connect(const Url& url);
   Result<cli::ClientSocket> dial(const Url& url) const;
   Result<std::vector<std::string>> permitted(std::vector<std::string> addresses) const;
 
-  const Options options_;
+  Options options_;
+  const std::shared_ptr<uint64_t> closed_bytes_ = std::make_shared<uint64_t>(0);
+  KeptSocket kept_;
+  Url kept_origin_;
   std::shared_ptr<const TlsContext> tls_;  // made on first use
 };
 

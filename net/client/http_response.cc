@@ -14,7 +14,7 @@ struct HttpResponseParser::State {
   Bytes body;
   std::string name, value;
   size_t overhead = 0;  // bytes fed since the last byte of the body
-  bool has_head = false, is_complete = false;
+  bool has_head = false, is_complete = false, allows_reuse = false;
 
   static State& of(llhttp_t* parser) { return *static_cast<State*>(parser->data); }
 };
@@ -59,6 +59,7 @@ HttpResponseParser::HttpResponseParser() : state_(std::make_unique<State>()) {
   on.on_message_complete = [](llhttp_t* parser) {
     State& state = State::of(parser);
     state.is_complete = state.has_head;
+    state.allows_reuse = state.is_complete && llhttp_should_keep_alive(parser) != 0;
     return state.is_complete ? int{HPE_PAUSED} : 0;
   };
   llhttp_init(&state_->parser, HTTP_RESPONSE, &on);
@@ -72,7 +73,10 @@ Status HttpResponseParser::feed(BytesView bytes) {
   if (state.is_complete) return {};
   const size_t body_before = state.body.size();
   const llhttp_errno_t outcome = llhttp_execute(&state.parser, bytes.data(), bytes.size());
-  if (state.is_complete) return {};
+  if (state.is_complete) {
+    if (llhttp_get_error_pos(&state.parser) != bytes.data() + bytes.size()) state.allows_reuse = false;
+    return {};
+  }
   if (outcome != HPE_OK) {
     const char* reason = llhttp_get_error_reason(&state.parser);
     return fail(Errc::protocol, std::string("the response is not HTTP: ") + (reason != nullptr ? reason : "malformed"));
@@ -90,5 +94,6 @@ bool HttpResponseParser::end_of_input() {
 const HttpHead* HttpResponseParser::head() const { return state_->has_head ? &state_->head : nullptr; }
 Bytes HttpResponseParser::take_body() { return std::exchange(state_->body, {}); }
 bool HttpResponseParser::is_complete() const { return state_->is_complete; }
+bool HttpResponseParser::allows_reuse() const { return state_->allows_reuse; }
 
 }  // namespace ringlet::client

@@ -39,6 +39,7 @@ class HttpResponseParser {
   const HttpHead* head() const;  // null until all of it has arrived
   Bytes take_body();             // what has arrived since the last call
   bool is_complete() const;
+  bool allows_reuse() const;  // it is complete, nothing has followed it, and the server keeps the connection
 
  private:
   struct State;

@@ -1,5 +1,6 @@
 // A timer resumes a coroutine that frees itself. A Task would have to be joined, which the owners of connections cannot do.
 #include "net/client/idle_close.h"
+#include <algorithm>
 
 namespace ringlet::client {
 namespace {
@@ -15,23 +16,40 @@ struct Unstarted {
   std::coroutine_handle<> handle;
 };
 
-Unstarted close_stream(std::shared_ptr<Stream*> shared) {
-  Stream* const stream = std::exchange(*shared, nullptr);
-  if (stream == nullptr) co_return;
-  stream->keep_alive({});
-  stream->end_write();
+Unstarted run_unless_gone(std::weak_ptr<std::function<void()>> action) {
+  if (const auto alive = action.lock()) (*alive)();
+  co_return;
 }
 
 }  // namespace
 
-IdleClose::IdleClose(Stream& stream, Instant when)
-    : stream_(std::make_shared<Stream*>(&stream)),
+IdleClose::IdleClose(Stream& stream, Instant when, Pings pings)
+    : stream_(stream),
+      when_(when),
+      pings_(std::move(pings)),
       loop_(*Executor::current()),
-      closing_(close_stream(stream_).handle),
-      timer_(loop_.start_timer(when, closing_)) {}
+      action_(std::make_shared<std::function<void()>>([this] { on_timer(); })) {
+  start_timer();
+}
 
 IdleClose::~IdleClose() {
-  if (std::exchange(*stream_, nullptr) != nullptr && loop_.cancel_timer(timer_)) closing_.destroy();
+  if (!has_closed_ && loop_.cancel_timer(timer_)) waiting_.destroy();
+}
+
+void IdleClose::start_timer() {
+  waiting_ = run_unless_gone(action_).handle;
+  timer_ = loop_.start_timer(std::min(when_, pings_.next), waiting_);
+}
+
+void IdleClose::on_timer() {
+  if (pings_.next < when_ && pings_.send()) {
+    pings_.next = pings_.next + pings_.every;
+    start_timer();
+    return;
+  }
+  has_closed_ = true;
+  stream_.keep_alive({});
+  stream_.end_write();
 }
 
 }  // namespace ringlet::client

@@ -21,6 +21,7 @@
 #include "net/client/from_loopback.h"
 #include "net/client/interrupt.h"
 #include "net/client/node_address.h"
+#include "net/transport/tcp.h"
 
 namespace ringlet::cli {
 namespace {
@@ -194,17 +195,29 @@ Status ClientSocket::secure(const std::string& host, const std::shared_ptr<const
 }
 
 ClientSocket::ClientSocket(ClientSocket&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)), tls_(std::move(other.tls_)), peer_(std::move(other.peer_)) {}
+    : fd_(std::exchange(other.fd_, -1)),
+      tls_(std::move(other.tls_)),
+      peer_(std::move(other.peer_)),
+      total_(std::move(other.total_)) {}
 
 ClientSocket& ClientSocket::operator=(ClientSocket&& other) noexcept {
   std::swap(fd_, other.fd_);
   std::swap(tls_, other.tls_);
   std::swap(peer_, other.peer_);
+  std::swap(total_, other.total_);
   return *this;
 }
 
 ClientSocket::~ClientSocket() {
+  if (total_) *total_ += wire_bytes();
   if (fd_ >= 0) ::close(fd_);
+}
+
+uint64_t ClientSocket::wire_bytes() const { return tcp_wire_bytes(fd_, peer_); }
+
+void ClientSocket::limit_unacknowledged(int seconds_max) {
+  const int millis_max = seconds_max * 1000;
+  setsockopt(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, &millis_max, sizeof millis_max);
 }
 
 std::unexpected<Error> ClientSocket::silent() const { return fail(Errc::timeout, peer_ + " does not respond"); }
@@ -276,6 +289,11 @@ Result<size_t> ClientSocket::try_receive(std::span<char> out, bool& ended) {
   if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return size_t{0};
   if (got < 0) return lost(errno);
   return static_cast<size_t>(got);
+}
+
+void ClientSocket::reset_at_close() {
+  const linger none{.l_onoff = 1, .l_linger = 0};
+  setsockopt(fd_, SOL_SOCKET, SO_LINGER, &none, sizeof none);
 }
 
 }  // namespace ringlet::cli

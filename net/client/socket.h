@@ -47,6 +47,10 @@ class ClientSocket {
   Result<size_t> try_receive(std::span<char> out, bool& ended);
   Status send_all(BytesView bytes, const SocketWaits& waits);  // these two wait on a non-blocking socket
   Result<size_t> receive(std::span<char> out, const SocketWaits& waits);
+  void limit_unacknowledged(int seconds_max);  // the connection breaks if TCP gets no acknowledgement for that long
+  uint64_t wire_bytes() const;                 // in both directions, with TCP/IP headers
+  void count_at_close(std::shared_ptr<uint64_t> total) { total_ = std::move(total); }  // adds wire_bytes() to it
+  void reset_at_close();                                                               // discards what is unsent then
   void set_peer(std::string peer) { peer_ = std::move(peer); }  // for errors, once a tunnel leads there
   int fd() const { return fd_; }
   const std::string& peer() const { return peer_; }
@@ -62,6 +66,7 @@ class ClientSocket {
   std::unique_ptr<TlsTransfer> tls_;
   Bytes scratch_;
   std::string peer_;
+  std::shared_ptr<uint64_t> total_;
 };
 
 }  // namespace ringlet::cli

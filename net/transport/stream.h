@@ -40,7 +40,8 @@ class Stream : public BytePort {  // its destructor closes; nobody waits any mor
   // The rest of a message is waited for: what has come is acknowledged now. A peer under Nagle's algorithm sends no more before that,
   // and TCP would delay it by 40 ms.
   virtual void acknowledge_now() {}
-  // Probes the peer after each such silence, which keeps the connection's entry in a NAT. Zero ends the probes.
+  // For an idle connection: probes the peer after each such silence, which keeps the connection's entry in a NAT. Four lost probes in a
+  // row end the connection. Zero ends the probes, and restores the limit of silence that the connection was made with.
   virtual void keep_alive(Duration /*silence*/) {}
   virtual uint64_t wire_bytes() const { return 0; }        // so far, in both directions and with TCP/IP headers
   virtual const TlsFacts* tls() const { return nullptr; }  // of a connection under TLS; null for a plain one

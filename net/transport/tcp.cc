@@ -141,25 +141,16 @@ class TcpStream final : public Stream {
   void keep_alive(Duration silence) override {
     const auto idle = static_cast<int>(silence.nanos / seconds(1).nanos);
     set_option(socket_.fd(), SOL_SOCKET, SO_KEEPALIVE, idle > 0 ? 1 : 0);
-    if (idle == 0) return;
+    // With TCP_USER_TIMEOUT, Linux would give up after the first lost probe.
+    if (socklen_t size = sizeof silence_millis_max_; silence_millis_max_ < 0)
+      getsockopt(socket_.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &silence_millis_max_, &size);
+    set_option(socket_.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, idle > 0 ? 0 : silence_millis_max_);
+    if (idle == 0 || std::exchange(probe_seconds_, idle) == idle) return;
+    set_option(socket_.fd(), IPPROTO_TCP, TCP_KEEPCNT, 4);
     set_option(socket_.fd(), IPPROTO_TCP, TCP_KEEPIDLE, idle);
     set_option(socket_.fd(), IPPROTO_TCP, TCP_KEEPINTVL, 15);
   }
-  uint64_t wire_bytes() const override {
-    struct {  // Linux's tcp_info, of which some C libraries declare only the beginning
-      char before[120];
-      uint64_t bytes_acked, bytes_received;
-      uint32_t segments_out, segments_in;
-      char between[56];
-      uint64_t bytes_sent;  // with retransmissions; since Linux 4.19
-    } info{};
-    socklen_t size = sizeof info;
-    getsockopt(socket_.fd(), IPPROTO_TCP, TCP_INFO, &info, &size);
-    const uint64_t header_bytes =
-        std::ranges::count(peer_, ':') > 1 ? 72 : 52;  // IPv6 or IPv4, and TCP with timestamps
-    return std::max(info.bytes_sent, info.bytes_acked) + info.bytes_received + header_bytes * info.segments_out +
-           header_bytes * info.segments_in;
-  }
+  uint64_t wire_bytes() const override { return tcp_wire_bytes(socket_.fd(), peer_); }
   void end_write() override { shutdown(socket_.fd(), SHUT_WR); }
   void end_read() override { shutdown(socket_.fd(), SHUT_RD); }
   void stop() override { readiness_.stop(); }
@@ -176,6 +167,7 @@ class TcpStream final : public Stream {
   Socket socket_;
   const std::string peer_;
   Readiness readiness_;
+  int silence_millis_max_ = -1, probe_seconds_ = 0;  // set by keep_alive()
 };
 
 }  // namespace
@@ -248,6 +240,21 @@ Task<Result<std::unique_ptr<Stream>>> tcp_connect(LoopExecutor& loop, std::strin
   auto failed = fail(Errc::io, "cannot connect to " + text_of(address) + ": " + words_of(error));
   if (error == ECONNREFUSED) failed.error().payload = ConnectionRefused{};
   co_return failed;
+}
+
+uint64_t tcp_wire_bytes(int fd, std::string_view peer) {
+  struct {  // Linux's tcp_info, of which some C libraries declare only the beginning
+    char before[120];
+    uint64_t bytes_acked, bytes_received;
+    uint32_t segments_out, segments_in;
+    char between[56];
+    uint64_t bytes_sent;  // with retransmissions; since Linux 4.19
+  } info{};
+  socklen_t size = sizeof info;
+  getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+  const uint64_t header_bytes = std::ranges::count(peer, ':') > 1 ? 72 : 52;  // IPv6 or IPv4, and TCP with timestamps
+  return std::max(info.bytes_sent, info.bytes_acked) + info.bytes_received + header_bytes * info.segments_out +
+         header_bytes * info.segments_in;
 }
 
 }  // namespace ringlet

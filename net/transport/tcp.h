@@ -59,4 +59,7 @@ bool is_numeric_address(const std::string& host);
 Task<Result<std::unique_ptr<Stream>>> tcp_connect(LoopExecutor& loop, std::string host, uint16_t port,
                                                   Duration silence_max = {});
 
+// What a connection has carried in both directions, with TCP/IP headers. 0 if `fd` is no socket.
+uint64_t tcp_wire_bytes(int fd, std::string_view peer);
+
 }  // namespace ringlet

@@ -12,6 +12,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "net/transport/tls_library.h"
+#include "net/transport/tls_session.h"
 
 namespace ringlet {
 namespace {
@@ -86,6 +87,10 @@ Result<std::unique_ptr<TlsChannel>> TlsChannel::make(std::shared_ptr<const TlsCo
   if (error == 0 && !peer.empty()) error = mbedtls_ssl_set_hostname(&ssl, peer.c_str());
   if (error != 0) return fail(Errc::overloaded, "cannot start TLS: " + tls_words(error));
   mbedtls_ssl_set_bio(&ssl, channel.get(), send, receive, nullptr);
+  if (TlsSession* session = channel->context_->session()) {
+    channel->session_key_ = channel->context_->session_key(peer);
+    session->offer(channel->session_key_, ssl);
+  }
   return channel;
 }
 
@@ -136,7 +141,11 @@ Result<bool> TlsChannel::shake_hands(BytesView& in, Bytes& reply) {
   }
   if (error != 0) return broken(error);
   learn_facts();
-  free_handshake(*ssl_);
+  // In TLS 1.3 the ticket follows later, and the library needs the handshake's state to read it.
+  if (context_->session() == nullptr)
+    free_handshake(*ssl_);
+  else if (mbedtls_ssl_get_version_number(ssl_.get()) == MBEDTLS_SSL_VERSION_TLS1_2)
+    context_->session()->save(session_key_, *ssl_);
   return true;
 }
 
@@ -147,6 +156,10 @@ Result<std::optional<size_t>> TlsChannel::read(BytesView& in, std::span<char> ou
   int got = 0;
   do {
     got = mbedtls_ssl_read(ssl_.get(), reinterpret_cast<unsigned char*>(out.data()), out.size());
+    if (got == MBEDTLS_ERR_SSL_RECEIVED_NEW_SESSION_TICKET) {
+      context_->session()->save(session_key_, *ssl_);
+      got = MBEDTLS_ERR_SSL_WANT_READ;
+    }
   } while (got == MBEDTLS_ERR_SSL_WANT_READ && !in.empty());  // a record that said nothing to us
   if (got == MBEDTLS_ERR_SSL_PEER_CLOSE_NOTIFY) return size_t{0};
   if (got < 0 && got != MBEDTLS_ERR_SSL_WANT_READ) return broken(got);

@@ -58,6 +58,7 @@ class TlsChannel {
   std::shared_ptr<const TlsContext> context_;
   std::unique_ptr<mbedtls_ssl_context> ssl_;
   TlsFacts facts_;
+  std::string session_key_;
   BufferLoan loan_;
   BytesView* in_ = nullptr;  // of the call under way
   Bytes* reply_ = nullptr;

@@ -4,6 +4,7 @@
 #include <mbedtls/ssl.h>
 #include <mbedtls/ssl_ticket.h>
 
+#include "core/base/must.h"
 #include "net/transport/aes_gcm.h"
 #include "net/transport/tls_library.h"
 
@@ -49,6 +50,8 @@ struct TlsContext::Parts {
   TlsObject<mbedtls_pk_context, mbedtls_pk_init, mbedtls_pk_free> key;
   TlsObject<mbedtls_ssl_ticket_context, mbedtls_ssl_ticket_init, mbedtls_ssl_ticket_free> tickets;
   TlsObject<mbedtls_ssl_config, mbedtls_ssl_config_init, mbedtls_ssl_config_free> config;  // points to the others
+  std::shared_ptr<TlsSession> session;
+  size_t authority_hash = 0;
 
   Status begin(int side) {
     start_tls_library();
@@ -83,6 +86,10 @@ struct TlsContext::Parts {
 TlsContext::TlsContext(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 TlsContext::~TlsContext() = default;
 const mbedtls_ssl_config& TlsContext::config() const { return parts_->config; }
+TlsSession* TlsContext::session() const { return parts_->session.get(); }
+std::string TlsContext::session_key(const std::string& peer) const {
+  return std::to_string(parts_->authority_hash) + " " + peer;
+}
 
 Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Server& server) {
   auto parts = std::make_unique<Parts>();
@@ -111,6 +118,14 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Client& client)
   const bool verifies = !client.authority.empty();
   if (verifies) TRY_STATUS(parts->take_authority(client.authority));
   if (!client.own.certificate.empty()) TRY_STATUS(parts->take_own(client.own));
+  if (client.session && client.own.certificate.empty()) {
+    MUST(!client.is_checked_by_caller);
+    parts->session = client.session;
+    parts->authority_hash = std::hash<std::string>{}(client.authority);
+    mbedtls_ssl_conf_tls13_key_exchange_modes(&parts->config, MBEDTLS_SSL_TLS1_3_KEY_EXCHANGE_MODE_EPHEMERAL_ALL);
+    mbedtls_ssl_conf_tls13_enable_signal_new_session_tickets(&parts->config,
+                                                             MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
+  }
   mbedtls_ssl_conf_authmode(&parts->config, verifies && !client.is_checked_by_caller ? MBEDTLS_SSL_VERIFY_REQUIRED
                                                                                      : MBEDTLS_SSL_VERIFY_OPTIONAL);
   return std::shared_ptr<const TlsContext>(new TlsContext(std::move(parts)));

@@ -14,6 +14,8 @@ struct mbedtls_ssl_config;  // the TLS library's
 
 namespace ringlet {
 
+class TlsSession;
+
 class TlsContext {
  public:
   enum class PeerCertificate : uint8_t {
@@ -31,6 +33,9 @@ class TlsContext {
         authority;  // PEM of the authorities that may have signed the server's certificate; empty: whoever it is
     KeyAndCertificate own;              // empty: none is shown
     bool is_checked_by_caller = false;  // a certificate that does not verify is only reported in TlsFacts
+    // Lets connections resume, also those of a later context. It is ignored if this side shows a certificate, because some servers
+    // forget that certificate. A resumed connection may have no certificate in its TlsFacts.
+    std::shared_ptr<TlsSession> session = nullptr;
   };
   static Result<std::shared_ptr<const TlsContext>> make(const Server& server);
   static Result<std::shared_ptr<const TlsContext>> make(const Client& client);
@@ -38,6 +43,8 @@ class TlsContext {
   TlsContext(const TlsContext&) = delete;
 
   const mbedtls_ssl_config& config() const;
+  TlsSession* session() const;  // null: connections do not resume
+  std::string session_key(const std::string& peer) const;
 
  private:
   struct Parts;  // the library's

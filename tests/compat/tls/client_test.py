@@ -7,6 +7,7 @@ import ssl
 import subprocess
 import threading
 
+from answers import until
 from suite import Folder, Node, Skip, done, host_sysroot, refused, ringlet, test
 
 RSA, ED25519 = ["rsa:2048"], ["ed25519"]
@@ -26,6 +27,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
         self.server.versions.append(self.connection.version())
+        self.server.resumed.append(self.connection.session_reused)
         self.send_response(204)
         self.end_headers()
 
@@ -39,7 +41,7 @@ def receiver(certificate, version):
     context.minimum_version = context.maximum_version = version
     context.load_cert_chain(certificate, f"{certificate}.key")
     with http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
-        server.socket, server.versions = context.wrap_socket(server.socket, server_side=True), []
+        server.socket, server.versions, server.resumed = context.wrap_socket(server.socket, server_side=True), [], []
         threading.Thread(target=server.serve_forever, args=(0.05,)).start()
         try:
             yield server
@@ -134,3 +136,20 @@ def client_rejects_other_ca():
             outcome, versions = send_alert(issue(folder / "other", P256), server, version)
             refused(outcome, "untrusted CA", "CA to trust")
             assert not versions
+
+
+@test
+def client_resumes():
+    """an uplink resumes its session with a server that closes each connection"""
+    for version in (TLS12, TLS13):
+        with Folder() as folder, Node(folder / "data") as node:
+            ca = issue(folder / "ca", P256)
+            with receiver(issue(folder / "server", P256, ca, SERVER), version) as server:
+                done(node.cql("CREATE KEYSPACE p WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; CREATE TABLE p.t (k int PRIMARY KEY)"))
+                done(ringlet("uplink", "add", "feed", "--to", f"https://127.0.0.1:{server.server_port}/", "--format", "json", "--to-ca", ca,
+                             "--tables", "p.t", "--http-port", node.http_port))
+                for _ in range(3):
+                    server.resumed.clear()
+                    done(node.cql("INSERT INTO p.t (k) VALUES (1)"))
+                    until("the row arrives", lambda: server.resumed)
+                assert server.resumed[-1], version

@@ -35,6 +35,20 @@ TEST_SUITE("http_client") {
     CHECK(body_of_response("HTTP/1.1 200 OK\r\nX: " + std::string(kHttpHeadBytesMax, 'x')).ends_with("too large"));
   }
 
+  TEST_CASE("a connection is reused only after a whole response that keeps it and that nothing follows") {
+    const auto allows_reuse = [](std::string_view response) {
+      HttpResponseParser parser;
+      return parser.feed(response) && parser.allows_reuse();
+    };
+    CHECK(allows_reuse("HTTP/1.1 204 No Content\r\n\r\n"));
+    CHECK(allows_reuse("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab"));
+    CHECK(allows_reuse("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n"));
+    CHECK_FALSE(allows_reuse("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\na"));
+    CHECK_FALSE(allows_reuse("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nabc"));
+    CHECK_FALSE(allows_reuse("HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n"));
+    CHECK_FALSE(allows_reuse("HTTP/1.0 204 No Content\r\n\r\n"));
+  }
+
   TEST_CASE("a redirect is resolved against the request, and never leaves HTTPS") {
     CHECK_EQ(redirect_to("c?x=1"), "https://example.com/a/c|x=1");
     CHECK_EQ(redirect_to("c"), "https://example.com/a/c|");

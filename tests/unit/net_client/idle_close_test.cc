@@ -23,6 +23,25 @@ struct QuietStream final : Stream {
   bool is_open = true, is_probing = true;
 };
 
+TEST_CASE("pings do not postpone the closing, and one that fails ends the connection") {
+  sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
+    for (const bool succeeds : {true, false}) {
+      QuietStream stream;
+      int pings = 0;
+      const Instant began = world.clock.now();
+      const IdleClose idle(stream, began + seconds(70), {began + seconds(9), seconds(9), [&] {
+                                                           ++pings;
+                                                           return succeeds;
+                                                         }});
+      co_await Executor::current()->sleep_until(began + seconds(69));
+      CHECK_EQ(stream.is_open, succeeds);
+      co_await Executor::current()->sleep_until(began + seconds(100));
+      CHECK_EQ(pings, succeeds ? 7 : 1);
+      CHECK_FALSE(stream.is_open);
+    }
+  });
+}
+
 TEST_CASE("an unused connection is closed and no longer probed, and each use postpones that") {
   sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
     QuietStream stream;

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <set>
 
+#include "net/transport/tls_session.h"
 #include "tests/unit/transport/tls_pair.h"
 
 namespace ringlet {
@@ -74,6 +75,30 @@ TEST_SUITE("tls channel") {
         REQUIRE(scribble_on_spares(buffers) == spares);
         REQUIRE(read_all(*pair.client, pair.to_client, 70000) == said);
       }
+  }
+
+  TEST_CASE("a client resumes its session, but not after the server's restart, under another name or with other CAs") {
+    const TlsAuthority authority, other;
+    const auto session = std::make_shared<TlsSession>();
+    auto server = TlsContext::make(authority.for_server()).value();
+    const auto connect = [&](const TlsAuthority& trusted, const std::string& name) -> std::string {
+      TlsContext::Client client = trusted.for_client();
+      client.session = session;
+      TlsPair pair(authority.for_server(), client, name);
+      pair.server = TlsChannel::make(server, "").value();
+      if (!pair.shake_hands()) return "rejected";
+      REQUIRE(pair.server->write("hello", pair.to_client).has_value());
+      CHECK_EQ(read_all(*pair.client, pair.to_client, 100), "hello");
+      return pair.client->facts().key_fingerprint.empty() ? "resumed" : "verified";
+    };
+    CHECK_EQ(connect(authority, "db.local"), "verified");
+    CHECK_EQ(connect(authority, "db.local"), "resumed");
+    CHECK_EQ(connect(authority, "db.local"), "resumed");
+    server = TlsContext::make(authority.for_server()).value();
+    CHECK_EQ(connect(authority, "db.local"), "verified");
+    CHECK_EQ(connect(other, "db.local"), "rejected");
+    CHECK_EQ(connect(authority, "db.local"), "verified");
+    CHECK_EQ(connect(authority, "other.local"), "rejected");
   }
 
   TEST_CASE("a connection keeps its buffers while a record is incomplete or unread, and returns them afterwards") {
