@@ -1,4 +1,4 @@
-// Alert rules, destinations and their state as the JSON of the admin API. Pure.
+// Alert rules and their state as the JSON of the admin API. Pure.
 #pragma once
 
 #include "core/features/alerts/status.h"
@@ -8,11 +8,9 @@ namespace ringlet::http {
 
 // A setting that the body omits keeps its value in `former`.
 Result<alerts::Rule> read_alert_rule(const JsonBody& body, const std::optional<alerts::Rule>& former = {});
-Result<alerts::Destination> read_alert_destination(const JsonBody& body, const alerts::Destination& former = {});
 void read_seconds(const JsonBody& body, const char* name, int64_t& into_ms);  // a missing member changes nothing
 
 JsonBody alert_json(const alerts::Overview& overview);
 JsonBody alert_json(const std::vector<alerts::Change>& changes);
-JsonBody alert_json(const alerts::Attempt& attempt);
 
 }  // namespace ringlet::http

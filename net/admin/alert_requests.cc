@@ -12,6 +12,7 @@
 #include "core/query/authorization.h"
 #include "net/admin/alert_json.h"
 #include "net/admin/answers.h"
+#include "net/admin/destination_requests.h"
 #include "net/admin/json_body.h"
 #include "net/admin/shapes.h"
 
@@ -21,18 +22,7 @@ namespace {
 constexpr size_t kAlertHistoryDefault = 100, kAlertHistoryMax = 1000;
 constexpr FieldType kAlertSeconds = field::integer.between(0, uint64_t{3650} * 86400);
 
-enum class AlertAction : uint8_t {
-  list,
-  history,
-  dismiss,
-  test,
-  add,
-  remove,
-  mute,
-  add_destination,
-  remove_destination,
-  pause
-};
+enum class AlertAction : uint8_t { list, history, dismiss, add, remove, mute };
 
 // Removes what the caller may not see, also from `changes`. A rule's history may be of another table from before it was replaced.
 void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& overview,
@@ -48,10 +38,7 @@ void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& ov
       return status.rule.name == change.rule && (!is_history || change.time_ms >= status.rule.created_ms);
     });
   });
-  for (alerts::DestinationStatus& destination : overview.destinations) {
-    destination.masked_url.clear();
-    destination.attempts.clear();
-  }
+  for (alerts::DestinationStatus& destination : overview.destinations) destination.hide_details();
 }
 
 Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries& entries, AlertAction action,
@@ -66,24 +53,12 @@ Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries&
     TRY(alerts::Rule rule, read_alert_rule(body, former));
     return service.add_rule(std::move(rule), replaces);
   }
-  if (action == AlertAction::add_destination) {
-    alerts::Destination former;
-    if (changes) {
-      TRY(former, alerts::find_destination(entries, name));
-    }
-    TRY(alerts::Destination destination, read_alert_destination(body, former));
-    return service.add_destination(std::move(destination), replaces);
-  }
   if (action == AlertAction::mute) {
     int64_t for_ms = 0;
     read_seconds(body, "seconds", for_ms);
     return service.mute(name, for_ms);
   }
-  if (action == AlertAction::pause) {
-    const auto is_paused = flag_of(body, "paused");
-    return service.pause_destination(name, is_paused.value_or(true));
-  }
-  return action == AlertAction::remove ? service.remove_rule(name) : service.remove_destination(name);
+  return service.remove_rule(name);
 }
 
 Task<Result<std::string>> alert_history(Node& node, const Call& call, const Identity& who) {
@@ -102,10 +77,6 @@ Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Ca
   const JsonBody& body = call.body;
   const std::string name = string_of(body, "name");
   if (name.empty() && action != AlertAction::list) co_return fail(Errc::invalid, "\"name\" is required");
-  if (action == AlertAction::test) {
-    CO_TRY(const alerts::Attempt attempt, co_await service.test(name));
-    co_return dump(alert_json(attempt));
-  }
   std::optional<uint64_t> dismissed;
   if (action == AlertAction::dismiss) {
     std::optional<std::string> series = string_of(body, "series");
@@ -137,38 +108,11 @@ void add_alert_route(Routes& routes, Node& node, AlertAction action, const Route
 RouteSpec alert_change_spec(std::string_view method, std::string_view path, std::string_view help,
                             std::string_view example) {
   return RouteSpec(method, path, Need::administrator, help)
-      .field("name", field::string.required(), path.contains("destinations") ? "The destination." : "The rule.")
+      .field("name", field::string.required(), "The rule.")
       .strict()
       .responds(field::object(kAlertsShape))
       .example(example)
       .returns("The same as `GET /api/v1/alerts`.");
-}
-
-void add_alert_destination_routes(Routes& routes, Node& node) {
-  const auto add = [&](AlertAction action, const RouteSpec& spec) { add_alert_route(routes, node, action, spec); };
-  add(AlertAction::add_destination,
-      alert_change_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
-                        R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
-          .field("url", field::string,
-                 "An HTTP or HTTPS URL, which may contain a login. Required except with `change`.")
-          .field("format", field::string.one_of("json|text|alertmanager|heartbeat"),
-                 "`json` (the default), `text`, `alertmanager` or `heartbeat`.")
-          .field("authorization", field::string, "The value of the `Authorization` header.")
-          .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
-          .field("every_seconds", kAlertSeconds, "A heartbeat's interval. Default: 60.")
-          .field("change", field::boolean, "Change only the given settings of an existing destination.")
-          .field("replace", field::boolean, "Replace a destination of this name, and keep its queue."));
-  add(AlertAction::pause, alert_change_spec("POST", "/api/v1/alerts/destinations/pause",
-                                            "Pauses or resumes a destination.", R"({"name": "ops", "paused": false})")
-                              .field("paused", field::boolean, "Default: true."));
-  add(AlertAction::test, alert_change_spec("POST", "/api/v1/alerts/destinations/test",
-                                           "Sends a test message from this node.", R"({"name": "ops"})")
-                             .responds(field::object(kAttemptShape))
-                             .returns("The attempt, even if it failed: `time_ms`, `took_ms`, `key`, `changes`, "
-                                      "`status`, `delivered` and `error`."));
-  add(AlertAction::remove_destination,
-      alert_change_spec("DELETE", "/api/v1/alerts/destinations", "Removes a destination that no rule uses.",
-                        R"({"name": "ops"})"));
 }
 
 }  // namespace

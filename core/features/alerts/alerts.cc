@@ -5,43 +5,25 @@
 #include <algorithm>
 
 #include "core/catalog/catalog_retry.h"
-#include "core/features/alerts/courier.h"
+#include "core/features/alerts/dispatcher.h"
 #include "core/features/alerts/edits.h"
 #include "core/features/alerts/history.h"
 #include "core/features/alerts/journal.h"
 #include "core/features/alerts/peers.h"
 #include "core/features/alerts/table_pass.h"
-#include "core/features/health/health_monitor.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/node_info.h"
 
 namespace ringlet::alerts {
 namespace {
 
-constexpr Duration kSendTimeout = seconds(10), kStoreWait = seconds(2), kStoreRetry = seconds(10),
-                   kLongPass = seconds(5);
+constexpr Duration kStoreWait = seconds(2), kStoreRetry = seconds(10), kReleaseEvery = seconds(1);
 constexpr size_t kMemoryPerSeries = 2048, kSeriesMax = 50'000, kFindingsMax = 10'000, kListedMax = 1000;
-
-// A courier, and the state of its requests through other nodes.
-struct Route : Courier {
-  using Courier::Courier;
-  size_t turn = 0;  // selects the peer that tries when this node gets no response
-  Relay relayed;    // the last request that this node made for another
-};
-
-void set_status(Attempt& attempt, unsigned status) {
-  attempt.status = status;
-  attempt.error.clear();
-  if (status / 100 == 2) return;
-  attempt.error = "the response had the status " + std::to_string(status) +
-                  (status / 100 == 3   ? ", and redirects are not followed: use the final URL"
-                   : status / 100 == 4 ? ": check the URL, its credentials and the format"
-                                       : ": check the receiver's log");
-}
 
 class AlertService final : public Alerts {
  public:
-  AlertService(Node& node, std::shared_ptr<Sender> sender) : node_(node), sender_(std::move(sender)) {}
+  AlertService(Node& node, std::shared_ptr<Sender> sender)
+      : node_(node), dispatcher_(node, ledger_, peers_, std::move(sender), delivering_, [this] { follow_ledger(); }) {}
 
   Task<Status> start() override {
     configure();
@@ -56,7 +38,7 @@ class AlertService final : public Alerts {
 
   Task<void> stop() override {
     for (PeriodicTask* task : tasks()) task->stop();
-    if (sender_) sender_->stop();
+    dispatcher_.stop();
     progress_.notify_all();
     co_return;
   }
@@ -64,6 +46,7 @@ class AlertService final : public Alerts {
   Task<Status> join() override {
     for (PeriodicTask* task : tasks()) co_await task->join();
     co_await requests_.join();
+    co_await dispatcher_.join();
     co_await store();
     co_return Status{};
   }
@@ -80,7 +63,7 @@ class AlertService final : public Alerts {
     if (!is_started_ || exchanging_.is_stopping()) co_return Bytes();
     Bytes response = peers_.answer(request, [this](PeerMessage& asked, PeerMessage& answered) {
       if (asked.wants_details) answered.details = local_overview();
-      if (asked.relay) answered.relay = serve_relay(*asked.relay);
+      if (asked.relay) answered.relay = dispatcher_.serve_relay(*asked.relay);
     });
     follow_ledger();
     co_return response;
@@ -88,7 +71,10 @@ class AlertService final : public Alerts {
 
   Task<Status> add_destination(Destination destination, bool replaces) override {
     destination.id = new_id(node_.env());
-    return edit([=](const Schema&, const CatalogEntries& all) { return plan_destination(all, destination, replaces); });
+    return edit([=, this](const Schema&, const CatalogEntries& all) -> Result<SetEntry> {
+      TRY_STATUS(require_format(node_.catalog().format(), format_needed_by(destination), "such a destination"));
+      return plan_destination(all, destination, replaces);
+    });
   }
   Task<Status> remove_destination(std::string name) override {
     return edit([name](const Schema&, const CatalogEntries& all) { return plan_destination_removal(all, name); });
@@ -128,15 +114,7 @@ class AlertService final : public Alerts {
   Task<Result<Attempt>> test(std::string name) override {
     CO_TRY_STATUS(check_available());
     CO_TRY(const Destination destination, find_destination(*node_.catalog().entries(), name));
-    if (std::exchange(is_testing_, true))
-      co_return fail(Errc::busy, "another test is running: try again in 10 seconds");
-    requests_.enter();
-    const Attempt attempt = co_await send(request_for(destination, test_message(destination, node_name(), now().ms)));
-    if (couriers_.contains(name)) couriers_[name]->add_attempt(attempt);
-    delivering_.wake();
-    is_testing_ = false;
-    requests_.leave();
-    co_return attempt;
+    co_return co_await dispatcher_.test(destination);
   }
 
   Overview local_overview() const override {
@@ -148,7 +126,7 @@ class AlertService final : public Alerts {
       status.is_muted = rule.is_muted(now().ms);
       for (const auto& [series, alert] : ledger_.alerts(rule.id)) status.firing += alert.is(State::firing) ? 1 : 0;
     }
-    for (const auto& [name, courier] : couriers_) overview.destinations.push_back(courier->status());
+    overview.destinations = dispatcher_.statuses();
     return overview;
   }
 
@@ -163,18 +141,12 @@ class AlertService final : public Alerts {
     return read_history(node_, std::move(rule), std::clamp<size_t>(limit, 1, kListedMax));
   }
 
-  std::vector<std::string> failing_destinations() const override {
-    std::vector<std::string> problems;
-    for (const auto& [name, courier] : couriers_)
-      if (peers_.is_evaluating() && !courier->problem().empty()) problems.push_back(courier->problem());
-    return problems;
-  }
+  std::vector<std::string> failing_destinations() const override { return dispatcher_.problems(); }
 
  private:
   std::array<PeriodicTask*, 5> tasks() { return {&exchanging_, &evaluating_, &delivering_, &storing_, &recording_}; }
   Now now() const { return now_on(clock_); }
-  std::string node_name() const { return one_line(node_.info().name, 64); }
-  bool is_active() const { return !rules_.empty() || !couriers_.empty(); }
+  bool is_active() const { return !rules_.empty() || dispatcher_.has_destinations(); }
   bool is_passive() const { return node_.info().is_witness || node_.info().is_export_only; }
 
   // --- settings ---
@@ -204,12 +176,7 @@ class AlertService final : public Alerts {
       }
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
-    auto former = std::exchange(couriers_, {});
-    for (const Destination& destination : destinations) {
-      std::shared_ptr<Route>& courier = couriers_[destination.name] = former[destination.name];
-      if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Route>(ledger_);
-      courier->configure(destination);
-    }
+    dispatcher_.configure(destinations);
     if (was_active || is_active())
       for (PeriodicTask* task : tasks()) task->wake();
   }
@@ -313,13 +280,21 @@ class AlertService final : public Alerts {
     return due;
   }
 
-  // Lets clients go first, and the history keep up with a pass that changes thousands of alerts.
+  // Hands the changes that a pass has made so far to the destinations.
+  Task<void> release() {
+    if (ledger_.revision() != released_) co_await await_stored();
+    released_ = ledger_.revision();
+    release_at_ = clock_.now() + kReleaseEvery;
+    delivering_.wake();
+  }
+
+  // Lets clients go first, and the history and the destinations keep up with a long pass.
   Task<void> pause() {
     co_await Executor::current()->yield_if_due();
-    if (history_fails_ || !peers_.is_evaluating() || ledger_.queue(kHistoryQueue).waiting.size() < kWaitingMax)
-      co_return;
-    co_await await_stored();
-    history_fails_ = ledger_.queue(kHistoryQueue).waiting.size() >= kWaitingMax;
+    const auto is_behind = [this] { return ledger_.queue(kHistoryQueue).waiting.size() >= kWaitingMax; };
+    if (!peers_.is_evaluating() || (clock_.now() < release_at_ && (history_fails_ || !is_behind()))) co_return;
+    co_await release();
+    history_fails_ = history_fails_ || is_behind();
   }
 
   Task<void> evaluate_together(const std::vector<Evaluation*>& evaluations) {
@@ -343,93 +318,33 @@ class AlertService final : public Alerts {
 
   Task<void> evaluate() {
     const auto due = plan_pass();
-    for (auto table = due.begin(); table != due.end() && !evaluating_.is_stopping();) {
-      released_ = ledger_.revision();
-      for (const Instant end = clock_.now() + kLongPass; table != due.end() && clock_.now() < end; ++table)
-        co_await evaluate_together(table->second);
-      if (ledger_.revision() != released_) co_await await_stored();
-      released_ = UINT64_MAX;
-      delivering_.wake();
-    }
+    released_ = ledger_.revision();
+    release_at_ = clock_.now() + kReleaseEvery;
+    for (auto table = due.begin(); table != due.end() && !evaluating_.is_stopping(); ++table)
+      co_await evaluate_together(table->second);
+    co_await release();
+    released_ = UINT64_MAX;
     for (const auto& [id, evaluation] : evaluations_) evaluating_.run_by(evaluation.due);
   }
 
-  // --- delivery ---
-
-  Task<Attempt> send(Request request) {
-    const Now began = now();
-    Attempt attempt{.time_ms = began.ms, .key = request.key};
-    Result<unsigned> status = fail(Errc::unavailable, "this node cannot send requests");
-    if (sender_) status = co_await sender_->send(std::move(request), began.running + kSendTimeout);
-    attempt.took_ms = (clock_.now() - began.running).nanos / millis(1).nanos;
-    if (!status)
-      attempt.error = status.error().detail.empty() ? "no response" : one_line(status.error().detail, 400);
-    else
-      set_status(attempt, *status);
-    co_return attempt;
-  }
-
-  Task<void> carry_for_peer(std::shared_ptr<Route> route, Request request) {
-    const Attempt attempt = co_await send(std::move(request));
-    route->relayed.status = attempt.status;
-    route->relayed.stage = Relay::Stage::done;
-  }
-
-  Relay serve_relay(Relay& asked) {
-    const auto found = couriers_.find(asked.destination);
-    if (found == couriers_.end()) return {};
-    Relay& relayed = found->second->relayed;
-    if (asked.id == relayed.id) return relayed;
-    if (asked.stage != Relay::Stage::start || relayed.stage != Relay::Stage::done) return {};
-    relayed = {asked.id, Relay::Stage::running, 0, asked.destination};
-    Request request = empty_request(found->second->destination());
-    request.content_type.swap(asked.content_type);
-    request.body.swap(asked.body);
-    request.key.swap(asked.key);
-    requests_.spawn(carry_for_peer(found->second, std::move(request)));
-    return relayed;
-  }
-
-  Task<void> carry(std::shared_ptr<Route> courier, Request request) {
-    Relay relay{0, Relay::Stage::start, 0, request.to.name, request.content_type, request.body, request.key};
-    Attempt attempt = co_await send(std::move(request));
-    if (attempt.status == 0 && !courier->destination().is_paused) {
-      const uint32_t status =
-          co_await peers_.relay(std::move(relay), courier->turn, clock_.now() + kSendTimeout, delivering_.stop_flag());
-      if (status / 100 != 2) ++courier->turn;
-      if (status != 0) set_status(attempt, status);
-    }
-    courier->finish(std::move(attempt), clock_.now());
-    follow_ledger();
-    delivering_.wake();
-  }
-
   Task<void> deliver() {
-    if (!peers_.is_evaluating()) co_return;
-    const HealthMonitor& health = node_.service<HealthMonitor>();
-    const Courier::Situation situation{now(), rules_, node_name(), released_,
-                                       health.healthy() && health.latest().healthy()};
-    for (const auto& [name, courier] : couriers_) {
-      if (auto request = courier->next(situation)) requests_.spawn(carry(courier, *std::move(request)));
-      delivering_.run_by(courier->due());
-    }
+    dispatcher_.step(rules_, released_);
+    co_return;
   }
 
   Node& node_;
   const Clock& clock_ = node_.env().clock;
-  const std::shared_ptr<Sender> sender_;
   Ledger ledger_{hash64(to_string(node_.info().host_id))};
   Journal journal_{node_.local(), ledger_};
   Peers peers_{node_, ledger_};
   std::vector<Rule> rules_;
-  std::map<std::string, std::shared_ptr<Route>> couriers_;
   SeriesRoom series_room_{std::min(kSeriesMax, node_.info().memory_bytes / kMemoryPerSeries),
                           node_.info().memory_bytes / 16 * 7};
   SeriesRoom findings_room_{kFindingsMax};
   std::map<Id, Evaluation> evaluations_;           // only plan_pass() adds and removes them
   uint64_t followed_ = 0, released_ = UINT64_MAX;  // revisions
-  bool is_started_ = false, was_evaluating_ = false, is_testing_ = false, journal_fails_ = false,
-       history_fails_ = false;
+  bool is_started_ = false, was_evaluating_ = false, journal_fails_ = false, history_fails_ = false;
+  Instant release_at_{};
   Event progress_;
   TaskGroup requests_;
   PeriodicTask exchanging_{clock_, PeriodicTask::kOnDemand, [this] { return exchange(); }};
@@ -437,6 +352,7 @@ class AlertService final : public Alerts {
   PeriodicTask delivering_{clock_, PeriodicTask::kOnDemand, [this] { return deliver(); }};
   PeriodicTask storing_{clock_, PeriodicTask::kOnDemand, [this] { return store(); }};
   PeriodicTask recording_{clock_, PeriodicTask::kOnDemand, [this] { return record_history(); }};
+  Dispatcher dispatcher_;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 // The catalog changes behind the commands for rules and destinations (alerts.h). Pure.
 #pragma once
 
+#include "core/features/alerts/destination.h"
 #include "core/features/alerts/settings.h"
 
 namespace ringlet::alerts {

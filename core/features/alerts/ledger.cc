@@ -1,4 +1,4 @@
-// A queue delivers each node's changes in the order of their stamps, so one stamp for each node says which ones have left it.
+// Stamps order the changes of all nodes, and revisions order the edits of this ledger.
 #include "core/features/alerts/ledger.h"
 
 #include <algorithm>
@@ -14,13 +14,15 @@ void change_fields(Fields& f, ChangeRef& shared) {
   real_field(f, change.value);
 }
 
+size_t capacity_of(Id queue) { return queue == kHistoryQueue ? kHistoryWaitingMax : kWaitingMax; }
+
 }  // namespace
 
 struct Ledger::Item {
   enum class Kind : uint8_t { progress, waiting, series, alert };
   Kind kind = Kind::progress;
   Id id = 0;
-  Queue queue{};
+  Queue::Counts counts{};
   Queue::Place place{};
   std::string series{};
   Alert alert{};  // `last` is also the change that waits
@@ -29,12 +31,7 @@ struct Ledger::Item {
 void Ledger::item_fields(Fields& f, Item& item) {
   f.choice(item.kind, Item::Kind::alert);
   f(item.id);
-  if (item.kind == Item::Kind::progress) {
-    f(item.queue.reported_drops);
-    return f.list(item.queue.progress, [&f](std::pair<Id, Queue::Progress>& of) {
-      f(of.first, of.second.through, of.second.delivered, of.second.dropped);
-    });
-  }
+  if (item.kind == Item::Kind::progress) return f(item.counts);
   if (item.kind == Item::Kind::waiting)
     f(item.place);
   else
@@ -43,15 +40,6 @@ void Ledger::item_fields(Fields& f, Item& item) {
     f(item.series);
   else
     change_fields(f, item.alert.last);
-}
-
-Queue::Progress Queue::total() const {
-  Progress sum;
-  for (const auto& [node, one] : progress) {
-    sum.delivered += one.delivered;
-    sum.dropped += one.dropped;
-  }
-  return sum;
 }
 
 bool Ledger::configure(const std::vector<Rule>& rules, const std::vector<Destination>& destinations) {
@@ -102,34 +90,34 @@ void Ledger::put(Id rule, const std::string& series, Alert alert) {
   alert_count_ += rules_[rule].insert_or_assign(series, std::move(alert)).second ? 1 : 0;
 }
 
-void Ledger::enqueue(Id id, Queue::Place place, const ChangeRef& change) {
+void Ledger::enqueue(Id id, uint64_t stamp, const ChangeRef& change) {
   if (!queues_.contains(id)) return;
   Queue& queue = queues_[id];
-  if (place.first <= queue.progress[place.second].through || queue.waiting.contains(place)) return;
-  queue.waiting[place] = {change, ++revision_};
-  if (queue.waiting.size() > (id == kHistoryQueue ? kHistoryWaitingMax : kWaitingMax))
-    remove(queue, queue.waiting.begin()->first, &Queue::Progress::dropped);
-}
-
-void Ledger::remove(Queue& queue, Queue::Place place, uint64_t Queue::Progress::* count) {
-  if (queue.waiting.erase(place) == 0) return;
-  Queue::Progress& progress = queue.progress[place.second];
-  progress.through = place.first;
-  ++(progress.*count);
-  queue.revision = ++revision_;
+  queue.add({stamp, queue.lane_for(node_, change->rule)}, change, capacity_of(id), revision_);
 }
 
 void Ledger::mark_delivered(Id id, std::span<const Queue::Place> places, uint64_t reported_drops) {
   if (!queues_.contains(id)) return;
   Queue& queue = queues_[id];
-  for (const Queue::Place& place : places) remove(queue, place, &Queue::Progress::delivered);
+  for (const Queue::Place& place : places) queue.settle(place, Queue::Outcome::delivered, revision_);
   queue.reported_drops = std::max(queue.reported_drops, reported_drops);
+}
+
+void Ledger::mark_dropped(Id id, Queue::Place place) {
+  if (queues_.contains(id)) queues_[id].settle(place, Queue::Outcome::dropped, revision_);
+}
+
+std::vector<ChangeRef> Ledger::announced(Id rule) const {
+  std::vector<ChangeRef> firing;
+  for (const auto& [series, alert] : alerts(rule))
+    if (alert.is_announced && alert.is(State::firing)) firing.push_back(alert.last);
+  return firing;
 }
 
 void Ledger::announce(const Rule& rule, Alert& alert) {
   alert.is_announced = alert.is(State::firing);
   for (const std::string& name : rule.to)
-    if (queue_ids_.contains(name)) enqueue(queue_ids_[name], {alert.stamp, node_}, alert.last);
+    if (queue_ids_.contains(name)) enqueue(queue_ids_[name], alert.stamp, alert.last);
 }
 
 void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms,
@@ -151,7 +139,7 @@ void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t r
   next.row_ms = row_ms;
   if (future != nullptr) next.future = *future;
   next.last = std::make_shared<Change>(std::move(change));
-  enqueue(kHistoryQueue, {next.stamp, node_}, next.last);
+  enqueue(kHistoryQueue, next.stamp, next.last);
   if (!next.last->is_muted && next.is_announced != next.is(State::firing)) announce(rule, next);
   put(rule.id, next.last->series, next);
 }
@@ -197,8 +185,7 @@ void Ledger::change_destinations(const Rule& former, const Rule& rule, int64_t n
   for (const std::string& name : rule.to) {
     if (std::ranges::count(former.to, name) > 0 || !queue_ids_.contains(name)) continue;
     for (const auto& [series, alert] : alerts(rule.id))
-      if (alert.is_announced && alert.is(State::firing))
-        enqueue(queue_ids_[name], {next_stamp(now_ms), node_}, alert.last);
+      if (alert.is_announced && alert.is(State::firing)) enqueue(queue_ids_[name], next_stamp(now_ms), alert.last);
   }
   for (const std::string& name : former.to) {
     if (std::ranges::count(rule.to, name) > 0 || !queue_ids_.contains(name)) continue;
@@ -209,7 +196,7 @@ void Ledger::change_destinations(const Rule& former, const Rule& rule, int64_t n
       end->state = State::dismissed;
       end->time_ms = now_ms;
       end->text = "[dismissed] " + rule.name + ' ' + series + ": the rule no longer sends to this destination";
-      enqueue(queue_ids_[name], {next_stamp(now_ms), node_}, end);
+      enqueue(queue_ids_[name], next_stamp(now_ms), end);
     }
   }
 }
@@ -252,7 +239,8 @@ Ledger::Page Ledger::page_after(uint64_t after) const {
   const auto add = [&f](Item item) { item_fields(f, item); };
   const auto is_in_page = [&](uint64_t revision) { return after < revision && revision <= page.through; };
   for (const auto& [id, queue] : queues_) {
-    if (queue.revision > after) add({.id = id, .queue = {{}, queue.progress, queue.reported_drops}});
+    if (Queue::Counts counts = queue.counts_after(after); !counts.lanes.empty())
+      add({.id = id, .counts = std::move(counts)});
     for (const auto& [place, entry] : queue.waiting)
       if (is_in_page(entry.revision))
         add({.kind = Item::Kind::waiting, .id = id, .place = place, .alert = {.last = entry.change}});
@@ -262,19 +250,6 @@ Ledger::Page Ledger::page_after(uint64_t after) const {
       if (is_in_page(alert.revision))
         add({.kind = alert.last ? Item::Kind::alert : Item::Kind::series, .id = id, .series = series, .alert = alert});
   return page;
-}
-
-void Ledger::merge_progress(Queue& queue, const Queue& other) {
-  queue.reported_drops = std::max(queue.reported_drops, other.reported_drops);
-  for (const auto& [node, theirs] : other.progress) {
-    Queue::Progress& ours = queue.progress[node];
-    if (std::pair(theirs.through, theirs.delivered) <= std::pair(ours.through, ours.delivered)) continue;
-    ours = theirs;
-    stamp_ = std::max(stamp_, theirs.through);
-    queue.revision = ++revision_;
-  }
-  std::erase_if(queue.waiting,
-                [&](const auto& entry) { return entry.first.first <= queue.progress[entry.first.second].through; });
 }
 
 Status Ledger::merge(BytesView page) {
@@ -287,9 +262,9 @@ Status Ledger::merge(BytesView page) {
     if (!f.is_valid()) break;
     stamp_ = std::max({stamp_, item.place.first, item.alert.stamp});
     if (item.kind == Item::Kind::progress) {
-      if (queues_.contains(item.id)) merge_progress(queues_[item.id], item.queue);
+      if (queues_.contains(item.id)) stamp_ = std::max(stamp_, queues_[item.id].merge(item.counts, revision_));
     } else if (item.kind == Item::Kind::waiting) {
-      enqueue(item.id, item.place, item.alert.last);
+      if (queues_.contains(item.id)) queues_[item.id].add(item.place, item.alert.last, capacity_of(item.id), revision_);
     } else {
       const std::string& series = item.alert.last ? item.alert.last->series : item.series;
       const Alert& ours = alert(item.id, series);

@@ -11,6 +11,7 @@
 
 #include "core/env/clock.h"
 #include "core/features/alerts/future_rows.h"
+#include "core/features/alerts/queue.h"
 #include "core/features/alerts/status.h"
 
 namespace ringlet::alerts {
@@ -21,7 +22,6 @@ struct Now {
 };
 inline Now now_on(const Clock& clock) { return {clock.now(), clock.wall().raw / 1000}; }
 
-using ChangeRef = std::shared_ptr<const Change>;
 inline constexpr int64_t kNoTime = INT64_MIN / 2;
 inline constexpr Id kHistoryQueue = 0;
 inline constexpr size_t kWaitingMax = 1000, kHistoryWaitingMax = 5000, kPageItemsMax = 1000;
@@ -36,24 +36,6 @@ struct Alert {
 };
 using AlertsBySeries = std::map<std::string, Alert, std::less<>>;
 
-struct Queue {
-  using Place = std::pair<uint64_t, Id>;  // a change's stamp, and the node that made it
-  struct Entry {
-    ChangeRef change{};
-    uint64_t revision = 0;
-  };
-  struct Progress {
-    uint64_t through = 0;  // a stamp
-    uint64_t delivered = 0, dropped = 0;
-  };
-  Progress total() const;
-
-  std::map<Place, Entry> waiting;
-  std::map<Id, Progress> progress;  // by the node that made the changes
-  uint64_t reported_drops = 0;
-  uint64_t revision = 0;  // of the last two
-};
-
 class Ledger {
  public:
   explicit Ledger(Id node) : node_(node) {}
@@ -63,6 +45,7 @@ class Ledger {
 
   const AlertsBySeries& alerts(Id rule) const;
   const Alert& alert(Id rule, std::string_view series) const;  // a default one if there is none
+  std::vector<ChangeRef> announced(Id rule) const;             // the firing alerts that destinations should know of
   const Queue& queue(Id id) const;
   size_t alert_count() const { return alert_count_; }
   size_t item_count() const;
@@ -79,6 +62,7 @@ class Ledger {
   void change_destinations(const Rule& former, const Rule& rule, int64_t now_ms);
   void forget_ended(const Rule& rule, int64_t before_ms);
   void mark_delivered(Id queue, std::span<const Queue::Place> places, uint64_t reported_drops = 0);
+  void mark_dropped(Id queue, Queue::Place place);
 
   uint64_t revision() const { return revision_; }
   struct Page {
@@ -95,9 +79,7 @@ class Ledger {
   uint64_t next_stamp(int64_t now_ms);
   void put(Id rule, const std::string& series, Alert alert);
   void announce(const Rule& rule, Alert& alert);
-  void enqueue(Id id, Queue::Place place, const ChangeRef& change);
-  void remove(Queue& queue, Queue::Place place, uint64_t Queue::Progress::* count);
-  void merge_progress(Queue& queue, const Queue& other);
+  void enqueue(Id id, uint64_t stamp, const ChangeRef& change);  // each change of a queue needs a new stamp
 
   const Id node_;
   uint64_t stamp_ = 0;  // the highest one seen; about the time in microseconds

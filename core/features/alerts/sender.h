@@ -3,7 +3,7 @@
 
 #include "core/env/clock.h"
 #include "core/env/task.h"
-#include "core/features/alerts/settings.h"
+#include "core/features/alerts/destination.h"
 
 namespace ringlet::alerts {
 

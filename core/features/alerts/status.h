@@ -1,6 +1,7 @@
 // What users see of alerts. Plain data without secrets. Times are milliseconds since 1970, and 0 means never.
 #pragma once
 
+#include "core/features/alerts/destination.h"
 #include "core/features/alerts/settings.h"
 
 namespace ringlet::alerts {
@@ -28,14 +29,7 @@ struct Change {
   int64_t since_ms = 0;  // when the alert began to fire; not in the history
   std::string text{};    // one line
   bool is_muted = false;
-};
-
-struct Attempt {
-  int64_t time_ms = 0, took_ms = 0;
-  std::string key{};
-  uint32_t changes = 0;  // 0 for a test, a heartbeat and a repeat
-  uint32_t status = 0;   // of HTTP; 0: there was no response
-  std::string error{};   // empty: it was delivered
+  bool is_past = false, is_unconfirmed = false, is_reminder = false;
 };
 
 struct RuleStatus {
@@ -44,15 +38,6 @@ struct RuleStatus {
   int64_t evaluated_ms = 0;
   uint64_t series = 0, pending = 0, firing = 0;
   std::string error{};
-};
-
-struct DestinationStatus {
-  std::string name{}, masked_url{};
-  Format format = Format::json;
-  int64_t every_ms = 0;
-  bool is_paused = false;
-  uint64_t waiting = 0, delivered = 0, dropped = 0;  // changes
-  std::vector<Attempt> attempts{};                   // the last 20, newest first
 };
 
 struct Overview {

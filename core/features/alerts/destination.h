@@ -1,0 +1,60 @@
+// Destinations of alerts, as the catalog stores them and as users see them. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/catalog/entry_kind.h"
+#include "core/features/alerts/entries.h"
+
+namespace ringlet::alerts {
+
+inline constexpr std::string_view kDestinationPrefix = "alert-to/";
+inline constexpr size_t kDestinationsMax = 16;
+
+// A heartbeat gets no messages. Its URL is requested regularly while the node is healthy.
+enum class Format : uint8_t { json, text, alertmanager, heartbeat };
+
+struct Destination {
+  std::string name{};
+  std::string url{};  // a secret: show only masked_url()
+  Format format = Format::json;
+  std::string authorization{};  // a secret: the value of that header, if any
+  std::string ca_pem{};         // empty: the public roots
+  int64_t every_ms = 60'000;    // of a heartbeat
+  bool is_paused = false;
+  Id id = 0;  // set by the service
+};
+
+struct Attempt {
+  int64_t time_ms = 0, took_ms = 0;
+  std::string key{};
+  uint32_t changes = 0;  // 0 for a test, a heartbeat and a repeat
+  uint32_t status = 0;   // of HTTP; 0: there was no response
+  std::string error{};   // empty: it was delivered
+};
+
+struct DestinationStatus {
+  std::string name{}, masked_url{};
+  Format format = Format::json;
+  int64_t every_ms = 0;
+  bool is_paused = false;
+  uint64_t waiting = 0, delivered = 0, dropped = 0;  // changes
+  std::vector<Attempt> attempts{};                   // the last 20, newest first
+
+  void hide_details() {
+    masked_url.clear();
+    attempts.clear();
+  }
+};
+
+const char* name_of(Format format);
+std::string masked_url(std::string_view url);  // the scheme, host and port
+Status check(const Destination& destination);
+FormatVersion format_needed_by(const Destination& destination);
+Bytes encode(const Destination& destination);
+Result<Destination> decode_destination(BytesView bytes);
+std::vector<Destination> destinations_in(const CatalogEntries& entries);
+EntryKind destination_entries();  // restored destinations are paused
+
+}  // namespace ringlet::alerts

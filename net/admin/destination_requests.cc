@@ -1,0 +1,98 @@
+// Every change responds with the whole list of alerts, as the routes of rules do.
+#include "net/admin/destination_requests.h"
+
+#include "core/base/json.h"
+#include "core/catalog/catalog.h"
+#include "core/features/alerts/alerts.h"
+#include "core/features/alerts/edits.h"
+#include "core/node/node.h"
+#include "net/admin/alert_json.h"
+#include "net/admin/answers.h"
+#include "net/admin/destination_json.h"
+#include "net/admin/json_body.h"
+#include "net/admin/shapes.h"
+
+namespace ringlet::http {
+namespace {
+
+constexpr FieldType kDestinationSeconds = field::integer.between(0, uint64_t{3650} * 86400);
+
+enum class DestinationAction : uint8_t { add, remove, pause, test };
+
+Result<Task<Status>> destination_change(Node& node, DestinationAction action, const std::string& name,
+                                        const JsonBody& body) {
+  auto& service = node.service<alerts::Alerts>();
+  if (action == DestinationAction::remove) return service.remove_destination(name);
+  if (action == DestinationAction::pause)
+    return service.pause_destination(name, flag_of(body, "paused").value_or(true));
+  const bool changes = flag_of(body, "change").value_or(false);
+  alerts::Destination former;
+  if (changes) {
+    TRY(former, alerts::find_destination(*node.catalog().entries(), name));
+  }
+  TRY(alerts::Destination destination, read_alert_destination(body, former));
+  return service.add_destination(std::move(destination), changes || flag_of(body, "replace").value_or(false));
+}
+
+Task<Result<std::string>> act_on_destination(Node& node, DestinationAction action, const JsonBody& body) {
+  auto& service = node.service<alerts::Alerts>();
+  const std::string name = string_of(body, "name");
+  if (name.empty()) co_return fail(Errc::invalid, "\"name\" is required");
+  if (action == DestinationAction::test) {
+    CO_TRY(const alerts::Attempt attempt, co_await service.test(name));
+    co_return dump(alert_json(attempt));
+  }
+  CO_TRY(Task<Status> change, destination_change(node, action, name, body));
+  CO_TRY_STATUS(co_await std::move(change));
+  co_return dump(alert_json(co_await service.overview()));
+}
+
+Task<Response> answer_destination(Node& node, DestinationAction action, const Call& call) {
+  if (node.find_service<alerts::Alerts>() == nullptr)
+    co_return refuse(409, "this node runs no alerts: ask a data node");
+  co_return answer(co_await act_on_destination(node, action, call.body));
+}
+
+RouteSpec destination_spec(std::string_view method, std::string_view path, std::string_view help,
+                           std::string_view example) {
+  return RouteSpec(method, path, Need::administrator, help)
+      .field("name", field::string.required(), "The destination.")
+      .strict()
+      .responds(field::object(kAlertsShape))
+      .example(example)
+      .returns("The same as `GET /api/v1/alerts`.");
+}
+
+}  // namespace
+
+void add_alert_destination_routes(Routes& routes, Node& node) {
+  const auto add = [&](DestinationAction action, const RouteSpec& spec) {
+    routes.add_for_caller(
+        spec, [&node, action](const Call& call, const Identity&) { return answer_destination(node, action, call); });
+  };
+  add(DestinationAction::add,
+      destination_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
+                       R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
+          .field("url", field::string,
+                 "An HTTP or HTTPS URL, which may contain a login. Required except with `change`.")
+          .field("format", field::string.one_of("json|text|alertmanager|heartbeat"),
+                 "`json` (the default), `text`, `alertmanager` or `heartbeat`.")
+          .field("authorization", field::string, "The value of the `Authorization` header.")
+          .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
+          .field("every_seconds", kDestinationSeconds, "A heartbeat's interval. Default: 60.")
+          .field("change", field::boolean, "Change only the given settings of an existing destination.")
+          .field("replace", field::boolean, "Replace a destination of this name, and keep its queue."));
+  add(DestinationAction::pause,
+      destination_spec("POST", "/api/v1/alerts/destinations/pause", "Pauses or resumes a destination.",
+                       R"({"name": "ops", "paused": false})")
+          .field("paused", field::boolean, "Default: true."));
+  add(DestinationAction::test, destination_spec("POST", "/api/v1/alerts/destinations/test",
+                                                "Sends a test message from this node.", R"({"name": "ops"})")
+                                   .responds(field::object(kAttemptShape))
+                                   .returns("The attempt, even if it failed: `time_ms`, `took_ms`, `key`, `changes`, "
+                                            "`status`, `delivered` and `error`."));
+  add(DestinationAction::remove, destination_spec("DELETE", "/api/v1/alerts/destinations",
+                                                  "Removes a destination that no rule uses.", R"({"name": "ops"})"));
+}
+
+}  // namespace ringlet::http
