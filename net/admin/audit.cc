@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/json.h"
-#include "core/features/alerts/settings.h"
+#include "core/features/spec/remote_url.h"
 #include "core/features/stores/store_address.h"
 #include "net/admin/answers.h"
 #include "net/admin/relay.h"
@@ -166,7 +166,7 @@ std::string words_of(const std::string& name, const Json& value) {
   if (name == "certificate") return ", with a certificate";  // its PEM may contain the private key
   if (name == "store") return "";                            // credentials and keys
   if (name == "source" || name == "destination") return ", " + name + " " + without_secrets(text_of(value));
-  if (name == "url") return ", at " + alerts::masked_url(text_of(value));
+  if (name == "url") return ", at " + masked_url(text_of(value));
   if (name == "as" && value.is_object()) return " as " + table_in(value);
   const auto known = std::ranges::find(kMembers, name, &Member::name);
   const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);

@@ -41,7 +41,7 @@ Result<alerts::Destination> read_alert_destination(const JsonBody& body, const a
   TRY_STATUS(client::prepare_destination(destination));
   if (former.authorization.empty() || !destination.authorization.empty() || body.contains("authorization"))
     return destination;
-  if (alerts::masked_url(destination.url) != alerts::masked_url(former.url))
+  if (masked_url(destination.url) != masked_url(former.url))
     return fail(Errc::invalid,
                 "the stored authorization is for another server: give one for the new URL, or add the destination with "
                 "--replace");

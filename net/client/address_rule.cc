@@ -43,7 +43,7 @@ Status check_destination_address(const std::string& host) {
   for (const Forbidden& range : kForbidden)
     if (lies_in(address, range.subnet))
       return fail(Errc::config, host + " is " + range.kind +
-                                    " address, to which alerts are never sent: use the receiver's regular address");
+                                    " address, to which a node never connects: use the server's regular address");
   return {};
 }
 

@@ -41,21 +41,10 @@ const char* name_of(Format format) {
   return kNames[static_cast<size_t>(format)];
 }
 
-std::string masked_url(std::string_view url) {
-  const size_t scheme = url.find("://");
-  if (scheme == url.npos) return "***";
-  std::string_view host = url.substr(scheme + 3);
-  host = host.substr(0, host.find_first_of("/?#"));
-  return std::string(url.substr(0, scheme + 3)).append(host.substr(host.rfind('@') + 1)) + "/***";
-}
-
 Status check(const Destination& destination) {
   if (!destination.url.starts_with("http://") && !destination.url.starts_with("https://"))
     return invalid("the URL must start with http:// or https://");
-  for (const std::string* text : {&destination.url, &destination.authorization})
-    if (text->size() > 4096 || std::ranges::any_of(*text, [](unsigned char c) { return c < ' ' || c > '~'; }))
-      return invalid("a URL or an authorization must have at most 4,096 printable ASCII characters");
-  if (destination.ca_pem.size() > 16384) return invalid("the CA's certificates must have at most 16 KiB");
+  TRY_STATUS(check_remote_settings(destination.url, destination.authorization, destination.ca_pem));
   return check_name_and_interval(destination.name, destination.every_ms);
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/catalog/entry_kind.h"
 #include "core/features/alerts/entries.h"
+#include "core/features/spec/remote_url.h"
 
 namespace ringlet::alerts {
 
@@ -49,7 +50,6 @@ struct DestinationStatus {
 };
 
 const char* name_of(Format format);
-std::string masked_url(std::string_view url);  // the scheme, host and port
 Status check(const Destination& destination);
 FormatVersion format_needed_by(const Destination& destination);
 Bytes encode(const Destination& destination);
