@@ -83,9 +83,9 @@ struct Member {
   std::string_view name, words;
 };
 // Secrets, members that are not worth a word, and those that what_of() says.
-constexpr std::string_view kUnsaid[] = {"password", "key",          "authority", "wait", "paused",
-                                        "copy",     "change",       "check",     "skip", "noted",
-                                        "run",      "goes_on_with", "token",     "ca",   "authorization"};
+constexpr std::string_view kUnsaid[] = {"password", "key",   "authority",     "wait",    "paused", "copy",
+                                        "change",   "check", "skip",          "noted",   "run",    "goes_on_with",
+                                        "token",    "ca",    "authorization", "template"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
