@@ -14,6 +14,7 @@
 #include "core/features/influxql/influxql_spec.h"
 #include "core/features/ingest/ingest_spec.h"
 #include "core/features/jobs/ring_jobs.h"
+#include "core/features/overview/board.h"
 #include "core/features/retention/retention_feature.h"
 #include "core/features/retention/retention_spec.h"
 #include "core/features/rollup/rollup_spec.h"
@@ -27,10 +28,17 @@ namespace {
 FeatureSpec members_spec() { return {.health = member_health(), .has_passive_health = true}; }
 
 constexpr FeatureSpec (*kFeatures[])() = {
-    retention_spec,      rollup_spec,         data_set_spec,
+    retention_spec,
+    rollup_spec,
+    data_set_spec,
     backup_spec,  // after those that watch restores
-    alerts::alerts_spec, ingest::ingest_spec, influxql_spec, uplink_spec, fleet::sites_spec,
-    updates_spec,  // needs sites
+    alerts::alerts_spec,
+    ingest::ingest_spec,
+    influxql_spec,
+    uplink_spec,
+    fleet::sites_spec,
+    updates_spec,             // needs sites
+    overview::overview_spec,  // needs alerts
     members_spec,
 };
 

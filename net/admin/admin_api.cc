@@ -14,6 +14,7 @@
 #include "net/admin/log_requests.h"
 #include "net/admin/mqtt_preview_requests.h"
 #include "net/admin/mqtt_requests.h"
+#include "net/admin/overview_requests.h"
 #include "net/admin/query_requests.h"
 #include "net/admin/reference_requests.h"
 #include "net/admin/rejection_requests.h"
@@ -72,6 +73,8 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_reference_requests(routes_);
   routes_.begin_section("Alerts");
   add_alert_requests(routes_, node);
+  routes_.begin_section("Overview");
+  add_overview_requests(routes_, node);
   routes_.begin_section("Maintenance");
   commands_.add_to(routes_);
   add_clock_requests(routes_, reporter_);

@@ -6,9 +6,9 @@ namespace ringlet::sim::combined {
 namespace {
 
 // In the order of their steps and audits. The table comes first, because it creates k.t.
-constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {table_feature,        rollup_feature,  uplink_feature,
-                                                         backup_feature,       undo_feature,    meter_feature,
-                                                         housekeeping_feature, devices_feature, alerts_feature};
+constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {
+    table_feature, rollup_feature,       uplink_feature,  backup_feature, undo_feature,
+    meter_feature, housekeeping_feature, devices_feature, alerts_feature, overview_feature};
 
 constexpr int64_t kIdleSeconds[] = {0, 0, 1, 4, 15, 70, 200, 900};
 constexpr size_t kShardsDrawnMax = 2;

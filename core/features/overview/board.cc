@@ -1,0 +1,150 @@
+// A read holds its slot and a copy of its plan, so the catalog may change meanwhile.
+#include "core/features/overview/board.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/checksum.h"
+#include "core/features/alerts/alerts.h"
+#include "core/features/overview/display_links.h"
+#include "core/features/spec/feature_spec.h"
+#include "core/node/node.h"
+
+namespace ringlet::overview {
+namespace {
+
+constexpr Duration kWaitMax = seconds(2), kOverdueAfter = seconds(30);
+constexpr int64_t kRestPerCost = 100;
+
+Duration rest_after(Part part, const Tile& tile, Duration took, bool has_failed) {
+  const int64_t for_cost = kRestPerCost * took.nanos / 1'000'000;
+  if (part == Part::latest || has_failed) return millis(std::clamp<int64_t>(for_cost, 2000, 60'000));
+  return millis(std::clamp<int64_t>(for_cost, std::clamp<int64_t>(window_ms(tile) / 20, 2000, 60'000), 900'000));
+}
+
+bool watches(const alerts::Rule& rule, const TilePlan& plan) {
+  if (rule.keyspace != plan.tile.keyspace || rule.table != plan.tile.table) return false;
+  const series::Field* field = plan.description.field(rule.column);
+  return rule.column.empty() ||
+         (field != nullptr && std::ranges::count(plan.fields, field->column, &series::Field::column) > 0);
+}
+
+// Adds one rule's alerts to a tile. A chosen series needs no read for that, so its alarm shows even if its rows cannot be read.
+class AlarmFinder {
+ public:
+  AlarmFinder(TileView& view, const TilePlan& plan) : view_(&view) {
+    if (!plan.tile.series.empty())
+      for (const Equalities& series : plan.chosen) chosen_.push_back(member_hash(plan, series));
+  }
+
+  void take(const alerts::RuleStatus& status, const alerts::Change& alert, uint64_t hash) {
+    if (alert.series == alerts::kFailureSeries) view_->failing_rules.push_back(status.rule.name);
+    const auto is_member = [hash](const Line& line) { return std::ranges::binary_search(line.members, hash); };
+    if (std::ranges::count(chosen_, hash) == 0 &&
+        !(view_->latest && std::ranges::any_of(view_->latest->all, is_member)))
+      return;
+    if (!std::exchange(has_found_, true)) view_->alarms.push_back({status.rule.name, alert.since_ms, status.is_muted});
+    view_->alarms.back().since_ms = std::min(view_->alarms.back().since_ms, alert.since_ms);
+  }
+
+ private:
+  TileView* view_;
+  std::vector<uint64_t> chosen_;
+  bool has_found_ = false;
+};
+
+void add_alarms(const alerts::Alerts& service, std::vector<TileView>& views,
+                const std::vector<const TilePlan*>& plans) {
+  const alerts::Overview overview = service.local_overview();
+  for (const alerts::RuleStatus& status : overview.rules) {
+    std::vector<AlarmFinder> finders;
+    for (size_t i = 0; i < views.size() && status.firing > 0; ++i)
+      if (plans[i] != nullptr && watches(status.rule, *plans[i])) finders.emplace_back(views[i], *plans[i]);
+    if (finders.empty()) continue;
+    service.for_each_firing(status.rule, [&](const alerts::Change& alert) {
+      const uint64_t hash = hash64(alert.series);
+      for (AlarmFinder& finder : finders) finder.take(status, alert, hash);
+    });
+  }
+}
+
+void add_board(Node& node, const FeatureContext& /*context*/) { node.add_service(std::make_unique<Board>(node)); }
+
+}  // namespace
+
+bool may_see(const Schema& schema, RoleId role, const Tile& tile) {
+  return role == kNodeItself || may(schema, role, Permission::select, table_resource(tile.keyspace, tile.table));
+}
+
+void Board::follow_catalog() {
+  if (schema_ == node_.catalog().schema() && entries_ == node_.catalog().entries()) return;
+  schema_ = node_.catalog().schema();
+  entries_ = node_.catalog().entries();
+  const auto former = std::exchange(slots_, {});
+  for (const Tile& tile : tiles_in(*entries_)) {
+    const Result<TilePlan> plan = plan_reads(tile, *schema_);
+    const auto same = std::ranges::find_if(former, [&](const auto& slot) {
+      return slot->tile == tile && plan && slot->plan && slot->plan->table->id == plan->table->id;
+    });
+    slots_.push_back(same != former.end() ? *same : std::make_shared<Slot>(tile, plan));
+    slots_.back()->plan = plan;
+  }
+}
+
+Task<void> Board::read_due(Part part) {
+  const Clock& clock = node_.env().clock;
+  const auto index = static_cast<size_t>(part);
+  const auto slots = slots_;
+  is_reading_[index] = true;
+  for (const auto& slot : slots) {
+    Kept& kept = slot->parts[index];
+    const Instant began = clock.now();
+    if (is_stopping_ || !slot->plan || began < kept.due || (part == Part::windows && !slot->tile.is_chart)) continue;
+    const TilePlan plan = *slot->plan;
+    auto lines = co_await read_tile(node_, plan, part, is_stopping_);
+    kept.due = clock.now() + rest_after(part, slot->tile, clock.now() - began, !lines);
+    kept.error = lines ? "" : lines.error().detail;
+    if (lines) kept.lines = std::make_shared<const Lines>(*std::move(lines));
+  }
+  is_reading_[index] = false;
+  read_ended_.notify_all();
+}
+
+Task<void> Board::refresh() {
+  follow_catalog();
+  if (reads_.running() == 0) patience_ = node_.env().clock.now() + kWaitMax;
+  for (const Part part : {Part::latest, Part::windows})
+    if (!is_reading_[static_cast<size_t>(part)]) reads_.spawn(read_due(part));
+  const Instant until = patience_;
+  while ((is_reading_[0] || is_reading_[1]) && node_.env().clock.now() < until) co_await read_ended_.wait_until(until);
+}
+
+std::vector<TileView> Board::view(RoleId role) {
+  follow_catalog();
+  std::vector<TileView> views;
+  std::vector<const TilePlan*> plans;
+  for (const auto& slot : slots_) {
+    if (!may_see(*schema_, role, slot->tile)) continue;
+    const auto& [latest, windows] = slot->parts;
+    TileView& view = views.emplace_back(slot->tile, latest.lines, windows.lines);
+    view.error = !slot->plan ? slot->plan.error().detail : latest.error.empty() ? windows.error : latest.error;
+    view.is_overdue = latest.lines && node_.env().clock.now() > latest.due + kOverdueAfter;
+    plans.push_back(slot->plan ? &*slot->plan : nullptr);
+  }
+  add_alarms(node_.service<alerts::Alerts>(), views, plans);
+  return views;
+}
+
+Task<void> Board::stop() {
+  is_stopping_ = true;
+  co_return;
+}
+
+Task<Status> Board::join() {
+  co_await reads_.join();
+  co_return Status{};
+}
+
+FeatureSpec overview_spec() { return {.add_services = add_board, .entry_kinds = {tile_entries(), link_entries()}}; }
+
+}  // namespace ringlet::overview

@@ -1,0 +1,38 @@
+// Display links: secrets that show the Overview without a login until they are revoked. Pure.
+//
+// Always holds
+//   - only a secret's SHA-256 is stored
+//   - a link stands for no role, so no login accepts its secret
+//   - only a take-over restores links, because they may have been revoked since the backup
+//
+// The catalog entry "display/NAME", version 1: u8 version, signed vint creation time in microseconds, 32 bytes of hash.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "core/catalog/entry_kind.h"
+
+namespace ringlet::overview {
+
+inline constexpr size_t kLinksMax = 64, kLinkRandomBytes = 16;
+
+struct DisplayLink {
+  Timestamp created;
+  Bytes hash;
+};
+
+DisplayLink link_for(std::string_view secret, Timestamp now);
+Bytes encode_link(const DisplayLink& link);
+Result<DisplayLink> decode_link(BytesView bytes);
+std::map<std::string, DisplayLink> links_in(const CatalogEntries& entries);
+bool opens_display(const CatalogEntries& entries, std::string_view secret);
+
+Result<SetEntry> plan_link(const CatalogEntries& entries, FormatVersion active, const std::string& name,
+                           const DisplayLink& link);
+Result<SetEntry> plan_link_removal(const CatalogEntries& entries, const std::string& name);
+
+EntryKind link_entries();
+
+}  // namespace ringlet::overview

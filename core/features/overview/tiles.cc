@@ -1,0 +1,127 @@
+// A restore adds the backup's tiles by the same rules as a request.
+#include "core/features/overview/tiles.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "core/base/numbers.h"
+#include "core/base/utf8.h"
+#include "core/data/time_zone.h"
+
+namespace ringlet::overview {
+namespace {
+
+constexpr const char* kTilePrefix = "tile/";
+constexpr size_t kNameBytesMax = 64, kLabelBytesMax = 200, kUnitBytesMax = 40, kTileBytesMax = 4096;
+
+void tile_fields(Fields& f, Tile& t) {
+  f.version(1);
+  f(t.name, t.label, t.unit, t.position, t.keyspace, t.table, t.columns, t.series, t.is_chart);
+  f(t.range_seconds, t.window_seconds, t.aggregate, t.time_zone, t.group_by, t.groups);
+}
+
+Status check_lines(const Tile& tile) {
+  if (tile.keyspace.empty() || tile.table.empty() || tile.columns.empty())
+    return invalid("a tile needs `keyspace`, `table` and `columns`");
+  if (!tile.is_chart && (tile.columns.size() != 1 || tile.series.size() != 1))
+    return invalid("a latest value needs one column and one series: use a chart for more");
+  if (!tile.series.empty() && !tile.group_by.empty())
+    return invalid("a chart shows either series or groups: omit `series` or `group_by`");
+  if (!tile.groups.empty() && tile.group_by.empty()) return invalid("`groups` needs the column `group_by`");
+  if (tile.series.empty() && tile.columns.size() > 1) return invalid("a chart of groups has one column: choose one");
+  if (tile.columns.size() * (tile.series.size() + tile.groups.size()) > kLinesMax)
+    return invalid("a chart has at most 8 lines: choose fewer series or columns");
+  return {};
+}
+
+Status check_tile(const Tile& tile) {
+  TRY_STATUS(check_name("a tile", tile.name));
+  if (tile.label.size() > kLabelBytesMax || tile.unit.size() > kUnitBytesMax)
+    return invalid("a label has at most 200 bytes and a unit at most 40: shorten it");
+  TRY_STATUS(check_lines(tile));
+  if (tile.position > kPositionMax) return invalid("a position is at most 1,000,000");
+  if (tile.range_seconds == 0 || std::max(tile.range_seconds, tile.window_seconds) > kRangeSecondsMax)
+    return invalid("a chart's range and window must be between a second and ten years");
+  const auto is_its = [&tile](const auto& name) { return std::string_view(name) == tile.aggregate; };
+  if (std::ranges::none_of(std::views::split(kAggregates, '|'), is_its))
+    return invalid("the aggregate must be one of " + std::string(kAggregates));
+  if (encode_tile(tile).size() > kTileBytesMax)
+    return invalid("a tile's names and keys have at most 4 KiB in all: choose fewer series");
+  return {};
+}
+
+void restore_tiles(const EntryRestore& restore) {
+  CatalogEntries entries = restore.existing;
+  size_t restored = 0;
+  for (const Tile& tile : tiles_in(restore.backup)) {
+    if (entries.contains(kTilePrefix + tile.name)) continue;
+    const auto change = plan_tile(entries, restore.active, tile, false);
+    if (!change) {
+      restore.notes.push_back("the tile " + tile.name + " was not restored: " + change.error().detail);
+      continue;
+    }
+    entries[change->name] = *change->value;
+    restore.changes.emplace_back(*change);
+    ++restored;
+  }
+  if (restored > 0) restore.notes.push_back("restored " + counted(restored, "tile") + " of the Overview");
+}
+
+}  // namespace
+
+Status check_name(std::string_view what, std::string_view name) {
+  constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
+  if (!name.empty() && name.size() <= kNameBytesMax && name.find_first_not_of(kAllowed) == name.npos) return {};
+  return invalid("the name of " + std::string(what) + " must be 1 to 64 letters, digits, underscores, hyphens or dots");
+}
+
+Bytes encode_tile(const Tile& tile) { return encode_record(tile, tile_fields); }
+
+Result<Tile> decode_tile(BytesView bytes) {
+  TRY(Tile tile, decode_record<Tile>(bytes, tile_fields, "a tile"));
+  TRY_STATUS(check_tile(tile));
+  return tile;
+}
+
+std::vector<Tile> tiles_in(const CatalogEntries& entries) {
+  std::vector<Tile> tiles;
+  for (const auto& [name, bytes] : entries_under(entries, kTilePrefix))
+    if (const auto tile = decode_tile(bytes))
+      tiles.insert(std::ranges::upper_bound(tiles, tile->position, {}, &Tile::position), *tile);
+  return tiles;
+}
+
+Result<Tile> find_tile(const CatalogEntries& entries, const std::string& name) {
+  const auto found = entries.find(kTilePrefix + name);
+  if (found == entries.end()) return fail(Errc::not_found, "there is no tile named " + printable(name));
+  return decode_tile(found->second);
+}
+
+Result<SetEntry> plan_tile(const CatalogEntries& entries, FormatVersion active, Tile tile, bool replaces) {
+  TRY_STATUS(require_format(active, kOverviewFormat, "a tile"));
+  const auto former = find_tile(entries, tile.name);
+  std::vector<Tile> others = tiles_in(entries);
+  std::erase_if(others, [&tile](const Tile& other) { return other.name == tile.name; });
+  const uint64_t last = others.empty() ? 0 : others.back().position;
+  if (tile.position == 0) tile.position = former ? former->position : std::min(last + 10, kPositionMax);
+  if (tile.label.empty()) tile.label = tile.name;
+  TRY_STATUS(check_tile(tile));
+  if (!zone_offset_at(tile.time_zone, 0))
+    return invalid("the time zone " + printable(tile.time_zone) + " is unknown: use a name such as Europe/Berlin");
+  if (former && !replaces && *former != tile)
+    return fail(Errc::exists, "a different tile named " + tile.name + " exists: replace it, or choose another name");
+  if (others.size() >= kTilesMax) return invalid("the Overview has 60 tiles, which is the limit: remove one");
+  if (tile.is_chart && std::cmp_greater_equal(std::ranges::count(others, true, &Tile::is_chart), kChartsMax))
+    return invalid("the Overview has 12 charts, which is the limit: remove one");
+  return SetEntry{kTilePrefix + tile.name, encode_tile(tile)};
+}
+
+Result<SetEntry> plan_tile_removal(const CatalogEntries& entries, const std::string& name) {
+  TRY(const Tile tile, find_tile(entries, name));
+  return SetEntry{kTilePrefix + tile.name, std::nullopt};
+}
+
+EntryKind tile_entries() { return {.prefix = kTilePrefix, .restore = restore_tiles}; }
+
+}  // namespace ringlet::overview

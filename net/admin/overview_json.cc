@@ -1,0 +1,202 @@
+// The page's data becomes text one line at a time, because a tree of all its points would be many times as large.
+#include "net/admin/overview_json.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+
+constexpr Field kTileSeriesMembers[] = {
+    {"key", field::string.map().required(), "The value of each column that identifies the series."}};
+constexpr Shape kTileSeriesShape{"TileSeries", kTileSeriesMembers};
+
+constexpr Field kTileMembers[] = {{"name", field::string.required()},
+                                  {"label", field::string.required()},
+                                  {"unit", field::string.required()},
+                                  {"position", field::integer.required()},
+                                  {"kind", field::string.required()},
+                                  {"keyspace", field::string.required()},
+                                  {"table", field::string.required()},
+                                  {"columns", field::string.list().required()},
+                                  {"series", field::object(kTileSeriesShape).list().required()},
+                                  {"range_seconds", field::integer},
+                                  {"aggregate", field::string},
+                                  {"window_seconds", field::integer},
+                                  {"time_zone", field::string},
+                                  {"group_by", field::string},
+                                  {"groups", field::string.list()},
+                                  {"error", field::string.required()}};
+constexpr Shape kTileShape{"Tile", kTileMembers};
+
+constexpr Field kTilesMembers[] = {{"tiles", field::object(kTileShape).list().required()}};
+constexpr Shape kTilesShape{"Tiles", kTilesMembers};
+
+constexpr Field kTileLineMembers[] = {{"series", field::string.required()},
+                                      {"column", field::string.required()},
+                                      {"time_ms", field::number.or_null().required()},
+                                      {"value", field::number.or_null().required()},
+                                      {"text", field::string.or_null().required()},
+                                      {"pace_ms", field::integer.required()},
+                                      {"points", field::any.list().required()}};
+constexpr Shape kTileLineShape{"TileLine", kTileLineMembers};
+
+constexpr Field kTileAlarmMembers[] = {
+    {"rule", field::string.required()}, {"since_ms", field::number.required()}, {"muted", field::boolean.required()}};
+constexpr Shape kTileAlarmShape{"TileAlarm", kTileAlarmMembers};
+
+constexpr Field kTileChartMembers[] = {{"range_ms", field::integer.required()},
+                                       {"window_ms", field::integer.required()},
+                                       {"aggregate", field::string.required()},
+                                       {"loading", field::boolean.required()}};
+constexpr Shape kTileChartShape{"TileChart", kTileChartMembers};
+
+constexpr Field kTileViewMembers[] = {{"name", field::string.required()},
+                                      {"label", field::string.required()},
+                                      {"unit", field::string.required()},
+                                      {"read_ms", field::number.or_null().required()},
+                                      {"error", field::string.required()},
+                                      {"warnings", field::string.list().required()},
+                                      {"alarms", field::object(kTileAlarmShape).list().required()},
+                                      {"chart", field::object(kTileChartShape)},
+                                      {"lines", field::object(kTileLineShape).list().required()}};
+constexpr Shape kTileViewShape{"TileView", kTileViewMembers};
+
+constexpr Field kOverviewMembers[] = {{"now_ms", field::number.required()},
+                                      {"tiles", field::object(kTileViewShape).list().required()}};
+constexpr Shape kOverviewShape{"Overview", kOverviewMembers};
+
+namespace {
+
+const std::vector<overview::Point>& tile_points(const overview::TileView& view, const overview::Line& line) {
+  if (!view.windows) return line.points;
+  const auto found = std::ranges::find_if(view.windows->all, [&line](const overview::Line& other) {
+    return other.subject == line.subject && other.column == line.column;
+  });
+  return found == view.windows->all.end() ? line.points : found->points;
+}
+
+std::string tile_line_json(const overview::TileView& view, const overview::Line& line) {
+  JsonBody json;
+  json["series"] = line.subject;
+  json["column"] = line.column;
+  json["time_ms"] = line.time_ms ? JsonBody(*line.time_ms) : JsonBody();
+  json["value"] = line.value ? JsonBody(*line.value) : JsonBody();
+  json["text"] = line.text ? JsonBody(*line.text) : JsonBody();
+  json["pace_ms"] = line.pace_ms;
+  JsonBody& points = json["points"] = JsonBody::array();
+  for (const overview::Point& point : tile_points(view, line)) {
+    JsonBody& numbers = points.emplace_back();
+    numbers.push_back(point.time_ms);
+    numbers.push_back(point.value);
+    if (point.low < point.high)
+      for (const double extreme : {point.low, point.high}) numbers.push_back(extreme);
+  }
+  return json.dump(-1, ' ', false, JsonBody::error_handler_t::replace);
+}
+
+std::vector<std::string> tile_warnings(const overview::TileView& view) {
+  std::vector<std::string> warnings;
+  for (const std::string& rule : view.failing_rules)
+    warnings.push_back("the alert rule " + rule + " cannot be checked");
+  if (view.latest && view.latest->lacks_replicas)
+    warnings.emplace_back("too few replicas respond, so readings may be missing");
+  if (view.latest && view.latest->has_more_groups) warnings.emplace_back("only the first eight groups are shown");
+  return warnings;
+}
+
+void append_tile_view(const overview::TileView& view, std::string& out) {
+  JsonBody json;
+  json["name"] = view.tile.name;
+  json["label"] = view.tile.label;
+  json["unit"] = view.tile.unit;
+  json["read_ms"] = view.latest ? JsonBody(view.latest->read_ms) : JsonBody();
+  json["error"] = view.error.empty() && view.is_overdue ? "the node is still reading newer values" : view.error;
+  json["warnings"] = tile_warnings(view);
+  json["alarms"] = JsonBody::array();
+  for (const overview::Alarm& alarm : view.alarms) {
+    JsonBody& one = json["alarms"].emplace_back();
+    one["rule"] = alarm.rule;
+    one["since_ms"] = alarm.since_ms;
+    one["muted"] = alarm.is_muted;
+  }
+  if (view.tile.is_chart) {
+    JsonBody& chart = json["chart"];
+    chart["range_ms"] = view.tile.range_seconds * 1000;
+    chart["window_ms"] = overview::window_ms(view.tile);
+    chart["aggregate"] = view.tile.aggregate;
+    chart["loading"] = !view.windows;
+  }
+  const std::string head = dump(json);
+  out.append(head, 0, head.rfind('}')) += R"(,"lines":[)";
+  if (view.latest)
+    for (const overview::Line& line : view.latest->all)
+      out += (out.ends_with('[') ? "" : ",") + tile_line_json(view, line);
+  out += "]}";
+}
+
+}  // namespace
+
+Result<overview::Tile> read_tile_settings(const JsonBody& body, overview::Tile tile) {
+  for (const auto& [name, into] : {std::pair{"name", &tile.name},
+                                   {"label", &tile.label},
+                                   {"unit", &tile.unit},
+                                   {"keyspace", &tile.keyspace},
+                                   {"table", &tile.table},
+                                   {"aggregate", &tile.aggregate},
+                                   {"time_zone", &tile.time_zone},
+                                   {"group_by", &tile.group_by}})
+    if (body.contains(name)) *into = string_of(body, name);
+  for (const auto& [name, into] : {std::pair{"position", &tile.position},
+                                   {"range_seconds", &tile.range_seconds},
+                                   {"window_seconds", &tile.window_seconds}})
+    *into = count_of(body, name).value_or(*into);
+  if (body.contains("kind")) tile.is_chart = string_of(body, "kind") == "chart";
+  if (body.contains("columns")) tile.columns = strings_of(body, "columns");
+  if (body.contains("groups")) tile.groups = strings_of(body, "groups");
+  if (body.contains("series")) tile.series.clear();
+  for (const JsonBody& one : member_of(body, "series")) {
+    overview::SeriesKey& key = tile.series.emplace_back();
+    for (const auto& [column, value] : member_of(one, "key").items()) key[column] = value.get<std::string>();
+  }
+  if (tile.is_chart) return tile;
+  const JsonBody used = tile_settings_json(tile);
+  for (const auto& [name, value] : body.items())
+    if (name != "replace" && name != "change" && !used.contains(name))
+      return invalid('"' + name + R"(" is only for charts: omit it, or set "kind" to chart)");
+  return overview::Tile{tile.name,     tile.label, tile.unit,    tile.position,
+                        tile.keyspace, tile.table, tile.columns, tile.series};
+}
+
+JsonBody tile_settings_json(const overview::Tile& tile) {
+  JsonBody json;
+  json["name"] = tile.name;
+  json["label"] = tile.label;
+  json["unit"] = tile.unit;
+  json["position"] = tile.position;
+  json["kind"] = tile.is_chart ? "chart" : "value";
+  json["keyspace"] = tile.keyspace;
+  json["table"] = tile.table;
+  json["columns"] = tile.columns;
+  json["series"] = JsonBody::array();
+  for (const overview::SeriesKey& key : tile.series) json["series"].emplace_back()["key"] = key;
+  if (!tile.is_chart) return json;
+  json["range_seconds"] = tile.range_seconds;
+  json["aggregate"] = tile.aggregate;
+  json["window_seconds"] = tile.window_seconds;
+  json["time_zone"] = tile.time_zone;
+  json["group_by"] = tile.group_by;
+  json["groups"] = tile.groups;
+  return json;
+}
+
+std::string overview_json(const std::vector<overview::TileView>& views, int64_t now_ms) {
+  std::string out = R"({"now_ms":)" + std::to_string(now_ms) + R"(,"tiles":[)";
+  for (const overview::TileView& view : views) append_tile_view(view, out += out.ends_with('[') ? "" : ",");
+  return out + "]}\n";
+}
+
+}  // namespace ringlet::http

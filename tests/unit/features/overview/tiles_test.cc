@@ -1,0 +1,66 @@
+// Tiles and display links in the catalog. tests/compat/console/overview.mjs reads them from real nodes.
+#include "core/features/overview/tiles.h"
+
+#include <doctest/doctest.h>
+
+#include "core/features/overview/display_links.h"
+
+namespace ringlet::overview {
+namespace {
+
+Tile sample_tile(const std::string& name) { return {name, "L", "C", 0, "k", "t", {"v"}, {SeriesKey{{"s", "x"}}}}; }
+
+void store(CatalogEntries& entries, const Result<SetEntry>& change) {
+  entries = *with_entry(entries, change.value()).value();
+}
+
+CatalogEntries restored(const CatalogEntries& backup, CatalogEntries entries, FormatVersion active, bool takes_over) {
+  std::vector<CatalogChange> changes;
+  std::vector<std::string> notes;
+  for (const EntryKind& kind : {tile_entries(), link_entries()})
+    kind.restore({backup, entries, active, {}, changes, notes, takes_over});
+  for (const CatalogChange& change : changes) store(entries, std::get<SetEntry>(change));
+  return entries;
+}
+
+TEST_SUITE("overview") {
+  TEST_CASE("tiles and display links have frozen bytes, and wait for format version 4") {
+    CHECK_EQ(to_hex(*plan_tile({}, kOverviewFormat, sample_tile("a"), false).value().value),
+             "010161014c01430a016b017401017601010173017800c151800003617667035554430000");
+    CHECK_EQ(to_hex(encode_link(link_for("abc", Timestamp{3}))),
+             "0106ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    CHECK(plan_tile({}, FormatVersion{3}, sample_tile("a"), false).error().detail.contains("finalize"));
+    CHECK(plan_link({}, FormatVersion{3}, "a", link_for("abc", {})).error().detail.contains("finalize"));
+  }
+  TEST_CASE("tiles keep the order of their pinning, and only an identical one can be added twice") {
+    CatalogEntries entries;
+    for (const char* name : {"z", "a", "z"})
+      store(entries, plan_tile(entries, kOverviewFormat, sample_tile(name), false));
+    Tile other = sample_tile("z");
+    other.unit = "F";
+    CHECK(plan_tile(entries, kOverviewFormat, other, false).error().code == Errc::exists);
+    store(entries, plan_tile(entries, kOverviewFormat, other, true));
+    CHECK_EQ(tiles_in(entries).front().unit, "F");
+  }
+  TEST_CASE("a stored tile with an unknown aggregate is rejected, because that name becomes CQL") {
+    Tile tile = sample_tile("a");
+    tile.aggregate = "writetime";
+    CHECK_FALSE(decode_tile(encode_tile(tile)));
+  }
+  TEST_CASE("a restore adds tiles up to the limit, and display links only in a take-over") {
+    CatalogEntries backup, own;
+    for (size_t i = 0; i < kTilesMax; ++i)
+      store(backup, plan_tile(backup, kOverviewFormat, sample_tile(std::to_string(i)), false));
+    store(backup, plan_link(backup, kOverviewFormat, "hall", link_for("abc", {})));
+    store(own, plan_tile(own, kOverviewFormat, sample_tile("own"), false));
+    const CatalogEntries merged = restored(backup, own, kOverviewFormat, false);
+    CHECK_EQ(tiles_in(merged).size(), kTilesMax);
+    CHECK(find_tile(merged, "own"));
+    CHECK_FALSE(opens_display(merged, "abc"));
+    CHECK(opens_display(restored(backup, {}, kOverviewFormat, true), "abc"));
+    CHECK(restored(backup, {}, FormatVersion{3}, true).empty());
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::overview
