@@ -29,6 +29,7 @@ enum class PeerTag : uint8_t {
   copies = 0x90,
   alerts = 0x8C,
   updates = 0x8D,
+  mqtt_sources = 0x93,
   keys = 0x8A
 };
 
