@@ -12,6 +12,9 @@ namespace ringlet {
 namespace alerts {
 class Sender;
 }
+namespace ingest {
+struct HeldSource;
+}
 
 class UplinkTarget;
 struct UplinkSettings;
@@ -28,6 +31,7 @@ struct ServiceOptions {
   Executor* transfers = nullptr;  // blocks while a backup is uploaded or downloaded; null: Env::asked
   std::shared_ptr<alerts::Sender> alert_sender = {};
   std::string update_key = {};  // the public key (PEM) that signs the firmware; empty: this is no gateway
+  std::function<Task<void>(Node&, ingest::HeldSource&)> broker_client = {};  // an ingest::BrokerClient
 };
 
 struct FeatureContext {
