@@ -123,7 +123,6 @@ struct Finding {
   std::vector<std::string> subjects = {};  // such as sites; each is an alert of its own
   bool is_dismissible = false;
   std::vector<FindingCause> causes = {};  // if there are any, each is an alert of its own instead of `subjects`
-  bool names_sites = false;               // `means` and `causes` are hidden from roles without grants
 };
 Finding make_finding(HealthLevel level, std::string title, std::string means, std::string todo);
 std::string in_a_row(const std::vector<std::string>& all);  // separated by semicolons
