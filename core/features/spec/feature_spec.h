@@ -30,7 +30,10 @@ struct ServiceOptions {
   std::function<std::unique_ptr<UplinkTarget>(const UplinkSettings&, ShardId)> dial_uplink = {};
   Executor* transfers = nullptr;  // blocks while a backup is uploaded or downloaded; null: Env::asked
   std::shared_ptr<alerts::Sender> alert_sender = {};
-  std::string update_key = {};  // the public key (PEM) that signs the firmware; empty: this is no gateway
+  std::string update_key = {};     // the public key (PEM) that signs the firmware; empty: this is no gateway
+  std::string hub_setup_key = {};  // the public key (PEM) that signs setups; empty: the site takes none from its hub
+  bool allows_hub_diagnosis = false;
+  std::string shown_settings = {};  // of the process, without secrets, for a diagnosis
   std::function<Task<void>(Node&, ingest::HeldSource&)> broker_client = {};  // an ingest::BrokerClient
 };
 
