@@ -110,6 +110,7 @@ std::optional<Result<Identity>> Logins::log_in_site(const LoginRequest& request)
     return fail(authorize_site(*schema, *login, {SiteRequest::Action::other}).error());
   }
   if (schema->access->find(request.name) != nullptr) return std::nullopt;
+  if (request.is_cql && !find_site(*schema, name)) sites_->note_unknown(name, env_.clock.now());
   // These refusals are cheap, so unknown names share one source. Otherwise they could push out the counts of wrong passwords.
   tell_refused({find_site(*schema, name) ? request.name : "site/?", "", request.address}, "");
   return wrong(request.name);
