@@ -116,7 +116,7 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
                         .telemetry = config_.telemetry,
                         .certificate = certificate,
                         .open_store = node_stores(config_.data, proxy_),
-                        .dial_uplink = uplink_dialer(machine_, node_->info().host_id, proxy_),
+                        .dial_uplink = uplink_dialer(machine_, *node_, proxy_),
                         .transfers = &machine_.transfers(),
                         .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
                         .update_key = update_key});

@@ -107,6 +107,8 @@ constexpr Shape kTableNameShape{"TableName", kTableNameMembers};
 constexpr Field kUplinkMembers[] = {{"name", field::string.required()},
                                     {"to", field::object(kHostShape).list().required()},
                                     {"tables", field::object(kTableNameShape).list().required()},
+                                    {"url", field::string.required()},
+                                    {"format", field::string.required()},
                                     {"tls", field::boolean.required()},
                                     {"adds_columns", field::boolean.required()},
                                     {"append_only", field::boolean.required()},
