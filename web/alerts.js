@@ -1,38 +1,17 @@
 // Alerts: what is firing, the rules, their destinations, and what happened. Health, Flows and charts each show a part.
-//
-// Editing a rule keeps every setting that the user leaves alone.
+import { alertForm, dismissForm, muteForm } from "./alert_form.js";
+import { alertsPath, conditionOf, filterOf, keyOfAlert, ruleTags } from "./alert_rules.js";
+import { destinationForm, destinationsPath, formats } from "./destination_form.js";
 import { button, h, heading, link, notice, prose, say, tabbed } from "./elements.js";
-import { nameOf, userTables } from "./flow_forms.js";
-import {
-  checkField,
-  confirmRemoval,
-  durationField,
-  folded,
-  form,
-  refresh,
-  row,
-  section,
-  selectField,
-  sideBySide,
-  textField,
-  update,
-  watch,
-} from "./form.js";
-import { isText, layoutOf, listOf } from "./layout.js";
+import { confirmRemoval, refresh, row, section, update, watch } from "./form.js";
+import { layoutOf, listOf } from "./layout.js";
 import { ask, mayManage } from "./node.js";
 import { always, rowsInRange } from "./readings.js";
-import { forgetSchema, tablesNamed } from "./schema.js";
+import { tablesNamed } from "./schema.js";
 import { chartPath } from "./series_list.js";
 import { duration, many, number, when } from "./words.js";
 
 /** @import { Alerts, Attempt, Change, Destination, Rule, Tags } from "./responses.js" */
-
-const alertsPath = "/api/v1/alerts",
-  destinationsPath = `${alertsPath}/destinations`;
-/** @type {Record<string, string>} */
-const formats = { json: "JSON", text: "Plain text", alertmanager: "Alertmanager" };
-/** @type {Record<string, string>} */
-const levels = { note: "Any finding", warn: "A warning or worse", bad: "A serious finding" };
 
 /** @type {() => Promise<Alerts>} */
 const read = () => ask(alertsPath);
@@ -45,261 +24,61 @@ const countFiring = (/** @type {Alerts} */ { rules, firing }) =>
   firingText = (/** @type {number} */ count) =>
     `${count > 0 ? many(count, "alert is", "alerts are") : "No alert is"} firing.`;
 
-/** The columns by which a rule can select series. @param {import("./layout.js").Layout} layout */
-const ruleTags = ({ names, statics }) => [...names, ...statics.filter(isText)];
-
-/** @param {Partial<Destination>} known with a name, the destination to replace */
-function destinationForm(known) {
-  const isHeartbeat = known.format === "heartbeat",
-    what = isHeartbeat ? "heartbeat" : "destination";
-  const name = textField("Name", { required: true, value: known.name ?? (isHeartbeat && what) }),
-    url = textField("URL", { type: "url", required: true }, "It is a secret, so only its host is shown afterwards."),
-    format = selectField("Format", Object.entries(formats), known.format),
-    every = durationField("Request every", known.every_seconds ?? 60),
-    authorization = textField("Authorization header", { type: "password", autocomplete: "new-password" }),
-    ca = textField("CA certificate", { type: "file" }, "Not needed if a public CA signed the receiver's certificate.");
-  const parts = [
-    known.name ? h("p", {}, "Enter all settings again. Waiting messages are kept.") : name,
-    url,
-    isHeartbeat ? every : format,
-    folded("More options", authorization, ca),
-  ];
-  form(
-    known.name ? ["Replace ", say(known.name)] : `Add a ${what}`,
-    parts,
-    known.name ? "Save" : `Add ${what}`,
-    async () =>
-      ask(destinationsPath, {
-        name: name.value(),
-        replace: Boolean(known.name),
-        url: url.value(),
-        ...(isHeartbeat ? { format: what, every_seconds: every.seconds() } : { format: format.value() }),
-        authorization: authorization.value() || undefined,
-        ca: await ca.control.files?.[0]?.text(),
-      }),
-  );
-}
-
-/**
- * Without any destination, the fields create the first one.
- * @param {Destination[]} destinations
- * @param {string[]} [chosen]
- */
-function receiverFields(destinations, chosen) {
-  const marks = destinations
-      .filter(({ format }) => format in formats)
-      .map(({ name }, i) => ({ name, ...checkField(say(name), chosen?.includes(name) ?? i === 0) })),
-    url = textField("Send to this URL", { type: "url" }, "Without one, no message is sent."),
-    format = selectField("Format", Object.entries(formats));
-  let replace = false; // after the node has rejected the rule
-  return {
-    element:
-      marks.length > 0
-        ? h(
-            "fieldset",
-            { class: "columns" },
-            h("legend", {}, "Send to"),
-            marks.map((mark) => mark.element),
-          )
-        : sideBySide(url, format),
-    async save() {
-      if (!url.value()) return marks.filter(({ control }) => control.checked).map(({ name }) => name);
-      await ask(destinationsPath, { name: "default", url: url.value(), format: format.value(), replace });
-      replace = true;
-      return ["default"];
-    },
-  };
-}
-
-/** @param {Partial<Rule>} start the name of the rule to edit, or the first values of a new one */
-export async function alertForm(start) {
-  forgetSchema();
-  const { rules, destinations } = await read();
-  const rule = rules.find(({ name }) => name === start.name) ?? start,
-    tables = (await userTables()).filter(({ series }) => series.has_readings);
-  // A rule's own table and column stay on offer after they were dropped, so that saving never picks others.
-  /** @type {(names: string[], own?: string) => [string, string][]} */
-  const offer = (names, own) =>
-    [...new Set(own ? [own, ...names] : names)].map((text) => [text, say(text).textContent ?? ""]);
-  const ownTable = rule.table && `${rule.keyspace}.${rule.table}`,
-    kinds = { above: "Above a limit", below: "Below a limit", silent: "Silent", health: "Unhealthy" };
-  const name = textField("Name", { required: true, value: rule.name, placeholder: "freezer-warm" }),
-    kind = selectField("Alert when", Object.entries(kinds), rule.kind),
-    lasts = durationField("For", rule.for_seconds ?? 0),
-    table = selectField("Table", offer(tables.map(nameOf), ownTable)),
-    limit = textField("Limit", { type: "number", step: "any", required: true, value: rule.limit }),
-    clear = textField("Clears at", { type: "number", step: "any", value: rule.clear, placeholder: "The limit" }),
-    level = selectField("Severity", Object.entries(levels), rule.level ?? "warn"),
-    every = durationField("Check every", rule.every_seconds ?? 30),
-    late = durationField("Ignore rows older than", rule.late_seconds ?? 3600),
-    receivers = receiverFields(destinations, rule.to),
-    subject = h("div", { class: "fields" });
-
-  function tableFields() {
-    const found = tables.find((one) => nameOf(one) === table.value()),
-      layout = found && layoutOf(found, 0),
-      own = table.value() === ownTable ? rule : {},
-      given = new Map(Object.entries(own.tags ?? {}));
-    const names = new Set([...(layout ? ruleTags(layout) : []).map((tag) => tag.name), ...given.keys()]);
-    const tags = [...names].map((tag) => {
-      const field = textField(say(tag), { value: given.get(tag), placeholder: "Any" }),
-        shown = field.control.value; // an input drops line breaks
-      return {
-        ...field,
-        entry: () => [tag, field.control.value === shown ? given.get(tag) : field.control.value || undefined],
-      };
-    });
-    return {
-      place: found ?? own,
-      tags,
-      column: selectField("Column", offer(layout?.fields.map((field) => field.name) ?? [], own.column)),
-    };
-  }
-  let source = tableFields();
-  const isHealth = () => kind.value() === "health",
-    hasLimit = () => !isHealth() && kind.value() !== "silent";
-  function show() {
-    const filter = h(
-      "fieldset",
-      { class: "tags" },
-      h("legend", {}, "Only series with"),
-      source.tags.map((tag) => tag.element),
-    );
-    subject.replaceChildren(
-      ...(isHealth()
-        ? [level.element]
-        : hasLimit()
-          ? [source.column.element, sideBySide(limit, clear), filter]
-          : [filter]),
-    );
-    for (const field of [table, late]) field.element.hidden = field.control.disabled = isHealth();
-    if (rule.for_seconds === undefined) lasts.control.defaultValue = kind.value() === "silent" ? "30m" : "0s";
-  }
-  kind.control.addEventListener("change", show);
-  table.control.addEventListener("change", () => ((source = tableFields()), show()));
-  show();
-
-  const parts = [
-    !rule.name && name,
-    sideBySide(kind, lasts),
-    table,
-    subject,
-    receivers,
-    folded("More options", every, late),
-  ];
-  form(
-    rule.name ? ["Edit ", say(rule.name)] : "Add an alert rule",
-    parts,
-    rule.name ? "Save" : "Add alert",
-    async () => {
-      const { place, tags, column } = source;
-      await ask(alertsPath, {
-        name: name.value(),
-        replace: Boolean(rule.name),
-        kind: kind.value(),
-        for_seconds: lasts.seconds(),
-        every_seconds: every.seconds(),
-        ...(isHealth()
-          ? { level: level.value() }
-          : {
-              keyspace: place.keyspace,
-              table: place.table,
-              tags: Object.fromEntries(tags.map((tag) => tag.entry())),
-              late_seconds: late.seconds(),
-            }),
-        ...(hasLimit() && {
-          column: column.control.value,
-          limit: Number(limit.value()),
-          clear: clear.value() ? Number(clear.value()) : undefined,
-        }),
-        to: await receivers.save(),
-      });
-      notice("Alert rule saved.");
-    },
-  );
-}
-
-/** @param {string} name */
-function muteForm(name) {
-  const time = durationField("Mute for", 3600, "The rule is still checked, but sends no messages.");
-  form(["Mute ", say(name)], [time], "Mute", () => ask(`${alertsPath}/mute`, { name, seconds: time.seconds() }));
-}
-
-/** @param {Rule} rule */
-function conditionOf({ kind, keyspace, table, tags = {}, column, limit, clear, level, for_seconds }) {
-  const filter = Object.entries(tags)
-      .map((tag) => tag.join(" = "))
-      .join(" and "),
-    source = `${keyspace}.${table}${filter && ` (${filter})`}`;
-  const what =
-    kind === "health"
-      ? `${levels[/** @type {string} */ (level)]} under Health`
-      : kind === "silent"
-        ? `A series of ${source} is silent`
-        : `${column} of ${source} is ${kind} ${limit}`;
-  return `${what}${for_seconds > 0 ? ` for ${duration(for_seconds)}` : ""}${typeof clear === "number" ? `; clears at ${clear}` : ""}.`;
-}
-
-/** An alert has the tags of line protocol one by one; this joins them again. @type {(tags: Tags, description: import("./responses.js").SeriesDescription) => string} */
-function seriesKey(tags, { key, tag_set }) {
-  const own = Object.entries(tags)
-    .filter(([name]) => name === tag_set || !key.includes(name))
-    .map(([name, value]) => [name.replace(/::tag$/, ""), value]);
-  if (own.length === 1 && own[0][0] === tag_set) return own[0][1];
-  return (
-    own
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map((tag) => tag.map((text) => text.replace(/[ ,=]/g, "\\$&")).join("="))
-      .join() || "-"
-  );
-}
-
 /** Opens the series' chart, or its table if the tags are incomplete, shortened or escaped. @type {(rule: Rule, tags: Tags) => Promise<void>} */
 async function openChart({ keyspace, table, column }, tags) {
   const [found] = (await tablesNamed(/** @type {string} */ (keyspace), [/** @type {string} */ (table)])).values(),
     layout = found && layoutOf(found),
-    key = layout?.names.map(({ name }) => (name === found.series.tag_set ? seriesKey(tags, found.series) : tags[name]));
+    key = layout && keyOfAlert(layout, tags);
   location.hash =
     "#/" +
-    (layout && key?.every((value) => value !== undefined) && !tags.series_hash && !String(key).includes("\\x")
+    (layout && key
       ? chartPath(layout, [{ key }], [/** @type {string} */ (column)])
       : "tables/" + encodeURIComponent(JSON.stringify([keyspace, table])));
 }
 
-const muteButton = (/** @type {Rule} */ { name, muted_until_ms }) =>
-  muted_until_ms
-    ? button("Unmute", () => ask(`${alertsPath}/mute`, { name, seconds: 0 }).then(refresh))
-    : button("Mute…", () => muteForm(name), "plain");
+/** The rule's mutes, or only those that cover a series. @type {(rule: Rule, series?: Tags) => { tags: Tags, until_ms: number }[]} */
+const mutesOf = ({ muted_until_ms, mutes = [] }, series) => [
+  ...(muted_until_ms ? [{ tags: {}, until_ms: muted_until_ms }] : []),
+  ...mutes.filter(({ tags }) => !series || Object.entries(tags).every(([name, value]) => series[name] === value)),
+];
 
-/** @type {(name: string, series?: string) => unknown} */
-const dismiss = (name, series) =>
-  confirmRemoval(
-    series || `all alerts of ${name}`,
-    "The rule forgets a dismissed series until it reports again.",
-    () => ask(`${alertsPath}/dismiss`, { name, series }),
-    "Dismiss",
-  );
+/** @type {(rule: Rule, series?: Tags) => import("./elements.js").Child} */
+function muteButtons(rule, series) {
+  const mutes = mutesOf(rule, series);
+  async function unmute() {
+    for (const { tags } of mutes) await ask(`${alertsPath}/mute`, { name: rule.name, seconds: 0, tags });
+    refresh();
+  }
+  return [
+    mutes.length > 0 && button("Unmute", unmute),
+    mutesOf(rule, series ?? {}).length === 0 && button("Mute…", () => muteForm(rule.name, series), "plain"),
+  ];
+}
 
 /** @type {(alerts: Change[], rules: Rule[]) => HTMLElement[]} */
 const firingRows = (alerts, rules) =>
   alerts.map(({ rule: name, series, tags, text, since_ms, time_ms }) => {
     const rule = rules.find((one) => one.name === name),
+      [mute] = rule ? mutesOf(rule, tags) : [],
       isSeries = Boolean(rule?.table) && series !== "(evaluation)";
     return row(
       `${name} ${series}`,
       withoutState(text),
-      `Since ${when(since_ms ?? time_ms)}${rule?.muted_until_ms ? `, muted until ${when(rule.muted_until_ms)}` : ""}.`,
+      `Since ${when(since_ms ?? time_ms)}${mute ? `, muted until ${when(mute.until_ms)}` : ""}.`,
       "",
       rule && [
         isSeries && button("Chart", () => openChart(rule, tags), "plain"),
-        mayManage() && [muteButton(rule), isSeries && button("Dismiss…", () => dismiss(name, series), "plain")],
+        mayManage() && [
+          muteButtons(rule, tags),
+          isSeries && button("Dismiss…", () => dismissForm(name, series, tags), "plain"),
+        ],
       ],
     );
   });
 
 /** @param {Rule} rule */
 function ruleRow(rule) {
-  const { name, to, firing, pending, error, evaluated_ms, muted_until_ms } = rule;
+  const { name, to, firing, pending, error, evaluated_ms, muted_until_ms, mutes = [], skipped_rows } = rule;
   const counts = [firing > 0 && `${number(firing)} firing`, pending > 0 && `${number(pending)} pending`]
       .filter(Boolean)
       .join(", "),
@@ -311,16 +90,23 @@ function ruleRow(rule) {
       : to.length > 0
         ? `Sends to ${to.join(", ")}.`
         : "It has no destination.",
+    ...mutes.map(
+      ({ tags, until_ms }) =>
+        `Muted for ${Object.entries(tags)
+          .map((tag) => tag.join(" = "))
+          .join(", ")} until ${when(until_ms)}.`,
+    ),
+    skipped_rows ? `Skipped ${many(skipped_rows, "late row")}.` : "",
     evaluated_ms ? `Checked ${rule.table ? `${number(rule.series)} series ` : ""}at ${when(evaluated_ms)}.` : "",
   ];
   return row(
     name,
     `${name}: ${state}`,
-    about.join(" "),
+    about.filter(Boolean).join(" "),
     error,
     mayManage() && [
-      firing > 1 && rule.table && button("Dismiss all…", () => dismiss(name), "plain"),
-      muteButton(rule),
+      firing > 1 && rule.table && button("Dismiss all…", () => dismissForm(name), "plain"),
+      muteButtons(rule),
       button("Edit…", () => alertForm({ name }), "plain"),
       button(
         "Remove…",
@@ -333,7 +119,7 @@ function ruleRow(rule) {
 
 const outcomeOf = (/** @type {Attempt} */ { delivered, changes, status, took_ms, error }) =>
   delivered
-    ? `Delivered${changes > 0 ? ` ${many(changes, "change")}` : ""} in ${number(took_ms)} ms (HTTP ${status}).`
+    ? `Delivered${changes > 0 ? ` ${many(changes, "change")}` : ""} in ${number(took_ms)} ms (status ${status}).`
     : `Failed: ${error}`;
 
 /** @param {Destination} destination */
@@ -347,7 +133,7 @@ function destinationRow(destination) {
   } = destination;
   const about =
     format in formats
-      ? `${formats[format]} to ${url}. Changes: ${number(destination.delivered)} delivered, ${number(destination.waiting)} waiting, ${number(destination.dropped)} dropped.`
+      ? `${formats[format]} to ${destination.mail_to?.length ? `${destination.mail_to.join(", ")} through ` : ""}${url}. Changes: ${number(destination.delivered)} delivered, ${number(destination.waiting)} waiting, ${number(destination.dropped)} dropped.`
       : `Heartbeat to ${url} every ${duration(destination.every_seconds)}.`;
   async function test() {
     notice("Sending a test message…");
@@ -380,7 +166,7 @@ function destinationRow(destination) {
 const rulesSection = (list) =>
   section(
     "Alert rules",
-    "A rule reports a value beyond a limit, a silent series or a health finding.",
+    "A rule reports a value beyond a limit, a text such as “open”, silence or a health finding.",
     mayManage() && button("Add an alert…", () => alertForm({})),
     list,
   );
@@ -423,7 +209,7 @@ export async function readLimits(layout, chosen) {
       ({ keyspace, table, column }) => column && keyspace === layout.table.keyspace && table === layout.table.table,
     ),
     names = ruleTags(layout).map(({ name }) => name),
-    needsRows = rules.some(({ tags = {} }) => names.slice(layout.names.length).some((name) => name in tags)),
+    needsRows = rules.flatMap(filterOf).some(([name]) => names.includes(name, layout.names.length)),
     known = chosen.map(({ key }) => key);
   for (const [i, series] of needsRows ? chosen.entries() : []) {
     const [row] = await rowsInRange(layout, series, [listOf(ruleTags(layout))], always, 1);
@@ -432,7 +218,7 @@ export async function readLimits(layout, chosen) {
   return rules.map((rule) => ({
     ...rule,
     applies: known.some((values) =>
-      Object.entries(rule.tags ?? {}).every(([name, value]) => values[names.indexOf(name)] === value),
+      filterOf(rule).every(([name, wanted]) => wanted.includes(values[names.indexOf(name)])),
     ),
   }));
 }
@@ -504,7 +290,7 @@ export async function alertsView() {
       mayManage() &&
         section(
           "Destinations",
-          "Messages go to a URL. A heartbeat is requested while the node is healthy, so that an outside service notices a dead node.",
+          "Messages go to e-mail, a chat or any URL. A heartbeat is requested while the node is healthy, so that an outside service notices a dead node.",
           adders,
           destinations,
         ),

@@ -3,11 +3,11 @@
 // A view is { element, title?, ready?, arrived?, tick?, look?, judged?, refresh? }: made once when the reader comes; ready() when it is in
 // the page and after each resize, arrived() once after the frame has reset the focus and the scroll position, tick()
 // each second, look() when the reader looks elsewhere in the charts, judged() when the node's health has changed, refresh() when
-// something was changed here.
+// something was changed here. A view with isNeverPaused gets its ticks even while the live figures rest.
 import { button, byId, choice, h, heading, icon, link, notice, prose, remember, say } from "./elements.js";
 import { accessView } from "./access.js";
 import { alertsView } from "./alerts.js";
-import { ask, beat, live, mayManage, mustLogIn } from "./node.js";
+import { ask, beat, live, mayCreate, mayManage, mustLogIn } from "./node.js";
 import { backupsView, takeSnapshot } from "./backups.js";
 import { dialog } from "./dialog.js";
 import { door } from "./door.js";
@@ -16,6 +16,8 @@ import { health, worst } from "./health.js";
 import { flowsView } from "./flows.js";
 import { forgetReader, keepFor } from "./kept.js";
 import { logView } from "./log.js";
+import { displayView, overviewView } from "./overview.js";
+import { readTiles } from "./tile_forms.js";
 import { queryView } from "./query.js";
 import { redraw } from "./chart.js";
 import { ringView } from "./ring_view.js";
@@ -25,6 +27,7 @@ import { tablesView } from "./tables.js";
 
 // The label, the view, and its key after G if that is not the first letter.
 const places = {
+  overview: ["Overview", overviewView],
   health: ["Health", health],
   alerts: ["Alerts", alertsView, "E"],
   ring: ["Ring", ringView],
@@ -47,6 +50,9 @@ const icons = Object.fromEntries(
 );
 // Where there is something for this reader: the log and the sites are an administrator's, and a chart is reached through its table.
 const ways = () => Object.entries(places).filter(([id]) => id !== "chart" && (!["log", "sites"].includes(id) || mayManage()));
+// Roles that cannot create tables start at the Overview, and reach the node's own affairs through the search.
+const isInMenu = (id) => id !== "manual" && (mayCreate() || !["ring", "flows", "backups"].includes(id));
+const firstPlace = async () => (!mustLogIn() && !mayCreate() && (await readTiles().catch(() => [])).length > 0 ? "overview" : "health");
 const keyOf = ([label, , key = label[0]]) => key;
 const showKeys = () => keys(ways().map(([, place]) => [keyOf(place), place[0]]));
 let view = { element: null },
@@ -72,7 +78,7 @@ function top() {
     h(
       "nav",
       { "aria-label": "Views" },
-      ways().filter(([id]) => id !== "manual").map(([id, [label]]) => link(id, { "data-view": id }, icon(id), h("span", {}, label))),
+      ways().filter(([id]) => isInMenu(id)).map(([id, [label]]) => link(id, { "data-view": id }, icon(id), h("span", {}, label))),
     ),
     link("manual", { class: "button to-manual", "data-view": "manual" }, icon("manual"), h("span", {}, "Manual")),
     h(
@@ -108,17 +114,31 @@ function trouble(error) {
   return [heading("The request failed.", prose(error.message)), button("Try again", go, "main")];
 }
 
+// A display link has no session and no frame.
+async function display(token, mine) {
+  const next = await displayView(token);
+  if (mine !== turn) return;
+  view = next;
+  document.body.dataset.at = "display";
+  document.title = "Overview";
+  byId("top").replaceChildren();
+  byId("main").replaceChildren(view.element);
+  view.ready();
+}
+
 async function go() {
   const mine = ++turn,
     main = byId("main");
-  const [, id = "health", rest = ""] = /^#\/([a-z]*)\/?(.*)$/.exec(location.hash) || [],
-    name = places[id] ? id : "health";
+  const [, id, rest = ""] = /^#\/([a-z]*)\/?(.*)$/.exec(location.hash) || [];
+  if (id === "display") return display(rest, mine);
+  let name = places[id] ? id : "health";
   const moved = main.childElementCount > 0;
   const slow = setTimeout(() => mine === turn && main.replaceChildren(h("h1", { class: "waiting" }, "Loading…")), 300);
   let next;
   try {
     // The manual needs no login, and opens even if the node cannot report its health.
     if (!live.health) await (name === "manual" ? enter().catch(() => {}) : enter());
+    if (!id) name = await firstPlace();
     next = mustLogIn() && name !== "manual" ? null : await places[name][1](decodeURIComponent(rest));
   } catch (error) {
     next = { element: h("div", {}, trouble(error)) };
@@ -197,7 +217,7 @@ function you() {
 }
 
 document.addEventListener("keydown", (event) => {
-  if (document.body.dataset.at === "door" || mustLogIn()) return;
+  if (["door", "display"].includes(document.body.dataset.at) || mustLogIn()) return;
   if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
     event.preventDefault();
     return palette();
@@ -216,7 +236,7 @@ document.addEventListener("keydown", (event) => {
 });
 document.addEventListener("look", () => view.look?.());
 document.addEventListener("beat", () => {
-  if (!live.paused) view.tick?.();
+  if (!live.paused && !view.isNeverPaused) view.tick?.();
 });
 document.addEventListener("health", () => {
   if (!places[document.body.dataset.at] || !live.health) return;
@@ -238,6 +258,9 @@ addEventListener("hashchange", () => {
   for (const open of document.querySelectorAll("dialog[open]")) open.close(); // it belongs to the view before
   go();
 });
-setInterval(beat, 1000);
+setInterval(() => {
+  if (view.isNeverPaused && !document.hidden) view.tick();
+  beat();
+}, 1000);
 theme();
 go();

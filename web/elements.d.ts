@@ -14,4 +14,5 @@ export function heading(title: Child, lead?: Child, ...actions: Child[]): HTMLEl
 export function choice<Value>(name: string, legend: string, options: [Value, string][], chosen: Value, change: (value: Value) => unknown): HTMLFieldSetElement;
 export function tabbed(tabs: Record<string, () => Node>): HTMLElement;
 export function notice(text: string): void;
+export function remember(name: string, value?: unknown): unknown;
 export function download(name: string, text: string): void;

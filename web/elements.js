@@ -35,6 +35,8 @@ export const prose = (text) => String(text).split(/`([^`]+)`/).map((part, i) => 
 
 const icons = {
   ring: "M12 3a9 9 0 1 0 9 9M15.5 3.7A9 9 0 0 1 20.3 8.5",
+  overview: "M4 4h6.5v6.5H4zM13.5 4H20v6.5h-6.5zM4 13.5h16V20H4z",
+  edit: "M4 20l1-4.5L16.5 4 20 7.5 8.5 19zM14 6.5l3.5 3.5",
   health: "M3 12h4l3-7 4 14 3-7h4",
   alerts: "M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zM10 20h4",
   sites: "M9 4h6v5H9zM12 9v11M5 20v-6h14v6",

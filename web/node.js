@@ -45,7 +45,7 @@ const isProxyError = ({ status, headers }) => [502, 503, 504].includes(status) &
 export async function send(path, body, method = body === undefined ? "GET" : "POST") {
   const headers = { "X-Ringlet-Token": live.me.token || "" };
   const isQuery = path === "/api/v1/query" || path.startsWith("/query?"),
-    waits = method === "GET" || isQuery;
+    waits = method === "GET" || isQuery || path === "/api/v1/overview/display";
   const claim = Number(path === "/api/v1/claim");
   let answer;
   claims += claim;
@@ -119,7 +119,7 @@ export async function loadHealth() {
 let asking = false,
   healthAt = 0;
 export async function beat() {
-  if (document.hidden || live.paused || document.body.dataset.at === "door" || mustLogIn()) return;
+  if (document.hidden || live.paused || document.body.dataset.at === "door" || location.hash.startsWith("#/display/") || mustLogIn()) return;
   if (asking) return tell("beat"); // time goes on while the node is silent
   asking = true;
   try {

@@ -403,6 +403,7 @@ export function plot(label, move) {
     h("button", { type: "button", class: "plain", "aria-label": name, title: name, onclick: run }, icon(symbol)),
   );
   return {
+    area, // the picture without its controls and its legend
     element: h(
       "figure",
       { class: "time-chart" },

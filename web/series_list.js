@@ -1,5 +1,11 @@
 // The series of a table of readings, each with its latest value and a sparkline. Only the series on the page are read, a few each second.
-import { button, h, link, prose, say } from "./elements.js";
+//
+// Series with a firing alert are marked, and come first.
+import { alertsPath, firingIn } from "./alert_rules.js";
+import { button, h, link, prose, remember, say } from "./elements.js";
+import { update } from "./form.js";
+import { tableOf } from "./layout.js";
+import { ask } from "./node.js";
 import { linesMost, sparkline } from "./plot.js";
 import { always, listSeries, nameOf, readingsOf } from "./readings.js";
 import { day, timeText, valueText } from "./scales.js";
@@ -15,6 +21,7 @@ const pageSize = 25,
   sparkReadings = paceReadings,
   rowsPerTick = 3,
   listEvery = 10, // seconds, while the list is short
+  alertsEvery = 5,
   listShort = 1000;
 
 /** A name that wraps between its tags. @param {string} name */
@@ -24,7 +31,7 @@ export const breakable = (name) => name.split(/(?<=,)/).map((tag, i) => [i > 0 &
  * @param {Layout} layout
  * @param {Series[]} chosen
  * @param {string[]} fields
- * @param {Partial<import("./chart_options.js").Options>} options
+ * @param {Partial<import("./chart_options.js").Options> & { span?: string }} options
  */
 export const chartPath = ({ table }, chosen, fields, options = {}) =>
   "chart/" +
@@ -34,18 +41,22 @@ export const chartPath = ({ table }, chosen, fields, options = {}) =>
 
 /** @param {Layout} layout */
 export async function seriesList(layout) {
+  const readFiring = async () => firingIn(layout, await ask(alertsPath)),
+    columnKey = `column.${tableOf(layout)}`;
   let known = await listSeries(layout),
-    field = layout.fields[0],
+    firing = await readFiring().catch(() => null),
+    field = layout.fields.find(({ name }) => name === remember(columnKey)) ?? layout.fields[0],
     first = 0,
     ticks = 0,
     isBusy = false;
-  /** @type {{ fill: () => Promise<void> }[]} */
+  /** @type {{ fill: () => Promise<void>, flag: () => void }[]} */
   let rows = [];
   /** @type {Map<string, Series>} */
   const chosen = new Map();
   const body = h("tbody", {}),
     count = h("p", { class: "quiet", role: "status" }),
     failure = h("p", { class: "failed", role: "alert", hidden: true }),
+    unmarked = h("p", { class: "warned", hidden: true }),
     search = h("input", {
       type: "search",
       id: "search",
@@ -56,7 +67,7 @@ export async function seriesList(layout) {
     fields = h(
       "select",
       { "aria-label": "Column", hidden: layout.fields.length === 1 },
-      layout.fields.map(({ name }) => h("option", {}, name)),
+      layout.fields.map(({ name }) => h("option", { selected: name === field.name }, name)),
     ),
     compare = button("", () => (location.hash = "#/" + chartPath(layout, [...chosen.values()], [field.name])), "main"),
     grouped = button(
@@ -67,6 +78,7 @@ export async function seriesList(layout) {
     next = button("Next", () => show(first + pageSize));
   fields.addEventListener("change", () => {
     field = layout.fields[fields.selectedIndex];
+    remember(columnKey, field.name);
     show(first);
   });
 
@@ -108,11 +120,35 @@ export async function seriesList(layout) {
         h("small", { class: "silence" }, silence),
       );
     }
-    const name = h("th", { scope: "row" }, link(path, {}, breakable(nameOf(series))));
-    return {
-      element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest),
-      fill,
-    };
+    const flags = h("div", {}),
+      name = h("th", { scope: "row" }, link(path, {}, breakable(nameOf(series))), flags),
+      element = h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest);
+    function flag() {
+      const rules = firing?.marks.get(id) ?? [];
+      element.classList.toggle("is-firing", rules.length > 0);
+      update(
+        flags,
+        rules.map((rule) => h("span", { class: "flag" }, say(rule), " is firing")),
+      );
+    }
+    return { element, fill, flag };
+  }
+
+  // Rows do not move under the pointer, so a new alert may be on another page.
+  function showFiring() {
+    for (const row of rows) row.flag();
+    const others = firing
+      ? firing.unmarked + [...firing.marks.values()].flat().length - body.querySelectorAll(".flag").length
+      : 0;
+    unmarked.hidden = others <= 0;
+    update(
+      unmarked,
+      link(
+        "alerts",
+        {},
+        `${many(others, "firing alert")} of this table ${others === 1 ? "is" : "are"} not on this page.`,
+      ),
+    );
   }
 
   /** @param {typeof rows} some */
@@ -132,6 +168,8 @@ export async function seriesList(layout) {
     // A series beyond the listed ones is found by its full name.
     if (!known.isComplete && found.length === 0 && wanted.split(" / ").length === layout.names.length)
       found.push({ key: wanted.split(" / ") });
+    const rank = (/** @type {Series} */ { key }) => (firing?.marks.has(JSON.stringify(key)) ? 0 : 1);
+    found.sort((a, b) => rank(a) - rank(b));
     const made = found.slice(from, from + pageSize).map(rowOf);
     first = from;
     rows = made;
@@ -149,11 +187,16 @@ export async function seriesList(layout) {
     grouped.hidden = known.all.length < 2;
     previous.hidden = from === 0;
     next.hidden = from + pageSize >= found.length;
+    showFiring();
     fill(made);
   }
 
   async function refresh() {
     ticks++;
+    if (ticks % alertsEvery === 0) {
+      firing = await readFiring().catch(() => firing);
+      showFiring();
+    }
     if (
       known.all.length === 0 ||
       (ticks % listEvery === 0 &&
@@ -184,6 +227,7 @@ export async function seriesList(layout) {
     {},
     h("div", { class: "tools" }, search, fields, grouped, count, compare),
     failure,
+    unmarked,
     h("table", { class: "list series" }, h("caption", { class: "hidden" }, "Series"), h("thead", {}, head), body),
     h("div", { class: "actions below" }, previous, next),
   );

@@ -1,4 +1,4 @@
-// The live chart of some series of a table, or of its groups. Its address names the table, the series, the columns and the options.
+// The live chart of some series of a table, or of its groups. Its address names the table, the series, the columns, the options and a chosen range.
 //
 // A preset range ends at the present, so that silence shows, and follows new readings. Zooming stops that.
 import {
@@ -12,7 +12,9 @@ import {
   tagsOf,
   windowFor,
 } from "./aggregates.js";
-import { alertForm, readLimits } from "./alerts.js";
+import { alertForm } from "./alert_form.js";
+import { filterOf, limitsOf } from "./alert_rules.js";
+import { readLimits } from "./alerts.js";
 import { chartOptions } from "./chart_options.js";
 import { correctionForm, mayCorrect } from "./correction.js";
 import { literal } from "./cql.js";
@@ -28,6 +30,7 @@ import { day, hour, minute, second, timeText } from "./scales.js";
 import { tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
 import { paceOf, paceReadings, silenceOf } from "./silence.js";
+import { pinForm } from "./tile_forms.js";
 import { quoted, span as spanText } from "./words.js";
 
 /**
@@ -105,7 +108,7 @@ async function originalNames(keyspace, name) {
 
 /** @param {string} path */
 export async function seriesView(path) {
-  /** @type {[string, string, string[][], string[], object?]} */
+  /** @type {[string, string, string[][], string[], { span?: string, page?: number }?]} */
   const [keyspace, name, keys, fieldNames, wanted] = JSON.parse(path);
   const tables = await tablesNamed(keyspace, [name]),
     table = tables.get(`${quoted(keyspace)}.${quoted(name)}`),
@@ -135,7 +138,8 @@ export async function seriesView(path) {
       [field, ...field.numbers].some((column) => fieldNames.includes(column.name)),
     );
   let fields = named.length > 0 ? named.slice(0, fieldsMost()) : [layout.fields[0]],
-    span = 0, // until the extent is known
+    wantedSpan = presets.find(([length]) => String(length) === wanted?.span)?.[0],
+    span = wantedSpan ?? 0, // 0 until the extent is known
     turn = 0, // of loading: an earlier one stops
     isBusy = false,
     updatedAt = 0,
@@ -166,7 +170,11 @@ export async function seriesView(path) {
     ending = h("label", { hidden: true }, atLast, " End at the last reading"),
     note = h("p", { class: "quiet chart-note" }),
     failure = h("p", { class: "failed", role: "alert", hidden: true }),
-    ranges = choice("range", "Time range", presets, span, (length) => show(length, null));
+    ranges = choice("range", "Time range", presets, span, (length) => {
+      wantedSpan = length;
+      writeAddress();
+      return show(length, null);
+    });
 
   const extent = () => unionOf(subjects.map((subject) => subject.extent));
   /** @returns {number} */
@@ -209,15 +217,30 @@ export async function seriesView(path) {
 
   // A limit applies to single readings, so it says nothing about a sum, a count or an increase.
   function limits() {
-    const inGroup = (/** @type {string | undefined} */ tag) =>
-      tag === undefined || subjects.some(({ value }) => value === tag);
+    const inGroup = (/** @type {[string, string[]]} */ [tag, values]) =>
+      tag !== options.by || subjects.some(({ value }) => value !== null && values.includes(value));
     return (isTotal(options.aggregate) ? [] : rules)
       .filter(
-        ({ column, tags, applies }) =>
-          fields.some((field) => [field, ...field.numbers].some((one) => one.name === column)) &&
-          (isGrouped() ? inGroup(tags?.[options.by ?? ""]) : applies),
+        (rule) =>
+          fields.some((field) => [field, ...field.numbers].some((one) => one.name === rule.column)) &&
+          (isGrouped() ? filterOf(rule).every(inGroup) : rule.applies),
       )
-      .map((rule) => ({ name: `${rule.name}: ${rule.kind} ${rule.limit}`, value: Number(rule.limit) }));
+      .flatMap(limitsOf);
+  }
+
+  function pin() {
+    const { from, to } = range(),
+      [length] = presets.slice(0, -1).find(([preset]) => preset >= to - from) ?? [365 * day];
+    pinForm(layout, isGrouped() ? [] : chosen, {
+      label: title(),
+      columns: fields.map((field) => field.name),
+      range_seconds: length / second,
+      aggregate: options.aggregate,
+      window_seconds: options.window / second,
+      time_zone: zone,
+      group_by: options.by ?? "",
+      groups: groupCount > linesMost ? subjects.flatMap(({ value }) => value ?? []) : [],
+    });
   }
 
   // The rule starts with the parts of the key that all lines share.
@@ -463,18 +486,16 @@ export async function seriesView(path) {
     subjects = [];
     loaded = [];
     markFields();
+    writeAddress();
+    show(span, zoomed);
+  }
+  function writeAddress() {
+    const columns = fields.map((field) => field.name);
     history.replaceState(
       null,
       "",
-      "#/" +
-        chartPath(
-          layout,
-          chosen,
-          fields.map((field) => field.name),
-          options,
-        ),
+      "#/" + chartPath(layout, chosen, columns, { ...options, span: wantedSpan?.toString() }),
     );
-    show(span, zoomed);
   }
   markFields();
 
@@ -512,7 +533,7 @@ export async function seriesView(path) {
       h(
         "div",
         { class: "actions" },
-        mayManage() && button("Add an alert…", addAlert),
+        mayManage() && [button("Pin to Overview…", pin), button("Add an alert…", addAlert)],
         button("Report…", report),
         button("Query", toQuery),
       ),

@@ -12,6 +12,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/overview_json.h"
+#include "net/admin/setup/setup_kind.h"
 
 namespace ringlet::http {
 namespace {
@@ -129,7 +130,34 @@ RouteSpec new_tile_spec() {
                R"("series": [{"key": {"sensor": "boiler-1"}}]})");
 }
 
+JsonBody list_tile_settings(const CatalogState& state) {
+  JsonBody all = JsonBody::array();
+  for (const overview::Tile& tile : overview::tiles_in(*state.entries)) all.push_back(tile_settings_json(tile));
+  return all;
+}
+
+Status put_tile(setup::Draft& draft, const JsonBody& body) {
+  TRY(overview::Tile tile, read_tile_settings(body, {}));
+  return draft.set(overview::plan_tile(draft.entries(), draft.format(), std::move(tile), true));
+}
+
+Status remove_tile(setup::Draft& draft, const JsonBody& listed) {
+  return draft.set(overview::plan_tile_removal(draft.entries(), string_of(listed, "name")));
+}
+
 }  // namespace
+
+SetupKind overview_kind() {
+  return {.section = "tile",
+          .path = kTilesPath,
+          .prefix = overview::tile_entries().prefix,
+          .fields = new_tile_spec().fields,
+          .key = {"name"},
+          .actions = {"change", "replace"},
+          .list = list_tile_settings,
+          .put = put_tile,
+          .remove = remove_tile};
+}
 
 void add_overview_requests(Routes& routes, Node& node) {
   const auto add = [&](OverviewHandler handler, const RouteSpec& spec) {

@@ -43,8 +43,9 @@ class AlarmFinder {
     if (std::ranges::count(chosen_, hash) == 0 &&
         !(view_->latest && std::ranges::any_of(view_->latest->all, is_member)))
       return;
-    if (!std::exchange(has_found_, true)) view_->alarms.push_back({status.rule.name, alert.since_ms, status.is_muted});
+    if (!std::exchange(has_found_, true)) view_->alarms.push_back({status.rule.name, alert.since_ms, true});
     view_->alarms.back().since_ms = std::min(view_->alarms.back().since_ms, alert.since_ms);
+    view_->alarms.back().is_muted &= alert.is_muted;
   }
 
  private:

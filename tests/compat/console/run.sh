@@ -14,6 +14,8 @@ if stale installed "$here/package-lock.json"; then
   npm ci --no-audit --no-fund --loglevel=error
   fresh installed "$here/package-lock.json"
 fi
+python_with "$here/../alerts/requirements.txt" alerts
+export RINGLET_MAIL_PYTHON=$python RINGLET_MAIL_SERVER=$here/../alerts/mail_server.py
 mkdir -p web
 cp "$here"/*.mjs .
 cp "$root"/web/*.js "$root"/web/docs/{first-sensor,reverse-proxy}.md web/

@@ -13,6 +13,7 @@ import "./forms.mjs";
 import "./imports.mjs";
 import "./inputs.mjs";
 import "./alerts.mjs";
+import "./overview.mjs";
 import "./sites.mjs";
 import "./login.mjs";
 import "./manual.mjs";
