@@ -5,6 +5,7 @@
 
 #include "cli/gateway/hub_order.h"
 #include "cli/gateway/time_client.h"
+#include "cli/serve/broker_dialer.h"
 #include "cli/serve/data_directory.h"
 #include "cli/serve/listener_share.h"
 #include "cli/serve/node_stores.h"
@@ -119,7 +120,8 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
                         .dial_uplink = uplink_dialer(machine_, *node_, proxy_),
                         .transfers = &machine_.transfers(),
                         .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
-                        .update_key = update_key});
+                        .update_key = update_key,
+                        .broker_client = network_broker_client(machine_, proxy_)});
   node_->service<HealthMonitor>().note_crash(crash);
   if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
