@@ -14,6 +14,7 @@
 #include "net/admin/log_requests.h"
 #include "net/admin/mqtt_preview_requests.h"
 #include "net/admin/mqtt_requests.h"
+#include "net/admin/mqtt_source_requests.h"
 #include "net/admin/overview_requests.h"
 #include "net/admin/query_requests.h"
 #include "net/admin/reference_requests.h"
@@ -64,6 +65,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_influx_startup_requests(routes_, node);
   add_mqtt_preview_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());
+  add_mqtt_source_requests(routes_, node);
   add_rejection_requests(routes_, node.service<ingest::Ingest>().kept_rejections(), node.service<ingest::MqttIngest>());
   routes_.begin_section("Monitoring");
   add_status_requests(routes_, reporter_, commands_);
