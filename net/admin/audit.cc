@@ -71,6 +71,9 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/mqtt", "add an MQTT rule"},
                             {"POST", "/api/v1/mqtt/change", "change an MQTT rule"},
                             {"POST", "/api/v1/mqtt/listener", "change the MQTT listener"},
+                            {"POST", "/api/v1/mqtt/sources", "add the MQTT source"},
+                            {"POST", "/api/v1/mqtt/sources/change", "change the MQTT source"},
+                            {"DELETE", "/api/v1/mqtt/sources", "remove the MQTT source"},
                             {"DELETE", "/api/v1/mqtt", "remove an MQTT rule"},
                             {"POST", "/api/v1/sites", "change the site"},
                             {"POST", "/api/v1/hub", "change the link to the hub"},
@@ -87,9 +90,9 @@ struct Member {
   std::string_view name, words;
 };
 // Secrets, members that are not worth a word, and those that what_of() says.
-constexpr std::string_view kUnsaid[] = {"password", "key",   "authority",     "wait",    "paused", "copy",
-                                        "change",   "check", "skip",          "noted",   "run",    "goes_on_with",
-                                        "token",    "ca",    "authorization", "template"};
+constexpr std::string_view kUnsaid[] = {"cert_key",     "password", "key",   "authority",     "wait",    "paused",
+                                        "copy",         "change",   "check", "skip",          "noted",   "run",
+                                        "goes_on_with", "token",    "ca",    "authorization", "template"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
@@ -167,8 +170,8 @@ std::string item_words(const Json& item) {
 
 std::string words_of(const std::string& name, const Json& value) {
   if (value.empty() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
-  if (name == "certificate") return ", with a certificate";  // its PEM may contain the private key
-  if (name == "store") return "";                            // credentials and keys
+  if (name == "certificate" || name == "cert") return ", with a certificate";  // its PEM may contain the private key
+  if (name == "store") return "";                                              // credentials and keys
   if (name == "source" || name == "destination") return ", " + name + " " + without_secrets(text_of(value));
   if (name == "url") return ", at " + masked_url(text_of(value));
   if (name == "as" && value.is_object()) return " as " + table_in(value);
@@ -206,7 +209,8 @@ std::string alert_details(const Request& request, const Response& response) {
   if (response.status >= 400 || !body.is_object()) return "";
   body.erase("replace");
   std::string text = details_of(dump(body));
-  if (request.path.ends_with("/pause")) text += body.value("paused", Json()) == false ? ": resume" : ": pause";
+  if (request.path.ends_with("/pause") || body.contains("paused"))
+    text += body.value("paused", Json()) == false ? ": resume" : ": pause";
   return text;
 }
 
@@ -218,7 +222,7 @@ std::string audit_text(const Request& request, const Identity& who, const Respon
   if (request.path.ends_with("/ring/lock")) return "";    // it is renewed every few seconds
   if (request.path.starts_with(kRelayPrefix) && request.path.ends_with("/firmware/update")) return "";
   std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request);
-  if (request.path.starts_with("/api/v1/alerts"))
+  if (request.path.starts_with("/api/v1/alerts") || request.path.starts_with("/api/v1/mqtt/sources"))
     text += alert_details(request, response);
   else
     text += (request.query.empty() ? "" : " " + request.query) + details_of(request.body);
