@@ -17,6 +17,7 @@ FeatureRef undo_feature(Scene& scene, Writers& writers);
 FeatureRef devices_feature(Scene& scene, Writers& writers);
 FeatureRef housekeeping_feature(Scene& scene, Writers& writers);
 FeatureRef overview_feature(Scene& scene, Writers& writers);
+FeatureRef source_feature(Scene& scene, Writers& writers);
 FeatureRef meter_feature(Scene& scene, Writers& writers);
 
 std::string rollup_table(const Plan& plan);  // its name in the keyspace k

@@ -109,6 +109,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "requests", {"one series", "several series"}},
       {kScene, "payloads", {"plain", "as devices send them"}},
       {kScene, "shared topic", {kUnset, kUnset, "with device times", "with arrival times"}},
+      {kScene, "broker", {kUnset, kUnset, kUnset, "MQTT 5", "MQTT 3.1.1"}},
       {kScene, "meter", {kUnset, kUnset, "yes", "with keyspace retention"}},
       {kScene, "series length", {"long", "short", "long and short"}},
       {kScene, "rows", {"dense", "sparse", "large"}},
