@@ -9,11 +9,17 @@ namespace ringlet::cli {
 namespace {
 
 constexpr AlertFlag kDestinationFlags[] = {
-    {"--url", "URL", "url", "the destination's HTTP or HTTPS URL"},
+    {"--url", "URL", "url", "the destination's URL: http://, https://, smtp:// or smtps://"},
     {"--url-file", "FILE", "url", "read the URL from this file, to keep it out of the shell's history"},
     {"--format", "FORMAT", "format", "what the destination receives (default: json)"},
     {"--authorization-file", "FILE", "authorization",
      "file with the value of the Authorization header, such as Bearer TOKEN"},
+    {"--mail-from", "ADDRESS", "mail_from", "the sender of e-mail (default: --mail-user, if that is an address)"},
+    {"--mail-user", "NAME", "mail_user", "the login at the mail server"},
+    {"--mail-password-file", "FILE", "password", "file with the password of --mail-user"},
+    {"--chat-id", "ID", "chat_id", "the chat for --format telegram"},
+    {"--template-file", "FILE", "template", "file with a JSON body that has placeholders such as {{text}}"},
+    {"--hold", "DURATION", "hold_seconds", "the shortest time that Alertmanager sees an alert firing (default: 1m)"},
     {"--ca", "FILE", "ca", "the CA of the destination's certificate, in PEM (default: the system's CAs)"},
 };
 
@@ -60,9 +66,10 @@ int test_destination(const AlertWork& work) {
   if (work.admin.json) std::fputs(response->c_str(), stdout);
   print_answer(response, false, [&](const Json& attempt) {
     error = attempt.at("error").get<std::string>();
-    if (error.empty() && !work.admin.json)
-      std::printf("delivered to %s in %d ms (HTTP status %d)\n", work.name.c_str(), attempt.at("took_ms").get<int>(),
-                  attempt.at("status").get<int>());
+    if (!error.empty() || work.admin.json) return;
+    const int status = attempt.at("status").get<int>();
+    std::printf("delivered to %s in %d ms (%s status %d)\n", work.name.c_str(), attempt.at("took_ms").get<int>(),
+                status >= 250 ? "SMTP" : "HTTP", status);
   });
   return error.empty() ? kDone : fail_with({Errc::io, "not delivered to " + work.name + ": " + error, {}});
 }
@@ -71,18 +78,22 @@ int test_destination(const AlertWork& work) {
 
 void add_destination_flags(Verb& verb, AlertWork& work) {
   work.add_flags(verb, kDestinationFlags);
-  verb.find("--format")->one_of({"json", "text", "alertmanager"});
+  verb.find("--format")
+      ->one_of({"json", "text", "alertmanager", "email", "template", "slack", "discord", "teams", "google-chat",
+                "telegram"});
+  verb.add_option("--mail-to", &work.mail_to, "the recipients of e-mail, separated by commas")->type_name("ADDRESSES");
 }
 
 void add_destination_actions(Verb& verb, const std::shared_ptr<AlertWork>& work) {
   const std::string receiver = "--url --url-file --authorization-file --ca";
+  const std::string messages =
+      receiver + " --format --mail-from --mail-to --mail-user --mail-password-file --chat-id --template-file --hold";
   verb.add_actions(
       work, {{"heartbeat", "[NAME " + receiver + " --every --replace]",
               "request a URL regularly while the node is healthy", store_destination},
              {"destination list", "", "list the destinations", list_destinations, "destination"},
-             {"destination add", "NAME [" + receiver + " --format --replace]", "add a receiver of messages",
-              store_destination},
-             {"destination set", "NAME [" + receiver + " --format --every]",
+             {"destination add", "NAME [" + messages + " --replace]", "add a receiver of messages", store_destination},
+             {"destination set", "NAME [" + messages + " --every]",
               "change the given settings of a destination or heartbeat", store_destination},
              {"destination remove", "NAME", "remove a destination that no rule uses", remove_destination},
              {"destination test", "NAME", "send a test message", test_destination, "test"},

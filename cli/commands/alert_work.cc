@@ -51,6 +51,8 @@ Status take_alert_flags(AlertWork& work) {
   if (work.has("--to")) work.body["to"] = Json::array();
   for (const std::string& names : work.to)
     for (const std::string& name : split_list(names)) work.body["to"].push_back(name);
+  for (const std::string& addresses : work.mail_to)
+    for (const std::string& address : split_list(addresses)) work.body["mail_to"].push_back(address);
   return {};
 }
 

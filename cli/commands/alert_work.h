@@ -27,14 +27,14 @@ struct AlertWork {
   const Verb* verb = nullptr;
   AdminOptions admin;
   std::string action = "list", name;
-  std::vector<std::string> to, tags;
+  std::vector<std::string> to, mail_to, tags;
   std::map<std::string, std::string> values;  // by flag
   uint32_t limit = 100;
   bool replaces = false;
   Json body = Json::object();
 };
 
-Status take_alert_flags(AlertWork& work);  // copies those that were given, and --to, into the body
+Status take_alert_flags(AlertWork& work);  // copies those that were given, with --to and --mail-to, into the body
 
 // Paths are relative to /api/v1/alerts.
 Result<std::string> get(const AlertWork& work, const std::string& path = "");

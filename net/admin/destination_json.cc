@@ -2,17 +2,70 @@
 #include "net/admin/destination_json.h"
 
 #include "core/base/json.h"
+#include "core/features/alerts/mail.h"
 #include "net/admin/alert_json.h"
 #include "net/client/alert_sender.h"
 
 namespace ringlet::http {
+namespace {
+
+void add_format_settings(JsonBody& json, alerts::Format format, const alerts::Addressing& addressing, int64_t every_ms,
+                         int64_t hold_ms) {
+  json["format"] = name_of(format);
+  if (format == alerts::Format::heartbeat) json["every_seconds"] = every_ms / 1000;
+  if (format == alerts::Format::alertmanager) json["hold_seconds"] = hold_ms / 1000;
+  if (format == alerts::Format::telegram) json["chat_id"] = addressing.chat_id;
+  if (format != alerts::Format::email) return;
+  json["mail_from"] = addressing.mail_from;
+  json["mail_to"] = addressing.mail_to;
+  json["mail_user"] = addressing.mail_user;
+}
+
+alerts::Format destination_format(const JsonBody& body, alerts::Format former) {
+  using enum alerts::Format;
+  for (size_t i = 0; i < alerts::kFormatNames.size(); ++i)
+    if (string_of(body, "format") == alerts::kFormatNames[i]) return static_cast<alerts::Format>(i);
+  if (alerts::is_mail_url(string_of(body, "url"))) return email;
+  if (!string_of(body, "template").empty()) return templated;
+  return former == email && body.contains("url") ? json : former;
+}
+
+// Keeps the stored secrets that the body does not replace and that the format still uses.
+Status keep_destination_secrets(const JsonBody& body, const alerts::Destination& former, alerts::Destination& changed) {
+  const auto keep = [&](const char* name, std::string alerts::Destination::* secret, bool is_used) -> Status {
+    if (!is_used || (former.*secret).empty() || !(changed.*secret).empty() || body.contains(name)) return {};
+    if (masked_url(changed.url) != masked_url(former.url))
+      return invalid(std::string("the stored ") + name +
+                     " is for another server: give one for the new URL, or add the destination with --replace");
+    changed.*secret = former.*secret;
+    return {};
+  };
+  TRY_STATUS(keep("authorization", &alerts::Destination::authorization, changed.format != alerts::Format::email));
+  TRY_STATUS(keep("password", &alerts::Destination::password, !changed.addressing.mail_user.empty()));
+  return keep("template", &alerts::Destination::body_template, changed.format == alerts::Format::templated);
+}
+
+}  // namespace
+
+JsonBody destination_with_secrets(const alerts::Destination& destination) {
+  JsonBody json;
+  json["id"] = destination.id;
+  for (const auto& [name, text] : {std::pair{"name", &destination.name},
+                                   {"url", &destination.url},
+                                   {"authorization", &destination.authorization},
+                                   {"ca", &destination.ca_pem},
+                                   {"password", &destination.password},
+                                   {"template", &destination.body_template}})
+    json[name] = *text;
+  add_format_settings(json, destination.format, destination.addressing, destination.every_ms, destination.hold_ms);
+  return json;
+}
 
 JsonBody alert_destination_json(const alerts::DestinationStatus& destination) {
   JsonBody json;
   json["name"] = destination.name;
   json["url"] = destination.masked_url;
-  json["format"] = name_of(destination.format);
-  if (destination.format == alerts::Format::heartbeat) json["every_seconds"] = destination.every_ms / 1000;
+  add_format_settings(json, destination.format, destination.addressing, destination.every_ms, destination.hold_ms);
   json["paused"] = destination.is_paused;
   json["waiting"] = destination.waiting;
   json["delivered"] = destination.delivered;
@@ -23,29 +76,32 @@ JsonBody alert_destination_json(const alerts::DestinationStatus& destination) {
 }
 
 Result<alerts::Destination> read_alert_destination(const JsonBody& body, const alerts::Destination& former) {
-  using enum alerts::Format;
   alerts::Destination destination = former;
-  destination.authorization.clear();  // a new URL may bring its own login
-  std::string format;
+  alerts::Addressing& addressing = destination.addressing;
+  destination.format = destination_format(body, former.format);
+  if (destination.format != former.format) {
+    addressing = {};
+    destination.hold_ms = alerts::kDefaultHoldMillis;
+  }
   for (const auto& [name, into] : {std::pair{"name", &destination.name},
                                    {"url", &destination.url},
-                                   {"format", &format},
-                                   {"authorization", &destination.authorization},
-                                   {"ca", &destination.ca_pem}}) {
+                                   {"ca", &destination.ca_pem},
+                                   {"mail_from", &addressing.mail_from},
+                                   {"mail_user", &addressing.mail_user},
+                                   {"chat_id", &addressing.chat_id}}) {
     if (body.contains(name)) *into = string_of(body, name);
   }
-  for (const alerts::Format each : {json, text, alertmanager, heartbeat})
-    if (format == name_of(each)) destination.format = each;
+  if (body.contains("mail_to")) addressing.mail_to = strings_of(body, "mail_to");
+  destination.authorization = string_of(body, "authorization");
+  destination.password = string_of(body, "password");
+  destination.body_template = string_of(body, "template");
   read_seconds(body, "every_seconds", destination.every_ms);
-  if (destination.url.empty()) return invalid("\"url\" must be an HTTP or HTTPS URL");
+  read_seconds(body, "hold_seconds", destination.hold_ms);
+  if (destination.url.empty()) return invalid("\"url\" must be an HTTP, HTTPS or SMTP URL");
   TRY_STATUS(client::prepare_destination(destination));
-  if (former.authorization.empty() || !destination.authorization.empty() || body.contains("authorization"))
-    return destination;
-  if (masked_url(destination.url) != masked_url(former.url))
-    return fail(Errc::invalid,
-                "the stored authorization is for another server: give one for the new URL, or add the destination with "
-                "--replace");
-  destination.authorization = former.authorization;
+  if (addressing.mail_from.empty() && alerts::is_mail_address(addressing.mail_user))
+    addressing.mail_from = addressing.mail_user;
+  TRY_STATUS(keep_destination_secrets(body, former, destination));
   return destination;
 }
 

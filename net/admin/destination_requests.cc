@@ -10,6 +10,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/destination_json.h"
 #include "net/admin/json_body.h"
+#include "net/admin/setup/setup_kind.h"
 #include "net/admin/shapes.h"
 
 namespace ringlet::http {
@@ -63,25 +64,77 @@ RouteSpec destination_spec(std::string_view method, std::string_view path, std::
       .returns("The same as `GET /api/v1/alerts`.");
 }
 
+RouteSpec add_destination_spec() {
+  return destination_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
+                          R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
+      .field("url", field::string,
+             "An `http`, `https`, `smtp` or `smtps` URL, which may contain a login. Required except with `change`.")
+      .field("format",
+             field::string.one_of(
+                 "json|text|alertmanager|heartbeat|email|template|slack|discord|teams|google-chat|telegram"),
+             "Default: `email` for an SMTP URL, `template` with a template, and otherwise `json`.")
+      .field("mail_from", field::string, "The sender's address. Default: `mail_user`, if that is an address.")
+      .field("mail_to", field::string.list(), "Up to 20 addresses. Required for `email`.")
+      .field("mail_user", field::string, "The login at the mail server.")
+      .field("password", field::string, "The password of `mail_user`.")
+      .field("chat_id", field::string, "Required for `telegram`.")
+      .field("template", field::string, "A JSON body with placeholders such as `{{text}}`.")
+      .field("hold_seconds", kDestinationSeconds,
+             "The shortest time that Alertmanager sees an alert firing. Default: 60.")
+      .field("authorization", field::string, "The value of the `Authorization` header.")
+      .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
+      .field("every_seconds", kDestinationSeconds, "A heartbeat's interval. Default: 60.")
+      .field("change", field::boolean, "Change only the given settings of an existing destination.")
+      .field("replace", field::boolean, "Replace a destination of this name, and keep its queue.");
+}
+
+JsonBody stored_destinations(const CatalogState& state) {
+  JsonBody all = JsonBody::array();
+  for (const alerts::Destination& one : alerts::destinations_in(*state.entries))
+    all.push_back(destination_with_secrets(one));
+  return all;
+}
+
+Status put_destination(setup::Draft& draft, const JsonBody& body) {
+  TRY(alerts::Destination destination, read_alert_destination(body));
+  const auto former = alerts::find_destination(draft.entries(), destination.name);
+  destination.id = draft.new_id();
+  destination.is_paused = former && former->is_paused;
+  return draft.set(alerts::plan_destination(draft.entries(), std::move(destination), true));
+}
+
+Status remove_listed_destination(setup::Draft& draft, const JsonBody& listed) {
+  return draft.set(alerts::plan_destination_removal(draft.entries(), string_of(listed, "name")));
+}
+
+bool discards_queue(const JsonBody& before, const JsonBody& after) {
+  return string_of(before, "format") != "heartbeat" && (after.is_null() || string_of(after, "format") == "heartbeat");
+}
+
 }  // namespace
+
+SetupKind alert_destination_kind() {
+  return {.section = "alert_destination",
+          .path = "/api/v1/alerts/destinations",
+          .prefix = alerts::kDestinationPrefix,
+          .fields = add_destination_spec().fields,
+          .key = {"name"},
+          .actions = {"change", "replace"},
+          .secrets = {"authorization", "password"},
+          .sensitive = {"url", "template"},
+          .addresses = {"url"},
+          .list = stored_destinations,
+          .put = put_destination,
+          .remove = remove_listed_destination,
+          .discards = discards_queue};
+}
 
 void add_alert_destination_routes(Routes& routes, Node& node) {
   const auto add = [&](DestinationAction action, const RouteSpec& spec) {
     routes.add_for_caller(
         spec, [&node, action](const Call& call, const Identity&) { return answer_destination(node, action, call); });
   };
-  add(DestinationAction::add,
-      destination_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
-                       R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
-          .field("url", field::string,
-                 "An HTTP or HTTPS URL, which may contain a login. Required except with `change`.")
-          .field("format", field::string.one_of("json|text|alertmanager|heartbeat"),
-                 "`json` (the default), `text`, `alertmanager` or `heartbeat`.")
-          .field("authorization", field::string, "The value of the `Authorization` header.")
-          .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
-          .field("every_seconds", kDestinationSeconds, "A heartbeat's interval. Default: 60.")
-          .field("change", field::boolean, "Change only the given settings of an existing destination.")
-          .field("replace", field::boolean, "Replace a destination of this name, and keep its queue."));
+  add(DestinationAction::add, add_destination_spec());
   add(DestinationAction::pause,
       destination_spec("POST", "/api/v1/alerts/destinations/pause", "Pauses or resumes a destination.",
                        R"({"name": "ops", "paused": false})")

@@ -1,20 +1,26 @@
-// The TLS context is made for each request, because the system's CAs take most of a MiB once parsed.
+// The TLS context is made for each request, because the system's CAs take most of a MiB once parsed. Only a heartbeat keeps its client.
 #include "net/client/alert_sender.h"
 
+#include <map>
+
+#include "core/os/os_host_probe.h"
 #include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
 #include "net/client/http_client.h"
+#include "net/client/node_address.h"
+#include "net/client/smtp_client.h"
 
 namespace ringlet::client {
 namespace {
 
 constexpr size_t kSenderThreadsMax = 2 * alerts::kDestinationsMax;  // a delivery and a test for each
+constexpr size_t kHeartbeatResponseBytesMax = size_t{64} << 10;
 
 class AlertSender final : public alerts::Sender {
  public:
   AlertSender(const Clock& clock, Proxy proxy) : clock_(clock), proxy_(std::move(proxy)) {}
 
-  Task<Result<unsigned>> send(alerts::Request request, Instant deadline) override {
+  Task<Result<alerts::Reply>> send(alerts::Request request, Instant deadline) override {
     if (stopped_) co_return fail(Errc::cancelled, "the node is stopping");
     if (running_ == kSenderThreadsMax) co_return fail(Errc::overloaded, "too many messages are being sent: try again");
     if (idle_.empty()) idle_.push_back(std::make_unique<WorkerExecutor>(clock_, "alerts"));
@@ -22,18 +28,38 @@ class AlertSender final : public alerts::Sender {
     idle_.pop_back();
     ++running_;
     Executor& home = *Executor::current();
+    const bool keeps = request.to.format == alerts::Format::heartbeat;
+    const uint64_t generation = generation_;
+    std::unique_ptr<HttpClient> client = keeps ? std::move(kept_[request.to.name]) : nullptr;
     co_await worker->hop();
-    Result<unsigned> status = send_now(request, deadline);
+    Result<alerts::Reply> reply = send_now(request, deadline, client);
+    if (!keeps) client.reset();
     co_await home.hop();
+    if (keeps && generation == generation_) kept_[request.to.name] = std::move(client);
     --running_;
     idle_.push_back(std::move(worker));
-    co_return status;
+    co_return reply;
   }
 
   void stop() override { stopped_ = true; }
 
+  void close_idle() override {
+    kept_.clear();
+    ++generation_;
+  }
+
+  std::string host_name() const override { return host_name_; }
+
  private:
-  Result<unsigned> send_now(const alerts::Request& message, Instant deadline) const {
+  Result<alerts::Reply> send_now(const alerts::Request& message, Instant deadline,
+                                 std::unique_ptr<HttpClient>& client) const {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos);
+    HttpClient::Options options{
+        message.to.ca_pem, "--ca", {.cancelled = &stopped_, .deadline = until}, proxy_, check_destination_address};
+    if (message.to.format == alerts::Format::email) return send_mail(message, options);
+    options.keeps_connection = message.to.format == alerts::Format::heartbeat;
+    if (!client) client = std::make_unique<HttpClient>(options);
+    client->set_deadline(until);
     HttpRequest request{.headers = {{"User-Agent", "ringlet"}}, .authorization = message.to.authorization};
     TRY(request.url, parse_url(message.to.url));
     if (!message.key.empty()) request.headers.emplace_back("Idempotency-Key", message.key);
@@ -43,11 +69,17 @@ class AlertSender final : public alerts::Sender {
       request.body_bytes = message.body.size();
       request.body = [&message]() -> Result<Bytes> { return message.body; };
     }
-    const auto until = std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos);
-    HttpClient client(
-        {message.to.ca_pem, "--ca", {.cancelled = &stopped_, .deadline = until}, proxy_, check_destination_address});
-    TRY(const auto response, client.send(request));
-    return static_cast<unsigned>(response->head().status);
+    TRY(const auto response, client->send(request));
+    const HttpHead& head = response->head();
+    const alerts::Reply reply{
+        static_cast<uint32_t>(head.status),
+        retry_after_seconds(head.header("retry-after"), head.header("date"), clock_.wall().raw / 1000),
+        parse_http_date_ms(head.header("date")).value_or(0)};
+    // Any other body ends only with the connection.
+    const bool has_end =
+        head.status == 204 || !head.header("content-length").empty() || !head.header("transfer-encoding").empty();
+    if (options.keeps_connection && has_end) std::ignore = response->read_all(kHeartbeatResponseBytesMax);
+    return reply;
   }
 
   const Clock& clock_;
@@ -55,15 +87,23 @@ class AlertSender final : public alerts::Sender {
   std::atomic<bool> stopped_ = false;
   size_t running_ = 0;
   std::vector<std::unique_ptr<WorkerExecutor>> idle_;
+  const std::string host_name_ = OsHostProbe().host_name();
+  std::map<std::string, std::unique_ptr<HttpClient>> kept_;  // by destination; null while it is in use
+  uint64_t generation_ = 0;                                  // of the heartbeats' settings
 };
 
-}  // namespace
-
-std::shared_ptr<alerts::Sender> make_alert_sender(const Clock& clock, Proxy proxy) {
-  return std::make_shared<AlertSender>(clock, std::move(proxy));
+Status prepare_mail_url(alerts::Destination& destination) {
+  TRY(const SecretUrl parsed, parse_mail_url(destination.url));
+  TRY_STATUS(check_destination_address(parsed.url.host));
+  if (!parsed.password.empty() && !destination.password.empty())
+    return fail(Errc::config, "specify the password either in the URL or in a file, not both");
+  if (!parsed.user.empty()) destination.addressing.mail_user = parsed.user;
+  if (!parsed.password.empty()) destination.password = parsed.password;
+  destination.url = (parsed.url.tls ? "smtps://" : "smtp://") + cli::join_host_port(parsed.url.host, parsed.url.port);
+  return {};
 }
 
-Status prepare_destination(alerts::Destination& destination) {
+Status prepare_web_url(alerts::Destination& destination) {
   TRY(const SecretUrl parsed, parse_secret_url(destination.url));
   TRY_STATUS(check_destination_address(parsed.url.host));
   if (!parsed.user.empty() || !parsed.password.empty()) {
@@ -72,8 +112,20 @@ Status prepare_destination(alerts::Destination& destination) {
     destination.authorization = basic_authorization(parsed.user, parsed.password);
   }
   destination.url = parsed.url.shown() + (parsed.url.query.empty() ? "" : "?") + parsed.url.query;
+  if (!destination.ca_pem.empty() && !parsed.url.tls)
+    return fail(Errc::config, "a CA needs a URL that begins with https://");
+  return {};
+}
+
+}  // namespace
+
+std::shared_ptr<alerts::Sender> make_alert_sender(const Clock& clock, Proxy proxy) {
+  return std::make_shared<AlertSender>(clock, std::move(proxy));
+}
+
+Status prepare_destination(alerts::Destination& destination) {
+  TRY_STATUS(alerts::is_mail_url(destination.url) ? prepare_mail_url(destination) : prepare_web_url(destination));
   if (destination.ca_pem.empty()) return {};
-  if (!parsed.url.tls) return fail(Errc::config, "a CA needs a URL that begins with https://");
   if (const auto context = TlsContext::make(TlsContext::Client{destination.ca_pem, {}}); !context)
     return fail(context.error());
   return {};

@@ -1,7 +1,7 @@
-// The real sender of alerts, over HTTP and HTTPS.
+// The real sender of alerts, over HTTP and SMTP.
 //
 // Always holds
-//   - only addresses that address_rule.h permits are dialled, no redirect is followed, and only a response's status is used
+//   - only addresses that address_rule.h permits are dialled, no redirect is followed, and only a response's status and times are used
 //   - errors name at most the host and port of a URL
 //   - each running request has its own thread, and a node that has sent nothing has none
 #pragma once
@@ -13,7 +13,7 @@ namespace ringlet::client {
 
 std::shared_ptr<alerts::Sender> make_alert_sender(const Clock& clock, Proxy proxy);  // the clock outlives it
 
-// Checks the URL, address and CA of a new destination, and moves a login from its URL to its authorization. It resolves no name.
+// Checks the URL, address and CA of a new destination, and moves a login out of its URL. It resolves no name.
 Status prepare_destination(alerts::Destination& destination);
 
 }  // namespace ringlet::client

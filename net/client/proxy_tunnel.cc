@@ -30,7 +30,8 @@ Status open_tunnel(cli::ClientSocket& to_proxy, const Proxy& proxy, const std::s
   Result<bool> is_open = false;
   if (const Status sent = to_proxy.send_all(request, waits); !sent) is_open = fail(sent.error());
   HttpResponseParser parser;
-  for (std::array<char, 512> piece{}; is_open && !*is_open;) {
+  // Byte by byte, because the greeting of a mail server may follow at once.
+  for (std::array<char, 1> piece{}; is_open && !*is_open;) {
     const Result<size_t> bytes = to_proxy.receive(piece, waits);
     is_open = bytes ? read_connect_response(parser, {piece.data(), *bytes}) : fail(bytes.error());
   }

@@ -17,7 +17,7 @@ struct ReceivedChange {
 // Takes JSON at the destination "ops". The destination "dead" never responds, and all others only count their requests.
 class AlertReceiver {
  public:
-  enum class Link : uint8_t { works, down, loses_responses };
+  enum class Link : uint8_t { works, down, loses_responses, throttles, takes_one_change };
 
   void connect(SimCluster& cluster) {
     for (size_t m = 0; m < cluster.size(); ++m)
@@ -35,14 +35,17 @@ class AlertReceiver {
   class Port final : public alerts::Sender {
    public:
     Port(AlertReceiver& receiver, SimWorld& world) : receiver_(receiver), world_(world) {}
-    Task<Result<unsigned>> send(alerts::Request request, Instant deadline) override {
+    Task<Result<alerts::Reply>> send(alerts::Request request, Instant deadline) override {
       const bool hangs = request.to.name == "dead";
       if (co_await stopped_.wait_until(hangs ? deadline : world_.clock.now() + millis(20)) || hangs ||
           world_.disk.crashed() || receiver_.link == Link::down ||
           (receiver_.only_from != nullptr && receiver_.only_from != &world_))
         co_return fail(Errc::unavailable, "no route");
+      if (receiver_.link == Link::throttles) co_return alerts::Reply{.status = 429, .retry_after_s = 45};
+      if (receiver_.link == Link::takes_one_change && request.body.contains(R"(},{"rule")"))
+        co_return alerts::Reply{400};
       receiver_.take(request);
-      co_return receiver_.link == Link::works ? 200u : 504u;
+      co_return alerts::Reply{receiver_.link == Link::loses_responses ? 504U : 200U};
     }
     void stop() override { stopped_.notify_all(); }
 

@@ -2,8 +2,10 @@
 #include "core/features/alerts/courier.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "core/base/checksum.h"
+#include "core/features/alerts/body_template.h"
 
 namespace ringlet::alerts {
 namespace {
@@ -15,13 +17,17 @@ struct Rate {
     rested = std::min(std::max(rested, now) + seconds(seconds_each), now + seconds(burst * seconds_each));
   }
 };
-constexpr Rate kDestinationRate{60, 60}, kAlertRate{10, 600};
-constexpr Duration kRepeatEvery = seconds(30), kResolvedRepeatedAfter = seconds(60),
-                   kResolvedRepeatedFor = seconds(300);
-constexpr size_t kAttemptsKept = 20, kRatedAlertsMax = 4 * kWaitingMax;
-constexpr uint32_t kFailuresTolerated = 2, kContentTooLarge = 413;
+// A rule gets less than the destination allows, which leaves room for the others.
+constexpr Rate kDestinationRate{60, 60}, kRuleRate{45, 80}, kAlertRate{10, 600};
+constexpr Duration kRepeatEvery = seconds(30), kDeferFor = seconds(300);
+constexpr size_t kAttemptsKept = 20, kRatedAlertsMax = 4 * kWaitingMax, kFiringListedMax = 15, kDeferredMax = 16;
+constexpr uint32_t kFailuresTolerated = 2, kQuickRetriesMax = 60, kRetrySecondsMax = 60, kDeferralsMax = 12;
 
-uint64_t alert_hash(const Change& change) { return hash64(change.series, hash64(change.rule)); }
+std::vector<ChangeRef> changes_in(const Batcher::Batch& batch) {
+  std::vector<ChangeRef> changes;
+  for (const auto& [place, change] : batch) changes.push_back(change);
+  return changes;
+}
 
 }  // namespace
 
@@ -29,117 +35,226 @@ void Courier::configure(Destination destination) {
   if (encode(destination) == encode(destination_)) return;
   destination_ = std::move(destination);
   retry_at_ = repeat_at_ = {};
-  changes_max_ = kWaitingMax;
+  batcher_ = {};
+  deferred_.clear();
+  receiver_time_.reset();
+  held_.set_hold(millis(destination_.hold_ms));
+  is_outdated_ = is_sending_;
+  if (failures_ == 0) problem_.clear();
 }
 
-std::vector<ChangeRef> Courier::announced(std::span<const Rule> rules) const {
-  std::vector<ChangeRef> firing;
-  for (const Rule& rule : rules)
-    if (std::ranges::count(rule.to, destination_.name) > 0)
-      for (const auto& [series, alert] : ledger_.alerts(rule.id))
-        if (alert.is_announced && alert.is(State::firing)) firing.push_back(alert.last);
-  return firing;
+std::vector<ChangeRef> Courier::announced(const Rule& rule) const {
+  return std::ranges::count(rule.to, destination_.name) > 0 ? ledger_.announced(rule.id) : std::vector<ChangeRef>();
+}
+
+// A Date has whole seconds and takes time to arrive, so a small difference means none.
+int64_t Courier::receiver_ahead_ms(Now now) const {
+  if (!receiver_time_) return 0;
+  const int64_t ahead = receiver_time_->ms + (now.running - receiver_time_->running).nanos / millis(1).nanos - now.ms;
+  return std::abs(ahead) < 3000 ? 0 : ahead;
+}
+
+bool Courier::note_date(const Reply& reply, Instant now) {
+  if (reply.date_ms == 0 || destination_.format != Format::alertmanager) return false;
+  const bool is_news = !receiver_time_ || receiver_ahead_ms({now, reply.date_ms}) != 0;
+  receiver_time_ = {now, reply.date_ms};
+  return is_news;
+}
+
+Instant Courier::allowed_at(const Batcher::Batch& candidates) const {
+  const auto by = [](const Rate& rate, const std::map<uint64_t, Instant>& rested_at, uint64_t hash) {
+    const auto rated = rested_at.find(hash);
+    return rated == rested_at.end() ? Instant{} : rate.allowed_at(rated->second);
+  };
+  Instant allowed = kNever;
+  for (const auto& [place, change] : candidates)
+    allowed = std::min(allowed, std::max(by(kAlertRate, alerts_rested_at_, alert_hash(*change)),
+                                         by(kRuleRate, rules_rested_at_, hash64(change->rule))));
+  return std::max(allowed, kDestinationRate.allowed_at(rested_at_));
 }
 
 void Courier::take_changes(const Situation& situation) {
   const Queue& queue = ledger_.queue(destination_.id);
-  Instant allowed = kNever;
-  for (const auto& [place, entry] : queue.waiting) {
-    if (entry.revision > situation.released) continue;
-    const auto rated = alerts_rested_at_.find(alert_hash(*entry.change));
-    allowed = std::min(allowed, rated == alerts_rested_at_.end() ? Instant{} : kAlertRate.allowed_at(rated->second));
-  }
-  due_ = std::max(allowed, kDestinationRate.allowed_at(rested_at_));
+  const Batcher::Batch candidates = batcher_.candidates(queue, situation.released);
+  has_gaps_ = has_gaps_ && !queue.waiting.empty();
+  due_ = allowed_at(candidates);
   if (due_ > situation.now.running) return;
-  for (const auto& [place, entry] : queue.waiting) {
-    if (entry.revision > situation.released || places_.size() == changes_max_) continue;
-    places_.push_back(place);
-    message_.changes.push_back(entry.change);
-  }
+  const bool is_alertmanager = destination_.format == Format::alertmanager;
+  batch_ = batcher_.choose(candidates, is_alertmanager ? kWaitingMax : kRulesPerMessage,
+                           describes_one_change(destination_.body_template) ? 1 : kWaitingMax);
+  message_.changes = changes_in(batch_);
   reported_drops_ = queue.total().dropped;
   message_.dropped = reported_drops_ - std::min(reported_drops_, queue.reported_drops);
-  message_.is_summary = message_.dropped > 0 || (failures_ > 0 && places_.size() > 1) || failures_ > kFailuresTolerated;
-  message_.firing = announced(situation.rules);
+  if (is_alertmanager)
+    message_.changes = held_.to_send(message_.changes, situation.now.running);
+  else
+    summarize(situation.rules);
+}
+
+void Courier::summarize(std::span<const Rule> rules) {
+  has_gaps_ = has_gaps_ || message_.dropped > 0;
+  if (batch_.size() == 1 && batcher_.was_rejected(batch_.begin()->first)) return;  // it is sent as short as it can be
+  message_.is_summary =
+      has_gaps_ || batcher_.has_rejected() || failures_ > (batch_.size() > 1 ? 0 : kFailuresTolerated);
+  if (!message_.is_summary && batch_.size() == 1) return;
+  // After a rejection, a firing alert's line may be its cause.
+  const size_t listed = message_.dropped > 0 && batcher_.size_max() == kWaitingMax ? kFiringListedMax : 0;
+  for (const Rule& rule : rules)
+    for (const ChangeRef& firing : announced(rule))
+      if (++message_.firing_by_rule[rule.name] <= listed) message_.firing.push_back(firing);
 }
 
 void Courier::take_repeats(const Situation& situation) {
   const Instant now = situation.now.running;
-  if (now >= repeat_at_) {
-    std::vector<ChangeRef> all = announced(situation.rules);
-    for (const ChangeRef& firing : all) resolved_.erase(alert_hash(*firing));
-    std::erase_if(resolved_, [now](const auto& one) { return now > one.second.first + kResolvedRepeatedFor; });
-    for (const auto& [hash, one] : resolved_)
-      if (now >= one.first + kResolvedRepeatedAfter) all.push_back(one.second);
+  if (now >= std::min(repeat_at_, held_.next_end())) {
+    std::vector<ChangeRef> all;
+    for (const Rule& rule : situation.rules)
+      for (ChangeRef& firing : announced(rule)) all.push_back(std::move(firing));
+    held_.add_repeats(all, now);
     repeat_count_ = all.size();
     if (repeated_ >= all.size()) repeated_ = 0;
-    for (size_t i = repeated_; i < std::min(all.size(), repeated_ + changes_max_); ++i)
+    for (size_t i = repeated_; i < std::min(all.size(), repeated_ + batcher_.size_max()); ++i)
       message_.changes.push_back(all[i]);
-    if (all.empty()) repeat_at_ = now + kRepeatEvery;
+    repeat_at_ = all.empty() ? now + kRepeatEvery : now;
   }
-  due_ = std::min(due_, repeat_at_);
+  due_ = std::min({due_, repeat_at_, held_.next_end()});
+}
+
+std::optional<Request> Courier::take_deferred(Instant now) {
+  if (deferred_.empty()) return std::nullopt;
+  due_ = std::min(due_, deferred_.front().due);
+  if (now < deferred_.front().due) return std::nullopt;
+  mail_ = std::move(deferred_.front());
+  deferred_.pop_front();
+  is_sending_ = true;
+  due_ = kNever;
+  return mail_.request;
 }
 
 std::optional<Request> Courier::next(const Situation& situation) {
   const Instant now = situation.now.running;
   due_ = is_sending_ || destination_.is_paused ? kNever : retry_at_;
   if (now < due_) return std::nullopt;
-  message_ = {situation.node, situation.now.ms};
+  message_ = {
+      .origin = situation.origin, .now_ms = situation.now.ms, .receiver_ahead_ms = receiver_ahead_ms(situation.now)};
   if (destination_.format == Format::heartbeat) {
     due_ = std::max(repeat_at_, situation.is_healthy ? now : now + seconds(1));
     if (now < due_) return std::nullopt;
     repeat_at_ = now + millis(destination_.every_ms);
   } else {
     take_changes(situation);
-    if (places_.empty() && destination_.format == Format::alertmanager) take_repeats(situation);
-    if (message_.changes.empty()) return std::nullopt;
+    if (destination_.format == Format::alertmanager) {
+      // Alerts that are not repeated expire, so retries of a rejected change must leave turns for the repeats.
+      if (batch_.size() == 1 && batcher_.was_rejected(batch_.begin()->first) && now >= repeat_at_ &&
+          failures_ % 2 == 0) {
+        batch_.clear();
+        message_.changes.clear();
+      }
+      if (batch_.empty()) take_repeats(situation);
+    }
+    if (message_.changes.empty()) return take_deferred(now);
   }
   is_sending_ = true;
   due_ = kNever;
-  return request_for(destination_, message_);
+  Request request = request_for(destination_, message_);
+  if (destination_.format == Format::email) mail_ = {request};
+  return request;
+}
+
+Request Courier::test_request(const Origin& origin, Now now) const {
+  Message message = test_message(destination_, origin, now.ms);
+  message.receiver_ahead_ms = receiver_ahead_ms(now);
+  return request_for(destination_, message);
 }
 
 void Courier::charge(Instant now) {
   kDestinationRate.charge(rested_at_, now);
-  std::erase_if(alerts_rested_at_, [now](const auto& one) { return one.second <= now; });
+  for (auto* rested_at : {&rules_rested_at_, &alerts_rested_at_})
+    std::erase_if(*rested_at, [now](const auto& one) { return one.second <= now; });
   std::set<uint64_t> charged;
-  for (const ChangeRef& change : message_.changes) {
-    const uint64_t hash = alert_hash(*change);
-    if (charged.insert(hash).second && (alerts_rested_at_.size() < kRatedAlertsMax || alerts_rested_at_.contains(hash)))
-      kAlertRate.charge(alerts_rested_at_[hash], now);
-    resolved_.erase(hash);
-    if (destination_.format == Format::alertmanager && change->state != State::firing && resolved_.size() < kWaitingMax)
-      resolved_[hash] = {now, change};
+  for (const auto& [place, change] : batch_) {
+    const uint64_t rule = hash64(change->rule), alert = alert_hash(*change);
+    if (charged.insert(rule).second) kRuleRate.charge(rules_rested_at_[rule], now);
+    if (charged.insert(alert).second &&
+        (alerts_rested_at_.size() < kRatedAlertsMax || alerts_rested_at_.contains(alert)))
+      kAlertRate.charge(alerts_rested_at_[alert], now);
   }
 }
 
-void Courier::finish(Attempt attempt, Instant now) {
-  error_ = attempt.error;
-  failures_ = error_.empty() ? 0 : failures_ + 1;
-  if (failures_ > 0) {
-    retry_at_ = now + seconds(std::min(60, 1 << std::min(failures_ - 1, 6u)));
-    if (destination_.format == Format::heartbeat) retry_at_ = repeat_at_ = std::min(retry_at_, repeat_at_);
-    if (attempt.status == kContentTooLarge) changes_max_ = std::max<size_t>(1, message_.changes.size() / 2);
-  } else if (!places_.empty()) {
-    ledger_.mark_delivered(destination_.id, places_, reported_drops_);
-    charge(now);
-  } else if (destination_.format == Format::alertmanager) {
-    repeated_ += message_.changes.size();
-    if (repeated_ >= repeat_count_) {
-      repeated_ = 0;
-      repeat_at_ = now + kRepeatEvery;
-    }
+void Courier::pass_repeats(Instant now) {
+  repeated_ += message_.changes.size();
+  if (destination_.format != Format::alertmanager || repeated_ < repeat_count_) return;
+  repeated_ = 0;
+  repeat_at_ = now + kRepeatEvery;
+}
+
+void Courier::on_accepted(Instant now) {
+  failures_ = 0;
+  batcher_.grow();
+  if (batch_.empty()) return pass_repeats(now);
+  std::vector<Queue::Place> places;
+  for (const auto& [place, change] : batch_) places.push_back(place);
+  ledger_.mark_delivered(destination_.id, places, reported_drops_);
+  for (const Queue::Place& place : batcher_.note_accepted(batch_)) ledger_.mark_dropped(destination_.id, place);
+  if (destination_.format == Format::alertmanager) held_.note_delivered(changes_in(batch_), now);
+  charge(now);
+}
+
+void Courier::back_off(Instant now) {
+  retry_at_ = now + seconds(std::min(kRetrySecondsMax, 1U << std::min(failures_++, 6U)));
+  if (destination_.format == Format::heartbeat) retry_at_ = repeat_at_ = std::min(retry_at_, repeat_at_);
+}
+
+void Courier::on_rejected(Instant now) {
+  const size_t size = std::max(batch_.size(), message_.changes.size());
+  batcher_.shrink(size);
+  if (size > 1) return;
+  if (batch_.empty()) {
+    back_off(now);
+    return pass_repeats(now);
   }
-  attempt.changes = static_cast<uint32_t>(places_.size());
+  const auto& [place, change] = *batch_.begin();
+  const bool is_first_time = !batcher_.was_rejected(place);
+  if (batcher_.note_rejected_alone(place, *change)) return ledger_.mark_dropped(destination_.id, place);
+  back_off(now);
+  if (is_first_time && failures_ <= kQuickRetriesMax) retry_at_ = now + seconds(1);
+}
+
+void Courier::defer(Recipients recipients, Instant now) {
+  if (recipients == 0 || is_outdated_ || ++mail_.attempts > kDeferralsMax) return;
+  mail_.request.only = recipients;
+  mail_.due = now + kDeferFor;
+  deferred_.push_back(std::move(mail_));
+  if (deferred_.size() > kDeferredMax) deferred_.pop_front();
+}
+
+void Courier::finish(Attempt attempt, Instant now, const Reply& reply) {
+  MUST(is_sending_);
+  const bool is_accepted = attempt.status / 100 == 2, was_deferred = mail_.attempts > 0;
+  const bool may_blame_clock = note_date(reply, now) && failures_ == 0;
+  defer(is_accepted ? reply.deferred : mail_.request.only, now);
+  if (is_accepted) {
+    on_accepted(now);
+  } else if (!was_deferred && !is_outdated_) {
+    if (rejects_content(attempt.status, destination_.format) && !may_blame_clock)
+      on_rejected(now);
+    else
+      back_off(now);
+    retry_at_ = std::max(retry_at_, now + seconds(reply.retry_after_s));
+  }
+  if (is_accepted || failures_ > kFailuresTolerated || reply.retry_after_s > kRetrySecondsMax) problem_ = attempt.error;
+  attempt.changes = static_cast<uint32_t>(batch_.size());
   add_attempt(std::move(attempt));
-  is_sending_ = false;
+  is_sending_ = is_outdated_ = false;
   message_ = {};
-  places_.clear();
+  mail_ = {};
+  batch_.clear();
 }
 
 void Courier::add_attempt(Attempt attempt) {
   if (attempt.error.empty()) {  // also of a test
     retry_at_ = {};
-    error_.clear();
+    problem_.clear();
   }
   attempts_.insert(attempts_.begin(), std::move(attempt));
   if (attempts_.size() > kAttemptsKept) attempts_.pop_back();
@@ -156,12 +271,14 @@ DestinationStatus Courier::status() const {
           queue.waiting.size(),
           queue.total().delivered,
           queue.total().dropped,
-          attempts_};
+          attempts_,
+          to.addressing,
+          to.hold_ms};
 }
 
 std::string Courier::problem() const {
-  if (failures_ <= kFailuresTolerated || error_.empty() || destination_.is_paused) return {};
-  return destination_.name + ": " + error_;
+  if (problem_.empty() || destination_.is_paused) return {};
+  return destination_.name + ": " + problem_;
 }
 
 }  // namespace ringlet::alerts

@@ -3,13 +3,20 @@
 
 #include <algorithm>
 
+#include "core/features/alerts/body_template.h"
+#include "core/features/alerts/mail.h"
+
 namespace ringlet::alerts {
 namespace {
 
 void destination_fields(Fields& f, Destination& d) {
-  f.version(1);
-  f.choice(d.format, Format::heartbeat);
+  const uint8_t version = f.version(format_needed_by(d) == kAlertsFormat ? 1 : 2, 1, 2);
+  f.choice(d.format, version == 1 ? Format::heartbeat : Format::telegram);
   f(d.id, d.name, d.url, d.authorization, d.ca_pem, d.every_ms, d.is_paused);
+  Addressing& a = d.addressing;
+  if (version == 2) f(a.mail_from, a.mail_user, a.mail_to, a.chat_id, d.password, d.body_template, d.hold_ms);
+  f.secret(!d.password.empty(), "the password of alert destination ", d.name);
+  f.secret(!d.body_template.empty(), "the template of alert destination ", d.name);
   f.secret(true, "the URL of alert destination ", d.name);
   f.secret(!d.authorization.empty(), "the authorization of alert destination ", d.name);
   f.require(check(d).has_value());
@@ -30,25 +37,68 @@ void restore_destinations(const EntryRestore& restore) {
     }
     restore_entry(restore, "the alert destination " + one.name,
                   {std::string(kDestinationPrefix) + one.name, encode(one)}, room,
-                  one.is_paused ? ", paused: `ringlet alert destination resume " + one.name + "` starts it" : "");
+                  one.is_paused ? ", paused: `ringlet alert destination resume " + one.name + "` starts it" : "",
+                  format_needed_by(one));
   }
+}
+
+Status check_mail_settings(const Destination& destination) {
+  const Addressing& mail = destination.addressing;
+  if (is_mail_url(destination.url) != (destination.format == Format::email))
+    return invalid(
+        "a URL that starts with smtp:// or smtps:// needs the format email, and that format needs such a URL");
+  if (destination.format != Format::email) {
+    if (mail.mail_to.empty() && (mail.mail_from + mail.mail_user + destination.password).empty()) return {};
+    return invalid("--mail-from, --mail-to and a mail login need a URL that starts with smtp:// or smtps://");
+  }
+  if (!destination.authorization.empty())
+    return invalid("e-mail takes no authorization: use --mail-user and --mail-password-file");
+  if (!is_mail_address(mail.mail_from)) return invalid("--mail-from must be a plain address such as box@example.com");
+  if (mail.mail_to.empty() || mail.mail_to.size() > kRecipientsMax ||
+      !std::ranges::all_of(mail.mail_to, is_mail_address))
+    return invalid("--mail-to must have 1 to 20 plain addresses such as ops@example.com");
+  if (mail.mail_user.empty() != destination.password.empty())
+    return invalid("a mail login needs both --mail-user and --mail-password-file");
+  const std::string login = mail.mail_user + destination.password;
+  if (login.size() > 1024 || std::ranges::any_of(login, [](unsigned char c) { return c < ' '; }))
+    return invalid("a mail login must have at most 1,024 bytes, and no control characters");
+  return {};
+}
+
+Status check_body_settings(const Destination& destination) {
+  const std::string& chat = destination.addressing.chat_id;
+  if ((destination.format == Format::telegram) == chat.empty())
+    return invalid("--format telegram and --chat-id need each other");
+  if (chat.size() > 64 || std::ranges::any_of(chat, [](unsigned char c) { return c <= ' ' || c > '~'; }))
+    return invalid("--chat-id must be a number or a name such as @channel");
+  if (destination.hold_ms != kDefaultHoldMillis && destination.format != Format::alertmanager)
+    return invalid("--hold needs --format alertmanager");
+  if (destination.hold_ms < 0 || destination.hold_ms > 3'600'000) return invalid("--hold must be at most 1 hour");
+  if ((destination.format == Format::templated) == destination.body_template.empty())
+    return invalid("--format template and --template-file need each other");
+  return destination.body_template.empty() ? Status{} : check_template(destination.body_template);
 }
 
 }  // namespace
 
-const char* name_of(Format format) {
-  constexpr const char* kNames[] = {"json", "text", "alertmanager", "heartbeat"};
-  return kNames[static_cast<size_t>(format)];
-}
+const char* name_of(Format format) { return kFormatNames[static_cast<size_t>(format)]; }
+
+bool is_mail_url(std::string_view url) { return url.starts_with("smtp://") || url.starts_with("smtps://"); }
 
 Status check(const Destination& destination) {
-  if (!destination.url.starts_with("http://") && !destination.url.starts_with("https://"))
-    return invalid("the URL must start with http:// or https://");
+  if (!destination.url.starts_with("http://") && !destination.url.starts_with("https://") &&
+      !is_mail_url(destination.url))
+    return invalid("the URL must start with http://, https://, smtp:// or smtps://");
+  TRY_STATUS(check_mail_settings(destination));
+  TRY_STATUS(check_body_settings(destination));
   TRY_STATUS(check_remote_settings(destination.url, destination.authorization, destination.ca_pem));
   return check_name_and_interval(destination.name, destination.every_ms);
 }
 
-FormatVersion format_needed_by(const Destination&) { return kAlertsFormat; }
+FormatVersion format_needed_by(const Destination& destination) {
+  return destination.format > Format::heartbeat || destination.hold_ms != kDefaultHoldMillis ? kDeliveryFormat
+                                                                                             : kAlertsFormat;
+}
 
 Bytes encode(const Destination& destination) { return encode_record(destination, destination_fields); }
 

@@ -1,6 +1,7 @@
 // Destinations of alerts, as the catalog stores them and as users see them. Pure.
 #pragma once
 
+#include <array>
 #include <string>
 #include <vector>
 
@@ -11,10 +12,33 @@
 namespace ringlet::alerts {
 
 inline constexpr std::string_view kDestinationPrefix = "alert-to/";
-inline constexpr size_t kDestinationsMax = 16;
+inline constexpr size_t kDestinationsMax = 16, kRecipientsMax = 20;
+inline constexpr FormatVersion kDeliveryFormat{4};
+inline constexpr int64_t kDefaultHoldMillis = 60'000;  // longer than Alertmanager's default group_wait
 
 // A heartbeat gets no messages. Its URL is requested regularly while the node is healthy.
-enum class Format : uint8_t { json, text, alertmanager, heartbeat };
+enum class Format : uint8_t {
+  json,
+  text,
+  alertmanager,
+  heartbeat,
+  email,
+  templated,
+  slack,
+  discord,
+  teams,
+  google_chat,
+  telegram
+};
+inline constexpr std::array kFormatNames = {"json",  "text",    "alertmanager", "heartbeat",   "email",   "template",
+                                            "slack", "discord", "teams",        "google-chat", "telegram"};
+
+// Whom a message is from and for. These are no secrets, but only a superuser sees them.
+struct Addressing {
+  std::string mail_from{}, mail_user{};
+  std::vector<std::string> mail_to{};
+  std::string chat_id{};  // for Telegram
+};
 
 struct Destination {
   std::string name{};
@@ -25,13 +49,19 @@ struct Destination {
   int64_t every_ms = 60'000;    // of a heartbeat
   bool is_paused = false;
   Id id = 0;  // set by the service
+
+  // From kDeliveryFormat on.
+  Addressing addressing{};
+  std::string password{};                // a secret: of `mail_user`
+  std::string body_template{};           // a secret, because many services take their token in the body
+  int64_t hold_ms = kDefaultHoldMillis;  // Alertmanager sees each alert firing for at least this long
 };
 
 struct Attempt {
   int64_t time_ms = 0, took_ms = 0;
   std::string key{};
   uint32_t changes = 0;  // 0 for a test, a heartbeat and a repeat
-  uint32_t status = 0;   // of HTTP; 0: there was no response
+  uint32_t status = 0;   // of HTTP or SMTP; 0: there was no response
   std::string error{};   // empty: it was delivered
 };
 
@@ -42,14 +72,18 @@ struct DestinationStatus {
   bool is_paused = false;
   uint64_t waiting = 0, delivered = 0, dropped = 0;  // changes
   std::vector<Attempt> attempts{};                   // the last 20, newest first
+  Addressing addressing{};
+  int64_t hold_ms = 0;
 
   void hide_details() {
     masked_url.clear();
     attempts.clear();
+    addressing = {};
   }
 };
 
 const char* name_of(Format format);
+bool is_mail_url(std::string_view url);
 Status check(const Destination& destination);
 FormatVersion format_needed_by(const Destination& destination);
 Bytes encode(const Destination& destination);

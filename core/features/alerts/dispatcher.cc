@@ -1,32 +1,49 @@
 // A request owns its courier, because the destination may be removed while it runs.
 #include "core/features/alerts/dispatcher.h"
 
+#include "core/catalog/catalog.h"
 #include "core/features/health/health_monitor.h"
+#include "core/features/uplink/records.h"
 
 namespace ringlet::alerts {
 namespace {
 
-constexpr Duration kSendTimeout = seconds(10);
+// A mail takes about ten round trips, and some servers delay their greeting on purpose.
+Duration timeout_for(Format format) { return seconds(format == Format::email ? 25 : 10); }
 
-void set_status(Attempt& attempt, unsigned status) {
-  attempt.status = status;
-  attempt.error.clear();
-  if (status / 100 == 2) return;
-  attempt.error = "the response had the status " + std::to_string(status) +
-                  (status / 100 == 3   ? ", and redirects are not followed: use the final URL"
-                   : status / 100 == 4 ? ": check the URL, its credentials and the format"
-                                       : ": check the receiver's log");
+void set_outcome(Attempt& attempt, const Reply& reply, Format format) {
+  attempt.status = reply.status;
+  attempt.error = error_of(reply, format);
+}
+
+std::string site_in(const CatalogEntries& entries) {
+  for (const auto& [name, bytes] : entries_under(entries, kUplinkEntryPrefix))
+    if (const auto uplink = decode_uplink_entry(bytes); uplink && !uplink->site.empty()) return uplink->site;
+  return {};
 }
 
 }  // namespace
 
 void Dispatcher::configure(const std::vector<Destination>& destinations) {
+  site_ = site_in(*node_.catalog().entries());
+  Bytes heartbeats;
   auto former = std::exchange(couriers_, {});
   for (const Destination& destination : destinations) {
     std::shared_ptr<Route>& courier = couriers_[destination.name] = former[destination.name];
     if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Route>(ledger_);
     courier->configure(destination);
+    if (destination.format == Format::heartbeat) heartbeats += encode(destination);
   }
+  if (std::exchange(heartbeats_, heartbeats) != heartbeats && sender_) sender_->close_idle();
+}
+
+Origin Dispatcher::origin() const {
+  const NodeInfo& info = node_.info();
+  std::string name = site_;
+  if (name.empty() && sender_ && info.name == NodeInfo().name) name = sender_->host_name();
+  if (name.empty()) name = info.name;
+  const bool is_shared = !site_.empty() || peers_.is_alone();
+  return {one_line(name, 64), one_line(info.name, 64), one_line(is_shared ? name : info.cluster_name, 64)};
 }
 
 void Dispatcher::stop() {
@@ -49,33 +66,40 @@ std::vector<std::string> Dispatcher::problems() const {
 }
 
 Task<Result<Attempt>> Dispatcher::test(Destination destination) {
-  const std::string& name = destination.name;
   if (std::exchange(is_testing_, true)) co_return fail(Errc::busy, "another test is running: try again in 10 seconds");
   requests_.enter();
-  const Attempt attempt = co_await send(request_for(destination, test_message(destination, node_name(), now().ms)));
-  if (couriers_.contains(name)) couriers_[name]->add_attempt(attempt);
+  Courier tester(ledger_);
+  tester.configure(destination);
+  Reply reply;
+  Attempt attempt = co_await send(tester.test_request(origin(), now()), reply);
+  if (rejects_content(reply.status, destination.format) && tester.note_date(reply, clock_.now()))
+    attempt = co_await send(tester.test_request(origin(), now()), reply);
+  if (couriers_.contains(destination.name)) couriers_[destination.name]->add_attempt(attempt);
   task_.wake();
   is_testing_ = false;
   requests_.leave();
   co_return attempt;
 }
 
-Task<Attempt> Dispatcher::send(Request request) {
+Task<Attempt> Dispatcher::send(Request request, Reply& reply) {
   const Now began = now();
+  const Format format = request.to.format;
   Attempt attempt{.time_ms = began.ms, .key = request.key};
-  Result<unsigned> status = fail(Errc::unavailable, "this node cannot send requests");
-  if (sender_) status = co_await sender_->send(std::move(request), began.running + kSendTimeout);
+  Result<Reply> received = fail(Errc::unavailable, "this node cannot send requests");
+  if (sender_) received = co_await sender_->send(std::move(request), began.running + timeout_for(format));
   attempt.took_ms = (clock_.now() - began.running).nanos / millis(1).nanos;
-  if (!status)
-    attempt.error = status.error().detail.empty() ? "no response" : one_line(status.error().detail, 400);
+  reply = received.value_or(Reply{});
+  if (!received)
+    attempt.error = received.error().detail.empty() ? "no response" : one_line(received.error().detail, 400);
   else
-    set_status(attempt, *status);
+    set_outcome(attempt, reply, format);
   co_return attempt;
 }
 
 Task<void> Dispatcher::carry_for_peer(std::shared_ptr<Route> route, Request request) {
-  const Attempt attempt = co_await send(std::move(request));
-  route->relayed.status = attempt.status;
+  Reply reply;
+  route->relayed.status = (co_await send(std::move(request), reply)).status;
+  if (node_.catalog().format() >= kDeliveryFormat) route->relayed.reply = reply;
   route->relayed.stage = Relay::Stage::done;
 }
 
@@ -90,29 +114,32 @@ Relay Dispatcher::serve_relay(Relay& asked) {
   request.content_type.swap(asked.content_type);
   request.body.swap(asked.body);
   request.key.swap(asked.key);
+  request.only = asked.only;
   requests_.spawn(carry_for_peer(found->second, std::move(request)));
   return relayed;
 }
 
 Task<void> Dispatcher::carry(std::shared_ptr<Route> courier, Request request) {
   Relay relay{0, Relay::Stage::start, 0, request.to.name, request.content_type, request.body, request.key};
-  Attempt attempt = co_await send(std::move(request));
+  relay.only = request.only;
+  const Format format = request.to.format;
+  Reply reply;
+  Attempt attempt = co_await send(std::move(request), reply);
   if (attempt.status == 0 && !courier->destination().is_paused) {
-    const uint32_t status =
-        co_await peers_.relay(std::move(relay), courier->turn, clock_.now() + kSendTimeout, task_.stop_flag());
-    if (status / 100 != 2) ++courier->turn;
-    if (status != 0) set_status(attempt, status);
+    reply =
+        co_await peers_.relay(std::move(relay), courier->turn, clock_.now() + timeout_for(format), task_.stop_flag());
+    if (reply.status / 100 != 2 && !rejects_content(reply.status, format)) ++courier->turn;
+    if (reply.status != 0) set_outcome(attempt, reply, format);
   }
-  courier->finish(std::move(attempt), clock_.now());
+  courier->finish(std::move(attempt), clock_.now(), reply);
   on_progress_();
   task_.wake();
 }
 
 void Dispatcher::step(std::span<const Rule> rules, uint64_t released) {
-  if (!peers_.is_evaluating()) return;
+  if (!peers_.is_evaluating() || couriers_.empty()) return;
   const HealthMonitor& health = node_.service<HealthMonitor>();
-  const Courier::Situation situation{now(), rules, node_name(), released,
-                                     health.healthy() && health.latest().healthy()};
+  const Courier::Situation situation{now(), rules, origin(), released, health.healthy() && health.latest().healthy()};
   for (const auto& [name, courier] : couriers_) {
     if (auto request = courier->next(situation)) requests_.spawn(carry(courier, *std::move(request)));
     task_.run_by(courier->due());

@@ -47,8 +47,8 @@ class Dispatcher {
   };
 
   Now now() const { return now_on(clock_); }
-  std::string node_name() const { return one_line(node_.info().name, 64); }
-  Task<Attempt> send(Request request);
+  Origin origin() const;
+  Task<Attempt> send(Request request, Reply& reply);
   Task<void> carry(std::shared_ptr<Route> courier, Request request);
   Task<void> carry_for_peer(std::shared_ptr<Route> route, Request request);
 
@@ -60,6 +60,8 @@ class Dispatcher {
   PeriodicTask& task_;
   const std::function<void()> on_progress_;
   std::map<std::string, std::shared_ptr<Route>> couriers_;
+  std::string site_;
+  Bytes heartbeats_;  // their settings, encoded
   bool is_testing_ = false;
   TaskGroup requests_;
 };

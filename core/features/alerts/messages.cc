@@ -5,15 +5,13 @@
 #include <cmath>
 #include <ranges>
 
-#include "core/base/numbers.h"
 #include "core/data/json_object.h"
 #include "core/data/text_value.h"
+#include "core/features/alerts/body_template.h"
+#include "core/features/alerts/mail.h"
 
 namespace ringlet::alerts {
 namespace {
-
-constexpr size_t kLinesMax = 15, kTextBytesMax = 3900;
-constexpr int64_t kSpikeShownMillis = 60'000;  // longer than Alertmanager's default group_wait
 
 std::string tags_object(const Tags& tags) {
   JsonObject object;
@@ -23,46 +21,18 @@ std::string tags_object(const Tags& tags) {
 
 void add_item(std::string& list, JsonObject& item) { list.append(list.size() > 1 ? "," : "").append(item.done()); }
 
-// If not all lines fit, the newest change of each alert is shown.
-std::string text_of(const Message& message) {
-  std::vector<ChangeRef> shown = message.changes;
-  std::string text;
-  if (message.is_summary || shown.size() > kLinesMax) {
-    text = "Summary of " + counted(shown.size(), "change") + " since " + timestamp_text(shown.front()->time_ms) + ". ";
-    if (message.dropped > 0) text += "Earlier changes dropped: " + grouped(message.dropped) + ". ";
-    text += "Firing now: " + grouped(message.firing.size()) + ".\n";
-  }
-  if (message.dropped > 0 || shown.size() > kLinesMax) {
-    shown.clear();
-    std::set<std::string> seen;
-    for (const ChangeRef& change : message.changes | std::views::reverse)
-      if (seen.insert(change->rule + ' ' + change->series).second) shown.push_back(change);
-    if (message.dropped > 0)
-      for (const ChangeRef& change : message.firing)
-        if (!seen.contains(change->rule + ' ' + change->series)) shown.push_back(change);
-  }
-  size_t lines = 0;
-  for (; lines < std::min(shown.size(), kLinesMax) && text.size() + shown[lines]->text.size() < kTextBytesMax; ++lines)
-    text += shown[lines]->text + '\n';
-  if (lines < shown.size()) return text + "And " + grouped(shown.size() - lines) + " more.";
-  text.pop_back();
-  return text;
-}
-
-// Chat services read <!channel>, @all and [text](address) in `text` as markup. A zero-width space makes them plain text.
-std::string without_markup(std::string_view text) {
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    plain += text[i];
-    if (text[i] == '<' || text[i] == '@' || text.substr(i, 2) == "](") plain += "\u200B";
-  }
-  return plain;
+std::string value_json(const Change& change) {
+  return change.value && std::isfinite(*change.value) ? floating_text(*change.value) : "null";
 }
 
 JsonObject object_of(const Change& change) {
   JsonObject object;
   object.text("rule", change.rule).text("series", change.series).text("state", name_of(change.state));
-  object.raw("value", change.value && std::isfinite(*change.value) ? floating_text(*change.value) : "null");
+  object.raw("value", value_json(change));
+  for (const auto& [name, is_set] :
+       {std::pair{"past", change.is_past}, {"unconfirmed", change.is_unconfirmed}, {"reminder", change.is_reminder}})
+    if (is_set) object.raw(name, "true");
+  if (change.is_past) object.text("since", timestamp_text(change.since_ms, 'T'));
   object.text("time", timestamp_text(change.time_ms, 'T'));
   return object;
 }
@@ -75,12 +45,65 @@ std::string json_body(const Message& message, const std::string& key) {
                           .raw("tags", tags_object(tags_of(change->series)))
                           .text("text", change->text));
   JsonObject body = object_of(*message.changes.back());
-  body.text("key", key).text("text", without_markup(text_of(message))).text("node", message.node);
+  body.text("key", key).text("text", text_of(message, Format::json));
+  body.text("node", message.origin.node).text("sender", message.origin.sender);
   return body.raw("dropped", std::to_string(message.dropped)).raw("changes", changes += ']').done();
 }
 
-Tags labels_of(const Change& change) {
-  Tags labels{{"alertname", change.rule}};
+std::string_view template_of(const Destination& destination) {
+  switch (destination.format) {
+    case Format::slack:
+      return R"({"text":{{text}},"mrkdwn":false,"unfurl_links":false,"unfurl_media":false})";
+    case Format::discord:  // the flag suppresses previews of links
+      return R"({"content":{{text}},"allowed_mentions":{"parse":[]},"flags":4})";
+    case Format::teams:
+      return R"({"type":"message","attachments":[{"contentType":"application/vnd.microsoft.card.adaptive",)"
+             R"("content":{"type":"AdaptiveCard","version":"1.2","body":{{blocks}}}}]})";
+    case Format::google_chat:
+      return R"({"text":{{text}}})";
+    case Format::telegram:
+      return R"({"chat_id":{{chat_id}},"text":{{text}},"link_preview_options":{"is_disabled":true}})";
+    default:
+      return destination.body_template;
+  }
+}
+
+// Unlike a TextBlock, a TextRun is not read as Markdown.
+std::string card_blocks(std::string_view text) {
+  std::string blocks = "[";
+  for (const auto line : std::views::split(text, '\n')) {
+    const std::string run = JsonObject().text("type", "TextRun").text("text", {line.begin(), line.end()}).done();
+    add_item(blocks, JsonObject().text("type", "RichTextBlock").raw("inlines", '[' + run + ']'));
+  }
+  return blocks + ']';
+}
+
+std::string templated_body(const Destination& destination, const Message& message, const std::string& key) {
+  const Change& change = *message.changes.back();
+  const std::string text = text_of(message, destination.format);
+  Tags texts{{"title", title_of(message)},
+             {"sender", message.origin.sender},
+             {"key", key},
+             {"rule", change.rule},
+             {"series", change.series},
+             {"state", name_of(change.state)},
+             {"time", timestamp_text(change.time_ms, 'T')}};
+  for (const auto& [tag, value] : tags_of(change.series)) texts[std::string(kTagPlaceholder) + tag] = value;
+  return fill_template(template_of(destination), [&](std::string_view name) {
+    if (name == "text") return json_quoted(text);
+    if (name == "value") return value_json(change);
+    if (name == "blocks") return card_blocks(text);
+    if (name == "chat_id") return json_quoted(destination.addressing.chat_id);
+    return json_quoted(without_markup(texts[std::string(name)], destination.format));
+  });
+}
+
+// The destination's ID separates senders that have the same name.
+Tags labels_of(const Change& change, const Origin& origin, Id destination) {
+  Tags labels{{"alertname", change.rule},
+              {"ringlet_sender", origin.ring},
+              {"ringlet_id", key_of(std::to_string(destination)).substr(0, 8)}};
+  if (change.is_past) labels["ringlet_past"] = timestamp_text(change.since_ms, 'T');
   if (change.series == kFailureSeries) labels["evaluation"] = "failed";
   for (const auto& [tag, value] : tags_of(change.series)) {
     std::string label = tag;
@@ -93,31 +116,40 @@ Tags labels_of(const Change& change) {
   return labels;
 }
 
-// A firing alert has no end, so it expires by Alertmanager's clock instead of this node's. Alertmanager notifies nobody of an alert
-// that arrives resolved, so one that fired within this message ends a little later.
-std::string alertmanager_body(const Message& message) {
-  std::map<std::string, std::pair<const Change*, const Change*>> alerts;  // the last change, and the last firing one
-  for (const ChangeRef& change : message.changes) {
-    auto& [last, fired] = alerts[change->rule + ' ' + change->series];
-    last = change.get();
-    if (change->state == State::firing) fired = last;
-  }
+// Times are on Alertmanager's clock, and never in its future. A firing alert has no end, so it expires unless it is repeated.
+std::string alertmanager_body(const Message& message, Id destination) {
+  const auto time_there = [&message](int64_t ms) {
+    return timestamp_text(std::clamp<int64_t>(ms, 0, std::max<int64_t>(message.now_ms, 0)) + message.receiver_ahead_ms,
+                          'T');
+  };
   std::string body = "[";
-  for (const auto& [name, changes] : alerts) {
-    const auto [last, fired] = changes;
-    const Change& shown = fired != nullptr ? *fired : *last;
-    Tags annotations{{"summary", shown.text}, {"key", last->key}, {"node", message.node}};
-    if (shown.value) annotations["value"] = floating_text(*shown.value);
-    const int64_t end = std::min(last->time_ms, message.now_ms);
+  for (const ChangeRef& change : message.changes) {
+    Tags annotations{{"summary", without_markup(change->text, Format::alertmanager)},
+                     {"key", change->key},
+                     {"node", message.origin.node}};
+    if (change->value) annotations["value"] = floating_text(*change->value);
+    if (change->is_unconfirmed) annotations["unconfirmed"] = "true";
     JsonObject alert;
-    alert.raw("labels", tags_object(labels_of(*last)))
+    alert.raw("labels", tags_object(labels_of(*change, message.origin, destination)))
         .raw("annotations", tags_object(annotations))
-        .text("startsAt", timestamp_text(std::min(last->since_ms, end), 'T'));
-    if (last != fired)
-      alert.text("endsAt", timestamp_text(fired != nullptr ? message.now_ms + kSpikeShownMillis : end, 'T'));
+        .text("startsAt", time_there(std::min(change->since_ms, change->time_ms)));
+    if (change->state != State::firing) alert.text("endsAt", time_there(change->time_ms));
     add_item(body, alert);
   }
   return body + ']';
+}
+
+std::string mail_error_of(const Reply& reply) {
+  if (reply.status / 100 != 2)
+    return "the mail server answered the message with the code " + std::to_string(reply.status) +
+           ": check its log and --mail-from";
+  std::string numbers;
+  for (size_t i = 0; i < kRecipientsMax; ++i)
+    if (((reply.refused | reply.deferred) >> i & 1) != 0)
+      numbers += (numbers.empty() ? "" : ", ") + std::to_string(i + 1);
+  if (numbers.empty()) return {};
+  return "the mail server " + std::string(reply.refused != 0 ? "rejected" : "deferred") + " address " + numbers +
+         " of --mail-to, so only the others got the message";
 }
 
 std::string alertmanager_url(const std::string& url) {
@@ -144,21 +176,43 @@ Request request_for(const Destination& destination, const Message& message) {
   for (const ChangeRef& change : message.changes) request.key += change->key;
   if (message.changes.size() > 1) request.key = key_of(request.key);
   request.content_type = destination.format == Format::text ? "text/plain; charset=utf-8" : "application/json";
-  if (destination.format == Format::alertmanager) {
-    request.body = alertmanager_body(message);
-  } else {
-    request.body = destination.format == Format::text ? text_of(message) : json_body(message, request.key);
-  }
+  if (destination.format == Format::alertmanager)
+    request.body = alertmanager_body(message, destination.id);
+  else if (destination.format == Format::text)
+    request.body = text_of(message, Format::text);
+  else if (destination.format == Format::json)
+    request.body = json_body(message, request.key);
+  else if (destination.format == Format::email)
+    request.body =
+        mail_message(destination.addressing, title_of(message), text_of(message, Format::email), message.now_ms);
+  else
+    request.body = templated_body(destination, message, request.key);
   return request;
 }
 
-Message test_message(const Destination& destination, const std::string& node, int64_t now_ms) {
-  Change change{.key = key_of(node + std::to_string(now_ms)),
+Message test_message(const Destination& destination, const Origin& origin, int64_t now_ms) {
+  Change change{.key = key_of(origin.sender + std::to_string(now_ms)),
                 .rule = "test",
                 .time_ms = now_ms,
                 .since_ms = now_ms,
-                .text = "This is a test message from " + node + " to the alert destination " + destination.name + "."};
-  return {node, now_ms, {std::make_shared<Change>(std::move(change))}};
+                .text = "This is a test message to the alert destination " + destination.name + "."};
+  return {origin, now_ms, {std::make_shared<Change>(std::move(change))}};
+}
+
+bool rejects_content(uint32_t status, Format format) {
+  return format == Format::email ? status / 100 == 5 : status == 400 || status == 413 || status == 422;
+}
+
+std::string error_of(const Reply& reply, Format format) {
+  if (format == Format::email) return mail_error_of(reply);
+  if (reply.status / 100 == 2) return {};
+  const std::string text = "the response had the status " + std::to_string(reply.status);
+  if (reply.retry_after_s > 0) return text + " and asked to wait " + std::to_string(reply.retry_after_s) + " s";
+  if (reply.status == 429) return text + ": the receiver limits how many messages it takes";
+  if (rejects_content(reply.status, format)) return text + ": check that the receiver takes this format and size";
+  if (reply.status / 100 == 3) return text + ", and redirects are not followed: use the final URL";
+  return text +
+         (reply.status / 100 == 4 ? ": check the URL, its credentials and the format" : ": check the receiver's log");
 }
 
 }  // namespace ringlet::alerts

@@ -1,26 +1,19 @@
 // The requests that carry changes, in each destination's format. Pure.
 //
 // Always holds
-//   - names from devices appear only in the body, as quoted text
-//   - the text for people fits the 4,096 bytes that push services take, however many changes there are
+//   - names from devices stay text: they cannot change the structure of a body, add a header or mention anybody
 #pragma once
 
-#include "core/features/alerts/ledger.h"
+#include "core/features/alerts/message_text.h"
 #include "core/features/alerts/sender.h"
 
 namespace ringlet::alerts {
 
-struct Message {
-  std::string node{};
-  int64_t now_ms = 0;
-  std::vector<ChangeRef> changes{};  // oldest first. Empty only for a heartbeat
-  uint64_t dropped = 0;              // since the last message
-  bool is_summary = false;           // changes were delayed or dropped, so the text begins with what is firing now
-  std::vector<ChangeRef> firing{};
-};
-
 Request empty_request(const Destination& destination);  // with the complete URL
 Request request_for(const Destination& destination, const Message& message);
-Message test_message(const Destination& destination, const std::string& node, int64_t now_ms);
+Message test_message(const Destination& destination, const Origin& origin, int64_t now_ms);
+
+std::string error_of(const Reply& reply, Format format);  // empty if everybody got the message
+bool rejects_content(uint32_t status, Format format);     // so another message may be accepted
 
 }  // namespace ringlet::alerts

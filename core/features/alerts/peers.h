@@ -1,7 +1,8 @@
 // Peers: chooses the node that evaluates, and copies the ledger between the nodes. It needs no majority.
 //
 // Always holds
-//   - the evaluating node contacts all others regularly. A node that misses this asks everybody, and so has their ledgers when it takes over
+//   - the ring's peer status says who is up. Data nodes exchange messages only when one has news, and once a minute to be safe
+//   - a node that knows no evaluating node that is up asks everybody, and so has their ledgers when it takes over
 //   - among the nodes that reach each other, the one with the lowest ID takes over. A node that returns does not take the work back
 //   - each side of a partition evaluates. When two such nodes meet, the one with the higher ID stops
 // On shard 0's executor.
@@ -9,6 +10,7 @@
 
 #include "core/catalog/ring.h"
 #include "core/features/alerts/evaluation.h"
+#include "core/features/alerts/sender.h"
 #include "core/node/node.h"
 
 namespace ringlet::alerts {
@@ -21,8 +23,13 @@ struct Relay {
   uint32_t status = 0;                        // of HTTP; 0: there was no response
   std::string destination{};                  // its name. The peer takes the URL from its own catalog
   std::string content_type{}, body{}, key{};  // only at the start
+
+  // From kDeliveryFormat on.
+  Recipients only = 0;
+  std::optional<Reply> reply{};
 };
 void fields_of(Fields& f, Relay& relay);
+void fields_of(Fields& f, Reply& reply);
 
 // Both the request and the response, from format version 3 on.
 struct PeerMessage {
@@ -44,23 +51,24 @@ Id new_id(Env& env);  // never 0
 
 class Peers {
  public:
-  static constexpr Duration kExchangeEvery = seconds(3);
+  static constexpr Duration kExchangeEvery = seconds(3);  // how often step() looks for news
 
   Peers(Node& node, Ledger& ledger) : node_(node), ledger_(ledger) {}
 
   bool is_evaluating() const { return is_evaluating_; }
+  bool is_alone() const { return !ring() || ring()->nodes().size() == 1; }
   std::string evaluator_address() const;
   bool have_merged(uint64_t revision) const;                                       // all that respond
   std::vector<Condition> findings(std::vector<std::string>& unknown_nodes) const;  // of the whole ring
 
   Task<void> step();
-  Task<void> exchange_with_all();
+  Task<void> exchange_with_all(bool needs_news = false);
   Task<Overview> evaluator_details();
   // `complete` adds the details and the relay's state to the response.
   Bytes answer(const PeerRequest& request,
                const std::function<void(PeerMessage& asked, PeerMessage& response)>& complete);
-  // Returns the HTTP status that a peer got, or 0. `turn` selects the peer.
-  Task<uint32_t> relay(Relay relay, size_t turn, Instant deadline, const std::atomic<bool>& is_stopping);
+  // Returns the reply that a peer got, or one with the status 0. `turn` selects the peer.
+  Task<Reply> relay(Relay relay, size_t turn, Instant deadline, const std::atomic<bool>& is_stopping);
   void ask_for_everything();  // the ledger has ignored what belonged to rules that it did not know yet
   void resign() { is_evaluating_ = false; }
 
@@ -68,12 +76,17 @@ class Peers {
   struct Peer {
     PeerMessage last;  // without its page
     uint64_t merged = 0;
-    Instant heard_at{INT64_MIN};
+    uint64_t known_state = 0;   // the digest of this node's state that it has confirmed
+    Instant exchange_at{};      // even without news
+    uint32_t failed_calls = 0;  // in a row
     bool responds = false;
   };
   RingRef ring() const;
   std::string address_of(const NodeId& id) const;
-  bool is_recent(const Peer& peer) const;
+  bool is_down(const NodeId& id) const;
+  bool is_available(const NodeId& id, const Peer& peer) const;
+  bool has_news(const NodeId& id, uint64_t state);
+  PeerMessage own_state() const;
   bool can_evaluate() const;
   const NodeId* other_evaluator() const;
   uint64_t acknowledged(const Peer& peer) const { return peer.last.merged_run == run_ ? peer.last.merged : 0; }

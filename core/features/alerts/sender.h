@@ -1,4 +1,4 @@
-// Sender: makes the HTTP requests of alerts. net/client has the real one, and the simulator one that fails in every way.
+// Sender: makes the HTTP requests and sends the e-mail of alerts. net/client has the real one, and the simulator one that fails in every way.
 #pragma once
 
 #include "core/env/clock.h"
@@ -7,21 +7,33 @@
 
 namespace ringlet::alerts {
 
+using Recipients = uint32_t;  // one bit for each address of `mail_to`
+
 struct Request {
   Destination to;              // its URL is complete, including Alertmanager's path
   std::string content_type{};  // empty: a GET without a body. Otherwise a POST
   std::string body{};
-  std::string key{};  // hexadecimal digits for the header Idempotency-Key, or empty
+  std::string key{};    // hexadecimal digits for the header Idempotency-Key, or empty
+  Recipients only = 0;  // 0: all
+};
+
+struct Reply {
+  uint32_t status = 0;  // of HTTP, or SMTP's reply to the message itself
+  uint32_t retry_after_s = 0;
+  int64_t date_ms = 0;                   // the receiver's clock; 0: unknown
+  Recipients refused = 0, deferred = 0;  // permanently and temporarily, while others were accepted
 };
 
 // Called on shard 0's executor, and resumes there.
 class Sender {
  public:
   virtual ~Sender() = default;
-  // Returns the response's status, whatever it is, by the deadline. Users see an error's text, so it must contain neither a secret nor
+  // Returns the reply, whatever its status, by the deadline. Users see an error's text, so it must contain neither a secret nor
   // a part of the response. Up to kDestinationsMax + 1 calls run at once, and none may wait for another.
-  virtual Task<Result<unsigned>> send(Request request, Instant deadline) = 0;
-  virtual void stop() = 0;  // running and later calls fail at once
+  virtual Task<Result<Reply>> send(Request request, Instant deadline) = 0;
+  virtual void stop() = 0;      // running and later calls fail at once
+  virtual void close_idle() {}  // the destinations have changed
+  virtual std::string host_name() const { return {}; }
 };
 
 }  // namespace ringlet::alerts

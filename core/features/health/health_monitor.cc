@@ -328,6 +328,9 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
         facts.other_time_ahead_s = sight.clock_ahead_s;
       }
       if (facts.has_left_ring || other.id == node_.info().host_id || sight.answers) continue;
+      // A new node is in the ring before it listens.
+      const bool is_new = (other.state == RingNode::State::joining || other.is_witness()) && !sight.is_logged_as_down;
+      if (is_new && !sight.has_lost_data && node_.env().clock.now() < sight.changed_at + seconds(30)) continue;
       facts.silent_nodes.push_back(other.address + (sight.has_lost_data ? ", which has lost its data" : ""));
     }
     if (const Repairs* repairs = node_.repairs();
