@@ -53,6 +53,7 @@ ringlet_folder(core/node WITHOUT startup LINKS core/snapshot core/membership cor
 ringlet_folder(core/features/stores LINKS core/env)
 ringlet_folder(core/features/health LINKS core/node)
 ringlet_folder(core/features/spec LINKS core/features/health core/features/stores)
+ringlet_folder(core/features/setup LINKS core/features/spec)
 ringlet_folder(core/features/retention LINKS core/features/spec)
 ringlet_folder(core/features/uplink LINKS core/formats/cassandra core/features/retention)
 ringlet_folder(core/features/rollup LINKS core/features/retention)
@@ -64,7 +65,7 @@ ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/spec
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
 ringlet_folder(core/features/alerts LINKS core/features/health core/features/influxql)
 ringlet_folder(core/features/overview LINKS core/features/alerts)
-ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/fleet/intake core/features/jobs thirdparty::mbedtls)
+ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/setup core/features/fleet/intake core/features/jobs thirdparty::mbedtls)
 ringlet_folder(core/features/backup LINKS core/features/spec core/features/jobs core/features/stores thirdparty::sodium)
 ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/alerts core/features/rollup core/features/fleet core/features/backup core/features/dataset
                                               core/features/health core/features/influxql core/features/overview)

@@ -27,6 +27,7 @@ void add_upgrade(CommandLine& line);
 void add_verify(CommandLine& line);
 void add_clock(CommandLine& line);
 void add_role(CommandLine& line);
+void add_setup(CommandLine& line);
 void add_token(CommandLine& line);
 void add_site(CommandLine& line);
 void add_hub(CommandLine& line);

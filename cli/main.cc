@@ -20,7 +20,7 @@ struct Group {
 
 // The order in which help lists them.
 const Group kGroups[] = {
-    {"Run a node", {add_serve, add_invite, add_decommission}},
+    {"Run a node", {add_serve, add_setup, add_invite, add_decommission}},
     {"Work with data",
      {add_cql, add_import, add_export, add_report, add_mqtt, add_dataset, add_sstable, add_lake, add_uplink, add_rollup,
       add_compare}},

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "cli/client/toml.h"
 #include "cli/words/nearest.h"
 #include "core/base/ascii.h"
+#include "net/admin/setup/toml.h"
 #include "net/client/node_address.h"
 
 namespace ringlet::cli {

@@ -57,6 +57,7 @@ struct ServeConfig {
   std::string tls_client_ca;        // PEM file of who signs clients' certificates; empty: they show none
   std::string device_subnet;        // empty: every other machine needs TLS
   std::string insecure_listen;      // must say kAcceptRisk for a listener that others can reach
+  std::string setup, setup_secrets;
   std::string proxy, proxy_password_file, proxy_bypass;
 };
 inline constexpr const char* kAcceptRisk = "i-accept-the-risk";

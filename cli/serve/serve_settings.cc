@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include "cli/client/text_input.h"
-#include "cli/client/toml.h"
 #include "cli/serve/environment_settings.h"
 #include "cli/sizes.h"
 #include "cli/words/nearest.h"
+#include "net/admin/setup/toml.h"
 
 namespace ringlet::cli {
 namespace {
@@ -64,6 +64,9 @@ constexpr Setting kSettings[] = {
      "CA certificates in PEM for authenticating clients by certificate"},
     {kReached, "admin-password-file", &C::admin_password_file, "FILE",
      "at the first start, create the role admin with the password in this file and require logins from then on"},
+    {kReached, "setup", &C::setup, "FILE", "apply this setup file at the start and whenever its content changes"},
+    {kReached, "setup-secrets", &C::setup_secrets, "DIR",
+     "the secret files of --setup and of a hub's setups. For --setup, the default is the directory secrets beside it"},
     {kReached, "device-subnet", &C::device_subnet, "SUBNET",
      "subnet, such as 192.168.7.0/24, that may send MQTT and line protocol without TLS, with device tokens only"},
     {kReached, "insecure-listen", &C::insecure_listen, kAcceptRisk,

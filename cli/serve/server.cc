@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include "cli/client/setup_files.h"
 #include "cli/gateway/hub_order.h"
 #include "cli/gateway/time_client.h"
 #include "cli/serve/broker_dialer.h"
@@ -126,6 +127,8 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
   if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};
+  if (!node_->info().is_witness && !config_.export_only)
+    http::add_setup(*node_, setup_sources(absolute_path(config_.setup), absolute_path(config_.setup_secrets)));
   if (waiting != nullptr) co_await waiting->close();
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation

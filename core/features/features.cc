@@ -18,6 +18,7 @@
 #include "core/features/retention/retention_feature.h"
 #include "core/features/retention/retention_spec.h"
 #include "core/features/rollup/rollup_spec.h"
+#include "core/features/setup/setup_spec.h"
 #include "core/features/uplink/uplink_feature.h"
 #include "core/features/uplink/uplink_spec.h"
 #include "core/node/offline/recover_role.h"
@@ -39,6 +40,7 @@ constexpr FeatureSpec (*kFeatures[])() = {
     fleet::sites_spec,
     updates_spec,             // needs sites
     overview::overview_spec,  // needs alerts
+    setup::setup_spec,
     members_spec,
 };
 

@@ -26,6 +26,7 @@
 #include "net/admin/rollup_requests.h"
 #include "net/admin/schema_requests.h"
 #include "net/admin/session_requests.h"
+#include "net/admin/setup/setup_requests.h"
 #include "net/admin/site_requests.h"
 #include "net/admin/status_requests.h"
 #include "net/admin/table_requests.h"
@@ -78,6 +79,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Overview");
   add_overview_requests(routes_, node);
   routes_.begin_section("Maintenance");
+  add_setup_requests(routes_, node);
   commands_.add_to(routes_);
   add_clock_requests(routes_, reporter_);
   routes_.begin_section("Snapshots and backups");

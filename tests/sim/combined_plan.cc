@@ -245,6 +245,8 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"proxy-password-file", kDialled},
       {"proxy-bypass", kDialled},
       {"admin-password-file", "it reads a real file, and logins decide only who may write"},
+      {"setup", "it reads a real file; setup_sim_test.cc applies the drawn configurations"},
+      {"setup-secrets", "it names a real directory"},
       {"join", kJoin},
       {"token", kJoin},
       {"advertise-name", kNames},

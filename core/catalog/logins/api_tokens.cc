@@ -95,6 +95,8 @@ std::string token_secret(BytesView random) {
   return std::string(kSecretPrefix) + to_hex(random);
 }
 
+Bytes token_hash(std::string_view secret) { return hash_of_secret(secret); }
+
 bool looks_like_token(std::string_view text) {
   return text.starts_with(kSecretPrefix) && text.size() == kSecretPrefix.size() + 2 * kTokenRandomBytes;
 }

@@ -39,6 +39,7 @@ Result<ApiToken> decode_token(std::string_view name, BytesView bytes);
 std::vector<ApiToken> tokens_in(const CatalogEntries& entries);  // by name; without those that cannot be decoded
 
 std::string token_secret(BytesView random);  // REQUIRES: kTokenRandomBytes
+Bytes token_hash(std::string_view secret);
 bool looks_like_token(std::string_view text);
 
 struct NewToken {

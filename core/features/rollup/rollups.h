@@ -63,6 +63,7 @@ class Rollups final : public RetentionHold {
   Task<Status> remove(std::string keyspace,
                       std::string target);  // its table stays, and so does the source's change log
   std::vector<RollupStatus> status() const;
+  void follow_schema() { task_.wake(); }  // without it, a roll-up that others define begins within a minute
 
   Timestamp needed_from(const TableId& table) const override;
   bool reads_change_logs() const override { return true; }

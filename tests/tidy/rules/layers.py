@@ -16,9 +16,9 @@ LINKED = {"sqlite3.h": "thirdparty::sqlite", "lz4": "thirdparty::lz4", "liburing
 # Header-only libraries: the folders whose work they are. cli/ and tests/ assemble and may include all of them. JSON's is included by way
 # of a header of ours, which is then as heavy.
 JSON = "core/base/json.h"
-TOML = "cli/client/toml.h"
+TOML = "net/admin/setup/toml.h"
 HEADER_ONLY = {"xxhash.h": ("core/base",), "nlohmann/json_fwd.hpp": ("net/admin",), "nlohmann/": (JSON,),
-               JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (), "doctest/": ()}
+               JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (TOML,), "doctest/": ()}
 
 ASSEMBLERS = ("cli/", "tests/")
 
