@@ -59,6 +59,7 @@ WriteAdmission& Node::admission(ShardId shard) const { return *parts_->admission
 QueryProcessor& Node::processor(ShardId shard) const { return *parts_->processors[shard.raw]; }
 ClientEvents& Node::client_events() const { return parts_->client_events; }
 TroubleLog& Node::troubles() const { return *parts_->troubles; }
+PreparedTexts& Node::prepared_texts() const { return *parts_->prepared; }
 Logins& Node::logins() const { return *parts_->logins; }
 
 Snapshots& Node::snapshots() const { return *parts_->snapshots; }

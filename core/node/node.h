@@ -31,6 +31,7 @@ class LocalStore;
 class Logins;
 class Membership;
 class MissedNode;
+class PreparedTexts;
 class QueryProcessor;
 class Repairs;
 class RingKeeper;
@@ -97,6 +98,7 @@ class Node {
   Coordinator& coordinator(ShardId shard) const;
   WriteAdmission& admission(ShardId shard) const;
   QueryProcessor& processor(ShardId shard) const;
+  PreparedTexts& prepared_texts() const;
   Calls& calls() const { return *calls_; }
   ClientEvents& client_events() const;
   TroubleLog& troubles() const;
