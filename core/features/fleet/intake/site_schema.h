@@ -9,12 +9,12 @@
 //     Version 1 (core/base/fields.h): the version, the site that created the table, and each site's number of columns
 #pragma once
 
+#include "core/data/rollup_note.h"
 #include "core/features/fleet/intake/column_list.h"
 #include "core/query/ddl/schema_statements.h"
 
 namespace ringlet {
 
-inline constexpr const char* kSiteChargesExtension = "ringlet.sites";
 // What one site may add. A column counts once more for each 16 bytes of its type's definition.
 inline constexpr size_t kSiteTablesMax = 200, kSiteColumnsMax = 4000, kSiteColumnsOfTableMax = 1024;
 
