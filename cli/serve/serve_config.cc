@@ -14,6 +14,7 @@
 #include "cli/sizes.h"
 #include "cli/version.h"
 #include "core/base/numbers.h"
+#include "core/features/fleet/updates/update_file.h"
 #include "core/node/memory_plan.h"
 #include "core/peer/admission.h"
 #include "net/client/node_address.h"
@@ -93,6 +94,7 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   TRY_STATUS(check_ports(config));
   TRY_STATUS(check_device_subnet(config));
   TRY_STATUS(proxy_of(config));
+  if (!config.hub_setup_key.empty()) TRY_STATUS(public_key_pem(config.hub_setup_key));
   TRY_STATUS(read_member_list(config));
   if (!holds_node(config.data)) TRY_STATUS(check_is_listed(config));
   if (config.witness && config.export_only) return fail(Errc::config, "--export-only: a witness has no rows to export");

@@ -59,6 +59,8 @@ struct ServeConfig {
   std::string insecure_listen;      // must say kAcceptRisk for a listener that others can reach
   std::string setup, setup_secrets;
   std::string proxy, proxy_password_file, proxy_bypass;
+  std::string hub_setup_key;  // empty: the site takes no setup from its hub
+  bool hub_diagnose = false;
 };
 inline constexpr const char* kAcceptRisk = "i-accept-the-risk";
 

@@ -78,6 +78,10 @@ constexpr Setting kSettings[] = {
     {kReached, "proxy-password-file", &C::proxy_password_file, "FILE", "file with the password of the proxy's user"},
     {kReached, "proxy-bypass", &C::proxy_bypass, "HOSTS",
      "comma-separated domains, addresses and subnets that are reached without the proxy"},
+    {kReached, "hub-setup-key", &C::hub_setup_key, "KEY",
+     "apply the hub's setups that are signed with this key, as `ringlet rollout key` prints it"},
+    {kReached, "hub-diagnose", &C::hub_diagnose, "",
+     "let the hub's administrator fetch the report of `ringlet diagnose`"},
     {kUsed, "memory", &C::memory, "SIZE", "memory limit for the node, such as 64M or 1G"},
     {kUsed, "shards", &C::shards, "N",
      "number of threads that own data; 0 uses one per core minus one, as far as memory allows"},
@@ -137,6 +141,10 @@ constexpr Setting kSettings[] = {
     {kTold, "slow-query-ms", &C::slow_query_ms, "MS",
      "log statements slower than this, without their bound values; 0 disables it"},
 };
+
+std::string shown_value(const std::string& text) { return text; }
+std::string shown_value(bool is_on) { return is_on ? "true" : "false"; }
+std::string shown_value(std::unsigned_integral auto number) { return std::to_string(number); }
 
 bool is_one_of(std::string_view choices, std::string_view text) {
   for (size_t at = 0; at <= choices.size();) {
@@ -321,6 +329,18 @@ Status read_settings(std::string_view text, const std::string& path, ServeConfig
 }
 
 std::span<const Setting> serve_settings() { return kSettings; }
+
+std::string shown_settings(const ServeConfig& config) {
+  ServeConfig shown = config;
+  shown.token = "[...]";
+  shown.proxy.erase(0, shown.proxy.rfind('@') + 1);
+  std::string text;
+  for (const Setting& setting : kSettings)
+    if (is_given(config, setting.name))
+      text += std::string(setting.name) + " = " +
+              std::visit([&](auto member) { return shown_value(shown.*member); }, setting.member) + "\n";
+  return text;
+}
 
 void add_serve_flags(Verb& command, ServeConfig& flags) {
   for (const Setting& setting : kSettings) {

@@ -23,6 +23,7 @@ struct Setting {
   const char* help;
 };
 std::span<const Setting> serve_settings();
+std::string shown_settings(const ServeConfig& config);  // a line for each one that was given, without secrets
 
 // A TOML file's text. Errc::config names the file, the line and the setting.
 Status read_settings(std::string_view text, const std::string& path, ServeConfig& config);

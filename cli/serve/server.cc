@@ -11,6 +11,7 @@
 #include "cli/serve/listener_share.h"
 #include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
+#include "cli/serve/serve_settings.h"
 #include "cli/serve/uplink_dialer.h"
 #include "cli/serve/waiting_port.h"
 #include "cli/version.h"
@@ -122,6 +123,9 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
                         .transfers = &machine_.transfers(),
                         .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
                         .update_key = update_key,
+                        .hub_setup_key = public_key_pem(config_.hub_setup_key).value_or(""),
+                        .allows_hub_diagnosis = config_.hub_diagnose,
+                        .shown_settings = shown_settings(config_),
                         .broker_client = network_broker_client(machine_, proxy_)});
   node_->service<HealthMonitor>().note_crash(crash);
   if (!update_key.empty()) add_hub_order_service(*node_);
