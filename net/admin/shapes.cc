@@ -3,8 +3,10 @@
 
 namespace ringlet::http {
 
-constexpr Field kSiteFindingMembers[] = {
-    {"code", field::string.required()}, {"level", field::string.required()}, {"title", field::string.required()}};
+constexpr Field kSiteFindingMembers[] = {{"code", field::string.required()},
+                                         {"level", field::string.required()},
+                                         {"title", field::string.required()},
+                                         {"cause", field::string}};
 constexpr Shape kSiteFindingShape{"SiteFinding", kSiteFindingMembers};
 
 constexpr Field kHostMembers[] = {{"host", field::string.required()}, {"port", field::integer.required()}};
@@ -69,6 +71,9 @@ constexpr Field kSiteMembers[] = {{"name", field::string.required()},
                                   {"backlog_rows", field::integer.required()},
                                   {"lost_rows", field::integer.required()},
                                   {"findings", field::object(kSiteFindingShape).list().required()},
+                                  {"setup_revision", field::integer.or_null()},
+                                  {"setup_error", field::string},
+                                  {"allows_diagnosis", field::boolean},
                                   {"disk_free_bytes", field::integer.required()},
                                   {"disk_total_bytes", field::integer.required()},
                                   {"version", field::string.required()},
@@ -79,6 +84,7 @@ constexpr Shape kSiteShape{"Site", kSiteMembers};
 
 constexpr Field kSitesMembers[] = {{"sites", field::object(kSiteShape).list().required()},
                                    {"states", field::integer.map().required()},
+                                   {"unknown", field::string.list()},
                                    {"needs_review", field::boolean},
                                    {"restored_to_ms", field::integer.or_null()}};
 constexpr Shape kSitesShape{"Sites", kSitesMembers};
