@@ -34,6 +34,7 @@ void add_hub(CommandLine& line);
 void add_cert(CommandLine& line);
 void add_snapshot(CommandLine& line);
 void add_backup(CommandLine& line);
+void add_diagnose(CommandLine& line);
 void add_rollout(CommandLine& line);
 void add_job(CommandLine& line);
 void add_dataset(CommandLine& line);
