@@ -106,6 +106,8 @@ function strip() {
   if (found && at !== "health" && places[at]) byId("main").prepend(h("p", { class: `strip ${found.level}` }, link("health", {}, say(found.title))));
   for (const way of document.querySelectorAll("[data-view]"))
     way.dataset.view === (at === "chart" ? "tables" : at) ? way.setAttribute("aria-current", "page") : way.removeAttribute("aria-current");
+  const current = document.querySelector("#top nav [aria-current]"); // a phone's menu scrolls
+  if (current) current.parentNode.scrollLeft = current.offsetLeft - innerWidth / 2;
 }
 
 function trouble(error) {

@@ -54,15 +54,19 @@ function ageOf(line, tile, now) {
 }
 
 /** A chart of means shows its series' last reading, and any other chart its last window. @type {(line: TileLine, tile: TileView) => HTMLElement} */
-function figureOf(line, { chart, unit }) {
+function figureOf(line, { chart, unit, read_ms }) {
   const isReading = !chart || (chart.aggregate === "avg" && (line.text ?? line.value) !== null),
-    value = isReading ? line.value : (pointsOf(line).at(-1)?.value ?? null),
+    last = pointsOf(line).at(-1),
+    isGrowing = chart && last && isTotal(chart.aggregate) && last.at + chart.window_ms > (read_ms ?? 0),
+    remark = isGrowing ? " so far" : !isReading && last && chart?.aggregate === "avg" ? " mean" : "",
+    value = isReading ? line.value : (last?.value ?? null),
     text = (isReading ? line.text : null) ?? (value === null ? "–" : valueText(value, isReading ? 6 : 4));
   return h(
     "span",
     { class: text.length > 8 ? "amount long" : "amount" },
     h("b", {}, say(text)),
     value !== null && unit !== "" && [" ", say(unit)],
+    h("small", {}, remark),
   );
 }
 
@@ -91,13 +95,19 @@ function readingsOf(tile, now) {
 }
 
 /** @type {(tile: TileView, now: number) => import("./elements.js").Child} */
-const remarksOf = ({ alarms, error, warnings }, now) => [
-  alarms.map(({ rule, since_ms, muted }) =>
+const remarksOf = ({ alarms, error, warnings, lines }, now) => [
+  alarms.map(({ rule, series, since_ms, muted }) =>
     h(
       "p",
       { class: "tile-alarm" },
       icon("alerts"),
-      h("span", {}, h("b", {}, say(rule)), ` firing for ${span(now - since_ms)}${muted ? ", muted" : ""}`),
+      h(
+        "span",
+        {},
+        h("b", {}, say(rule)),
+        ` firing for ${span(now - since_ms)}${muted ? ", muted" : ""}`,
+        lines.some((line) => line.series !== lines[0].series) && [": ", say(series.join(", "))],
+      ),
     ),
   ),
   [error, ...warnings].filter(Boolean).map((text) => h("p", { class: "tile-warning" }, prose(sentence(text)))),

@@ -44,8 +44,10 @@ constexpr Field kTileLineMembers[] = {{"series", field::string.required()},
                                       {"points", field::any.list().required()}};
 constexpr Shape kTileLineShape{"TileLine", kTileLineMembers};
 
-constexpr Field kTileAlarmMembers[] = {
-    {"rule", field::string.required()}, {"since_ms", field::number.required()}, {"muted", field::boolean.required()}};
+constexpr Field kTileAlarmMembers[] = {{"rule", field::string.required()},
+                                       {"since_ms", field::number.required()},
+                                       {"series", field::string.list().required()},
+                                       {"muted", field::boolean.required()}};
 constexpr Shape kTileAlarmShape{"TileAlarm", kTileAlarmMembers};
 
 constexpr Field kTileChartMembers[] = {{"range_ms", field::integer.required()},
@@ -121,6 +123,7 @@ void append_tile_view(const overview::TileView& view, std::string& out) {
     JsonBody& one = json["alarms"].emplace_back();
     one["rule"] = alarm.rule;
     one["since_ms"] = alarm.since_ms;
+    one["series"] = alarm.subjects;
     one["muted"] = alarm.is_muted;
   }
   if (view.tile.is_chart) {

@@ -34,23 +34,30 @@ class AlarmFinder {
  public:
   AlarmFinder(TileView& view, const TilePlan& plan) : view_(&view) {
     if (!plan.tile.series.empty())
-      for (const Equalities& series : plan.chosen) chosen_.push_back(member_hash(plan, series));
+      for (const Equalities& series : plan.chosen)
+        chosen_.emplace_back(member_hash(plan, series), subject_name(series));
   }
 
   void take(const alerts::RuleStatus& status, const alerts::Change& alert, uint64_t hash) {
     if (alert.series == alerts::kFailureSeries) view_->failing_rules.push_back(status.rule.name);
-    const auto is_member = [hash](const Line& line) { return std::ranges::binary_search(line.members, hash); };
-    if (std::ranges::count(chosen_, hash) == 0 &&
-        !(view_->latest && std::ranges::any_of(view_->latest->all, is_member)))
-      return;
-    if (!std::exchange(has_found_, true)) view_->alarms.push_back({status.rule.name, alert.since_ms, true});
-    view_->alarms.back().since_ms = std::min(view_->alarms.back().since_ms, alert.since_ms);
-    view_->alarms.back().is_muted &= alert.is_muted;
+    for (const auto& [member, subject] : chosen_)
+      if (member == hash) add(status, alert, subject);
+    if (!view_->latest) return;
+    for (const Line& line : view_->latest->all)
+      if (std::ranges::binary_search(line.members, hash)) add(status, alert, line.subject);
   }
 
  private:
+  void add(const alerts::RuleStatus& status, const alerts::Change& alert, const std::string& subject) {
+    if (!std::exchange(has_found_, true)) view_->alarms.push_back({status.rule.name, alert.since_ms, true});
+    Alarm& alarm = view_->alarms.back();
+    alarm.since_ms = std::min(alarm.since_ms, alert.since_ms);
+    alarm.is_muted &= alert.is_muted;
+    alarm.subjects.insert(subject);
+  }
+
   TileView* view_;
-  std::vector<uint64_t> chosen_;
+  std::vector<std::pair<uint64_t, std::string>> chosen_;
   bool has_found_ = false;
 };
 

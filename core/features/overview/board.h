@@ -9,6 +9,7 @@
 #include <array>
 #include <atomic>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct Alarm {  // a rule that fires for a tile's series, and that watches one o
   std::string rule;
   int64_t since_ms = 0;
   bool is_muted = false;
+  std::set<std::string> subjects{};  // of the lines that it fires for
 };
 
 struct TileView {

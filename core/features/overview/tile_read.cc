@@ -32,12 +32,6 @@ struct Subject {  // a series or a group
   std::set<uint64_t> members{};
 };
 
-std::string subject_name(const Equalities& which) {
-  std::string name;
-  for (const auto& [column, value] : which) name += (name.empty() ? "" : " / ") + series::text_of(*column->type, value);
-  return alerts::one_line(name, 4 * kTextBytesMax);
-}
-
 std::optional<int64_t> time_in(const Cells& row) {
   if (!row[0] || row[0]->size() != sizeof(int64_t)) return std::nullopt;
   return ByteReader(*row[0]).big<int64_t>();
@@ -107,6 +101,13 @@ class TileReader {
 
   bool has_groups() const { return plan_.tile.series.empty(); }
 
+  bool is_one_series(const Subject& group) const {
+    const auto divides_partitions = [](const Column* column) {
+      return column->kind != ColumnKind::partition_key && column->kind != ColumnKind::static_;
+    };
+    return group.members.size() == 1 && std::ranges::none_of(plan_.stretch_columns, divides_partitions);
+  }
+
   void add_stretch(Subject& subject, const Cells& row) const {
     Equalities stretch;
     for (const Column* column : plan_.stretch_columns)
@@ -158,7 +159,7 @@ class TileReader {
       CO_TRY_STATUS(co_await list_stretches(ahead, future));
       CO_TRY_STATUS(co_await read_recent(ahead, field, future, line));
     }
-    if (has_groups()) {  // one member's reading is not the group's value
+    if (has_groups() && !is_one_series(subject)) {  // one member's reading is not the group's value
       line.value.reset();
       line.text.reset();
     }
@@ -265,6 +266,12 @@ class TileReader {
 Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping) {
   TileReader reader(node, plan, part, is_stopping);
   co_return co_await reader.read();
+}
+
+std::string subject_name(const Equalities& which) {
+  std::string name;
+  for (const auto& [column, value] : which) name += (name.empty() ? "" : " / ") + series::text_of(*column->type, value);
+  return alerts::one_line(name, 4 * kTextBytesMax);
 }
 
 uint64_t member_hash(const TilePlan& plan, const Equalities& series) {

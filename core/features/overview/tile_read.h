@@ -48,6 +48,7 @@ enum class Part : uint8_t { latest, windows };
 
 Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping);
 
+std::string subject_name(const Equalities& which);
 // The hash of a chosen series' name in alerts.
 uint64_t member_hash(const TilePlan& plan, const Equalities& series);
 

@@ -144,7 +144,9 @@ test("An empty node gets to a red tile and an e-mail, and its Overview follows g
       await page.locator(".tile").first().getByText("-6.9 °C").waitFor();
       await tileOf(page, "Dairy").getByText("Silent for 2 hours").waitFor();
       await tileOf(page, "Door <img src=x>").getByText("closed").waitFor();
-      await tileOf(page, "All rooms").getByText("too-warm firing").waitFor();
+      await tileOf(page, "All rooms")
+        .getByText(/too-warm firing for .*: freezer-1$/)
+        .waitFor();
       same(await page.locator(".tile.is-firing h2").allTextContents(), ["Freezer 1", "All rooms"]);
       same(
         await tileOf(page, "Freezer 1").evaluate((tile) => getComputedStyle(tile).backgroundColor),
@@ -248,6 +250,7 @@ test("Tiles read every shape of table, and pass over nulls and readings from the
       const series = [{ key: { s: "o'a" } }],
         chart = { kind: "chart", window_seconds: 3600, time_zone: "Europe/Berlin" },
         results = { avg: 12.5, sum: 25, count: 2, last: 15, median: 12.5, percentile: 15, increase: 5 };
+      const alone = (value) => (["plain", "buckets"].includes(table) ? value : null); // a group that is known to be one series
       const cases = [
         [{ series }, [[15, 10, 15]]],
         [{ series: [{ key: { s: "ahead" } }] }, [[1, 1]]],
@@ -256,11 +259,11 @@ test("Tiles read every shape of table, and pass over nulls and readings from the
         [
           { ...chart, aggregate: "max", group_by: "s" },
           [
-            [null, 7],
-            [null, 15],
+            [alone(7), 7],
+            [alone(15), 15],
           ],
         ],
-        [{ ...chart, aggregate: "min", group_by: "s", groups: ["o'a"] }, [[null, 10]]],
+        [{ ...chart, aggregate: "min", group_by: "s", groups: ["o'a"] }, [[alone(15), 10]]],
         ...Object.entries(results).map(([aggregate, value]) => [{ ...chart, series, aggregate }, [[15, value]]]),
       ];
       for (const [i, [tile]] of cases.entries())
