@@ -12,6 +12,7 @@ FeatureRef table_feature(Scene& scene, Writers& writers);
 FeatureRef alerts_feature(Scene& scene, Writers& writers);
 FeatureRef rollup_feature(Scene& scene, Writers& writers);
 FeatureRef uplink_feature(Scene& scene, Writers& writers);
+FeatureRef url_uplink_feature(Scene& scene, Writers& writers);
 FeatureRef backup_feature(Scene& scene, Writers& writers);
 FeatureRef undo_feature(Scene& scene, Writers& writers);
 FeatureRef devices_feature(Scene& scene, Writers& writers);

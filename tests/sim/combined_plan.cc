@@ -139,6 +139,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "uplink wildcard", {kUnset, "if it creates tables"}, "uplink"},
       {kScene, "uplink to a hub", {kUnset, kUnset, "yes", "with a daily limit of 100000"}, "uplink"},
       {kScene, "hub offers an update", {kUnset, "yes"}, "uplink"},
+      {kScene, "uplink to a url", {kUnset, kUnset, "line protocol", "json"}},
       {kScene, "target", {"steady", "outages", "outages", "lossy link", "full at times"}, "uplink"},
 
       {kScene, "backup", {kUnset, "snapshot", "incremental", "remote", "remote, encrypted"}},

@@ -262,8 +262,9 @@ class UplinkFeature final : public Feature {
 
   Task<UplinkReport> drain() {
     Uplinks::Line line;
-    const auto ask = [&line](Node& node) -> Task<Status> {
-      CO_TRY(const auto lines, co_await node.service<Uplinks>().ring_report());
+    const auto ask = [&](Node& node) -> Task<Status> {
+      CO_TRY(auto lines, co_await node.service<Uplinks>().ring_report());
+      std::erase_if(lines, [this](const Uplinks::Line& one) { return one.settings->name != name_; });
       if (lines.empty() ||
           !std::ranges::all_of(lines.front().nodes, [](const auto& one) { return one.report.has_value(); }))
         co_return fail(Errc::unavailable, "a node does not report the uplink");

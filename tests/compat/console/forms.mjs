@@ -115,6 +115,27 @@ test("An uplink that lacks its target's CA is repaired with Edit, and keeps its 
     same(uplink.tables.map(({ to_table, where }) => [to_table, where]).sort(), [["events", ""], ["north", "sensor = 's1'"]]);
   }));
 
+test("The form adds an uplink to a URL, and an edit keeps the URL without showing it", () =>
+  withNodes(async ({ start }) => {
+    const { url } = await start();
+    await createReadings(url);
+    await createReadings(url, "mirror");
+    await query("TRUNCATE mirror.readings", {}, url);
+    const page = await open(url + "/#/flows");
+    await press(page, "Add an uplink");
+    await page.getByLabel("Forward to").selectOption("line-protocol");
+    await page.getByLabel("URL", { exact: true }).fill(url + "/write?db=mirror");
+    await page.getByLabel("plant.readings").check();
+    await page.getByLabel("Also send the rows").uncheck();
+    await inspect(page, "uplink-url");
+    await submit(page, "Add uplink");
+    await page.getByText("/*** (line-protocol)").waitFor();
+    await press(page, "Edit…");
+    await page.getByLabel("Also send the rows").check();
+    await submit(page, "Save");
+    await until("the rows reach the URL", async () => (await count("mirror.readings", url)) === 40);
+  }));
+
 test("Nodes are invited with replicas of every row, and a dead one is removed only after its loss of rows was accepted", () =>
   withNodes(async ({ start }) => {
     const { url } = await start();
