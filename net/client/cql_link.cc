@@ -28,6 +28,7 @@ Task<Status> CqlLink::greet(const std::string& user, const std::string& password
   CO_TRY_STATUS(co_await ask(request, {&answer, 1}, deadline));
   compresses_ = std::ranges::count(answer->compressions, std::string("lz4")) > 0;
   offers_calls_ = answer->offers_calls;
+  offers_progress_ = answer->offers_progress;
   answer.reset();
   request.clear();
   append_startup(0, request, compresses_ ? Packing::lz4 : Packing::none);

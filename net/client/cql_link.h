@@ -30,6 +30,7 @@ class CqlLink {
   }
   bool compresses() const { return compresses_; }  // the other side offers LZ4, so requests may use it
   bool offers_calls() const { return offers_calls_; }
+  bool offers_progress() const { return offers_progress_; }
   uint64_t wire_bytes() const { return stream_->wire_bytes(); }
   // Between requests. `closed`: by either side, in order. `dropped`: by the network, as when a NAT forgets it.
   enum class State : uint8_t { open, closed, dropped };
@@ -49,7 +50,7 @@ class CqlLink {
   Bytes received_;
   Duration probe_after_{};
   size_t unread_pings_ = 0;  // their responses are skipped during the next request
-  bool is_tunnel_ = false, is_dropped_ = false, compresses_ = false, offers_calls_ = false;
+  bool is_tunnel_ = false, is_dropped_ = false, compresses_ = false, offers_calls_ = false, offers_progress_ = false;
 };
 
 }  // namespace ringlet::client

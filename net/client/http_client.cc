@@ -148,23 +148,32 @@ Result<cli::ClientSocket> HttpClient::dial(const Url& url) const {
   return socket;
 }
 
+Status HttpClient::load_trust() {
+  if (tls_) return {};
+  const Result<std::string> roots = options_.ca_pem.empty() ? cli::system_roots() : options_.ca_pem;
+  if (!roots) return fail(Errc::config, roots.error().detail + ", or name the server's CA with " + options_.ca_flag);
+  TRY(tls_, TlsContext::make(TlsContext::Client{.authority = *roots,
+                                                .own = {options_.certificate_pem, options_.key_pem},
+                                                .session = std::make_shared<TlsSession>()}));
+  return {};
+}
+
 Result<cli::ClientSocket> HttpClient::connect(const Url& url) {
-  if (url.tls && !tls_) {
-    const Result<std::string> roots = options_.ca_pem.empty() ? cli::system_roots() : options_.ca_pem;
-    if (!roots) return fail(Errc::config, roots.error().detail + ", or name the server's CA with " + options_.ca_flag);
-    TRY(tls_, TlsContext::make(TlsContext::Client{.authority = *roots,
-                                                  .own = {options_.certificate_pem, options_.key_pem},
-                                                  .session = std::make_shared<TlsSession>()}));
-  }
+  if (url.tls) TRY_STATUS(load_trust());
   auto socket = dial(url);
   if (!socket) return network_failure(socket.error());
   socket->count_at_close(closed_bytes_);
   if (options_.resets_connection) socket->reset_at_close();
-  if (!url.tls) return socket;
-  const Status secured =
-      socket->secure(url.host, tls_, (options_.ca_flag + " specifies the CA to trust").c_str(), &options_.waits);
-  if (!secured) return network_failure(secured.error());
+  if (url.tls) TRY_STATUS(secure(*socket, url.host));
   return socket;
+}
+
+Status HttpClient::secure(cli::ClientSocket& socket, const std::string& host) {
+  TRY_STATUS(load_trust());
+  const Status secured =
+      socket.secure(host, tls_, (options_.ca_flag + " specifies the CA to trust").c_str(), &options_.waits);
+  if (!secured) return network_failure(secured.error());
+  return {};
 }
 
 Result<std::unique_ptr<HttpResponse>> HttpClient::send_and_keep(HttpRequest request) {

@@ -75,9 +75,14 @@ class HttpClient {
   Result<std::unique_ptr<HttpResponse>> send(const HttpRequest& request);
   Result<std::unique_ptr<HttpResponse>> send_and_follow(HttpRequest request);  // REQUIRES: it has no body
 
+  // For other protocols, by the same rules. secure() starts TLS on a plain connection.
+  Result<cli::ClientSocket> connect(const Url& url);
+  Status secure(cli::ClientSocket& socket, const std::string& host);
+
  private:
   Result<std::unique_ptr<HttpResponse>> send_and_keep(HttpRequest request);
-  Result<cli::ClientSocket> connect(const Url& url);
+
+  Status load_trust();
   Result<cli::ClientSocket> dial(const Url& url) const;
   Result<std::vector<std::string>> permitted(std::vector<std::string> addresses) const;
 
