@@ -6,7 +6,7 @@ import { schema } from "./schema.js";
 
 /**
  * @typedef {import("./layout.js").Table} Table
- * @import { TableName, Uplink } from "./responses.js"
+ * @import { PostUplinks, TableName, Uplink } from "./responses.js"
  */
 
 /** @returns {Promise<Table[]>} the node's own come last */
@@ -73,7 +73,7 @@ export const uplinkAdvice = (trouble) =>
   );
 
 /** @param {Uplink} [uplink] */
-function connectionFields(uplink) {
+function clusterFields(uplink) {
   const placeholder = uplink && "Unchanged";
   const host = textField("Host of the target", {
       required: true,
@@ -106,6 +106,50 @@ function connectionFields(uplink) {
   };
 }
 
+/** @param {Uplink} [uplink] */
+function urlFields(uplink) {
+  const url = textField("URL", { type: "url", required: !uplink, placeholder: uplink?.url ?? "http://nas.local:8086/write?db=plant" },
+      uplink ? "Leave it empty to keep it." : "It may begin with USER:PASSWORD@ after the scheme."),
+    authorization = textField("Authorization header", { type: "password", autocomplete: "new-password", placeholder: uplink && "Unchanged" },
+      "For InfluxDB 2, the word Token, a space and the token."),
+    authority = textField("CA certificate", { type: "file" }, "Not needed if a public CA signed the target's certificate.");
+  return {
+    parts: [url, authorization, authority],
+    settings: async () => ({
+      url: url.value() || undefined,
+      authorization: authorization.value() || undefined,
+      authority: url.value().startsWith("http:") ? "" : await authority.control.files?.[0]?.text(),
+    }),
+  };
+}
+
+/** @type {[NonNullable<PostUplinks["format"]>, string][]} */
+const FORMATS = [["cql", "Ringlet, Cassandra or ScyllaDB"], ["line-protocol", "InfluxDB or VictoriaMetrics"], ["json", "Any receiver of JSON lines"]];
+
+/**
+ * @param {Uplink | undefined} uplink it cannot change between CQL and a URL
+ * @param {HTMLElement} onlyForCql
+ */
+function connectionFields(uplink, onlyForCql) {
+  const formats = FORMATS.filter(([format]) => !uplink || (format === "cql") === !uplink.url),
+    kind = selectField("Forward to", formats, uplink?.format),
+    cluster = clusterFields(uplink),
+    url = urlFields(uplink),
+    isCql = () => kind.value() === "cql";
+  const elementsOf = (/** @type {typeof cluster | typeof url} */ { parts }) => parts.map((part) => ("element" in part ? part.element : part));
+  onlyForCql.hidden = !isCql();
+  kind.control.addEventListener("change", () => {
+    for (const element of elementsOf(isCql() ? url : cluster)) element.remove();
+    kind.element.after(...elementsOf(isCql() ? cluster : url));
+    onlyForCql.hidden = !isCql();
+  });
+  return {
+    isCql,
+    parts: [formats.length > 1 && kind, ...(isCql() ? cluster : url).parts],
+    settings: async () => ({ format: formats[kind.control.selectedIndex][0], ...(await (isCql() ? cluster : url).settings()) }),
+  };
+}
+
 /** @param {Uplink} [uplink] the one to edit; its tables keep their filters and their names at the target */
 export async function uplinkForm(uplink) {
   const sent = uplink?.tables ?? [],
@@ -123,7 +167,6 @@ export async function uplinkForm(uplink) {
       ),
     }));
   const name = textField("Name", { required: true, value: uplink?.name ?? "central" }),
-    connection = connectionFields(uplink),
     every = durationField(
       "Send every",
       uplink?.every_seconds ?? 0,
@@ -146,6 +189,7 @@ export async function uplinkForm(uplink) {
       "It leads the key at the target, so that several sites can share a table.",
     ),
     create = checkField("Create missing tables and columns at the target", uplink?.adds_columns ?? true),
+    connection = connectionFields(uplink, create.element),
     appendOnly = checkField("Nobody deletes these rows, so let them wait for longer than 10 days", uplink?.append_only),
     copy = checkField("Also send the rows that are already stored", !uplink),
     loss = h(
@@ -183,7 +227,7 @@ export async function uplinkForm(uplink) {
       every_seconds: every.seconds(),
       bytes_per_month: Math.ceil(Number(budget.value()) * 2 ** 20),
       site: site.value(),
-      create_tables: create.control.checked,
+      create_tables: connection.isCql() && create.control.checked,
       append_only: appendOnly.control.checked,
     });
     if (settings_differ)
@@ -196,7 +240,7 @@ export async function uplinkForm(uplink) {
     notice(
       failed
         ? `${done}, but ${failed.table} cannot be sent yet: ${uplinkAdvice(failed.detail || failed.result)}`
-        : `${done}. The target has all its tables.`,
+        : `${done}. The target ${connection.isCql() ? "has all its tables" : "accepts writes"}.`,
     );
   });
 }

@@ -15,7 +15,8 @@ function never(u) {
   const told = [];
   if (u.lost_rows > 0) told.push(`${many(u.lost_rows, "row")} written from ${when(u.lost_from_ms)} to ${when(u.lost_to_ms)} dropped from the backlog${u.expired_rows > 0 ? `, ${u.expired_rows} of them expired` : ""}`);
   if (u.refused_rows > 0) told.push(`${many(u.refused_rows, "row")} rejected by the target`);
-  return told.length > 0 && `${told.join("; ")}. The target may lack them.`;
+  const kept = u.unsent_deletions > 0 ? ` Line protocol could not send ${many(u.unsent_deletions, "deletion")}, so the target may keep those values.` : "";
+  return ((told.length > 0 ? `${told.join("; ")}. The target may lack them.` : "") + kept).trim() || false;
 }
 
 const remove = (u) =>
@@ -25,7 +26,7 @@ export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
   const ringNote = h("p", { class: "quiet", hidden: true }, "Until the upgrade is finalized, an uplink sends only the rows of its own node. Add it on every node.");
   const watcher = watch(() => ask("/api/v1/uplinks"), show, 5);
-  const element = section("Uplinks", "An uplink forwards writes to a central cluster, and stores them while the link is down.", mayManage() && button("Add an uplink…", () => uplinkForm()), watcher.failure, list, ringNote);
+  const element = section("Uplinks", "An uplink forwards writes to a central cluster, to InfluxDB or to any URL, and stores them while the link is down.", mayManage() && button("Add an uplink…", () => uplinkForm()), watcher.failure, list, ringNote);
   const change = (u, what) => async () => {
     await ask("/api/v1/uplinks", { name: u.name, ...what });
     await watcher.refresh();
@@ -40,7 +41,7 @@ export async function uplinksPart() {
         "div",
         {},
         h("h3", {}, say(`${u.name}: ${u.state}`)),
-        h("p", { class: "quiet" }, say(`${u.tables.map((t) => `${t.keyspace}.${t.table}`).join(", ")} to ${u.to[0].host}${manner(u)}. ${many(u.sent_rows, "row")} sent since the node started; ${waiting(u)}.${used(u)}`)),
+        h("p", { class: "quiet" }, say(`${u.tables.map((t) => `${t.keyspace}.${t.table}`).join(", ")} to ${u.url ? `${u.url} (${u.format})` : u.to[0].host}${manner(u)}. ${many(u.sent_rows, "row")} sent since the node started; ${waiting(u)}.${used(u)}`)),
         u.trouble && h("p", { class: "failed" }, prose(uplinkAdvice(u.trouble))),
         lost && h("p", { class: "failed" }, lost),
         silent.length > 0 && h("p", { class: "quiet" }, say(`Not counted, because they did not respond: ${silent.join(", ")}.`)),

@@ -1,4 +1,4 @@
-// ringlet uplink: tables whose writes flow on to a larger Cassandra, ScyllaDB or Ringlet.
+// ringlet uplink: tables whose writes flow on to a larger Cassandra, ScyllaDB or Ringlet, or to a URL.
 #include <unistd.h>
 
 #include <algorithm>
@@ -27,6 +27,8 @@ using Given = std::optional<std::string>;  // for `set`, an empty value clears t
 struct UplinkWork {
   AdminOptions admin;
   std::string action = "list", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
+  std::string format, url_file;
+  Given gather, authorization_file;
   Given every, monthly_bytes, site, columns, where, user, authority_file, certificate_file;
   bool tls = false, no_tls = false, creates_tables = false, copies = false;
   bool creates_no_tables = false, is_append_only = false, is_not_append_only = false;
@@ -65,6 +67,10 @@ Status add_credentials(const UplinkWork& work, Json& body) {
   if (!work.password_file.empty()) {
     TRY(body["password"], read_password_file(work.password_file));
   }
+  if (work.authorization_file) body["authorization"] = "";
+  if (!work.authorization_file.value_or("").empty()) {
+    TRY(body["authorization"], read_password_file(*work.authorization_file));
+  }
   if (work.tls || work.no_tls) body["tls"] = work.tls;
   if (work.no_tls) body["authority"] = body["certificate"] = body["key"] = "";
   if (work.authority_file) {
@@ -88,16 +94,29 @@ Status add_fleet_options(const UplinkWork& work, Json& body) {
   };
   if (work.site) body["site"] = *work.site;
   TRY_STATUS(add(work.every, "--every", "every_seconds", parse_seconds));
+  TRY_STATUS(add(work.gather, "--gather", "gather_seconds", parse_seconds));
   return add(work.monthly_bytes, "--monthly-bytes", "bytes_per_month", parse_rate);
+}
+
+bool names_url(const UplinkWork& work) { return work.to.contains("://") || !work.url_file.empty(); }
+
+Status add_target(const UplinkWork& work, Json& body) {
+  if (!work.format.empty()) body["format"] = work.format;
+  if (names_url(work)) {
+    TRY(body["url"], work.url_file.empty() ? Result<std::string>(work.to) : read_password_file(work.url_file));
+    return {};
+  }
+  for (const std::string& address : split_list(work.to)) {
+    TRY(const HostPort at, parse_host_port(address));
+    body["to"].push_back({{"host", at.host}, {"port", at.port.value_or(9042)}});
+  }
+  return {};
 }
 
 // Only the settings that were given.
 Result<Json> settings_json(const UplinkWork& work) {
   Json body = Json::object(), filters = Json::object();
-  for (const std::string& address : split_list(work.to)) {
-    TRY(const HostPort at, parse_host_port(address));
-    body["to"].push_back({{"host", at.host}, {"port", at.port.value_or(9042)}});
-  }
+  TRY_STATUS(add_target(work, body));
   if (work.columns) filters["columns"] = split_list(*work.columns);
   if (work.where) filters["where"] = *work.where;
   if (work.tables.empty()) body.update(filters);
@@ -191,6 +210,12 @@ Result<std::string> remove_uplink(const UplinkWork& work) {
   return after;
 }
 
+// A URL has no tables, so all checks say the same.
+std::string url_check_sentence(const Json& check) {
+  if (check.at("result") == "ok") return "the target accepts writes";
+  return "rows will wait until the target accepts them: " + printable(check.at("detail").get<std::string>());
+}
+
 void add_check_sentences(const std::string& name, const Json& json, std::vector<std::string>& sentences) {
   if (json.value("settings_differ", false))
     sentences.push_back(name + " already exists, and keeps its own login and limits; `ringlet uplink set " + name +
@@ -205,9 +230,16 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
                         " as lost. To send the rows that are still stored, run `ringlet uplink set " + name +
                         " --copy` with the earlier --table");
   }
+  bool has_url = false;
+  for (const Json& one : json.at("uplinks")) has_url |= one.at("name") == name && !one.value("url", "").empty();
   for (const Json& check : json.value("checks", Json::array())) {
     const auto text = [&check](const char* of) { return printable(check.at(of).get<std::string>()); };
     const std::string result = text("result"), table = text("to_table");
+    if (has_url) {
+      if (std::string said = url_check_sentence(check); std::ranges::count(sentences, said) == 0)
+        sentences.push_back(std::move(said));
+      if (result != "ok" || !table.ends_with('*')) continue;
+    }
     if (result == "unreachable") {
       sentences.push_back("the target was not reached, so rows will wait until it is: " + text("detail"));
       sentences.push_back("no table was created there; once it is reached, `ringlet uplink check " + name +
@@ -244,10 +276,18 @@ void add_uplink_sentences(const Json& one, bool is_in_ring, std::vector<std::str
     sentences.push_back(name + " has used " + byte_size(one.value("month_bytes", uint64_t{0})) + " of " +
                         byte_size(budget) + " this month");
   if (one.value("failing_rows", uint64_t{0}) > 0 && one.value("rows_may_be_invalid", true))
-    sentences.push_back(name + ": `ringlet uplink check " + name +
-                        "` shows whether the target lacks a table or column; the rows are sent once it has them. "
-                        "`ringlet uplink refused " +
-                        name + "` lists the failing rows, and `ringlet uplink skip " + name + "` gives them up");
+    sentences.push_back(
+        name + ": " +
+        (one.value("url", "").empty()
+             ? "`ringlet uplink check " + name +
+                   "` shows whether the target lacks a table or column; the rows are sent once it has them. "
+             : "") +
+        "`ringlet uplink refused " + name + "` lists the failing rows, and `ringlet uplink skip " + name +
+        "` gives them up");
+  if (const auto deletions = one.value("unsent_deletions", uint64_t{0}); deletions > 0)
+    sentences.push_back(name + ": line protocol could not send " + counted(deletions, "deletion") +
+                        ", so the target may keep those values; `ringlet uplink noted " + name +
+                        "` clears this notice");
   if (one.contains("lost_from_ms")) {
     const auto expired = one.value("expired_rows", uint64_t{0});
     sentences.push_back(name + ": lost " + counted(one.at("lost_rows").get<uint64_t>(), "row") + " written from " +
@@ -294,6 +334,15 @@ void print_refused(const Json& json) {
 }
 
 Status check(const UplinkWork& work) {
+  const bool posts = work.format == "line-protocol" || work.format == "json";
+  if (!posts && !work.format.empty() && work.format != "cql")
+    return fail(Errc::config, "--format must be cql, line-protocol or json");
+  if (!work.to.empty() && !work.url_file.empty()) return fail(Errc::config, "--to cannot be combined with --to-file");
+  if (work.action == "add" && work.to.empty() && work.url_file.empty())
+    return fail(Errc::config, "uplink add requires --to or --to-file");
+  if (work.action == "add" && names_url(work) != posts)
+    return fail(Errc::config, posts ? "this --format requires a --to that begins with http:// or https://"
+                                    : "a URL requires --format line-protocol or --format json");
   if (work.creates_tables && work.creates_no_tables)
     return fail(Errc::config, "--create-table cannot be combined with --no-create-table");
   if (work.is_append_only && work.is_not_append_only)
@@ -334,7 +383,7 @@ void add_uplink_actions(Verb* command, const std::shared_ptr<UplinkWork>& work) 
   const std::string settings = command->flags_after("--table");
   command->add_actions(
       work, {{"list", "", "list the uplinks with their pending, sent and lost rows", list, "status"},
-             {"add", "NAME --to --table [" + settings + "]", "forward all future writes to the target", store},
+             {"add", "NAME --table [--to " + settings + "]", "forward all future writes to the target", store},
              {"set", "NAME [--to --table " + settings + "]", "change the given settings and keep the backlog", store},
              {"remove", "NAME", "delete an uplink and its backlog", remove},
              {"check", "NAME [--create-table --copy]", "connect to the target and compare its tables", check_target},
@@ -350,10 +399,11 @@ void add_uplink_actions(Verb* command, const std::shared_ptr<UplinkWork>& work) 
 }  // namespace
 
 void add_uplink(CommandLine& line) {
-  Verb* command = line.add_verb("uplink", "forward writes to another Cassandra, ScyllaDB or Ringlet cluster");
+  Verb* command = line.add_verb("uplink", "forward writes to another cluster, to InfluxDB or to any URL");
   auto work = std::make_shared<UplinkWork>();
   command->add_option("name", &work->name, "name of the uplink")->type_name("NAME");
-  command->add_option("--to", &work->to, "comma-separated nodes of the target cluster")->type_name("HOST:PORT");
+  command->add_option("--to", &work->to, "comma-separated nodes of the target cluster, or a URL")
+      ->type_name("HOST:PORT|URL");
   command
       ->add_option("--table", &work->tables,
                    "comma-separated tables, or 'KS.*' for all present and future ones; use "
@@ -368,6 +418,14 @@ void add_uplink(CommandLine& line) {
                    "send only partitions that match a condition on the partition key, such as \"site = 'x' "
                    "AND sensor IN (1, 2)\"")
       ->type_name("CONDITION");
+  command->add_option("--format", &work->format, "what a URL receives: line-protocol or json")->type_name("FORMAT");
+  command
+      ->add_option("--to-file", &work->url_file, "read the URL from this file, to keep it out of the shell's history")
+      ->type_name("FILE");
+  command
+      ->add_option("--to-authorization-file", &work->authorization_file,
+                   "file with the value of the Authorization header for a URL, such as Token TOKEN")
+      ->type_name("FILE");
   command->add_option("--to-user", &work->user, "role for the target cluster")->type_name("NAME");
   command->add_option("--to-password-file", &work->password_file, "file containing that role's password")
       ->type_name("FILE");
@@ -409,6 +467,11 @@ void add_uplink(CommandLine& line) {
       ->add_option("--every", &work->every, "collect rows and send them at this interval, such as 10m; 0 sends at once")
       ->type_name("DURATION");
   command
+      ->add_option("--gather", &work->gather,
+                   "gather steady traffic for up to this long, but send a row after a quiet time at once (default: 1s "
+                   "for a URL, otherwise 0)")
+      ->type_name("DURATION");
+  command
       ->add_option("--monthly-bytes", &work->monthly_bytes,
                    "limit on the ring's traffic with the target per month, after which rows wait; 0 for none")
       ->type_name("SIZE");
@@ -420,6 +483,9 @@ void add_uplink(CommandLine& line) {
       {{"ringlet uplink add cloud --to db.example.com --to-tls --to-user gateway7 --to-password-file pw --table "
         "telemetry.readings",
         "forward every reading to the cluster whenever the network is up"},
+       {"ringlet uplink add influx --to 'http://nas.local:8086/write?db=plant' --format line-protocol --table "
+        "'plant.*'",
+        "forward a keyspace to InfluxDB"},
        {"ringlet uplink set cloud --to-ca cloud-ca.pem", "correct a setting without losing the backlog"},
        {"ringlet uplink list", "show pending, sent and lost rows"}});
   command->checks([work] { return check(*work); });

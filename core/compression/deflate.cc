@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <climits>
 
+#include "core/base/must.h"
+
 namespace ringlet {
 namespace {
 
@@ -50,6 +52,25 @@ bool unpack_zlib(BytesView packed, size_t bytes_max, Bytes& out) {
 
 bool unpack_gzip(BytesView packed, size_t bytes_max, Bytes& out) {
   return inflate_all(kGzipContainer, packed, bytes_max, out);
+}
+
+// Higher levels take several times as long, and save little on lines of readings.
+Bytes pack_gzip(BytesView plain) {
+  constexpr int kLevel = 2, kMemoryLevel = 7;
+  z_stream stream{};
+  const int begun = deflateInit2(&stream, kLevel, Z_DEFLATED, kGzipContainer, kMemoryLevel, Z_DEFAULT_STRATEGY);
+  MUST(begun == Z_OK && plain.size() <= kStepBytesMax);
+  Bytes packed;
+  resize_for_overwrite(packed, deflateBound(&stream, plain.size()));
+  stream.next_in = reinterpret_cast<const Bytef*>(plain.data());
+  stream.avail_in = static_cast<uInt>(plain.size());
+  stream.next_out = reinterpret_cast<Bytef*>(packed.data());
+  stream.avail_out = static_cast<uInt>(packed.size());
+  const int result = deflate(&stream, Z_FINISH);
+  MUST(result == Z_STREAM_END);
+  packed.resize(stream.total_out);
+  deflateEnd(&stream);
+  return packed;
 }
 
 }  // namespace ringlet

@@ -9,10 +9,13 @@
 #include "core/catalog/logins/site_logins.h"
 #include "core/env/run_on.h"
 #include "core/features/fleet/sites/hub_client.h"
+#include "core/features/spec/remote_url.h"
 #include "core/features/uplink/uplinks.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/setup/setup_kind.h"
 #include "net/admin/shapes.h"
+#include "net/admin/uplink_url.h"
 #include "net/transport/tls_context.h"
 
 namespace ringlet::http {
@@ -39,6 +42,13 @@ constexpr Field kForwardedMembers[] = {{"keyspace", field::string},
                                        {"where", field::string}};
 constexpr Shape kTargetShape{"UplinkTarget", kTargetMembers}, kForwardedShape{"UplinkTable", kForwardedMembers};
 
+constexpr std::pair<const char*, std::string UplinkSettings::*> kUplinkTexts[] = {
+    {"user", &UplinkSettings::user},
+    {"password", &UplinkSettings::password},
+    {"authority", &UplinkSettings::authority},
+    {"certificate", &UplinkSettings::certificate},
+    {"key", &UplinkSettings::key}};
+
 bool has_settings(const Json& body) {
   if (body.contains("paused") || is_set(body, "copy")) return false;
   return is_set(body, "change") || (!is_set(body, "check") && !is_set(body, "skip") && !is_set(body, "noted"));
@@ -56,6 +66,7 @@ void add_counts(const UplinkReport& report, Json& json) {
   json["refused_rows"] = report.refused_rows;
   json["lost_rows"] = report.losses.rows;
   json["expired_rows"] = report.expired_rows;
+  json["unsent_deletions"] = report.unsent_deletions;
   json["month_bytes"] = report.month_bytes;
   json["over_budget"] = report.is_over_budget;
   if (report.oldest.raw != INT64_MAX) json["waiting_since_ms"] = report.oldest.raw / 1000;
@@ -68,8 +79,7 @@ void add_counts(const UplinkReport& report, Json& json) {
   if (report.trouble_since.raw != INT64_MAX) json["trouble_since_ms"] = report.trouble_since.raw / 1000;
 }
 
-Json uplink_json(const Uplinks::Line& line) {
-  const UplinkSettings& settings = *line.settings;
+Json uplink_settings_json(const UplinkSettings& settings) {
   Json to = Json::array(), tables = Json::array();
   for (const UplinkHost& host : settings.to) to.push_back({{"host", host.host}, {"port", host.port}});
   for (const UplinkTable& table : settings.tables)
@@ -81,22 +91,33 @@ Json uplink_json(const Uplinks::Line& line) {
                       {"where", table.route.where}});
   const Level* const level = std::ranges::find(kLevels, settings.consistency, &Level::code);
   Json json = {{"name", settings.name},
-               {"state", line.state()},
+
                {"scope", settings.id == 0 ? "node" : "ring"},
                {"to", std::move(to)},
                {"tls", settings.tls},
                {"client_certificate", !settings.certificate.empty()},
                {"consistency", level == std::end(kLevels) ? "" : level->name},
                {"tables", std::move(tables)},
-               {"keep_bytes", line.report.keep_bytes},
+
                {"keep_seconds", settings.keep_seconds},
                {"append_only", settings.is_append_only},
                {"adds_columns", settings.adds_columns},
-               {"bytes_per_second", settings.bytes_per_second},
-               {"missing_columns", Json::array()}};
+               {"bytes_per_second", settings.bytes_per_second}};
   json["every_seconds"] = settings.every_seconds;
   json["bytes_per_month"] = settings.bytes_per_month;
   json["site"] = settings.site;
+  json["gather_seconds"] = settings.gather_seconds;
+  json["format"] = format_name(settings.format);
+  json["url"] = settings.url.empty() ? "" : masked_url(settings.url);
+  return json;
+}
+
+Json uplink_json(const Uplinks::Line& line) {
+  const UplinkSettings& settings = *line.settings;
+  Json json = uplink_settings_json(settings);
+  json["state"] = line.state();
+  json["keep_bytes"] = line.report.keep_bytes;
+  json["missing_columns"] = Json::array();
   add_counts(line.report, json);
   if (settings.paused && line.report.trouble.empty()) json.erase("trouble");  // waiting is no stall then
   std::string advice;
@@ -170,15 +191,8 @@ Status read_connection(const Json& json, UplinkSettings& settings) {
     TRY(UplinkHost one, host_of(host));
     settings.to.push_back(std::move(one));
   }
-  const std::pair<const char*, std::string*> texts[] = {{"user", &settings.user},
-                                                        {"password", &settings.password},
-                                                        {"authority", &settings.authority},
-                                                        {"certificate", &settings.certificate},
-                                                        {"key", &settings.key}};
-  for (const auto& [name, text] : texts) {
-    if (!json.contains(name)) continue;
-    *text = string_of(json, name);
-  }
+  for (const auto& [name, text] : kUplinkTexts)
+    if (json.contains(name)) settings.*text = string_of(json, name);
   if (settings.certificate.empty() != settings.key.empty())
     return fail(Errc::invalid, "a client certificate needs both \"certificate\" and \"key\"");
   const auto tls = flag_of(json, "tls");
@@ -196,7 +210,10 @@ Status read_connection(const Json& json, UplinkSettings& settings) {
 
 // Changes the settings that the request mentions.
 Status read_settings(const Json& json, UplinkSettings& settings) {
+  const UplinkSettings former = settings;
   TRY_STATUS(read_connection(json, settings));
+  TRY_STATUS(read_uplink_url(json, former, settings));
+  settings.gather_seconds = count_of(json, "gather_seconds").value_or(settings.gather_seconds);
   if (json.contains("tables")) {
     const std::vector<UplinkTable> before = std::exchange(settings.tables, {});
     for (const Json& table : json["tables"]) settings.tables.push_back(table_of(table, before));
@@ -329,17 +346,170 @@ Task<Result<std::string>> show_refused(std::string name, Node& node) {
 
 Task<Response> answered(Task<Result<std::string>> work) { co_return answer(co_await work); }
 
+RouteSpec uplink_post_spec() {
+  return RouteSpec("POST", "/api/v1/uplinks", Need::administrator,
+                   "Creates an uplink and checks its target; repeating that succeeds. With `paused`, `copy`, `change`, "
+                   "`check`, `skip` or `noted`, acts on an existing one instead; only the first of these applies.")
+      .field("name", field::string.required(), "Name of the uplink.")
+      .field("to", field::object(kTargetShape).list_or_single().used(kSetsUp),
+             "Nodes of the target, each with `host` and `port` (default: 9042).")
+      .field("url", field::string.used(kSetsUp), "HTTP or HTTPS URL to post to, in place of `to`.")
+      .field("format", field::string.one_of("cql|line-protocol|json").used(kSetsUp),
+             "What is sent. A URL needs one of the last two.")
+      .field("authorization", field::string.used(kSetsUp),
+             "Value of the `Authorization` header for a URL. An empty one removes the login.")
+      .field("tables", field::object(kForwardedShape).list_or_single().used(kSetsUp),
+             "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`. "
+             "The table `*` means all present and future ones.")
+      .field("user", field::string.used(kSetsUp), "Role for the target.")
+      .field("password", field::string.used(kSetsUp), "Its password.")
+      .field("tls", field::boolean.used(kSetsUp), "Use TLS.")
+      .field("authority", field::string.used(kSetsUp), "CA certificate to trust, in PEM. Implies `tls`.")
+      .field("certificate", field::string, "Client certificate, in PEM. Implies `tls`.")
+      .field("key", field::string, "Its private key, in PEM.")
+      .field("consistency", field::string.used(kSetsUp),
+             "Consistency level of the writes to the target. Default: `LOCAL_QUORUM`.")
+      .field("columns", field::string.list_or_single().used(kSetsUp), "Replaces `columns` of every table.")
+      .field("where", field::string.used(kSetsUp), "Replaces `where` of every table.")
+      .field("create_tables", field::boolean,
+             "When the target is checked, create the tables and columns that it lacks. A new or changed uplink "
+             "stores this as `adds_columns`, and adds later columns too.")
+      .field("append_only", field::boolean.used(kSetsUp),
+             "Nobody deletes these rows, so `keep_seconds` does not apply.")
+      .field("keep_bytes", field::integer.used(kSetsUp),
+             "Size limit of each node's backlog. Default: 1 GiB, or a quarter of the disk if that is less.")
+      .field("keep_seconds", field::integer.used(kSetsUp), "Age limit of the backlog. Default: 10 days.")
+      .field("bytes_per_second", field::integer.used(kSetsUp), "Limit on the send rate. Default: 0, no limit.")
+      .field("every_seconds", field::integer.used(kSetsUp),
+             "Collect rows and send them at this interval. Default: 0, at once.")
+      .field("gather_seconds", field::integer.between(0, kUplinkGatherSecondsMax).used(kSetsUp),
+             "Gather steady traffic for this long. Default: 1 for a URL, otherwise 0.")
+      .field("bytes_per_month", field::integer.used(kSetsUp),
+             "Limit on the ring's traffic with the target. Default: 0, no limit.")
+      .field("site", field::string.used(kSetsUp), "Value of a column `site` that leads the target's partition keys.")
+      .field("paused", field::boolean, "Pause or resume the uplink.")
+      .field("copy", field::boolean, "Also send the rows that are already stored.")
+      .field("change", field::boolean, "Change the settings that the request contains, and keep the backlog.")
+      .field("check", field::boolean, "Connect to the target and compare its tables.")
+      .field("skip", field::boolean, "Set aside the rows that keep failing, as rejected.")
+      .field("noted", field::boolean, "Clear the record of rejected and lost rows.")
+      .example(
+          R"({"name": "cloud", "to": [{"host": "db.example.com"}], "tables": [{"keyspace": "plant", "table": "readings"}]})")
+      .responds(field::object(kUplinksShape))
+      .returns(
+          "The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
+          "`different`, `denied` or `unreachable`), `detail`, `added_columns` and `has_rows`. A request to "
+          "create an uplink adds "
+          "`existed` and `settings_differ`. A change that leaves out tables adds `omitted_tables`, and "
+          "`omitted_rows`: their waiting rows, which now count as lost.");
+}
+
+// --- in a setup file --------------------------------------------------------------------------------------------------
+
+bool is_sites_uplink(const UplinkSettings& settings) {
+  return settings.name == fleet::kHubUplink && settings.user.starts_with(kSiteLoginPrefix);
+}
+
+Json list_uplink_setups(const CatalogState& state) {
+  Json all = Json::array();
+  for (const auto& [name, bytes] : entries_under(*state.entries, kUplinkEntryPrefix)) {
+    const Result<UplinkSettings> settings = decode_uplink_entry(bytes);
+    if (!settings || is_sites_uplink(*settings)) continue;
+    Json one = uplink_settings_json(*settings);
+    one["id"] = settings->id;
+    one["create_tables"] = settings->adds_columns;
+    if (!settings->has_default_keep_bytes()) one["keep_bytes"] = settings->keep_bytes;
+    for (const auto& [member, text] : kUplinkTexts) one[member] = (*settings).*text;
+    one["url"] = settings->url;
+    one["authorization"] = settings->authorization;
+    if (!settings->url.empty())
+      for (const char* member : {"to", "tls", "consistency", "create_tables"}) one.erase(member);
+    all.push_back(std::move(one));
+  }
+  return all;
+}
+
+Status put_uplink_setup(setup::Draft& draft, const Json& body) {
+  UplinkSettings settings{.name = string_of(body, "name")}, former;
+  const CatalogEntries existing = entries_under(draft.entries(), kUplinkEntryPrefix);
+  if (const auto found = existing.find(settings.name); found != existing.end()) {
+    TRY(former, decode_uplink_entry(found->second));
+  } else if (existing.size() >= kUplinksMax) {
+    return invalid("there can be at most " + std::to_string(kUplinksMax) + " uplinks: remove one first");
+  }
+  if (is_sites_uplink(former)) return invalid("the uplink hub holds this site's login: choose another name");
+  TRY_STATUS(check_client_certificate(body));
+  TRY_STATUS(read_settings(body, settings));
+  TRY_STATUS(check_same_protocol(former, settings));
+  for (UplinkTable& table : settings.tables)
+    for (const UplinkTable& known : former.tables)
+      if (known.name() == table.name() && known.route.where == table.route.where)
+        table.route.key_names = known.route.key_names;
+  TRY_STATUS(prepare_uplink(settings, draft.schema(), draft.format(), former.tables));
+  settings.id = former.id != 0 ? former.id : draft.new_id();
+  settings.paused = former.paused;
+  settings.copies = former.copies;
+  return draft.change(SetEntry{std::string(kUplinkEntryPrefix) + settings.name, encode_uplink_entry(settings)});
+}
+
+Status remove_uplink_setup(setup::Draft& draft, const Json& listed) {
+  return draft.change(SetEntry{std::string(kUplinkEntryPrefix) + string_of(listed, "name"), std::nullopt});
+}
+
+bool discards_uplink_rows(const Json& listed, const Json& changed) {
+  UplinkSettings before, after;
+  if (changed.is_null() || !read_settings(listed, before) || !read_settings(changed, after)) return true;
+  const auto is_narrowed = [&](const UplinkTable& table) {
+    const auto was = forwarding_of(before, table.name()), is = forwarding_of(after, table.name());
+    if (!was || !is) return was.has_value();
+    const auto is_left_out = [&](const std::string& name) { return std::ranges::count(is->route.columns, name) == 0; };
+    return (!is->route.where.empty() && is->route.where != was->route.where) ||
+           (!is->route.columns.empty() &&
+            (was->route.columns.empty() || std::ranges::any_of(was->route.columns, is_left_out)));
+  };
+  // The default size limit also depends on the disk.
+  return after.keep_bytes < before.keep_bytes || (after.has_default_keep_bytes() && !before.has_default_keep_bytes()) ||
+         (!after.is_append_only && (before.is_append_only || after.keep_seconds < before.keep_seconds)) ||
+         std::ranges::any_of(before.tables, is_narrowed) || std::ranges::any_of(after.tables, is_narrowed);
+}
+
+Task<Status> create_uplink_tables(Node& node, const Json& body) {
+  if (!is_set(body, "create_tables")) co_return Status{};
+  CO_TRY(const auto checks, co_await node.service<Uplinks>().check(string_of(body, "name"), true));
+  for (const Uplinks::TableCheck& check : checks)
+    if (check.finding > Uplinks::TableCheck::Finding::created) co_return fail(Errc::unavailable, check.detail);
+  co_return Status{};
+}
+
 }  // namespace
+
+SetupKind uplink_kind() {
+  return {.section = "uplink",
+          .path = "/api/v1/uplinks",
+          .prefix = kUplinkEntryPrefix,
+          .fields = uplink_post_spec().fields,
+          .key = {"name"},
+          .actions = {"paused", "copy", "change", "check", "skip", "noted"},
+          .secrets = {"password", "key", "authorization"},
+          .sensitive = {"url", "site"},
+          .addresses = {"to", "url", "tls", "authority"},
+          .list = list_uplink_setups,
+          .put = put_uplink_setup,
+          .remove = remove_uplink_setup,
+          .discards = discards_uplink_rows,
+          .follow_up = create_uplink_tables};
+}
 
 void add_uplink_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
-      RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
+      RouteSpec("GET", "/api/v1/uplinks", Need::login,
+                "Lists the uplinks. Passwords, keys and the paths of URLs are not shown.")
           .responds(field::object(kUplinksShape))
           .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
                    "date`, `sending`, `collecting`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, "
                    "`failing_rows`, `rows_may_be_invalid`, "
                    "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows`, `month_bytes`, "
-                   "`over_budget`, `missing_columns` (each "
+                   "`unsent_deletions`, `over_budget`, `missing_columns` (each "
                    "with `to_table`, `columns` and `statement`) and, after an error, "
                    "`trouble`. In a ring these are totals, and `nodes` has each node's own."),
       [&node](const Request&, const Identity& who) {
@@ -348,56 +518,7 @@ void add_uplink_requests(Routes& routes, Node& node) {
         const bool shows_keys = !node.logins().wanted(*schema) || is_superuser(*schema, who.role);
         return answered(list_uplinks(node, Json::object(), shows_keys));
       });
-  routes.add(
-      RouteSpec("POST", "/api/v1/uplinks", Need::administrator,
-                "Creates an uplink and checks its target; repeating that succeeds. With `paused`, `copy`, `change`, "
-                "`check`, `skip` or `noted`, acts on an existing one instead; only the first of these applies.")
-          .field("name", field::string.required(), "Name of the uplink.")
-          .field("to", field::object(kTargetShape).list_or_single().used(kSetsUp),
-                 "Nodes of the target, each with `host` and `port` (default: 9042).")
-          .field("tables", field::object(kForwardedShape).list_or_single().used(kSetsUp),
-                 "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`. "
-                 "The table `*` means all present and future ones.")
-          .field("user", field::string.used(kSetsUp), "Role for the target.")
-          .field("password", field::string.used(kSetsUp), "Its password.")
-          .field("tls", field::boolean.used(kSetsUp), "Use TLS.")
-          .field("authority", field::string.used(kSetsUp), "CA certificate to trust, in PEM. Implies `tls`.")
-          .field("certificate", field::string, "Client certificate, in PEM. Implies `tls`.")
-          .field("key", field::string, "Its private key, in PEM.")
-          .field("consistency", field::string.used(kSetsUp),
-                 "Consistency level of the writes to the target. Default: `LOCAL_QUORUM`.")
-          .field("columns", field::string.list_or_single().used(kSetsUp), "Replaces `columns` of every table.")
-          .field("where", field::string.used(kSetsUp), "Replaces `where` of every table.")
-          .field("create_tables", field::boolean,
-                 "When the target is checked, create the tables and columns that it lacks. A new or changed uplink "
-                 "stores this as `adds_columns`, and adds later columns too.")
-          .field("append_only", field::boolean.used(kSetsUp),
-                 "Nobody deletes these rows, so `keep_seconds` does not apply.")
-          .field("keep_bytes", field::integer.used(kSetsUp),
-                 "Size limit of each node's backlog. Default: 1 GiB, or a quarter of the disk if that is less.")
-          .field("keep_seconds", field::integer.used(kSetsUp), "Age limit of the backlog. Default: 10 days.")
-          .field("bytes_per_second", field::integer.used(kSetsUp), "Limit on the send rate. Default: 0, no limit.")
-          .field("every_seconds", field::integer.used(kSetsUp),
-                 "Collect rows and send them at this interval. Default: 0, at once.")
-          .field("bytes_per_month", field::integer.used(kSetsUp),
-                 "Limit on the ring's traffic with the target. Default: 0, no limit.")
-          .field("site", field::string.used(kSetsUp),
-                 "Value of a column `site` that leads the target's partition keys.")
-          .field("paused", field::boolean, "Pause or resume the uplink.")
-          .field("copy", field::boolean, "Also send the rows that are already stored.")
-          .field("change", field::boolean, "Change the settings that the request contains, and keep the backlog.")
-          .field("check", field::boolean, "Connect to the target and compare its tables.")
-          .field("skip", field::boolean, "Set aside the rows that keep failing, as rejected.")
-          .field("noted", field::boolean, "Clear the record of rejected and lost rows.")
-          .example(
-              R"({"name": "cloud", "to": [{"host": "db.example.com"}], "tables": [{"keyspace": "plant", "table": "readings"}]})")
-          .responds(field::object(kUplinksShape))
-          .returns("The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
-                   "`different`, `denied` or `unreachable`), `detail`, `added_columns` and `has_rows`. A request to "
-                   "create an uplink adds "
-                   "`existed` and `settings_differ`. A change that leaves out tables adds `omitted_tables`, and "
-                   "`omitted_rows`: their waiting rows, which now count as lost."),
-      [&node](const Call& call) { return answered(change_uplink(call.body, node)); });
+  routes.add(uplink_post_spec(), [&node](const Call& call) { return answered(change_uplink(call.body, node)); });
   routes.add(RouteSpec("DELETE", "/api/v1/uplinks", Need::administrator, "Removes an uplink and its backlog.")
                  .field("name", field::string.required(), "Name of the uplink.")
                  .example(R"({"name": "cloud"})")
@@ -407,7 +528,7 @@ void add_uplink_requests(Routes& routes, Node& node) {
   routes.add(RouteSpec("GET", "/api/v1/uplinks/refused", Need::administrator,
                        "Returns the rows that the target rejected or keeps failing.")
                  .parameter("name", field::string.required(), "Name of the uplink.")
-                 .returns("`refused`: the rows as CQL statements, in one string."),
+                 .returns("`refused`: the rows in the uplink's format, in one string."),
              [&node](const Call& call) { return answered(show_refused(string_of(call.query, "name"), node)); });
 }
 

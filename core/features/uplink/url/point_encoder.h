@@ -1,0 +1,61 @@
+// PointEncoder: the rows of a table as InfluxDB's line protocol, with the tags and fields of series::describe(). Pure.
+//
+// Always holds
+//   - a row becomes at most one line, whatever its names and values contain
+//   - a value that the format cannot express is reported in PointLine::fault
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/features/uplink/records.h"
+#include "core/features/uplink/target.h"
+#include "core/series/description.h"
+#include "core/series/tags.h"
+
+namespace ringlet {
+
+// Errc::invalid: the format cannot express the table's rows.
+Status check_url_table(UplinkFormat format, const Table& table);
+
+struct PointStyle {
+  bool has_unsigned = true;  // InfluxDB 1 lacks the type
+  // A field whose type has changed is normally one float. A target that insists on the first type gets each column by itself.
+  bool separates_siblings = false;
+};
+
+struct PointLine {
+  std::string text;             // with its newline; empty if the row has nothing to send
+  const char* fault = nullptr;  // why the row, or one of its values, is left out
+  uint64_t shape = 0;           // equal for lines with the same fields and types
+};
+
+class PointEncoder {
+ public:
+  PointEncoder(const TargetRow& example, std::string measurement);
+  bool fits(const TargetRow& row) const { return row.table == table_ && row.source == source_; }
+
+  // `cells` and `statics` are encoded rows, which replace those of `row`. Either may be empty.
+  PointLine encode(const TargetRow& row, BytesView cells, BytesView statics, Seconds now, PointStyle style);
+  bool deletes(const TargetRow& row) const;
+
+ private:
+  void read_cells(BytesView cells, Seconds now);
+  const CellView* sent_cell(const Column* column) const;
+  series::TagList tags_of(const TargetRow& row, const std::vector<Bytes>& clustering, BytesView statics,
+                          Seconds now) const;
+  void add_field(const series::Field& field, PointStyle style, PointLine& line) const;
+  void add_collection(const Column& column, BytesView cells, Seconds now, PointLine& line) const;
+
+  TableRef table_, source_;
+  series::Description description_;  // of `source_`
+  std::string measurement_;
+  bool has_row_tags_ = false;    // some tags are clustering columns
+  std::vector<CellView> cells_;  // the live ones of the current row, by column
+  // The measurement and tags of the last row, and what they were made of. Empty if they cannot be expressed or reused.
+  std::string series_;
+  Bytes series_key_, series_statics_;
+};
+
+}  // namespace ringlet

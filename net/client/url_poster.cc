@@ -1,0 +1,91 @@
+// The thread also compresses, so that the shard's clients do not wait for that.
+#include "net/client/url_poster.h"
+
+#include <atomic>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "core/compression/deflate.h"
+#include "core/env/run_on.h"
+#include "core/features/spec/remote_url.h"
+#include "core/os/worker_executor.h"
+#include "net/client/address_rule.h"
+#include "net/client/http_client.h"
+
+namespace ringlet::client {
+namespace {
+
+constexpr size_t kPosterResponseBytesMax = size_t{64} << 10;
+
+class HttpUrlPoster final : public UrlPoster {
+ public:
+  HttpUrlPoster(const UplinkSettings& settings, const Clock& clock, const Proxy& proxy)
+      : clock_(clock),
+        url_(settings.url),
+        authorization_(settings.user.empty() && settings.password.empty()
+                           ? settings.authorization
+                           : basic_authorization(settings.user, settings.password)),
+        content_type_(settings.format == UplinkFormat::json ? "application/x-ndjson" : "text/plain; charset=utf-8"),
+        client_({.ca_pem = settings.authority,
+                 .ca_flag = "--to-ca",
+                 .waits = {.cancelled = &stopped_},
+                 .proxy = proxy,
+                 .address_rule = check_destination_address,
+                 .keeps_connection = true,
+                 .resets_connection = true,
+                 .certificate_pem = settings.certificate,
+                 .key_pem = settings.key}) {}
+
+  Task<Result<UrlResponse>> post(std::string body, Instant deadline) override {
+    if (stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
+    if (!worker_) worker_.emplace(clock_, "uplink");
+    const auto exchange = [&] { return post_now(body, deadline); };
+    Result<UrlResponse> response = co_await run_on(*worker_, exchange);
+    wire_bytes_ = std::max(wire_bytes_, client_.wire_bytes());
+    co_return response;
+  }
+
+  uint64_t wire_bytes() const override { return wire_bytes_; }
+  void stop() override { stopped_ = true; }
+
+ private:
+  Result<UrlResponse> post_now(const std::string& body, Instant deadline) {
+    TRY(SecretUrl parsed, parse_secret_url(url_));
+    Bytes packed = pack_gzip(body);
+    const HttpRequest request{
+        .method = "POST",
+        .url = std::move(parsed.url),
+        .headers = {{"User-Agent", "ringlet"}, {"Content-Type", content_type_}, {"Content-Encoding", "gzip"}},
+        .authorization = authorization_,
+        .body_bytes = packed.size(),
+        .body = [&packed]() -> Result<Bytes> { return std::exchange(packed, {}); }};
+    client_.set_deadline(std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos));
+    TRY(const auto response, client_.send(request));
+    const HttpHead& head = response->head();
+    UrlResponse answer{.status = head.status,
+                       .retry_after = seconds(retry_after_seconds(head.header("retry-after"), head.header("date"),
+                                                                  clock_.wall().raw / 1000))};
+    while (answer.body.size() < kPosterResponseBytesMax) {
+      TRY(const Bytes piece, response->read());
+      if (piece.empty()) break;
+      answer.body += piece;
+    }
+    return answer;
+  }
+
+  const Clock& clock_;
+  const std::string url_, authorization_, content_type_;
+  std::atomic<bool> stopped_ = false;
+  HttpClient client_;
+  uint64_t wire_bytes_ = 0;
+  std::optional<WorkerExecutor> worker_;
+};
+
+}  // namespace
+
+std::unique_ptr<UrlPoster> make_url_poster(const UplinkSettings& settings, const Clock& clock, const Proxy& proxy) {
+  return std::make_unique<HttpUrlPoster>(settings, clock, proxy);
+}
+
+}  // namespace ringlet::client

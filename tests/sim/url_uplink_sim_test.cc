@@ -1,0 +1,260 @@
+// Uplinks to a URL: what the receiver gets, and what becomes of its rejections.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "core/features/uplink/uplinks.h"
+#include "tests/sim/url_receiver.h"
+
+namespace ringlet::sim::url_uplink {
+namespace {
+
+struct UrlScene : LoneSite {
+  explicit UrlScene(uint64_t seed) : LoneSite(seed), receiver(seed) {}
+
+  Uplinks& uplinks() { return site.node.node().service<Uplinks>(); }
+  Task<void> dial() {
+    return uplinks().begin(receiver.dialer([this]() -> Node& { return site.node.node(); }));
+  }
+  Task<void> run(std::string statement) { co_await site.cql.must(std::move(statement)); }
+  Task<void> flush() { require_ok(co_await site.node.flush(*site.node.node().catalog().schema()->table("k", "t"))); }
+  Task<void> write(uint64_t time, const std::string& value, const std::string& column = "v") {
+    return run("INSERT INTO k.t (s, time, " + column + ") VALUES ('a', " + std::to_string(time) + ", " + value + ")");
+  }
+  std::string value_at(uint64_t time, const std::string& field = "v") {
+    return receiver.fields["t,s=a " + std::to_string(time * 1'000'000) + " " + field];
+  }
+  Task<UplinkReport> report() { co_return (co_await uplinks().report()).value().at(0).report; }
+  Task<UplinkReport> drain() {
+    for (int second = 0; second < 900 && (co_await report()).waiting_rows > 0; ++second)
+      co_await site.sleep(seconds(1));
+    receiver.apply_late_requests();
+    const UplinkReport last = co_await report();
+    CHECK_MESSAGE(last.waiting_rows == 0, last.trouble);
+    co_return last;
+  }
+  Task<std::string> lines_of(std::string statement) {
+    receiver.lines.clear();
+    co_await run(std::move(statement));
+    co_await drain();
+    std::string text;
+    for (const std::string& line : receiver.lines) text += (text.empty() ? "" : "\n") + line;
+    co_return text;
+  }
+
+  UrlReceiver receiver;
+};
+
+using UrlPlot = Task<void> (*)(UrlScene&);
+
+Task<void> act(UrlScene& scene, UplinkFormat format, UrlPlot plot) {
+  co_await scene.site.start();
+  const std::vector<std::string> tables = {
+      "CREATE TABLE k.t (s text, time timestamp, unit text STATIC, v double, n bigint, note text, m map<text, int>, "
+      "PRIMARY KEY (s, time))"};
+  co_await scene.site.cql.make(tables);
+  const UplinkSettings settings{.name = "web",
+                                .to = {{"receiver", 80}},
+                                .tables = {{"k", "*", {"k", "*", {}}}},
+                                .format = format,
+                                .url = "http://receiver/write"};
+  const auto added = co_await scene.uplinks().add(settings);
+  require_ok(added ? Status{} : fail(added.error()));
+  co_await scene.dial();
+  co_await plot(scene);
+  co_await scene.site.stop();
+}
+
+void play_url(UrlPlot plot, UplinkFormat format = UplinkFormat::line_protocol, uint64_t seed = 1) {
+  UrlScene scene(seed);
+  INFO(scene.note.text());
+  scene.site.world.run(act(scene, format, plot));
+}
+
+Task<void> expect_lines(UrlScene& scene, std::string statement, std::string expected) {
+  const std::string lines = co_await scene.lines_of(std::move(statement));
+  CHECK(lines == expected);
+}
+
+TEST_CASE("url uplink: a row is one line with its types, and what the format cannot express is counted") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    co_await expect_lines(
+        scene, "INSERT INTO k.t (s, time, unit, v, n, note, m) VALUES ('a b,=', -1, 'C', 2, 3, 'x\"\\\ny', {'k': 1})",
+        R"(t,s=a\ b\,\=,unit=C n=3i,note="x\"\\\ny",v=2,m="{\"k\": 1}" -1000000)");
+    co_await expect_lines(scene, "INSERT INTO k.t (s, time, v) VALUES ('a b,=', 1, 0.1)",
+                          R"(t,s=a\ b\,\=,unit=C v=0.1 1000000)");
+    co_await expect_lines(scene, "INSERT INTO k.t (s, time, v, n) VALUES ('a', 1, NaN, 1)", "t,s=a n=1i 1000000");
+    co_await expect_lines(scene, "INSERT INTO k.t (s, time, v) VALUES ('a\nb', 1, 1)", "");
+    co_await expect_lines(scene, "INSERT INTO k.t (s, time, v) VALUES ('a', '2300-01-01', 1)", "");
+    for (const std::string rows : {" AND time = 1", " AND time > 1", ""})
+      co_await expect_lines(scene, "DELETE FROM k.t WHERE s = 'a'" + rows, "");
+    co_await scene.run(
+        "CREATE TABLE k.u (id int, day date, at timestamp, channel int, f float, b boolean, PRIMARY KEY ((id, day), "
+        "at, channel))");
+    co_await expect_lines(scene,
+                          "INSERT INTO k.u (id, day, at, channel, f, b) VALUES (7, '1970-01-01', 1, 2, 0.1, true)",
+                          "u,channel=2,id=7 b=true,f=0.1 1000000");
+    const UplinkReport report = co_await scene.drain();
+    CHECK(report.sent_rows == 3);
+    CHECK(report.refused_rows == 3);
+    CHECK(report.unsent_deletions == 3);
+  });
+}
+
+TEST_CASE("url uplink: the feed has each write and deletion with its timestamp") {
+  play_url(
+      [](UrlScene& scene) -> Task<void> {
+        const std::string head = R"({"keyspace":"k","table":"t","op":)", time = R"("time":"1970-01-01 00:00:00.001Z")",
+                          row = R"("key":{"s":"a",)" + time + "}", where = " USING TIMESTAMP 9 WHERE s = 'a'";
+        co_await expect_lines(scene, "INSERT INTO k.t (s, time, v, m) VALUES ('a', 1, NaN, {'k': 1}) USING TIMESTAMP 5",
+                              head + R"("delete_cells","timestamp":4,)" + row + ",\"columns\":[\"m\"]}\n" + head +
+                                  R"("insert","timestamp":5,)" + row +
+                                  R"(,"values":{"v":"NaN"},"elements":[{"column":"m","key":"k","value":1}]})");
+        co_await expect_lines(scene, "UPDATE k.t USING TIMESTAMP 6 SET unit = 'C' WHERE s = 'a'",
+                              head + R"("update","timestamp":6,"key":{"s":"a"},"static":true,"values":{"unit":"C"}})");
+        co_await expect_lines(scene, "DELETE v, m['k'] FROM k.t" + where + " AND time = 1",
+                              head + R"("delete_cells","timestamp":9,)" + row +
+                                  R"(,"columns":["v"],"elements":[{"column":"m","key":"k"}]})");
+        co_await expect_lines(scene, "DELETE FROM k.t" + where + " AND time = 1",
+                              head + R"("delete_row","timestamp":9,)" + row + "}");
+        co_await expect_lines(scene, "DELETE FROM k.t" + where + " AND time > 1",
+                              head + R"("delete_range","timestamp":9,"key":{"s":"a"},"start":{"key":{)" + time +
+                                  R"(},"inclusive":false},"end":null})");
+        co_await expect_lines(scene, "DELETE FROM k.t" + where,
+                              head + R"("delete_partition","timestamp":9,"key":{"s":"a"}})");
+        const std::string expiring =
+            co_await scene.lines_of("INSERT INTO k.t (s, time, v) VALUES ('b', 1, 1) USING TTL 60");
+        CHECK(expiring.contains(R"("values":{"v":1.0},"expires":)"));
+      },
+      UplinkFormat::json);
+}
+
+TEST_CASE("url uplink: the newer value wins through lost requests, flushes, copies and power cuts") {
+  for (uint64_t seed = 1; seed <= 6; ++seed)
+    play_url(
+        [](UrlScene& scene) -> Task<void> {
+          std::map<uint64_t, std::string> newest;
+          for (int step = 1; step <= 150; ++step) {
+            if (roll(scene.dice, 15) == 0)
+              scene.receiver.weather = {.is_down = roll(scene.dice, 2) == 0, .cut_percent = 15, .deaf_percent = 15};
+            const uint64_t time = roll(scene.dice, 30), event = roll(scene.dice, 40);
+            co_await scene.write(time, newest[time] = std::to_string(step));
+            co_await scene.site.sleep(millis(300));
+            if (event < 4) co_await scene.flush();
+            if (event == 4) require_ok(co_await scene.uplinks().copy("web"));
+            if (event > 30)
+              co_await scene.run("UPDATE k.t USING TIMESTAMP 5 SET v = -1 WHERE s = 'a' AND time = " +
+                                 std::to_string(time));
+            if (event != 5) continue;
+            scene.site.shards = 1 + roll(scene.dice, 2);
+            co_await scene.site.lose_power(roll(scene.dice, 1000));
+            co_await scene.dial();
+          }
+          scene.receiver.weather = {};
+          co_await scene.drain();
+          for (const auto& [time, value] : newest) CHECK(scene.value_at(time) == value);
+        },
+        UplinkFormat::line_protocol, seed);
+}
+
+TEST_CASE("url uplink: the newer value wins over a request that the target applies late") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    scene.receiver.weather.late_percent = 100;
+    co_await scene.write(1, "1");
+    co_await scene.site.sleep(millis(500));
+    scene.receiver.weather = {};
+    co_await scene.site.sleep(seconds(5));
+    co_await scene.write(1, "2");
+    co_await scene.drain();
+    CHECK(scene.value_at(1) == "2");
+  });
+}
+
+TEST_CASE("url uplink: the newer value wins although only the backlog still has the row") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    scene.receiver.weather.is_down = true;
+    for (const char* value : {"1", "2", "3"}) {
+      co_await scene.flush();
+      co_await scene.site.lose_power(1);
+      co_await scene.dial();
+      for (uint64_t time = 0; time < 20; ++time) co_await scene.write(time, value);
+      for (uint64_t time = 20; time < 24; ++time)
+        co_await scene.write(time, "'" + std::string(30'000, 'x') + "'", "note");
+    }
+    co_await scene.run("TRUNCATE k.t");
+    scene.receiver.weather = {};
+    co_await scene.drain();
+    for (uint64_t time = 0; time < 20; ++time) CHECK(scene.value_at(time) == "3");
+  });
+}
+
+TEST_CASE("url uplink: a partial write counts exactly the dropped rows, in few requests") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    co_await scene.write(0, "1", "n");
+    co_await scene.drain();
+    co_await scene.run("DROP TABLE k.t");
+    co_await scene.run("CREATE TABLE k.t (s text, time timestamp, v double, n double, PRIMARY KEY (s, time))");
+    scene.receiver.weather.is_down = true;
+    for (uint64_t time = 1; time <= 600; ++time) co_await scene.write(time, "1.5", time % 2 == 0 ? "v" : "n");
+    scene.receiver.weather = {};
+    const UplinkReport report = co_await scene.drain();
+    CHECK(report.refused_rows == 300);
+    CHECK(scene.receiver.fields.size() == 301);
+    CHECK(scene.receiver.requests < 50);
+  });
+}
+
+TEST_CASE("url uplink: a row that is too large or always rejected blocks no other") {
+  for (const UplinkFormat format : {UplinkFormat::line_protocol, UplinkFormat::json})
+    play_url(
+        [](UrlScene& scene) -> Task<void> {
+          uint64_t time = 0;
+          for (const int status : {400, 413, 500}) {
+            scene.receiver.weather.is_down = true;
+            co_await scene.write(++time, "'poison'", "note");
+            for (int i = 0; i < 40; ++i) co_await scene.write(++time, "1");
+            scene.receiver.weather = {.body_bytes_max = 400, .poison = "poison", .poison_status = status};
+            co_await scene.site.sleep(seconds(90));
+          }
+          const UplinkReport report = co_await scene.report();
+          CHECK(report.sent_rows == 120);
+          CHECK(report.refused_rows == 2);
+          CHECK(report.failing_rows == 1);
+        },
+        format);
+}
+
+TEST_CASE("url uplink: a target that rejects everything loses no row, and Retry-After is kept") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    uint64_t time = 0;
+    for (const int status : {301, 400, 401, 403, 404, 413, 429, 500, 503}) {
+      scene.receiver.weather.answer = UrlResponse{status, "secret", seconds(status == 429 ? 400 : 0)};
+      const uint64_t requests = scene.receiver.requests;
+      for (int i = 0; i < 3; ++i) co_await scene.write(++time, "'C', 1", "unit, v");
+      co_await scene.site.sleep(seconds(200));
+      const UplinkReport report = co_await scene.report();
+      CHECK(report.trouble.contains("HTTP " + std::to_string(status)));
+      CHECK(!report.trouble.contains("secret"));
+      if (status == 429) CHECK(scene.receiver.requests == requests + 1);
+      scene.receiver.weather = {};
+      co_await scene.drain();
+      CHECK(scene.receiver.fields.size() == time);
+    }
+  });
+}
+
+TEST_CASE("url uplink: a row that expires while it waits counts as lost") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    scene.receiver.weather.is_down = true;
+    co_await scene.run("INSERT INTO k.t (s, time, v) VALUES ('a', 1, 1) USING TTL 5");
+    co_await scene.site.sleep(seconds(10));
+    scene.receiver.weather = {};
+    const UplinkReport report = co_await scene.drain();
+    CHECK(report.expired_rows == 1);
+  });
+}
+
+}  // namespace
+}  // namespace ringlet::sim::url_uplink
