@@ -336,7 +336,7 @@ std::string shown_settings(const ServeConfig& config) {
   shown.proxy.erase(0, shown.proxy.rfind('@') + 1);
   std::string text;
   for (const Setting& setting : kSettings)
-    if (is_given(config, setting.name))
+    if (std::ranges::count(config.given, std::string_view(setting.name)) > 0)
       text += std::string(setting.name) + " = " +
               std::visit([&](auto member) { return shown_value(shown.*member); }, setting.member) + "\n";
   return text;
