@@ -138,6 +138,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "uplink site", {kUnset, "north"}, "uplink"},
       {kScene, "uplink wildcard", {kUnset, "if it creates tables"}, "uplink"},
       {kScene, "uplink to a hub", {kUnset, kUnset, "yes", "with a daily limit of 100000"}, "uplink"},
+      {kScene, "hub offers a setup", {kUnset, "yes"}, "uplink"},
       {kScene, "hub offers an update", {kUnset, "yes"}, "uplink"},
       {kScene, "uplink to a url", {kUnset, kUnset, "line protocol", "json"}},
       {kScene, "target", {"steady", "outages", "outages", "lossy link", "full at times"}, "uplink"},

@@ -13,6 +13,7 @@
 #include "core/features/fleet/updates/installer.h"
 #include "core/features/fleet/updates/rollouts.h"
 #include "core/features/uplink/uplinks.h"
+#include "net/admin/setup/setup_service.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/hub_link.h"
@@ -39,6 +40,7 @@ class UplinkFeature final : public Feature {
     for (size_t m = 0; m < scene_.cluster.size(); ++m)
       scene_.cluster.node(m).enable_services().dial_uplink =
           is_hub() ? hub_dialer(door) : cloud_.dialer(static_cast<int>(m));
+    if (is_hub() && plan_.has("hub offers a setup")) prepare_setup();
     if (!is_hub() || !plan_.has("hub offers an update")) co_return;
     hub_updates::Signer signer(1);
     update_ = signer.update(2);
@@ -50,6 +52,7 @@ class UplinkFeature final : public Feature {
   Task<void> step(int round) override {
     if (round < first_round_) co_return;
     if (round == first_round_) co_await add();
+    if (!setup_.empty() && round == first_round_ + kRounds / 4) co_await roll_out_setup();
     if (!update_.empty() && round == first_round_ + kRounds / 3) co_await roll_out_update();
     if (plan_["uplink tables"].contains("roll-up") && tables_.size() == 1 && scene_.needs_change_log)
       co_await add_rollup();
@@ -117,14 +120,43 @@ class UplinkFeature final : public Feature {
     return on_target([this](Node& node) { return node.service<fleet::Hub>().set_limits("north", limits_); });
   }
 
+  Task<void> offer_to_all(const Bytes& file) {
+    return on_target([&file](Node& node) -> Task<Status> {
+      CO_TRY(const std::string id, co_await node.service<Rollouts>().store("", 0, file));
+      co_return co_await node.service<Rollouts>().offer(id, [](Rollout& rollout) { rollout.share = 100; });
+    });
+  }
+
+  void prepare_setup() {
+    SeededRngSource rng(1);
+    const std::string key = make_signing_key(rng).value();
+    setup_ = sign_setup("[hub]\naddresses = ['moved']\n", 1, {"*"}, key, rng).value();
+    for (size_t m = 0; m < scene_.cluster.size(); ++m)
+      scene_.cluster.node(m).enable_services().hub_setup_key =
+          public_key_pem(public_key_line(key, rng).value()).value();
+  }
+
+  // The uplink changes its address amid its backlog, unless the weather prevents that.
+  Task<void> roll_out_setup() {
+    co_await offer_to_all(setup_);
+    bool has_moved = false;
+    for (int step = 0; step < 6 && !has_moved; ++step) {
+      std::ignore = co_await scene_.ask([&has_moved](Node& node) {
+        if (node.find_service<setup::Applier>() == nullptr) http::add_setup(node, {});
+        auto& client = node.service<fleet::HubClient>();
+        has_moved = client.status().hosts == std::vector<UplinkHost>{{"moved"}};
+        return client.report_now();
+      });
+      co_await scene_.sleep(seconds(1));
+    }
+    if (has_moved) add_figure("combined: setups from a hub");
+  }
+
   // It meets the backlog, the weather and the planned power cuts of its round, which may also prevent it.
   Task<void> roll_out_update() {
     constexpr int kUpdateStepsMax = 20;
     co_await scene_.join_background();
-    co_await on_target([this](Node& node) -> Task<Status> {
-      CO_TRY(const std::string id, co_await node.service<Rollouts>().store("", 0, update_));
-      co_return co_await node.service<Rollouts>().offer(id, [](Rollout& rollout) { rollout.share = 100; });
-    });
+    co_await offer_to_all(update_);
     co_await scene_.insist("rollout allow", [](Node& node) { return allow_hub_updates(node.catalog(), true); });
     for (int step = 0; step < kUpdateStepsMax && updated_.size() < scene_.cluster.size(); ++step) {
       for (size_t m = 0; m < scene_.cluster.size(); ++m) std::ignore = act_as_firmware(m);  // it may have no power
@@ -399,7 +431,7 @@ class UplinkFeature final : public Feature {
   const std::string name_ = is_hub() ? fleet::kHubUplink : "cloud";
   SimTarget cloud_;
   fleet::SiteLimits limits_;
-  Bytes update_;
+  Bytes setup_, update_;
   std::set<size_t> updated_;  // machines
   const int first_round_;
   std::vector<std::string> tables_;
