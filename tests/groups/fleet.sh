@@ -8,6 +8,7 @@ if RINGLET_SITES=${RINGLET_SITES:-1000} RINGLET_SIM_SEEDS=${RINGLET_SIM_SEEDS:-1
 else
   count 0 1
 fi
+RINGLET_SETUP_SITES=${RINGLET_SETUP_SITES:-20} run_counted tests/compat/hub_setups/run.sh three_changes
 run_counted tests/compat/gateway/rolling.sh --hub
 firmware/build.sh x86-64
 run_counted tests/compat/gateway/on_image.sh x86-64 fleet
