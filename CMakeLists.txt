@@ -110,7 +110,7 @@ endif()
 
 # --- tests --------------------------------------------------------------------------------------------------------
 # tests/sim holds the simulated seams (a library that unit tests use too) and the tests that run on them (*_test.cc).
-ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/legacy core/features net/mqtt)
+ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/legacy core/features net/admin net/mqtt)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
