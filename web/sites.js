@@ -2,7 +2,7 @@
 //
 // What a site reports is shown as plain text, never as advice with commands.
 import { dialog } from "./dialog.js";
-import { button, h, heading, link, prose, say } from "./elements.js";
+import { button, download, h, heading, link, prose, say } from "./elements.js";
 import {
   checkField,
   confirmRemoval,
@@ -45,9 +45,10 @@ const figuresOf = (/** @type {Site} */ site) =>
   figures.map(([, of], i) => say(i === 0 || site.last_contact_ms ? of(site) : ""));
 
 /** @param {Site} site */
-const remarksOf = ({ state, findings, lacks_ca, invitation_expires_ms: expires }) => [
+const remarksOf = ({ state, findings, lacks_ca, setup_error, invitation_expires_ms: expires }) => [
   ...(state === "cloned" ? ["Two machines use this site's login."] : []),
   ...findings.map(({ title }) => title),
+  ...(setup_error ? [`It has not applied a setup: ${setup_error}`] : []),
   ...(lacks_ca ? ["It lacks the hub's new CA."] : []),
   ...(expires && expires > Date.now() ? [`Its invitation is valid until ${when(expires)}.`] : []),
 ];
@@ -110,6 +111,20 @@ function invite(site) {
   );
 }
 
+/** @param {string} name */
+async function showDiagnosis(name) {
+  const { waiting, received_ms, report } = await ask(`${path}/diagnosis?name=${name}`);
+  dialog(
+    say(`Diagnosis of ${name}`),
+    [
+      h("p", {}, received_ms ? `The site sent its last one ${timeOf(received_ms)}.` : "The site has sent none."),
+      waiting && h("p", {}, "A request is open. The site answers it with its next report."),
+      received_ms && button("Download", () => download(`${name}-diagnosis.txt`, report), "below"),
+    ],
+    [["Request a new one", () => ask(path, { action: "diagnose", name }).then(() => showDiagnosis(name))]],
+  );
+}
+
 /** @param {Site} site */
 function showSite(site) {
   const { name } = site,
@@ -121,10 +136,16 @@ function showSite(site) {
     { class: "facts site" },
     fact("Keyspaces", say(site.keyspaces.join(", "))),
     figuresOf(site).map((value, i) => fact(figures[i][0], value)),
+    fact("Setup revision", say(String(site.setup_revision || ""))),
+    site.findings.map(({ cause }) => fact("Cause", say(cause ?? ""))),
   );
   dialog(
     say(`${name}: ${site.state}`),
-    [remarksOf(site).map((text) => h("p", { class: "warned" }, say(text))), facts],
+    [
+      remarksOf(site).map((text) => h("p", { class: "warned" }, say(text))),
+      facts,
+      site.allows_diagnosis && button("Diagnosis…", () => showDiagnosis(name), "below"),
+    ],
     [
       ["Invite again…", () => invite(site)],
       [
@@ -211,7 +232,7 @@ const progressOf = (/** @type {Progress} */ { state, percent, detail }) =>
 /** @param {Rollout} [rollout] the one to change */
 function offerForm(rollout) {
   const percent = { type: "number", min: 0, max: 100, required: true };
-  const file = textField("Signed update file", { type: "file", required: true }),
+  const file = textField("Signed update file", { type: "file", required: true }, "Firmware, or a signed setup."),
     share = textField("Percentage of all sites", { ...percent, value: rollout?.share ?? 10 }),
     listed = textField("Also these sites", { value: rollout?.listed.join(", "), placeholder: "north, south" }),
     failed = textField("Stop if more than this percentage fails", { ...percent, value: rollout?.max_failed ?? 10 }),
@@ -249,7 +270,7 @@ function offerForm(rollout) {
 
 /** @type {(rollout: Rollout, latest: () => Rollout) => HTMLElement} */
 function rolloutRow({ id, version, board, share, listed, stopped, counts }, latest) {
-  const name = `${version} for ${board}`,
+  const name = board === "setup" ? `Setup revision ${version}` : `${version} for ${board}`,
     whom = [
       ...(share > 0 ? [`${share} % of the sites`] : []),
       ...(listed.length > 5 ? [`${listed.length} listed sites`] : listed),

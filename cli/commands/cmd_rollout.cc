@@ -1,10 +1,11 @@
-// ringlet rollout: offers a firmware update to a hub's sites, and gives or withdraws a site's permission.
+// ringlet rollout: offers a firmware update or a setup to a hub's sites, signs setups, and gives or withdraws a site's permission.
 #include <cstdio>
 
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/setup_signing.h"
 #include "cli/gateway/firmware_client.h"
 #include "cli/sizes.h"
 #include "core/base/json.h"
@@ -18,6 +19,7 @@ struct RolloutWork {
   AdminOptions admin;
   std::string action = "list", what, sites, silent;
   std::optional<uint32_t> share, max_failed;
+  SetupSigning signing;
 };
 
 std::string rollout_word(const Json& json, const char* name) {
@@ -31,8 +33,13 @@ void print_rollouts(const Json& json) {
     std::string to = rollout.at("share") == 0 ? "" : rollout_word(rollout, "share") + "% of the sites";
     for (const Json& site : rollout.at("listed")) to += (to.empty() ? "" : ", ") + printable(site.get<std::string>());
     const std::string stopped = rollout_word(rollout, "stopped");
-    std::printf("version %s for %s %s%s\n", rollout_word(rollout, "version").c_str(),
-                rollout_word(rollout, "board").c_str(),
+    const bool is_setup = rollout.at("board") == "setup";
+    std::string name = "version " + rollout_word(rollout, "version") + " for " + rollout_word(rollout, "board");
+    if (is_setup)
+      name = "setup revision " + rollout_word(rollout, "version") + " (ID " + rollout_word(rollout, "id") + ")";
+    if (is_setup && rollout.at("share") != 0 && rollout.at("signed_for") != Json::array({"*"}))
+      to += ", as far as it is signed for them: " + rollout_word(rollout, "signed_for");
+    std::printf("%s %s%s\n", name.c_str(),
                 stopped.empty() ? "is offered to " : "is STOPPED: ", (stopped.empty() ? to : stopped).c_str());
     std::vector<std::vector<std::string>> rows;
     for (const Json& site : rollout.at("sites")) {
@@ -42,7 +49,10 @@ void print_rollouts(const Json& json) {
     if (!rows.empty())
       std::fputs(text_table({"site", "state", "% downloaded", "detail"}, rows).c_str(), stdout);
     else if (stopped.empty())
-      std::puts("a site gets it with its next report, if it allows updates and runs an older system on that board");
+      std::puts(
+          is_setup
+              ? "a site gets it with its next report, if it runs with --hub-setup-key"
+              : "a site gets it with its next report, if it allows updates and runs an older system on that board");
   }
 }
 
@@ -62,7 +72,7 @@ Result<std::string> upload_to_hub(const RolloutWork& work) {
     if (answer) id = rollout_word(Json::parse(*answer), "id");
     return answer;
   });
-  TRY_STATUS(hub.upload(work.what, "/rollouts/file"));
+  TRY_STATUS(hub.upload(work.what, "/rollouts/file", true));
   return id;
 }
 
@@ -70,10 +80,14 @@ Result<std::string> rollout_id(const RolloutWork& work) {
   TRY(const std::string text, ask_admin(work.admin.address, "GET", kRolloutsPath));
   if (work.action == "add") return upload_to_hub(work);
   const Json rollouts = Json::parse(text).at("rollouts");
-  if (work.what.empty() && rollouts.size() > 1)
-    return invalid("the hub offers several updates; name the board: ringlet rollout " + work.action + " BOARD");
+  std::vector<std::string> ids;
   for (const Json& rollout : rollouts)
-    if (work.what.empty() || rollout.at("board") == work.what) return rollout_word(rollout, "id");
+    if (work.what.empty() || rollout.at("board") == work.what || rollout.at("id") == work.what)
+      ids.push_back(rollout_word(rollout, "id"));
+  if (ids.size() == 1) return ids.front();
+  if (!ids.empty())
+    return invalid("the hub offers several updates; name the board, or a setup's ID: ringlet rollout " + work.action +
+                   " BOARD");
   return fail(Errc::not_found, "the hub offers no such update; `ringlet rollout list` lists its updates");
 }
 
@@ -111,16 +125,39 @@ int add(const RolloutWork& work) {
   return change(work);
 }
 
+int print_signing_key(const RolloutWork& work) {
+  const auto key = ensure_signing_key(work.what);
+  if (!key) return fail_with(key.error());
+  std::puts((work.admin.json ? Json{{"public_key", *key}}.dump() : *key).c_str());
+  return kDone;
+}
+
+int sign_for_sites(const RolloutWork& work) {
+  SetupSigning signing = work.signing;
+  signing.file = work.what;
+  signing.sites = split_list(work.sites);
+  const auto revision = sign_setup_file(signing);
+  if (!revision) return fail_with(revision.error());
+  const std::string text =
+      "signed revision " + std::to_string(*revision) + " for " + (work.sites == "*" ? "all sites" : work.sites);
+  std::puts((work.admin.json ? Json{{"revision", *revision}}.dump() : text).c_str());
+  return kDone;
+}
+
 }  // namespace
 
 void add_rollout(CommandLine& line) {
-  Verb* command = line.add_verb("rollout", "update the firmware of a hub's sites");
+  Verb* command = line.add_verb("rollout", "update the firmware or the setup of a hub's sites");
   auto work = std::make_shared<RolloutWork>();
-  command->add_option("file", &work->what, "for add, the update file; otherwise the board, if the hub offers several");
+  command->add_option("file", &work->what,
+                      "the file; for remove, stop and resume, the board or a setup's ID, if the hub offers several");
   command->add_option("--share", &work->share, "offer it to this share of the sites")
       ->type_name("PERCENT")
       ->between(1, 100);
-  command->add_option("--sites", &work->sites, "offer it to these sites, separated by commas")->type_name("NAMES");
+  command
+      ->add_option("--sites", &work->sites,
+                   "offer it to these sites, separated by commas; for sign, also patterns such as store-* or *")
+      ->type_name("NAMES");
   command->add_option("--max-failed", &work->max_failed, "stop when more of the sites that began to install fail")
       ->type_name("PERCENT")
       ->between(0, 100)
@@ -128,19 +165,28 @@ void add_rollout(CommandLine& line) {
   command->add_option("--silent", &work->silent, "a site that has not finished after this time has failed")
       ->type_name("TIME")
       ->preset("1h");
+  command->add_option("--signing-key", &work->signing.key_file, "the private key from `ringlet rollout key`")
+      ->type_name("FILE");
+  command->add_option("--out", &work->signing.out, "where to write the signed setup")->type_name("FILE");
+  command->add_option("--revision", &work->signing.revision, "the setup's revision, instead of the one in its file")
+      ->type_name("N");
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet rollout add ringlet-x86-64.update --share 10", "update a tenth of the sites"},
                          {"ringlet rollout allow", "let the hub update and reboot this site's gateways"}});
   command->add_actions(
-      work, {{"list", "", "on a hub: list the updates and their sites", list},
-             {"add", "FILE [--share --sites --max-failed --silent]", "on a hub: offer an update, or change who gets it",
-              add, "offer"},
-             {"remove", "[BOARD]", "on a hub: delete an update", change},
-             {"stop", "[BOARD]", "on a hub: stop offering an update", change},
-             {"resume", "[BOARD]", "on a hub: offer a stopped update again", change},
-             {"allow", "", "on a site: install the hub's updates", set_permission},
-             {"forbid", "", "on a site: do not install the hub's updates", set_permission},
-             {"status", "", "on a site: show the permission and an update's progress", show_permission}});
+      work,
+      {{"list", "", "on a hub: list the updates and their sites", list},
+       {"add", "FILE [--share --sites --max-failed --silent]",
+        "on a hub: offer an update or a signed setup, or change who gets it", add, "offer"},
+       {"remove", "[BOARD]", "on a hub: delete an update", change},
+       {"stop", "[BOARD]", "on a hub: stop offering an update", change},
+       {"resume", "[BOARD]", "on a hub: offer a stopped update again", change},
+       {"key", "FILE", "print the public half of a key for signing setups, and create the key if it is missing",
+        print_signing_key},
+       {"sign", "FILE --signing-key --sites --out [--revision]", "sign a setup file for these sites", sign_for_sites},
+       {"allow", "", "on a site: install the hub's updates", set_permission},
+       {"forbid", "", "on a site: do not install the hub's updates", set_permission},
+       {"status", "", "on a site: show the permission and an update's progress", show_permission}});
 }
 
 }  // namespace ringlet::cli

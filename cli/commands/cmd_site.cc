@@ -1,4 +1,6 @@
 // ringlet site, on a hub, and ringlet hub, on a site.
+#include <unistd.h>
+
 #include <cstdio>
 
 #include "cli/client/text_table.h"
@@ -9,6 +11,7 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/data/time_text.h"
+#include "core/features/fleet/sites/records.h"
 #include "net/client/whole_file.h"
 
 namespace ringlet::cli {
@@ -16,10 +19,10 @@ namespace {
 
 struct SiteWork {
   AdminOptions admin;
-  std::string action = "list", name, ca_file, daily_limit;
+  std::string action = "list", name, ca_file, daily_limit, wait = "30m";
   std::vector<std::string> keyspaces, addresses;
   std::optional<uint32_t> hours, connections;
-  bool replaces = false;
+  bool replaces = false, shows_last = false;
   Json body;
 };
 
@@ -58,17 +61,25 @@ void print_sites(const Json& json) {
                     grouped(number("backlog_rows")), grouped(number("lost_rows")),
                     number("disk_total_bytes") == 0 ? "-" : byte_size(number("disk_free_bytes")),
                     text_of(site, "version"), byte_size(number("month_bytes"))});
+    const Json revision = site.value("setup_revision", Json());
+    rows.back().push_back(revision.is_null() ? "-" : revision == 0 ? "none" : revision.dump());
     for (const Json& finding : site.at("findings"))
-      notes += name + " reports " + text_of(finding, "code") + ": " + text_of(finding, "title") + "\n";
+      notes += name + " reports " + text_of(finding, "code") + ": " + text_of(finding, "title") +
+               (finding.value("cause", "").empty() ? "" : " " + text_of(finding, "cause")) + "\n";
+    if (!site.value("setup_error", "").empty())
+      notes += name + " has not applied a setup: " + text_of(site, "setup_error") + "\n";
     if (site.at("lacks_ca").get<bool>()) notes += name + " lacks the hub's newest CA\n";
     if (!site.at("invitation_expires_ms").is_null())
       notes += name + " has an unused token, valid until " + time_of(site, "invitation_expires_ms") + " UTC\n";
   }
+  if (!json.value("unknown", Json()).empty())
+    notes +=
+        "unknown sites have tried to log in: " + list_of(json, "unknown") + "; after a restore, invite them again\n";
   if (json.at("needs_review").get<bool>())
     notes += "the hub was restored: repeat any revocation since the backup, then run `ringlet site reviewed`\n";
-  const std::string table = text_table(
-      {"site", "state", "contact (UTC)", "newest reading", "backlog", "lost", "disk free", "version", "this month"},
-      rows);
+  const std::string table = text_table({"site", "state", "contact (UTC)", "newest reading", "backlog", "lost",
+                                        "disk free", "version", "this month", "setup"},
+                                       rows);
   std::printf("%s%s", rows.empty() ? "there are no sites: `ringlet site add` adds one\n" : table.c_str(),
               notes.c_str());
 }
@@ -79,6 +90,8 @@ void print_site_answer(const SiteWork& work, const Json& json) {
     std::fflush(stdout);
     std::fprintf(stderr, "run `ringlet hub join TOKEN` on the site by %s UTC; it will connect to %s\n",
                  time_of(json, "expires_ms").c_str(), list_of(json, "addresses").c_str());
+  } else if (work.action == "noted") {
+    std::puts("the rows that earlier boxes left behind no longer count as lost");
   } else if (work.action == "reviewed") {
     std::puts("the sites are marked as reviewed");
   } else {
@@ -96,7 +109,33 @@ int change_site(const SiteWork& work) {
                       [&work](const Json& json) { print_site_answer(work, json); });
 }
 
+Result<std::string> fetch_diagnosis(const SiteWork& work) {
+  if (!is_uplink_name(work.name)) return invalid("there is no such site: `ringlet site list` shows the names");
+  if (!work.shows_last) TRY_STATUS(post(work.admin, "/api/v1/sites", work.body));
+  for (uint64_t waited = 0;; ++waited) {
+    TRY(std::string text, ask_admin(work.admin.address, "GET", "/api/v1/sites/diagnosis?name=" + work.name));
+    const Json json = Json::parse(text);
+    const bool is_waiting = json.at("waiting") == true;
+    if (!json.at("received_ms").is_null() && (work.shows_last || !is_waiting)) return text;
+    if (!is_waiting) return invalid("the hub has no diagnosis of " + work.name + ": request one without --last");
+    if (work.shows_last || waited >= *parse_seconds(work.wait))
+      return fail(Errc::timeout, "the site has not answered yet. The request stays open, and `ringlet site diagnose " +
+                                     work.name + " --last` shows the answer later");
+    if (waited == 0) std::fprintf(stderr, "waiting for the next report of %s\n", work.name.c_str());
+    sleep(1);
+  }
+}
+
+int diagnose_site(const SiteWork& work) {
+  return print_answer(fetch_diagnosis(work), work.admin.json, [&work](const Json& json) {
+    std::printf("The site %s sent this at %s UTC. The hub has not verified it.\n\n%s", work.name.c_str(),
+                time_of(json, "received_ms").c_str(),
+                fleet::limited_lines(json.at("report").get<std::string>(), fleet::kDiagnosisBytesMax).c_str());
+  });
+}
+
 Status prepare(SiteWork& work) {
+  TRY_STATUS(parse_seconds(work.wait));
   if (work.action == "set" && !work.connections && work.daily_limit.empty())
     return fail(Errc::config, "set needs --daily-limit or --connections");
   work.body["action"] = work.action == "add" ? "invite" : work.action;
@@ -178,17 +217,21 @@ void add_site(CommandLine& line) {
       ->type_name("SIZE");
   command->add_option("--connections", &work->connections,
                       "connections that the site may have to each node (default: 16)");
+  command->add_option("--wait", &work->wait, "how long to wait for the site's diagnosis")->type_name("TIME");
+  command->add_flag("--last", work->shows_last, "show the last diagnosis instead of requesting one");
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet site add north --keyspace plant --user admin", "print a token for the site north"}});
   command->checks([work] { return prepare(*work); });
-  command->add_actions(work,
-                       {{"list", "", "list the sites, worst first", list},
-                        {"add", "NAME --keyspace [--address --hub-ca --hours --replace --daily-limit --connections]",
-                         "invite a site: print a token for one use", change_site, "invite"},
-                        {"set", "NAME [--daily-limit --connections]", "change a site's limits", change_site},
-                        {"remove", "NAME", "end a site's access and take it off the list", change_site},
-                        {"revoke", "NAME", "end a site's access, but keep it on the list", change_site},
-                        {"reviewed", "", "confirm the list after a restore", change_site}});
+  command->add_actions(
+      work, {{"list", "", "list the sites, worst first", list},
+             {"add", "NAME --keyspace [--address --hub-ca --hours --replace --daily-limit --connections]",
+              "invite a site: print a token for one use", change_site, "invite"},
+             {"set", "NAME [--daily-limit --connections]", "change a site's limits", change_site},
+             {"remove", "NAME", "end a site's access and take it off the list", change_site},
+             {"revoke", "NAME", "end a site's access, but keep it on the list", change_site},
+             {"diagnose", "NAME [--wait --last]", "fetch a site's diagnosis with its next report", diagnose_site},
+             {"noted", "NAME", "clear the count of rows that a site's replaced boxes left behind", change_site},
+             {"reviewed", "", "confirm the list after a restore", change_site}});
 }
 
 void add_hub(CommandLine& line) {

@@ -37,13 +37,16 @@ Status FirmwareClient::send_piece(const std::string& target, const std::string& 
   }
 }
 
-Status FirmwareClient::upload(const std::string& path, const std::string& route) const {
+Status FirmwareClient::upload(const std::string& path, const std::string& route, bool may_be_setup) const {
   TRY(const Device file, Device::open(path, O_RDONLY));
   const off_t end = lseek(file.descriptor(), 0, SEEK_END);
   if (end <= 0) return fail(Errc::invalid, path + " is empty");
   TRY(const Bytes head, file.read(0, kUpdateHeadBytes));
-  if (const auto manifest = read_unverified_update_head(head); !manifest)
-    return fail(Errc::io, path + ": " + manifest.error().detail + "; use the file ringlet-BOARD.update");
+  if (const auto manifest =
+          read_unverified_update_head(head, may_be_setup ? kind_of_update(head) : UpdateKind::firmware);
+      !manifest)
+    return fail(Errc::io, path + ": " + manifest.error().detail + "; use the file ringlet-BOARD.update" +
+                              (may_be_setup ? ", or sign a setup with `ringlet rollout sign` first" : ""));
   Progress progress("sending", false);
   for (uint64_t at = 0; at < static_cast<uint64_t>(end);) {
     TRY(const Bytes piece, file.read(at, kPieceBytes));

@@ -16,7 +16,8 @@ class FirmwareClient {
   explicit FirmwareClient(Ask ask) : ask_(std::move(ask)) {}
 
   Result<std::string> status() const;  // JSON (net/admin/firmware_requests.h). Errc::not_found: the node is no gateway
-  Status upload(const std::string& path, const std::string& route = "/firmware/update") const;
+  Status upload(const std::string& path, const std::string& route = "/firmware/update",
+                bool may_be_setup = false) const;
 
   // `action` is install or rollback. Returns the status once the other slot runs and has passed its self-test.
   Result<std::string> change_slot(const std::string& action, uint32_t timeout_s) const;

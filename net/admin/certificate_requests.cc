@@ -58,7 +58,8 @@ Response show(const CertificateParts& parts, const std::vector<std::string>& exp
   return {.body = dump(json)};
 }
 
-Task<Response> answer_show(CertificateParts parts) {
+Task<Response> answer_show(CertificateParts parts, bool shows_sites) {
+  if (!shows_sites) parts.hub = nullptr;
   if (parts.hub != nullptr) (void)co_await parts.hub->list();
   co_return show(parts, parts.health.exposed_secrets());
 }
@@ -82,7 +83,7 @@ Task<Response> act(const Call& call, CertificateParts parts) {
 
 void add_certificate_requests(Routes& routes, CertificateKeeper& keeper, Node& node, const HealthMonitor& health) {
   const CertificateParts parts{keeper, node.membership().keys(), health, node.find_service<fleet::Hub>()};
-  routes.add(
+  routes.add_for_caller(
       RouteSpec("GET", "/api/v1/certificates", Need::login, "Describes the node's TLS certificate and its CA.")
           .returns("`node` and `authority` (null without a CA of the node's own), each with `subject`, `hosts`, "
                    "`valid_until`, `valid_until_ms` and `sha256`. `authority.pem` is the certificate that "
@@ -91,7 +92,9 @@ void add_certificate_requests(Routes& routes, CertificateKeeper& keeper, Node& n
                    "describe a prepared CA, or are empty. `pending_nodes` and `pending_sites` have not stored the "
                    "newest CA yet. "
                    "`exposed_secrets` names the stored secrets if a node was removed since the CA was changed."),
-      [parts](const Request&) { return answer_show(parts); });
+      [parts, &node](const Call&, const Identity& who) {
+        return answer_show(parts, fleet::may_see_sites(*node.catalog().schema(), who));
+      });
   routes.add(RouteSpec("GET", "/api/v1/certificates/authority", Need::nothing,
                        "Returns the CA certificate that clients must trust.")
                  .exposed_for(Exposure::monitoring)

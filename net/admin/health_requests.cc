@@ -6,6 +6,8 @@
 
 #include "core/base/json.h"
 #include "core/catalog/logins/logins.h"
+#include "core/features/fleet/sites/diagnosis.h"
+#include "core/features/fleet/sites/site_list.h"
 #include "core/features/spec/reminders.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
@@ -21,31 +23,44 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json finding_json(const Finding& finding) {
+constexpr size_t kCausesShownMax = 100;
+
+Json finding_json(const Finding& finding, const Schema& schema, const Identity& who) {
   Json json = {{"level", name_of(finding.level)},        {"code", finding.code},   {"title", finding.title},
                {"since_ms", finding.since.raw / 1000},   {"means", finding.means}, {"todo", finding.todo},
                {"manual", manual_link_of(finding.code)}, {"action", nullptr}};
   if (finding.is_dismissible) json["dismissible"] = true;
   if (!finding.action_way.empty()) json["action"] = {{"label", finding.action_label}, {"go", finding.action_way}};
+  if (finding.code.starts_with("sites_") && !fleet::may_see_sites(schema, who)) {
+    json["means"] = "Only roles that may read the sites' tables see the details.";
+    return json;
+  }
+  for (const FindingCause& cause : std::span(finding.causes).first(std::min(finding.causes.size(), kCausesShownMax)))
+    json["causes"].push_back(
+        {{"subject", cause.subject}, {"code", cause.code}, {"level", name_of(cause.level)}, {"text", cause.text}});
   return json;
 }
 
-Task<Response> show_health(Reporter& reporter) {
-  const auto verdict = co_await reporter.verdict();
-  if (!verdict) co_return refuse(verdict.error());
-  co_return Response{.body = dump(health_json(*verdict, reporter.node()))};
+Task<Response> show_diagnosis(Node& node) {
+  co_return Response{.body = dump(Json{{"report", node.service<fleet::Diagnosis>().text()}})};
 }
 
-Task<Response> dismiss_finding(std::string code, Reporter& reporter) {
+Task<Response> show_health(Reporter& reporter, const Identity& who) {
+  const auto verdict = co_await reporter.verdict();
+  if (!verdict) co_return refuse(verdict.error());
+  co_return Response{.body = dump(health_json(*verdict, reporter.node(), who))};
+}
+
+Task<Response> dismiss_finding(std::string code, Reporter& reporter, const Identity& who) {
   if (MissedNode& missed = reporter.node().missed_node(); code == "ring_looks_here" && missed.is_closed()) {
     if (const Status done = co_await missed.dismiss(); !done) co_return refuse(done.error());
-    co_return co_await show_health(reporter);
+    co_return co_await show_health(reporter, who);
   }
   Catalog& catalog = reporter.node().catalog();
   if (reminders_in(*catalog.entries(), code).empty())
     co_return refuse(404, "there is no such finding that can be dismissed: any other ends with its cause");
   if (const Status done = co_await remove_reminders(catalog, std::move(code)); !done) co_return refuse(done.error());
-  co_return co_await show_health(reporter);
+  co_return co_await show_health(reporter, who);
 }
 
 Json points_json(const std::vector<float>& points, Series series) {
@@ -124,13 +139,14 @@ Task<Response> say_ready(Node& node, const HealthMonitor& monitor) {
 
 }  // namespace
 
-Json health_json(const Verdict& verdict, const Node& node) {
+Json health_json(const Verdict& verdict, const Node& node, const Identity& who) {
   Json json = {{"healthy", verdict.healthy()},
                {"cluster", node.info().cluster_name},
                {"cql_port", node.info().cql_port},
                {"findings", Json::array()},
                {"checks", Json::array()}};
-  for (const Finding& finding : verdict.findings) json["findings"].push_back(finding_json(finding));
+  for (const Finding& finding : verdict.findings)
+    json["findings"].push_back(finding_json(finding, *node.catalog().schema(), who));
   for (const HealthCheck& check : verdict.checks)
     json["checks"].push_back(Json::array({check.about, check.text, check.level}));
   return json;
@@ -138,20 +154,26 @@ Json health_json(const Verdict& verdict, const Node& node) {
 
 void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& monitor) {
   Node& node = reporter.node();
-  routes.add(
+  routes.add_for_caller(
       RouteSpec("GET", "/api/v1/health", Need::login,
                 "Checks the node's health and reports each finding with its remedy.")
           .exposed_for(Exposure::monitoring)
-          .returns(
-              "`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
-              "`title`, `since_ms`, `means`, `todo`, `manual` (a link to the section that explains it) and `action`."),
-      [&](const Request&) { return show_health(reporter); });
-  routes.add(RouteSpec("POST", "/api/v1/health/dismiss", Need::administrator,
-                       "Dismisses a finding that is marked `dismissible`, on all nodes.")
-                 .field("code", field::string.required(), "The finding.")
-                 .example(R"({"code": "restore_unfinished"})")
-                 .returns("The same as GET `/api/v1/health`."),
-             [&](const Call& call) { return dismiss_finding(string_of(call.body, "code"), reporter); });
+          .returns("`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
+                   "`title`, `since_ms`, `means`, `todo`, `manual` (a link to the section that explains it) and "
+                   "`action`. `sites_unhealthy` has up to 100 `causes`, each with `subject`, `code`, `level` and the "
+                   "site's untrusted `text`."),
+      [&](const Call&, const Identity& who) { return show_health(reporter, who); });
+  routes.add(RouteSpec("GET", "/api/v1/diagnosis", Need::administrator, "Returns the node's [diagnosis](diagnose.md).")
+                 .returns("`report`, a text of at most 64 KiB."),
+             [&](const Request&) { return show_diagnosis(node); });
+  routes.add_for_caller(RouteSpec("POST", "/api/v1/health/dismiss", Need::administrator,
+                                  "Dismisses a finding that is marked `dismissible`, on all nodes.")
+                            .field("code", field::string.required(), "The finding.")
+                            .example(R"({"code": "restore_unfinished"})")
+                            .returns("The same as GET `/api/v1/health`."),
+                        [&](const Call& call, const Identity& who) {
+                          return dismiss_finding(string_of(call.body, "code"), reporter, who);
+                        });
   routes.add(
       RouteSpec("GET", "/api/v1/history", Need::login, "Returns the data of the web console's charts.")
           .parameter("step", field::integer, "Seconds per point: 1 (the default), 12, 288 or 2016.")

@@ -15,7 +15,7 @@
 
 namespace ringlet::http {
 
-nlohmann::ordered_json health_json(const Verdict& verdict, const Node& node);
+nlohmann::ordered_json health_json(const Verdict& verdict, const Node& node, const Identity& who);
 void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& monitor);
 
 }  // namespace ringlet::http

@@ -3,6 +3,7 @@
 
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/features/fleet/sites/site_list.h"
 #include "core/features/fleet/updates/rollouts.h"
 #include "core/features/fleet/updates/site_updates.h"
 #include "net/admin/answers.h"
@@ -16,7 +17,7 @@ using Json = JsonBody;
 
 constexpr const char* kTakesNoUpdates = "this node cannot manage updates: send the request to a data node";
 
-Json rollout_json(const ListedRollout& rollout, const std::vector<RolloutSite>& sites) {
+Json rollout_json(const ListedRollout& rollout, const std::vector<RolloutSite>& sites, bool shows_sites) {
   using enum UpdateState;
   Json json, listed = Json::array(), rows = Json::array();
   for (const std::string& site : rollout.listed) listed.push_back(site);
@@ -41,6 +42,9 @@ Json rollout_json(const ListedRollout& rollout, const std::vector<RolloutSite>& 
     json["counts"][name_of(state)] = rows.size() - before;
   }
   json["sites"] = std::move(rows);
+  json["signed_for"] = rollout.update.sites;
+  if (!shows_sites)
+    for (const char* names : {"listed", "sites", "signed_for"}) json[names] = Json::array();
   return json;
 }
 
@@ -73,12 +77,13 @@ Result<Task<Status>> rollout_change(const Call& call, Rollouts* rollouts) {
     });
   if (action == "resume")
     return rollouts->change(id, [](Rollout& rollout) {
-      if (!std::exchange(rollout.stopped, "").empty()) ++rollout.round;
+      if (!std::exchange(rollout.stopped, "").empty() || kind_of_update(rollout.offer.text) == UpdateKind::setup)
+        ++rollout.round;
     });
   return rollouts->offer(id, offer_edit(body));
 }
 
-Task<Result<std::string>> serve_rollouts(const Call& call, Node& node) {
+Task<Result<std::string>> serve_rollouts(const Call& call, Node& node, const Identity& who) {
   auto* const rollouts = node.find_service<Rollouts>();
   if (call.request.method == "POST") {
     CO_TRY(Task<Status> change, rollout_change(call, rollouts));
@@ -90,12 +95,13 @@ Task<Result<std::string>> serve_rollouts(const Call& call, Node& node) {
       const auto sites = co_await rollouts->sites(rollout);
       if (!sites && sites.error().code != Errc::invalid)
         co_return fail(sites.error());  // invalid: the table was dropped
-      all.push_back(rollout_json(rollout, sites.value_or(std::vector<RolloutSite>())));
+      all.push_back(rollout_json(rollout, sites.value_or(std::vector<RolloutSite>()),
+                                 fleet::may_see_sites(*node.catalog().schema(), who)));
     }
   co_return dump(Json{{"rollouts", std::move(all)}});
 }
 
-Task<Result<std::string>> store_rollout_file(const Call& call, Node& node) {
+Task<Result<std::string>> store_rollout_file(const Call& call, Node& node, const Identity& /*who*/) {
   auto* const rollouts = node.find_service<Rollouts>();
   if (rollouts == nullptr) co_return invalid(kTakesNoUpdates);
   const size_t at = count_of(call.query, "at").value_or(0);
@@ -103,7 +109,7 @@ Task<Result<std::string>> store_rollout_file(const Call& call, Node& node) {
   co_return dump(Json{{"id", id}, {"bytes", at + call.request.body.size()}});
 }
 
-Task<Result<std::string>> serve_hub_updates(const Call& call, Node& node) {
+Task<Result<std::string>> serve_hub_updates(const Call& call, Node& node, const Identity& /*who*/) {
   const auto* const updates = node.find_service<SiteUpdates>();
   if (call.request.method == "POST") {
     if (updates == nullptr) co_return invalid(kTakesNoUpdates);
@@ -122,16 +128,18 @@ Task<Response> rollout_response(Task<Result<std::string>> work) { co_return answ
 }  // namespace
 
 void add_rollout_requests(Routes& routes, Node& node) {
-  const auto add = [&](const RouteSpec& spec, Task<Result<std::string>> (*work)(const Call&, Node&)) {
-    routes.add(spec, [&node, work](const Call& call) { return rollout_response(work(call, node)); });
+  const auto add = [&](const RouteSpec& spec, Task<Result<std::string>> (*work)(const Call&, Node&, const Identity&)) {
+    routes.add_for_caller(
+        spec, [&node, work](const Call& call, const Identity& who) { return rollout_response(work(call, node, who)); });
   };
   add(RouteSpec("GET", "/api/v1/rollouts", Need::login,
-                "Lists the [updates](gateway.md#update-from-a-hub) that this hub offers.")
+                "Lists the [updates](gateway.md#update-from-a-hub) and [setups](fleet-setup.md) that this hub offers.")
           .responds(field::object(kRolloutsShape))
           .returns("`rollouts`, each with `board`, `version`, `id`, `bytes`, `share`, `listed`, `max_failed`, "
                    "`silent_s`, `stopped` (why, or empty), `counts` by state, and `sites`, worst first. A site has "
                    "`site`, `state` (`failed`, `rejected`, `installing`, `waiting`, `downloading`, `offered` or "
-                   "`done`), `percent` and `detail`."),
+                   "`done`), `percent` and `detail`. A setup has the board `setup`, its revision as the version, and "
+                   "its sites in `signed_for`. Lists of sites are empty for a role that may not read their tables."),
       serve_rollouts);
   add(RouteSpec("POST", "/api/v1/rollouts/file", Need::administrator,
                 "Uploads part of an update to the hub, as at most 1 MiB of raw bytes.")

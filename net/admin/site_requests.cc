@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_client.h"
+#include "core/features/fleet/updates/install_plan.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/shapes.h"
@@ -29,6 +31,12 @@ Json addresses_json(const std::vector<UplinkHost>& hosts) {
 
 constexpr BodyCondition kJoinsHub{"for `join`", [](const Json& body) { return member_of(body, "action") == "join"; }};
 
+void add_setup_json(const std::optional<UpdateStatus>& setup, Json& json) {
+  const bool takes_setups = setup && setup->boards.contains(kSetupBoard);
+  json["setup_revision"] = takes_setups ? Json(std::min(setup->boards.at(kSetupBoard), kSetupRevisionMax)) : Json();
+  json["setup_error"] = takes_setups && setup->state != UpdateState::done ? setup->detail : "";
+}
+
 Json site_json(const SiteLine& line) {
   constexpr const char* kLevels[] = {"bad", "bad", "warn", "warn", "quiet", "good", "quiet"};  // by SiteState
   Json json;
@@ -41,6 +49,8 @@ Json site_json(const SiteLine& line) {
   json["invitation_expires_ms"] = millis_or_null(line.invitation_expires);
   json["version"] = line.total.version;
   json["lacks_ca"] = line.lacks_ca;
+  json["allows_diagnosis"] = line.total.allows_diagnosis;
+  add_setup_json(line.total.setup, json);
   const std::pair<const char*, uint64_t> counts[] = {{"nodes", line.nodes},
                                                      {"backlog_rows", line.total.backlog_rows},
                                                      {"lost_rows", line.total.lost_rows},
@@ -56,12 +66,14 @@ Json site_json(const SiteLine& line) {
     one["code"] = finding.code;
     one["level"] = name_of(finding.level);
     one["title"] = finding.title;
+    one["cause"] = finding.cause;
   }
   return json;
 }
 
 // Each site becomes text at once, because the tree of thousands would take megabytes.
-Result<std::string> sites_json(const Call& call, const std::vector<SiteLine>& lines, const HubRestores& restores) {
+Result<std::string> sites_json(const Call& call, const std::vector<SiteLine>& lines, const HubRestores& restores,
+                               const std::vector<std::string>& unknown) {
   uint64_t left = count_of(call.query, "count").value_or(SIZE_MAX);
   const std::string wanted = string_of(call.query, "find");
   std::string sites;
@@ -74,15 +86,16 @@ Result<std::string> sites_json(const Call& call, const std::vector<SiteLine>& li
     --left;
   }
   json["total"] = lines.size();
+  json["unknown"] = unknown;
   json["needs_review"] = restores.needs_review;
   json["restored_to_ms"] = restores.all.empty() ? Json() : millis_or_null(restores.all.back().to);
   return "{\"sites\":[" + sites + "]," + dump(json).substr(1);
 }
 
 Task<Response> list_sites(const Call& call, Hub* hub) {
-  if (hub == nullptr) co_return answer(sites_json(call, {}, {}));
+  if (hub == nullptr) co_return answer(sites_json(call, {}, {}, {}));
   const auto lines = co_await hub->list();
-  co_return lines ? answer(sites_json(call, *lines, hub->restores())) : refuse(lines.error());
+  co_return lines ? answer(sites_json(call, *lines, hub->restores(), hub->unknown_sites())) : refuse(lines.error());
 }
 
 // A token with an address that the certificate lacks would fail only at the site, far from the administrator.
@@ -151,12 +164,25 @@ Task<Response> change_sites(const Call& call, Node& node, const CertificateKeepe
     co_return token ? invited(node, invitation.token, *token) : refuse(token.error());
   }
   const std::string& site = invitation.token.site;
-  Task<Status> work = action == "set"      ? hub->set_limits(site, invitation.limits)
-                      : action == "revoke" ? hub->revoke(site)
-                      : action == "remove" ? hub->remove(site)
-                                           : hub->end_review();
+  Task<Status> work = action == "set"        ? hub->set_limits(site, invitation.limits)
+                      : action == "revoke"   ? hub->revoke(site)
+                      : action == "remove"   ? hub->remove(site)
+                      : action == "noted"    ? hub->note_losses(site)
+                      : action == "diagnose" ? request_diagnosis(node, site)
+                                             : hub->end_review();
   const Status done = co_await std::move(work);
   co_return done ? Response{.body = "{}"} : refuse(done.error());
+}
+
+Task<Response> show_site_diagnosis(const Call& call, Node& node) {
+  if (node.find_service<Hub>() == nullptr) co_return refuse(400, kNoDataNode);
+  const auto stored = co_await stored_diagnosis(node, string_of(call.query, "name"));
+  if (!stored) co_return refuse(stored.error());
+  Json json;
+  json["waiting"] = stored->open_request != 0;
+  json["received_ms"] = millis_or_null(stored->received);
+  json["report"] = stored->text;
+  co_return Response{.body = dump(json)};
 }
 
 Result<Task<Status>> plan_hub_action(const Call& call, HubClient* client) {
@@ -208,12 +234,14 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
                           "`daily_limit_bytes` and "
                           "`connections`, and from its untrusted reports `nodes`, `newest_reading_ms`, `backlog_rows`, "
                           "`lost_rows`, "
-                          "`findings`, `disk_free_bytes`, `disk_total_bytes`, `version` and `lacks_ca`."),
+                          "`findings`, `disk_free_bytes`, `disk_total_bytes`, `version`, `lacks_ca`, "
+                          "`allows_diagnosis`, `setup_revision` (null if it takes no setups) and `setup_error`. "
+                          "`unknown` has the names under which unknown sites have tried to log in."),
              [&node](const Call& call) { return list_sites(call, node.find_service<Hub>()); });
   routes.add(
       RouteSpec("POST", "/api/v1/sites", Need::administrator, "Invites or changes a site, as `ringlet site` does.")
-          .field("action", field::string.required().one_of("invite|set|revoke|remove|reviewed"),
-                 "`invite`, `set`, `revoke`, `remove` or `reviewed`.")
+          .field("action", field::string.required().one_of("invite|set|revoke|remove|reviewed|noted|diagnose"),
+                 "`invite`, `set`, `revoke`, `remove`, `reviewed`, `noted` or `diagnose`.")
           .field("name", field::string, "The site's name.")
           .field("keyspaces", field::string.list(), "The keyspaces that it sends.")
           .field("addresses", field::string.list(),
@@ -226,6 +254,12 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
           .example(R"({"action": "invite", "name": "north", "keyspaces": ["plant"]})")
           .returns("For `invite`: `name`, `token`, `expires_ms` and `addresses`."),
       [&node, &keeper](const Call& call) { return change_sites(call, node, keeper); });
+  routes.add(RouteSpec("GET", "/api/v1/sites/diagnosis", Need::administrator,
+                       "Returns the last [diagnosis](diagnose.md) that a site has sent.")
+                 .parameter("name", field::string.required(), "The site.")
+                 .returns("`waiting` (a request is open), `received_ms` (null without a report) and `report`, which is "
+                          "untrusted text."),
+             [&node](const Call& call) { return show_site_diagnosis(call, node); });
   const auto hub = [&node](const Call& call) { return answer_hub(call, node.find_service<HubClient>()); };
   routes.add(RouteSpec("GET", "/api/v1/hub", Need::login, "Describes a site's link to its hub.")
                  .returns("`state` (`none`, `joining`, `joined` or `rejected`), `site`, `addresses`, `keyspaces`, "

@@ -114,7 +114,7 @@ Json auto_snapshots_json(const NodeReport& report, const AutoSnapshots& snapshot
   return {{"hours", snapshots.hours()}, {"refused", refused ? kShortOfSpace : ""}};
 }
 
-std::string status_text(const NodeReport& report, Node& node, const FileCommands& commands) {
+std::string status_text(const NodeReport& report, Node& node, const FileCommands& commands, const Identity& who) {
   const NodeInfo& info = node.info();
   Json json = {{"node",
                 {{"name", info.name},
@@ -131,7 +131,7 @@ std::string status_text(const NodeReport& report, Node& node, const FileCommands
                {"uptime_seconds", report.uptime.nanos / 1000000000},
                {"shards", info.shards},
                {"tables", report.tables.size()}};
-  json["health"] = health_json(report.health, node);
+  json["health"] = health_json(report.health, node, who);
   json["format"] = format_json(node.version_gate());
   json["clients"] = {{"connections", report.cql.connections}, {"requests", report.cql.requests}};
   json["memory"] = memory_json(report, node);
@@ -156,10 +156,10 @@ std::string status_text(const NodeReport& report, Node& node, const FileCommands
 
 enum class Page : uint8_t { status, metrics };
 
-Task<Response> show(Page page, Reporter& reporter, const FileCommands& commands) {
+Task<Response> show(Page page, Reporter& reporter, const FileCommands& commands, const Identity& who) {
   const auto report = co_await reporter.report();
   if (!report) co_return refuse(report.error());
-  if (page == Page::status) co_return Response{.body = status_text(*report, reporter.node(), commands)};
+  if (page == Page::status) co_return Response{.body = status_text(*report, reporter.node(), commands, who)};
   co_return Response{.content_type = "text/plain; version=0.0.4; charset=utf-8",
                      .body = metrics_text(*report, reporter.node())};
 }
@@ -168,20 +168,22 @@ Task<Response> show(Page page, Reporter& reporter, const FileCommands& commands)
 
 void add_status_requests(Routes& routes, Reporter& reporter, const FileCommands& commands) {
   const auto shows = [&reporter, &commands](Page page) {
-    return [&reporter, &commands, page](const Request&) { return show(page, reporter, commands); };
+    return
+        [&reporter, &commands, page](const Call&, const Identity& who) { return show(page, reporter, commands, who); };
   };
-  routes.add(RouteSpec("GET", "/api/v1/status", Need::login,
-                       "Reports the node's health and statistics, as `ringlet status --json` does.")
-                 .exposed_for(Exposure::monitoring)
-                 .returns("`node`, `version`, `release_version`, `started_ms`, `uptime_seconds`, `shards`, `tables`, "
-                          "`health`, `clients`, `memory`, `log`, `engine`, `flash`, `cache`, `disk`, `clock`, "
-                          "`backups`, `auto_snapshots`, `strays`, `rebuild`, `work` and `format`."),
-             shows(Page::status));
-  routes.add(RouteSpec("GET", "/metrics", Need::login, "Exports the node's [metrics](metrics.md).")
-                 .exposed_for(Exposure::monitoring)
-                 .succeeds_with({{200, "text/plain"}})
-                 .returns("Prometheus text format 0.0.4."),
-             shows(Page::metrics));
+  routes.add_for_caller(
+      RouteSpec("GET", "/api/v1/status", Need::login,
+                "Reports the node's health and statistics, as `ringlet status --json` does.")
+          .exposed_for(Exposure::monitoring)
+          .returns("`node`, `version`, `release_version`, `started_ms`, `uptime_seconds`, `shards`, `tables`, "
+                   "`health`, `clients`, `memory`, `log`, `engine`, `flash`, `cache`, `disk`, `clock`, "
+                   "`backups`, `auto_snapshots`, `strays`, `rebuild`, `work` and `format`."),
+      shows(Page::status));
+  routes.add_for_caller(RouteSpec("GET", "/metrics", Need::login, "Exports the node's [metrics](metrics.md).")
+                            .exposed_for(Exposure::monitoring)
+                            .succeeds_with({{200, "text/plain"}})
+                            .returns("Prometheus text format 0.0.4."),
+                        shows(Page::metrics));
 }
 
 }  // namespace ringlet::http

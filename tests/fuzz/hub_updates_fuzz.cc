@@ -1,5 +1,6 @@
 // Any bytes as an update's manifest, and as each record and message of updates from a hub: what is accepted survives a round trip.
 #include "core/features/fleet/updates/rollout_plan.h"
+#include "core/features/fleet/updates/setup_plan.h"
 
 using namespace ringlet;
 
@@ -22,6 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   round_trip(input, rollout_fields);
   round_trip(input, rollout_site_fields);
   const UpdateOffer offer{Bytes(input), ""};
+  round_trip<SiteSetupRecord>(input, fields_of);
+  judge_setup(read_unverified_update_head(head_of(offer), UpdateKind::setup), "north", {});
   UpdateChecker(offer).add(head_of(offer).append(input));
   return 0;
 }

@@ -1,5 +1,7 @@
-// Only a successful login leaves any state behind.
+// Only a successful login leaves any state behind, apart from a short list of unknown names.
 #include "core/catalog/logins/site_logins.h"
+
+#include <algorithm>
 
 #include "core/catalog/logins/password_hash.h"
 #include "core/catalog/logins/sha256.h"
@@ -7,7 +9,8 @@
 namespace ringlet {
 namespace {
 
-constexpr size_t kInvitationConnectionsMax = 2;
+constexpr size_t kInvitationConnectionsMax = 2, kUnknownSitesMax = 64;
+constexpr Duration kUnknownSiteShownFor = seconds(21600);
 
 // Far above the IDs of roles. It only gives each site its own share of the prepared statements, so a collision does no harm.
 RoleId role_id_of(const SiteLogin& login) {
@@ -57,6 +60,19 @@ Identity SiteLogins::admit(const Schema& schema, std::shared_ptr<SiteLogin> logi
   Identity who{role_id_of(*login), std::string(kSiteLoginPrefix) + login->name, schema.version};
   who.site = std::move(login);
   return who;
+}
+
+void SiteLogins::note_unknown(const std::string& name, Instant now) {
+  if (name.size() <= kSiteRoleNameBytesMax) unknown_[name] = now;
+  if (unknown_.size() > kUnknownSitesMax)
+    unknown_.erase(std::ranges::min_element(unknown_, {}, [](const auto& one) { return one.second; }));
+}
+
+std::vector<std::string> SiteLogins::unknown_names(Instant now) const {
+  std::vector<std::string> names;
+  for (const auto& [name, at] : unknown_)
+    if (now < at + kUnknownSiteShownFor) names.push_back(name);
+  return names;
 }
 
 ShareCounts SiteLogins::counts(const Clock& clock) {

@@ -32,6 +32,10 @@ class SiteLogins {
   Identity admit(const Schema& schema, std::shared_ptr<SiteLogin> login);
   void on_displaced(std::function<void()> close_connections) { displaced_ = std::move(close_connections); }
 
+  // The last few names that were refused because no site has them, for as long as a rejected site waits between attempts.
+  void note_unknown(const std::string& name, Instant now);
+  std::vector<std::string> unknown_names(Instant now) const;
+
   std::vector<SiteTraffic> take_traffic();  // since the last call, of the sites that had any
   SiteShares& shares() { return *shares_; }
   // The shares' counts, and each site's use of its daily limit. Empty before follow_usage().
@@ -47,6 +51,7 @@ class SiteLogins {
   };
   std::map<std::string, Site> sites_;
   std::shared_ptr<SiteShares> shares_ = std::make_shared<SiteShares>();
+  std::map<std::string, Instant> unknown_;
   std::function<void()> displaced_;
   bool is_usage_restored_ = false;
 };

@@ -10,7 +10,9 @@
 #include "core/catalog/member_names.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
+#include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub_backup.h"
+#include "core/features/fleet/updates/update_file.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/own_tables.h"
@@ -196,7 +198,7 @@ Task<Result<std::string>> Hub::invite(Invitation invitation) {
                   "the site " + role.name + " has joined already: --replace lets another box take its name over");
     role.keyspaces = token.keyspaces;
     role.invitation_hash = site_secret_hash(token.secret);
-    role.record = to_bytes(SiteTimes{expires, times_of(role).joined});
+    role.record = to_bytes(SiteTimes{expires, times_of(role).joined, times_of(role).has_joined_before});
     return apply_limits(invitation.limits, role);
   };
   CO_TRY_STATUS(co_await ensure_tables());
@@ -224,7 +226,30 @@ Task<Status> Hub::remove(std::string site) {
   CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
   heard_at_.erase(site);
   (void)co_await query(node_, "DELETE FROM ringlet_fleet.reports WHERE name = ?", {site});  // list() ignores it anyway
+  co_await forget_diagnosis(node_, site);
   co_return Status{};
+}
+
+Task<Status> Hub::note_losses(std::string site) {
+  if (!find_site(*node_.catalog().schema(), site)) co_return no_site(site);
+  std::vector<Bytes> row{site};
+  CO_TRY(const auto cells, co_await run_as_node(node_, "SELECT record FROM ringlet_fleet.reports WHERE name = ?", row));
+  SiteRecord record = from_bytes<SiteRecord>(cells.empty() ? "" : cells.front()).value_or(SiteRecord{});
+  if (std::exchange(record.rows_left_behind, 0) == 0)
+    co_return invalid("no replaced box of " + site +
+                      " has left rows behind; `ringlet uplink noted hub` at the site clears its own losses");
+  row.push_back(to_bytes(record));
+  CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)", row));
+  task().wake();
+  co_return Status{};
+}
+
+std::vector<std::string> Hub::unknown_sites() const {
+  const SchemaRef schema = node_.catalog().schema();
+  std::vector<std::string> names = node_.logins().sites().unknown_names(node_.env().clock.now());
+  std::erase_if(names,
+                [&schema](const std::string& name) { return !is_uplink_name(name) || find_site(*schema, name); });
+  return names;
 }
 
 HubRestores Hub::restores() const { return entry_or_empty<HubRestores>(*node_.catalog().entries(), kRestoresEntry); }
@@ -311,10 +336,9 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
   co_return lines;
 }
 
-SiteFacts Hub::facts() const {
-  SiteFacts facts = facts_;
-  facts.need_review = restores().needs_review;
-  return facts;
+const SiteFacts& Hub::facts() {
+  facts_.need_review = restores().needs_review;
+  return facts_;
 }
 
 // Each node of the hub writes only its own row.
@@ -424,7 +448,9 @@ Task<Result<Bytes>> Hub::enrol(const Call& call) {
       return fail(Errc::unauthorized, "the invitation has expired or was used");
     role.secret_hash = call.payload;
     role.invitation_hash.clear();
-    role.record = to_bytes(SiteTimes{.joined = now});
+    role.record = to_bytes(SiteTimes{
+        .joined = now,
+        .has_joined_before = times_of(role).joined.raw != 0 && node_.catalog().format() >= kManagedSitesFormat});
     return {};
   };
   ++enrolling_;
@@ -484,6 +510,7 @@ Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAn
     CO_TRY_STATUS(co_await set_review(true));  // first, because storing the report removes the evidence
   }
   const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
+  if (node_.catalog().format() < kManagedSitesFormat) record.rows_left_behind = 0;
   row.push_back(to_bytes(record));
   CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)",
                                      std::move(row), has_quorum ? Consistency::quorum : Consistency::one));
@@ -498,7 +525,8 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   if (++recent_reports_[role->name] > kRecentReportsMax) co_return fail(Errc::overloaded, "the site reports too often");
   auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
-  if (!require_format(node_.catalog().format(), kDialedAddressesFormat, "a site's addresses")) report->dialed.clear();
+  if (!require_format(node_.catalog().format(), kManagedSitesFormat, "a site's details")) reduce_to_version_1(*report);
+  if (report->update) report->update->boards.erase(kSetupBoard);
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
     answer.authorities.clear();
@@ -508,6 +536,9 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   const bool awaits_review = restores().needs_review && answer.restore.id != kNeverRestored;
   if (report->update && offer_update && !awaits_review)
     answer.update = co_await offer_update(role->name, *report->update);
+  if (report->setup && offer_update && !awaits_review) answer.setup = co_await offer_update(role->name, *report->setup);
+  if (report->allows_diagnosis)
+    answer.diagnosis_request = (co_await exchange_diagnosis(node_, role->name, *report)).value_or(0);
   co_return to_bytes(answer);
 }
 

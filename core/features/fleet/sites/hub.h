@@ -39,10 +39,13 @@ class Hub final : public PeriodicService {
   Task<Status> set_limits(std::string site, SiteLimits limits);
   Task<Status> revoke(std::string site);  // its name stays, so that a restore does not bring it back
   Task<Status> remove(std::string site);
+  Task<Status> note_losses(std::string site);  // forgets the rows that replaced boxes have left behind
   Task<Status> end_review() { return set_review(false); }
   Task<Result<std::vector<SiteLine>>> list();  // in the order of the names
   HubRestores restores() const;
-  SiteFacts facts() const;  // as of the last list(), which runs at least once a minute
+  const SiteFacts& facts();  // as of the last list(), which runs at least once a minute
+  std::vector<std::string> unknown_sites()
+      const;  // whose logins this node has lately rejected; anyone can claim a name
   // Prepares the next CA if sites depend on the present one. Errc::busy names the online sites that lack it.
   Task<Status> prepare_rotation();
   Task<Result<HubSerial>> store_serial();

@@ -8,6 +8,7 @@
 #include "core/catalog/logins/site_logins.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/sites/hub_addresses.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/uplink/uplinks.h"
@@ -73,13 +74,14 @@ std::vector<SiteFinding> findings_of(const Node& node) {
   std::vector<SiteFinding> findings;
   for (const Finding& finding : node.service<HealthMonitor>().latest().findings)
     if (finding.level != HealthLevel::note && finding.code != "hub_unreachable")
-      findings.push_back({finding.code, finding.title, finding.level});
+      findings.push_back({finding.code, finding.title, finding.level, without_values(finding.means)});
   return findings;
 }
 
-std::string finding_codes_of(const Node& node) {
+std::string finding_codes_of(const Node& node, bool are_bad) {
   std::string codes;
-  for (const SiteFinding& finding : findings_of(node)) codes += finding.code;
+  for (const SiteFinding& finding : findings_of(node))
+    if ((finding.level == HealthLevel::bad) == are_bad) codes += finding.code;
   return codes;
 }
 
@@ -231,8 +233,11 @@ Task<void> HubClient::run() {
   if (link_.token.site.empty()) co_return;
   task_.run_by(now + kFindingsPause);
   if (!is_joined()) co_return;
-  if (last_answer_.raw != 0 && now >= early_report_after_ && reported_findings_ != finding_codes_of(node_)) {
-    early_report_after_ = now + around(link_.report_seconds);  // a finding that flaps at most doubles the reports
+  for (const bool are_bad : {false, true}) {
+    Reported& reported = reported_[are_bad];
+    if (last_answer_.raw == 0 || now < reported.early_after || reported.codes == finding_codes_of(node_, are_bad))
+      continue;
+    reported.early_after = now + around(link_.report_seconds);  // a finding that flaps at most doubles the reports
     is_report_wanted_ = true;
   }
   if (now >= reports_.due) (void)co_await in_turn(report());
@@ -390,12 +395,16 @@ Task<Status> HubClient::remove_link() {
     CO_TRY_STATUS(co_await node_.service<Uplinks>().remove(kHubUplink));
   target_.reset();
   last_answer_ = Timestamp{0};
-  co_return co_await set_entries({SetEntry{kJoiningEntry, std::nullopt}, SetEntry{kHubLinkEntry, std::nullopt}});
+  co_return co_await set_entries({SetEntry{kJoiningEntry, std::nullopt}, SetEntry{kHubLinkEntry, std::nullopt},
+                                  SetEntry{kHubMoveEntry, std::nullopt}});
 }
 
 // --- reports ------------------------------------------------------------------------------------------------------------
 
-Task<Status> HubClient::report_now() { return in_turn(joining_.token.site.empty() ? report() : finish_join()); }
+Task<Status> HubClient::report_now() {
+  details_after_ = retry_move_after_ = {};
+  return in_turn(joining_.token.site.empty() ? report() : finish_join());
+}
 
 Task<Status> HubClient::report() {
   if (!is_joined()) co_return not_joined();
@@ -404,6 +413,11 @@ Task<Status> HubClient::report() {
   Status done = co_await send_report();
   // The hub may have closed the idle connection just then, as it does for a revoked site. A new connection gets its real answer.
   if (!done && done.error().code == Errc::io && reports_.failures == 0) done = co_await send_report();
+  // One failure is no reason to leave the addresses that a setup has given.
+  const bool has_moved = move().to == settings.to;
+  if (has_moved ? !done && reports_.failures > 0 : !done || node_.env().clock.now() >= retry_move_after_)
+    if (co_await try_other_addresses()) done = co_await send_report();
+  if (done && diagnosis_request_ != 0) done = co_await send_report();
   bool was_rejected = reports_.is_rejected;
   // A hub that was rebuilt from a backup from before the join has the open invitation again.
   if (is_rejection(done)) was_rejected = (co_await enrol(settings, link_.token.secret)).has_value();
@@ -418,6 +432,17 @@ Task<Status> HubClient::report() {
   co_return done;
 }
 
+void HubClient::add_details(SiteReport& report, const UplinkSettings& settings) {
+  for (const UplinkHost& host : settings.to) report.dialed.push_back(dialed_address(host));
+  if (setup_status && is_reporter()) report.setup = setup_status();
+  report.allows_diagnosis = diagnose != nullptr;
+  report.diagnosis_request = std::exchange(diagnosis_request_, 0);
+  if (report.diagnosis_request != 0)
+    report.diagnosis = diagnoses_.take(node_.env().clock.now())
+                           ? diagnose()
+                           : "This node has sent all 24 diagnoses of a day. Ask again tomorrow.";
+}
+
 Task<Status> HubClient::send_report() {
   CO_TRY(const std::vector<Uplinks::Line> uplinks, co_await node_.service<Uplinks>().report());
   if (run_ == 0) run_ = short_hash(node_.env().rng.secret(8));
@@ -430,23 +455,27 @@ Task<Status> HubClient::send_report() {
   if (link_.token.follows_ca)
     for (const std::string& pem : link_.token.authorities) report.authorities.push_back(short_hash(pem));
   if (update_status && is_reporter()) report.update = update_status();
-  reported_findings_ = finding_codes_of(node_);
+  for (const bool are_bad : {false, true}) reported_[are_bad].codes = finding_codes_of(node_, are_bad);
   const std::optional<UplinkSettings> settings = uplink();
-  if (settings && node_.catalog().format() >= kDialedAddressesFormat && node_.env().clock.now() >= report_dialed_after_)
-    for (const UplinkHost& host : settings->to) report.dialed.push_back(dialed_address(host));
+  if (settings && node_.catalog().format() >= kManagedSitesFormat && node_.env().clock.now() >= details_after_)
+    add_details(report, *settings);
+  else
+    reduce_to_version_1(report);
   Bytes message = to_bytes(report);
   Status sent = co_await exchange(settings, CallKind::report, message);
-  // A hub does not announce its release. One of 0.3.0 rejects a report with addresses, and keeps the connection open.
-  if (!sent && sent.error().code == Errc::invalid && !report.dialed.empty()) {
-    report.dialed.clear();
+  // A hub does not announce its release. One of 0.3.0 rejects version 2, and keeps the connection open.
+  if (!sent && sent.error().code == Errc::invalid && needs_version_2(report)) {
+    reduce_to_version_1(report);
     message = to_bytes(report);
     sent = co_await exchange(settings, CallKind::report, message);
-    if (sent) report_dialed_after_ = node_.env().clock.now() + kOlderHubPause;
+    if (sent) details_after_ = node_.env().clock.now() + kOlderHubPause;
   }
   if (!sent) co_return sent;
   CO_TRY(ReportAnswer answer, from_bytes<ReportAnswer>(message));
   last_answer_ = answer.at;
   if (report.update && on_offer) on_offer(answer.update);
+  if (report.setup && on_setup_offer) on_setup_offer(answer.setup);
+  diagnosis_request_ = report.allows_diagnosis ? answer.diagnosis_request : 0;
   co_return co_await follow(std::move(answer));
 }
 

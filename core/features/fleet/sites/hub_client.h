@@ -4,9 +4,12 @@
 // Always holds
 //   - the site's secret is durable before the hub hears of it, so joining continues after a lost answer or a power cut
 //   - a join that fails leaves an earlier one in force
+//   - the uplink gets other addresses only after the hub has accepted the site's login there
 //   - no timer depends on the wall clock, and all are randomized
 // On shard 0's executor.
 #pragma once
+
+#include <array>
 
 #include "core/catalog/catalog_command.h"
 #include "core/env/periodic_task.h"
@@ -46,14 +49,19 @@ class HubClient final : public NodeService {
   Task<Status> report_now();
   void report_soon();
   Task<Result<Bytes>> call(CallKind kind, Bytes payload);
+  // The present addresses remain as the way back. It is no error if the new ones fail, and they are tried again.
+  Task<Status> move_to(std::vector<UplinkHost> hosts);
+  std::string move_trouble() const;  // empty unless the site uses the addresses from before the move
+  const std::string& site() const { return link_.token.site; }
   bool is_joined() const;
   HubStatus status() const;
   std::string lasting_trouble() const;
 
   // Whether this is the first data node that is up. Only that one exchanges the state of updates.
   bool is_reporter() const;
-  std::function<UpdateStatus()> update_status;
-  std::function<void(UpdateOffer)> on_offer;
+  std::function<UpdateStatus()> update_status, setup_status;
+  std::function<void(UpdateOffer)> on_offer, on_setup_offer;
+  std::function<std::string()> diagnose;  // empty without the owner's consent
 
  private:
   struct Attempts {
@@ -72,6 +80,10 @@ class HubClient final : public NodeService {
   Task<Status> remove_link();
   Task<Status> report();
   Task<Status> send_report();
+  void add_details(SiteReport& report, const UplinkSettings& settings);
+  HubMove move() const;  // without addresses if none counts
+  Task<Status> begin_move(std::vector<UplinkHost> hosts);
+  Task<bool> try_other_addresses();
   Task<Status> follow(ReportAnswer answer);
   void read_entries();
   Result<HubLinkEntry> plan_join(const JoinRequest& request) const;
@@ -91,8 +103,15 @@ class HubClient final : public NodeService {
   uint64_t known_restore_ = 0, counted_bytes_ = 0;
   uint32_t run_ = 0;
   Timestamp last_answer_{0}, last_stored_{0};
-  std::string reported_findings_;
-  Instant early_report_after_{}, report_dialed_after_{};
+  struct Reported {
+    std::string codes;
+    Instant early_after{};
+  };
+  std::array<Reported, 2> reported_;  // warnings and bad findings, so that the former never delay the latter
+  Instant details_after_{}, retry_move_after_{};
+  std::string move_error_;
+  uint64_t diagnosis_request_ = 0;
+  DailyAllowance diagnoses_{24};
   bool has_sent_secret_ = false, is_report_wanted_ = false;
   Semaphore turn_{1};  // for target_ and the entries
   TaskGroup waiting_;

@@ -11,7 +11,8 @@ namespace ringlet::fleet {
 namespace {
 
 constexpr std::string_view kTokenPrefix = "site-", kPemBegin = "-----BEGIN CERTIFICATE-----\n";
-constexpr size_t kFindingsMax = 5, kCodeBytesMax = 32, kTitleBytesMax = 100, kPeersMax = 16, kPemLineBytes = 48;
+constexpr size_t kFindingsMax = 12, kCodeBytesMax = 32, kTitleBytesMax = 100, kPeersMax = 16, kPemLineBytes = 48;
+constexpr size_t kCauseBytesMax = 240, kAllCausesBytesMax = 600;  // every report repeats them
 constexpr size_t kAuthorityBytesMax = 8192, kSerialsMax = 32, kDialedMax = 32;
 
 std::string pem_of(BytesView der) {
@@ -34,9 +35,10 @@ void authority_fields(Fields& f, std::vector<std::string>& authorities) {
   f.require(authorities.size() <= 2);
 }
 
-void limit_text(std::string& text, size_t bytes_max) {
-  text = printable(text).substr(0, bytes_max);
-  text.resize(valid_utf8_prefix(text));
+void limit_text(std::string& text, size_t bytes_max) { text = limited_text(text, bytes_max); }
+
+void host_fields(Fields& f, std::vector<UplinkHost>& hosts) {
+  f.list(hosts, [&f](UplinkHost& host) { f(host.host, host.port); });
 }
 
 template <class T>
@@ -49,6 +51,44 @@ void optional_field(Fields& f, std::optional<T>& value) {
 }  // namespace
 
 uint32_t short_hash(BytesView bytes) { return checksum32(bytes, 0); }
+
+std::string limited_text(std::string_view text, size_t bytes_max) {
+  std::string shown = printable(text).substr(0, bytes_max);
+  shown.resize(valid_utf8_prefix(shown));
+  return shown;
+}
+
+std::string limited_lines(std::string_view text, size_t bytes_max) {
+  std::string shown;
+  while (!text.empty() && shown.size() < bytes_max) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    shown += limited_text(line, bytes_max - shown.size() - 1) + '\n';
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+  }
+  return shown;
+}
+
+bool DailyAllowance::take(Instant now) {
+  if (now >= renewed_at) {
+    renewed_at = now + seconds(86400);
+    left = per_day;
+  }
+  if (left == 0) return false;
+  --left;
+  return true;
+}
+
+bool needs_version_2(const SiteReport& report) {
+  return !report.dialed.empty() || report.setup || report.allows_diagnosis ||
+         std::ranges::any_of(report.findings, [](const SiteFinding& finding) { return !finding.cause.empty(); });
+}
+
+void reduce_to_version_1(SiteReport& report) {
+  report.dialed.clear();
+  report.setup.reset();
+  report.allows_diagnosis = false;
+  for (SiteFinding& finding : report.findings) finding.cause.clear();
+}
 
 std::string token_text(const SiteToken& token) {
   Bytes bytes = to_bytes(token);
@@ -80,7 +120,12 @@ void limit_report(SiteReport& report) {
   for (SiteFinding& finding : report.findings) {
     limit_text(finding.code, kCodeBytesMax);
     limit_text(finding.title, kTitleBytesMax);
+    const size_t room = std::min(kCauseBytesMax, kAllCausesBytesMax / report.findings.size());
+    finding.cause = printable(finding.cause);
+    if (finding.cause.size() > room) finding.cause = limited_text(finding.cause, room - 3) + "...";
   }
+  if (report.setup) limit_text(report.setup->detail, kUpdateDetailBytesMax);
+  report.diagnosis = limited_lines(report.diagnosis, kDiagnosisBytesMax);
   limit_text(report.version, kCodeBytesMax);
   report.next_seconds = std::min(report.next_seconds, kReportSecondsMax);
   report.newest = std::clamp(report.newest, Timestamp{0}, kEndOfYear9999);
@@ -91,7 +136,7 @@ void limit_report(SiteReport& report) {
 void fields_of(Fields& f, SiteToken& token) {
   f.version(1);
   f(token.site, token.secret, token.keyspaces, token.follows_ca);
-  f.list(token.hosts, [&f](UplinkHost& host) { f(host.host, host.port); });
+  host_fields(f, token.hosts);
   authority_fields(f, token.authorities);
   f.require(is_uplink_name(token.site) && !token.hosts.empty() && !token.keyspaces.empty());
 }
@@ -103,18 +148,28 @@ void fields_of(Fields& f, HubLinkEntry& entry) {
   f.require(entry.report_seconds > 0 && entry.report_seconds <= kReportSecondsMax);
 }
 
+void fields_of(Fields& f, HubMove& move) {
+  f.version(1);
+  host_fields(f, move.from);
+  host_fields(f, move.to);
+}
+
 void fields_of(Fields& f, SiteReport& report) {
-  const uint8_t version = f.version(report.dialed.empty() ? 1 : 2, 1, 2);
+  const uint8_t version = f.version(needs_version_2(report) ? 2 : 1, 1, 2);
   f(report.node, report.run, report.peers, report.last_answer, report.next_seconds, report.authorities,
     report.known_restore, report.version, report.newest, report.backlog_rows, report.lost_rows, report.disk_free_bytes,
     report.disk_total_bytes);
-  f.list(report.findings, [&f](SiteFinding& finding) {
+  f.list(report.findings, [&f, version](SiteFinding& finding) {
     f(finding.code, finding.title);
     f.choice(finding.level, HealthLevel::bad);
+    if (version == 2) f(finding.cause);
   });
   optional_field(f, report.update);
   f(report.last_stored, report.serials, report.clock);
-  if (version == 2) f(report.dialed);
+  if (version == 2) {
+    f(report.dialed, report.allows_diagnosis, report.diagnosis_request, report.diagnosis);
+    optional_field(f, report.setup);
+  }
   if (f.is_reading()) limit_report(report);
 }
 
@@ -125,22 +180,25 @@ void fields_of(Fields& f, HubRestores& restores) {
 }
 
 void fields_of(Fields& f, ReportAnswer& answer) {
-  f.version(1);
+  const uint8_t version = f.version(answer.setup.text.empty() && answer.diagnosis_request == 0 ? 1 : 2, 1, 2);
   f(answer.at, answer.restore.id, answer.restore.to, answer.update);
   authority_fields(f, answer.authorities);
+  if (version == 2) f(answer.setup, answer.diagnosis_request);
 }
 
 void fields_of(Fields& f, SiteRecord& record) {
-  f.version(1);
+  const uint8_t version = f.version(record.rows_left_behind == 0 ? 1 : 2, 1, 2);
   f(record.login);
   f.list(record.runs, [&f](SiteRun& run) { f(run.first_contact, run.last_contact, run.report, run.origin); });
   f(record.detected, record.forked_at);
+  if (version == 2) f(record.rows_left_behind);
   f.require(record.runs.size() <= kSiteRunsMax);
 }
 
 void fields_of(Fields& f, SiteTimes& times) {
-  f.version(1);
+  const uint8_t version = f.version(times.has_joined_before ? 2 : 1, 1, 2);
   f(times.invitation_expires, times.joined);
+  if (version == 2) f(times.has_joined_before);
 }
 
 void fields_of(Fields& f, MonthlyTraffic& traffic) {

@@ -3,20 +3,22 @@
 // Always holds: a decoded report has only printable text of a limited length, and numbers whose sums cannot overflow.
 #pragma once
 
+#include "core/env/clock.h"
 #include "core/features/fleet/updates/messages.h"
 #include "core/features/health/verdict.h"
 #include "core/features/uplink/records.h"
 
 namespace ringlet::fleet {
 
-inline constexpr FormatVersion kSitesFormat{3}, kDialedAddressesFormat{4};
+inline constexpr FormatVersion kSitesFormat{3}, kManagedSitesFormat{4};  // the second has the records of version 2
 inline constexpr const char* kHubUplink = "hub";
 inline constexpr const char* kHubLinkEntry = "fleet/hub";
 inline constexpr const char* kJoiningEntry = "fleet/joining";
+inline constexpr const char* kHubMoveEntry = "fleet/addresses";
 inline constexpr const char* kRestoresEntry = "fleet/restores";
 inline constexpr const char* kCopyEntry = "fleet/copy";  // HubRestores: the last node that started as an older copy
 inline constexpr uint64_t kReportSeconds = 900, kReportSecondsMax = 86400;
-inline constexpr size_t kReportBytesMax = 4096, kSiteRunsMax = 8;
+inline constexpr size_t kDiagnosisBytesMax = 64 << 10, kReportBytesMax = 8192 + kDiagnosisBytesMax, kSiteRunsMax = 8;
 
 inline constexpr const char* kFleetKeyspace = "ringlet_fleet";
 
@@ -39,9 +41,22 @@ struct HubLinkEntry {
   uint64_t report_seconds = kReportSeconds;
 };
 
+// A site's catalog entry since a setup has changed its hub's addresses. It counts only while the uplink has one of these lists.
+struct HubMove {
+  std::vector<UplinkHost> from, to;
+};
+
+// Limits what a hub can make a site do.
+struct DailyAllowance {
+  uint32_t per_day = 0, left = 0;
+  Instant renewed_at{};
+  bool take(Instant now);
+};
+
 struct SiteFinding {
   std::string code, title;
   HealthLevel level = HealthLevel::warn;
+  std::string cause = {};  // in version 2 of its report
 };
 
 using DialedAddress = std::pair<uint32_t, uint16_t>;  // a hash of the host, and the port
@@ -62,8 +77,17 @@ struct SiteReport {
   Timestamp last_stored{0};            // ReportAnswer::at of the last report that a quorum stored, in any run
   std::vector<HubSerial> serials = {};
   Seconds clock{0};
-  std::vector<DialedAddress> dialed = {};  // of its uplink; a report with any needs kDialedAddressesFormat
+  // Version 2:
+  std::vector<DialedAddress> dialed = {};  // of its uplink
+  std::optional<UpdateStatus> setup = {};  // from one node of a site that takes setups
+  bool allows_diagnosis = false;
+  uint64_t diagnosis_request = 0;  // which `diagnosis` answers
+  std::string diagnosis = {};
 };
+bool needs_version_2(const SiteReport& report);
+void reduce_to_version_1(SiteReport& report);
+std::string limited_text(std::string_view text, size_t bytes_max);   // one printable line
+std::string limited_lines(std::string_view text, size_t bytes_max);  // likewise, but line feeds stay
 uint32_t short_hash(BytesView bytes);
 void limit_report(SiteReport& report);
 
@@ -82,6 +106,9 @@ struct ReportAnswer {
   std::vector<std::string> authorities;  // the current and the prepared CA; none: the site has them
   HubRestore restore;                    // see restores_since(); its ID is 0 unless a quorum has stored the report
   UpdateOffer update;
+  // Version 2, only for a report that has asked for them:
+  UpdateOffer setup = {};
+  uint64_t diagnosis_request = 0;  // 0: there is none
 };
 
 // What the hub stores of a site: the last report of each recent run of its nodes, the newest last.
@@ -93,13 +120,15 @@ struct SiteRun {
 struct SiteRecord {
   uint32_t login = 0;  // a hash that changes when another box takes the name over
   std::vector<SiteRun> runs;
-  HubRestores detected = {};  // see detect_restore()
-  Timestamp forked_at{0};     // when two copies of the site were last seen to take turns
+  HubRestores detected = {};      // see detect_restore()
+  Timestamp forked_at{0};         // when two copies of the site were last seen to take turns
+  uint64_t rows_left_behind = 0;  // version 2: the backlog and the losses of boxes that were replaced
 };
 
 // In SiteRole::record.
 struct SiteTimes {
   Timestamp invitation_expires{0}, joined{0};
+  bool has_joined_before = false;  // version 2
 };
 
 // The bytes that one node of the hub has exchanged with each site.
@@ -117,6 +146,7 @@ struct SavedHub {
 
 void fields_of(Fields& f, SiteToken& token);
 void fields_of(Fields& f, HubLinkEntry& entry);
+void fields_of(Fields& f, HubMove& move);
 void fields_of(Fields& f, SiteReport& report);
 void fields_of(Fields& f, HubRestores& restores);
 void fields_of(Fields& f, ReportAnswer& answer);

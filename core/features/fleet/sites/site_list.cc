@@ -2,6 +2,9 @@
 #include "core/features/fleet/sites/site_list.h"
 
 #include <algorithm>
+#include <set>
+
+#include "core/base/numbers.h"
 
 namespace ringlet::fleet {
 namespace {
@@ -9,6 +12,7 @@ namespace {
 constexpr int64_t kSecondMicros = 1'000'000;
 constexpr int64_t kForkShownMicros = kSecondMicros * 86400;
 constexpr size_t kRestoresMax = 16;
+constexpr int64_t kSiteBehindSecondsMax = 600;
 
 bool has(const std::vector<uint32_t>& hashes, uint32_t hash) { return std::ranges::count(hashes, hash) > 0; }
 
@@ -54,10 +58,48 @@ void add_node(const SiteReport& node, SiteReport& total) {
     total.disk_free_bytes = node.disk_free_bytes;
     total.disk_total_bytes = node.disk_total_bytes;
   }
-  for (const SiteFinding& finding : node.findings)
+  for (const SiteFinding& finding : node.findings) {
+    std::erase_if(total.findings,
+                  [&](const SiteFinding& known) { return known.code == finding.code && known.level < finding.level; });
     if (std::ranges::count(total.findings, finding.code, &SiteFinding::code) == 0)
       total.findings.insert(finding.level == HealthLevel::bad ? total.findings.begin() : total.findings.end(), finding);
+  }
+  if (!total.setup) total.setup = node.setup;
+  total.allows_diagnosis |= node.allows_diagnosis;
   limit_report(total);
+}
+
+// Adds the last report of each of the site's present nodes, and returns those nodes.
+std::vector<uint32_t> add_nodes(const std::vector<SiteRun>& runs, SiteReport& total) {
+  std::vector<uint32_t> nodes;
+  for (size_t i = runs.size(); i-- > 0;) {
+    const SiteReport& report = runs[i].report;
+    if (has(nodes, report.node) || (!nodes.empty() && !has(runs.back().report.peers, report.node))) continue;
+    nodes.push_back(report.node);
+    add_node(report, total);
+  }
+  return nodes;
+}
+
+// A box that joins again with a new token still has its backlog.
+uint64_t rows_left_behind(const std::vector<SiteRun>& runs, const SiteReport& successor) {
+  SiteReport total;
+  for (const uint32_t node : add_nodes(runs, total))
+    if (node == successor.node || has(successor.peers, node)) return 0;
+  return total.backlog_rows + total.lost_rows;
+}
+
+void add_causes(const SiteLine& line, std::vector<FindingCause>& bad, std::vector<FindingCause>& others) {
+  const std::string& site = line.role->name;
+  std::set<std::string> codes;
+  for (const SiteFinding& finding : line.total.findings)
+    if (codes.insert(finding.code).second)
+      (finding.level == HealthLevel::bad ? bad : others)
+          .push_back({site, finding.code, finding.level,
+                      "Site " + site + ": " + finding.title + (finding.cause.empty() ? "" : " ") + finding.cause});
+  if (line.total.lost_rows > 0 && !codes.contains("uplink_losses") && !codes.contains("site_replaced"))
+    others.push_back({site, "uplink_losses", HealthLevel::warn,
+                      "Site " + site + ": " + counted(line.total.lost_rows, "row") + " did not reach the hub."});
 }
 
 }  // namespace
@@ -71,11 +113,26 @@ std::span<const SiteRoleRef> sites_in(const AccessRef& access) {
   return access ? std::span(access->sites) : std::span<const SiteRoleRef>();
 }
 
+bool may_see_sites(const Schema& schema, const Identity& who) {
+  const auto may_read = [&](const std::string& name) {
+    const KeyspaceRef keyspace = schema.keyspace(name);
+    return may(schema, who.role, Permission::select, all_tables_resource(name)) ||
+           (keyspace && std::ranges::any_of(keyspace->tables, [&](const auto& table) {
+              return may(schema, who.role, Permission::select, table_resource(name, table.first));
+            }));
+  };
+  if (may_read(kFleetKeyspace)) return true;
+  std::set<std::string> sent;
+  for (const SiteRoleRef& site : sites_in(schema.access)) sent.insert(site->keyspaces.begin(), site->keyspaces.end());
+  return !sent.empty() && std::ranges::all_of(sent, may_read);
+}
+
 SiteTimes times_of(const SiteRole& role) { return from_bytes<SiteTimes>(role.record).value_or(SiteTimes{}); }
 
 Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Timestamp now) {
   std::vector<SiteRun>& runs = record.runs;
   const bool was_set_back = !runs.empty() && runs.back().last_contact.raw > now.raw + 5 * kSecondMicros;
+  if (record.login != login) record.rows_left_behind += rows_left_behind(runs, report);
   if (std::exchange(record.login, login) != login || was_set_back) {
     runs.clear();
     record.forked_at = Timestamp{0};
@@ -89,6 +146,12 @@ Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Time
   if (known != runs.end() || runs.size() == kSiteRunsMax) runs.erase(known != runs.end() ? known : runs.begin());
   report.update.reset();
   report.serials.clear();
+  report.diagnosis.clear();
+  if (report.clock.raw > 0 && report.clock.raw < to_seconds(now).raw - kSiteBehindSecondsMax)
+    report.findings.insert(report.findings.begin(),
+                           {"site_clock_behind",
+                            "Its clock is " + rough_span(static_cast<double>(to_seconds(now).raw - report.clock.raw)) +
+                                " behind the hub's, so its readings look old: check both clocks."});
   if (report.clock.raw > to_seconds(now).raw + kSiteAheadSecondsMax)
     report.findings.insert(
         report.findings.begin(),
@@ -114,17 +177,18 @@ SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_c
   const SiteReport& newest = record.runs.back().report;
   line.last_contact = record.runs.back().last_contact;
   line.lacks_ca = !newest.authorities.empty() && !has(newest.authorities, newest_ca);
-  std::vector<uint32_t> nodes;
   bool is_cloned = record.forked_at.raw != 0 && record.forked_at.raw > now.raw - kForkShownMicros;
   for (size_t i = record.runs.size(); i-- > 0;) {
     const SiteRun& run = record.runs[i];
     for (const SiteRun& later : std::span(record.runs).subspan(i + 1))
       is_cloned |= !is_silent(run.last_contact, run.report.next_seconds, now) && are_clones(run, later);
-    if (has(nodes, run.report.node) || (!nodes.empty() && !has(newest.peers, run.report.node))) continue;
-    nodes.push_back(run.report.node);
-    add_node(run.report, line.total);
   }
-  line.nodes = nodes.size();
+  line.nodes = add_nodes(record.runs, line.total).size();
+  line.total.lost_rows += record.rows_left_behind;
+  if (record.rows_left_behind > 0)
+    line.total.findings.push_back(
+        {"site_replaced", "Its previous box had not delivered " + counted(record.rows_left_behind, "row") + ".",
+         HealthLevel::warn, "`ringlet site noted " + role->name + "` clears this."});
   line.total.dialed = newest.dialed;
   line.total.next_seconds = newest.next_seconds;
   line.state = line.total.findings.empty() && line.total.lost_rows == 0 ? ok : unhealthy;
@@ -147,12 +211,15 @@ std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines) {
 // A site that falls silent stays unhealthy, or that alert would be resolved without a reason.
 SiteFacts facts_of(const std::vector<SiteLine>& lines) {
   SiteFacts facts;
+  std::vector<FindingCause> warnings;
   for (const SiteLine& line : lines) {
+    add_causes(line, facts.causes, warnings);
     if (line.state == SiteState::silent) facts.silent.push_back(line.role->name);
     if (line.state == SiteState::cloned) facts.cloned.push_back(line.role->name);
     if (!line.total.findings.empty() || line.total.lost_rows > 0) facts.unhealthy.push_back(line.role->name);
     if (line.lacks_ca) facts.without_ca.push_back(line.role->name);
   }
+  for (FindingCause& cause : warnings) facts.causes.push_back(std::move(cause));
   return facts;
 }
 

@@ -27,9 +27,12 @@ struct SiteFacts {
   std::vector<std::string> silent, unhealthy, cloned, without_ca;
   bool need_review = false;  // since a restore
   std::vector<std::string> on_one_node = {};
+  std::vector<FindingCause> causes = {};  // of the unhealthy ones, the bad ones first
 };
 
 std::span<const SiteRoleRef> sites_in(const AccessRef& access);
+// Whether the role may read the hub's own keyspace, or a table in each keyspace that a site sends.
+bool may_see_sites(const Schema& schema, const Identity& who);
 SiteTimes times_of(const SiteRole& role);
 
 // Returns the time of the contact, which is later than the record's others unless the hub's clock was set back.

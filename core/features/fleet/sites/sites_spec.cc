@@ -3,20 +3,29 @@
 
 #include "core/base/numbers.h"
 #include "core/features/fleet/intake/intake.h"
+#include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_backup.h"
 #include "core/features/fleet/sites/hub_client.h"
+#include "core/features/fleet/sites/shared_windows.h"
 
 namespace ringlet::fleet {
 namespace {
 
-void add_hub_and_client(Node& node, const FeatureContext& context) {
-  auto& hub = node.add_service(std::make_unique<Hub>(node));
-  node.add_service(std::make_unique<HubClient>(node, context.options.dial_uplink));
-  serve_intake(node, std::bind_front(&Hub::store_serial, &hub));
+void add_diagnosis(Node& node, const FeatureContext& context) {
+  node.add_service(std::make_unique<Diagnosis>(node, context.options.shown_settings));
 }
 
-// It quotes nothing that a site has reported.
+void add_hub_and_client(Node& node, const FeatureContext& context) {
+  auto& hub = node.add_service(std::make_unique<Hub>(node));
+  add_diagnosis(node, context);
+  auto& client = node.add_service(std::make_unique<HubClient>(node, context.options.dial_uplink));
+  if (context.options.allows_hub_diagnosis) client.diagnose = [&node] { return node.service<Diagnosis>().text(); };
+  serve_intake(node, std::bind_front(&Hub::store_serial, &hub),
+               [&node](const Call& call, WriteBlock& block) { return merge_shared_windows(node, call, block); });
+}
+
+// Its sentences quote nothing that a site has reported.
 std::optional<Finding> about_sites(const std::vector<std::string>& sites, const char* what, const char* todo) {
   if (sites.empty()) return {};
   Finding found =
@@ -44,6 +53,25 @@ std::optional<Finding> find_sites_on_one_node(Node& node) {
 
 std::optional<Finding> find_sites_need_review(Node& node) { return sites_need_review(node.service<Hub>().facts()); }
 
+// Anyone can claim a name, so this is a warning only after a restore.
+std::optional<Finding> find_sites_unknown(Node& node) {
+  auto& hub = node.service<Hub>();
+  auto found = about_sites(hub.unknown_sites(), "unknown to this hub, and cannot log in.",
+                           "If the hub was restored from before a site joined, invite it again with `ringlet site "
+                           "add`. Its rows wait there.");
+  if (found && !hub.facts().need_review) found->level = HealthLevel::note;
+  return found;
+}
+
+std::optional<Finding> find_hub_move_failed(Node& node) {
+  const std::string trouble = node.service<HubClient>().move_trouble();
+  if (trouble.empty()) return {};
+  return make_finding(HealthLevel::warn, "The hub's new addresses fail, so this site uses the previous ones.",
+                      trouble + ".",
+                      "Make the addresses work, or offer a setup with others. The site tries again every six hours, "
+                      "and with `ringlet hub report`.");
+}
+
 std::optional<Finding> find_hub_unreachable(Node& node) {
   return hub_unreachable(node.service<HubClient>().lasting_trouble());
 }
@@ -60,7 +88,9 @@ std::optional<Finding> sites_silent(const SiteFacts& sites) {
 }
 
 std::optional<Finding> sites_unhealthy(const SiteFacts& sites) {
-  return about_sites(sites.unhealthy, "unhealthy.", "`ringlet site list` shows each site's findings.");
+  auto found = about_sites(sites.unhealthy, "unhealthy.", "`ringlet site list` shows each site's findings.");
+  if (found) found->causes = sites.causes;
+  return found;
 }
 
 std::optional<Finding> sites_lack_ca(const SiteFacts& sites) {
@@ -88,6 +118,7 @@ std::optional<Finding> hub_unreachable(const std::string& trouble) {
 FeatureSpec sites_spec() {
   return {
       .add_services = add_hub_and_client,
+      .add_passive_services = add_diagnosis,
       .entry_kinds = {hub_link_entries()},
       .health = {.findings = {{"sites_cloned", find_sites_cloned, true},
                               {"sites_silent", find_sites_silent, true},
@@ -96,6 +127,8 @@ FeatureSpec sites_spec() {
                               {"sites_lack_ca", find_sites_lack_ca, true},
                               {"sites_on_one_node", find_sites_on_one_node, true},
                               {"sites_need_review", find_sites_need_review, true},
+                              {"sites_unknown", find_sites_unknown, true},
+                              {"hub_move_failed", find_hub_move_failed, true},
                               {"hub_unreachable", find_hub_unreachable, true}}},
       .backup = hub_backup_share(),
   };

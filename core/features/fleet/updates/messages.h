@@ -1,4 +1,4 @@
-// What a site and its hub exchange about firmware updates: a part of each report, a part of its answer, and the call `update_chunk`. Pure.
+// What a site and its hub exchange about firmware updates and setups: a part of each report, a part of its answer, and the call `update_chunk`. Pure.
 //
 // Always holds
 //   - no message can hold an address, so a site downloads only from the hub that it has joined

@@ -1,6 +1,8 @@
 // A site's own word can end its installation, but only the hub's permission begins one.
 #include "core/features/fleet/updates/rollout_plan.h"
 
+#include <algorithm>
+
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
 
@@ -25,6 +27,15 @@ Status check_rollout(const Rollout& rollout) {
   if (rollout.silent_s < 60 || rollout.silent_s > uint64_t{7} * 86400)
     return invalid("the time after which a site counts as silent must be between a minute and 7 days");
   return {};
+}
+
+bool supersedes(const ListedRollout& later, const ListedRollout& earlier) {
+  if (!later.update.is_setup() || !earlier.update.is_setup() || !later.stopped.empty()) return false;
+  const auto is_reached = [&](const std::string& site) {
+    return later.update.is_for(site) && (later.share == 100 || later.listed.contains(site) || !earlier.stopped.empty());
+  };
+  return earlier.share == 0 ? std::ranges::all_of(earlier.listed, is_reached)
+                            : std::ranges::all_of(earlier.update.sites, is_reached);
 }
 
 RolloutSite after_report(RolloutSite site, const UpdateStatus& status) {

@@ -13,7 +13,8 @@
 
 namespace ringlet {
 
-// The catalog entry "rollout/BOARD". Backups leave it out, so that a restored hub cannot revive a stopped rollout.
+// The catalog entry "rollout/BOARD", or "rollout/setup/N" with an N that rises.
+// Backups leave it out, so that a restored hub cannot revive a stopped rollout.
 struct Rollout {
   UpdateOffer offer;
   uint64_t share = 0;  // percent of the sites; those that report first get the offer
@@ -25,6 +26,14 @@ struct Rollout {
 };
 void rollout_fields(Fields& f, Rollout& rollout);
 Status check_rollout(const Rollout& rollout);  // Errc::invalid
+
+struct ListedRollout : Rollout {
+  std::string id;
+  UpdateManifest update;
+  std::string entry = {};  // its name after "rollout/"
+};
+// Whether no site needs the earlier setup once the later one is offered.
+bool supersedes(const ListedRollout& later, const ListedRollout& earlier);
 
 // A site that has got the offer. It is a row of the table `update_sites`.
 struct RolloutSite {

@@ -1,6 +1,9 @@
 // A busy hub queues nothing: a site that is turned away asks again.
 #include "core/features/fleet/updates/rollouts.h"
 
+#include <algorithm>
+#include <charconv>
+
 #include "core/base/utf8.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/sites/site_access.h"
@@ -13,6 +16,7 @@ namespace {
 
 constexpr const char *kRolloutPrefix = "rollout/", *kRolloutFeature = "offering an update";
 constexpr size_t kUpdateCallsMax = 32;  // at once
+constexpr size_t kSetupRolloutsMax = 16;
 constexpr Duration kJudgeRolloutsEvery = seconds(30);
 
 using Blobs = std::vector<Bytes>;
@@ -61,36 +65,74 @@ Result<ListedRollout> find_rollout(const Catalog& catalog, const std::string& id
 
 Result<ListedRollout> rollout_of_file(BytesView start) {
   const BytesView head = start.substr(0, kUpdateHeadBytes);
-  auto update = read_unverified_update_head(head);
-  if (!update) return invalid(update.error().detail + "; use the file ringlet-BOARD.update");
+  auto update = read_unverified_update_head(head, kind_of_update(head));
+  if (!update)
+    return invalid(update.error().detail +
+                   "; use the file ringlet-BOARD.update, or a setup from `ringlet rollout sign`");
+  if (!update->is_setup() && update->board.starts_with(kSetupBoard))
+    return invalid("a board's name must not begin with 'setup'; build the update again");
   for (const std::string& name : {update->board, update->version})
     if (name.empty() || name.size() > kUpdateNameBytesMax || printable(name) != name)
       return invalid("the update's manifest has no valid board or version; build it again");
   ListedRollout rollout;
   rollout.offer = offer_of(head);
-  if (rollout.offer.signature.empty()) return invalid("the update is not signed, so no gateway would install it");
+  if (rollout.offer.signature.empty()) return invalid("the update is not signed, so no site would install it");
   rollout.id = id_of(rollout.offer);
   rollout.update = *std::move(update);
+  rollout.entry = rollout.update.board;
   return rollout;
 }
 
-Result<SetEntry> edited_entry(const Schema& schema, const ListedRollout& before, const Rollouts::Edit& edit) {
-  SetEntry entry{kRolloutPrefix + before.update.board, std::nullopt};
-  if (!edit) return entry;
-  ListedRollout after = before;
-  edit(after);
-  TRY_STATUS(check_rollout(after));
-  for (const std::string& site : after.listed)
-    if (!before.listed.contains(site) && !find_site(schema, site))
-      return invalid("this hub has no site '" + printable(site) + "'; `ringlet site list` shows its sites");
-  entry.value = encode_record<Rollout>(after, rollout_fields);
-  return entry;
+// The numbers have one length, so that the catalog sorts them.
+std::string next_setup_entry(const std::vector<ListedRollout>& all) {
+  const std::string prefix = std::string(kSetupBoard) + "/";
+  uint64_t last = 1'000'000'000;
+  if (!all.empty() && all.front().entry.starts_with(prefix))
+    std::from_chars(all.front().entry.data() + prefix.size(), std::to_address(all.front().entry.end()), last);
+  return prefix + std::to_string(last + 1);
 }
 
-size_t enrolled_sites(const Catalog& catalog) {
+Result<CatalogCommand> edited_entries(const Schema& schema, const std::vector<ListedRollout>& all,
+                                      const ListedRollout& before, const Rollouts::Edit& edit) {
+  CatalogCommand command{schema.version, {}};
+  if (!edit) {
+    command.changes.emplace_back(SetEntry{kRolloutPrefix + before.entry, std::nullopt});
+    return command;
+  }
+  ListedRollout after = before;
+  const bool is_new_setup = after.entry == kSetupBoard;
+  if (is_new_setup) after.entry = next_setup_entry(all);
+  edit(after);
+  TRY_STATUS(check_rollout(after));
+  for (const std::string& site : after.listed) {
+    if (!before.listed.contains(site) && !find_site(schema, site))
+      return invalid("this hub has no site '" + printable(site) + "'; `ringlet site list` shows its sites");
+    if (!after.update.is_for(site))
+      return invalid("the setup is not signed for the site " + site + "; sign it again with that name in --sites");
+  }
+  size_t setups = 0;
+  for (const ListedRollout& other : all) {
+    const bool is_superseded = other.entry < after.entry && supersedes(after, other);
+    if (is_superseded && other.update.built_s <= after.update.built_s)
+      command.changes.emplace_back(SetEntry{kRolloutPrefix + other.entry, std::nullopt});
+    else if (is_superseded && is_new_setup)
+      return invalid(
+          "this setup is older than revision " + other.update.version +
+          ", which the hub offers to the same sites; sign it with a higher revision, or remove that one first");
+    else if (other.update.is_setup())
+      ++setups;
+  }
+  if (is_new_setup && setups >= kSetupRolloutsMax)
+    return invalid("a hub offers at most 16 setups at once; remove one with `ringlet rollout remove`");
+  command.changes.emplace_back(SetEntry{kRolloutPrefix + after.entry, encode_record<Rollout>(after, rollout_fields)});
+  return command;
+}
+
+size_t enrolled_sites(const Catalog& catalog, const UpdateManifest& update) {
   size_t count = 0;
   if (const auto access = catalog.schema()->access)
-    for (const SiteRoleRef& site : access->sites) count += site->secret_hash.empty() ? 0 : 1;
+    for (const SiteRoleRef& site : access->sites)
+      count += site->secret_hash.empty() || !update.is_for(site->name) ? 0 : 1;
   return count;
 }
 
@@ -98,11 +140,12 @@ size_t enrolled_sites(const Catalog& catalog) {
 
 std::vector<ListedRollout> list_rollouts(const Catalog& catalog) {
   std::vector<ListedRollout> all;
-  for (const auto& [board, value] : entries_under(*catalog.entries(), kRolloutPrefix)) {
+  for (const auto& [entry, value] : entries_under(*catalog.entries(), kRolloutPrefix)) {
     const auto rollout = decode_record<Rollout>(value, rollout_fields, "");
     if (!rollout) continue;
-    if (auto update = read_unverified_update_head(head_of(rollout->offer)))
-      all.push_back({*rollout, id_of(rollout->offer), *std::move(update)});
+    if (const auto update = read_unverified_update_head(head_of(rollout->offer), kind_of_update(rollout->offer.text)))
+      all.insert(update->is_setup() ? all.begin() : all.end(),
+                 {*rollout, id_of(rollout->offer), *update, std::string(entry)});
   }
   return all;
 }
@@ -111,7 +154,10 @@ std::vector<std::string> stopped_rollouts(const Catalog& catalog) {
   std::vector<std::string> stopped;
   for (const ListedRollout& rollout : list_rollouts(catalog))
     if (!rollout.stopped.empty())
-      stopped.push_back("Version " + rollout.update.version + " for " + rollout.update.board + ": " + rollout.stopped);
+      stopped.push_back((rollout.update.is_setup()
+                             ? "Setup revision " + rollout.update.version
+                             : "Version " + rollout.update.version + " for " + rollout.update.board) +
+                        ": " + rollout.stopped);
   return stopped;
 }
 
@@ -126,6 +172,8 @@ Task<Result<std::string>> Rollouts::store(std::string id, uint64_t at, BytesView
     co_return invalid("each part of an update must begin at a multiple of 64 KiB, and end within 128 MiB");
   if (at == 0) {
     CO_TRY(const ListedRollout rollout, rollout_of_file(piece));
+    if (rollout.update.is_setup())
+      CO_TRY_STATUS(require_format(node_.catalog().format(), fleet::kManagedSitesFormat, "offering a setup"));
     id = rollout.id;
     CO_TRY_STATUS(co_await ensure_own_keyspace(node_, fleet::kFleetKeyspace));
     for (const char* statement :
@@ -166,24 +214,25 @@ Task<Status> Rollouts::offer(std::string id, Edit edit) {
   }
   if (!chunk) co_return fail(chunk.error());
   if (!checker.is_whole()) co_return invalid("the update is truncated or corrupt (checksum mismatch); copy it again");
+  co_return co_await propose(rollout, id, std::move(edit));
+}
+
+Task<Status> Rollouts::propose(std::optional<ListedRollout> added, std::string id, Edit edit) {
+  Catalog& catalog = node_.catalog();
   const std::vector<ListedRollout> before = list_rollouts(catalog);
-  EntryPlan plan = [&](const Schema& schema, const CatalogEntries&) {
-    return edited_entry(schema, find_rollout(catalog, id).value_or(rollout), edit);
+  CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
+    const Result<ListedRollout> known = find_rollout(catalog, id);
+    if (!known && !added) return fail(known.error());
+    return edited_entries(schema, list_rollouts(catalog), known ? *known : *added, edit);
   };
-  CO_TRY_STATUS(co_await change_entry(catalog, kRolloutFeature, std::move(plan)));
+  CO_TRY_STATUS(co_await propose_with_retry(catalog, std::move(plan)));
   for (const ListedRollout& earlier : before)
     if (!find_rollout(catalog, earlier.id)) std::ignore = co_await erase(earlier.id);  // or the next upload does it
   co_return Status{};
 }
 
 Task<Status> Rollouts::change(std::string id, Edit edit) {
-  EntryPlan plan = [&](const Schema& schema, const CatalogEntries&) -> Result<SetEntry> {
-    TRY(const ListedRollout rollout, find_rollout(node_.catalog(), id));
-    return edited_entry(schema, rollout, edit);
-  };
-  CO_TRY_STATUS(co_await change_entry(node_.catalog(), kRolloutFeature, std::move(plan)));
-  if (!edit) std::ignore = co_await erase(id);
-  co_return Status{};
+  return propose(std::nullopt, std::move(id), std::move(edit));
 }
 
 // If the sites call for a stop, this also stores it.
@@ -215,39 +264,49 @@ Task<void> Rollouts::run() {
 // A site with several boards gets their updates one after the other.
 Task<UpdateOffer> Rollouts::take_status(std::string site, UpdateStatus status) {
   std::optional<UpdateOffer> first;
+  bool is_first = true;
   for (const ListedRollout& rollout : list_rollouts(node_.catalog())) {
-    if (!status.boards.contains(rollout.update.board)) continue;
-    const Result<bool> is_due = co_await follow(rollout, site, status);
-    if (!first && is_due.value_or(false))
-      first = status.id == rollout.id && has_ended(status.state) ? UpdateOffer{} : rollout.offer;
+    const bool is_setup = rollout.update.is_setup();
+    if (!status.boards.contains(rollout.update.board) || !rollout.update.is_for(site)) continue;
+    if (is_setup && first && status.id != rollout.id) continue;
+    const Reach reach =
+        (co_await follow(rollout, site, status, std::exchange(is_first, false))).value_or(Reach::settled);
+    if (!first && reach != Reach::none) first = reach == Reach::due ? rollout.offer : UpdateOffer{};
   }
   co_return first.value_or(UpdateOffer{});
 }
 
-// Stores the site's progress, and returns whether the update is due there.
-Task<Result<bool>> Rollouts::follow(const ListedRollout& rollout, const std::string& site, const UpdateStatus& status) {
+// Stores the site's progress. A site also gets the last setup if its revision is not newer, so that the rejection shows.
+Task<Result<Rollouts::Reach>> Rollouts::follow(const ListedRollout& rollout, const std::string& site,
+                                               const UpdateStatus& status, bool is_first) {
+  const bool is_setup = rollout.update.is_setup();
   const bool is_older = status.boards.at(rollout.update.board) < rollout.update.built_s;
   const bool is_listed = rollout.listed.contains(site);
   const bool is_open = rollout.stopped.empty() && (is_listed || rollout.share > 0);
   CO_TRY(const Blobs row, co_await read_progress(node_, rollout.id, site));
-  if (row.empty() && !(is_open && is_older)) co_return false;
+  if (row.empty() && !(is_open && (is_older || (is_setup && is_first)))) co_return Reach::none;
   if (row.empty() && !is_listed && rollout.share < 100) {
-    if (!has_place(rollout, seen_[rollout.id].sites, enrolled_sites(node_.catalog()))) co_return false;
-    co_return co_await admit(rollout, progress_of(site, ""));
+    if (!has_place(rollout, seen_[rollout.id].sites, enrolled_sites(node_.catalog(), rollout.update)))
+      co_return Reach::none;
+    CO_TRY(const bool is_admitted, co_await admit(rollout, progress_of(site, "")));
+    co_return is_admitted ? Reach::due : Reach::none;
   }
   const RolloutSite before = progress_of(site, row.empty() ? "" : row.front());
   const RolloutSite after = status.id == rollout.id ? after_report(before, status) : before;
   if (row.empty() || after != before) CO_TRY_STATUS(co_await write_progress(node_, rollout.id, after));
   if (after.has_failed() && !before.has_failed()) task().wake();
-  co_return is_open && (is_older || !has_ended(after.state));
+  if (!is_open || (!is_older && has_ended(after.state))) co_return is_setup&& is_open ? Reach::settled : Reach::none;
+  const bool is_retried = is_setup && status.state == UpdateState::failed && after.round != rollout.round;
+  co_return status.id == rollout.id&& has_ended(status.state) && !is_retried ? Reach::settled : Reach::due;
 }
 
 // Stores the site's row if there is a place for it in the share or, for one that begins to install, in the wave.
 Task<Result<bool>> Rollouts::admit(const ListedRollout& rollout, RolloutSite site) {
   if (std::exchange(is_admitting_, true)) co_return false;
   const auto all = co_await sites(rollout);
-  bool admits = all && (site.round > 0 ? may_begin(rollout, *all)
-                                       : has_place(rollout, all->size(), enrolled_sites(node_.catalog())));
+  bool admits =
+      all && (site.round > 0 ? may_begin(rollout, *all)
+                             : has_place(rollout, all->size(), enrolled_sites(node_.catalog(), rollout.update)));
   if (admits) admits = (co_await write_progress(node_, rollout.id, site)).has_value();
   is_admitting_ = false;
   if (!all) co_return fail(all.error());

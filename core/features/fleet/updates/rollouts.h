@@ -1,6 +1,7 @@
 // Rollouts: stores signed updates on a hub, offers one per board to its sites, and stops when rollout_plan.h says so.
 //
 // Always holds
+//   - several setups may be on offer, and a site gets the one that was added last among those that reach it
 //   - files and the sites' progress are in replicated tables, so every node of the hub serves every site
 //   - a file is offered only after it was read back and matched its checksums. The hub has no key, and only sites check the signature
 //   - a stop is stored in the catalog, and only an administrator ends it
@@ -15,11 +16,7 @@
 
 namespace ringlet {
 
-struct ListedRollout : Rollout {
-  std::string id;
-  UpdateManifest update;
-};
-std::vector<ListedRollout> list_rollouts(const Catalog& catalog);
+std::vector<ListedRollout> list_rollouts(const Catalog& catalog);   // setups first, the last one added first
 std::vector<std::string> stopped_rollouts(const Catalog& catalog);  // a sentence each
 
 class Rollouts final : public PeriodicService {
@@ -42,10 +39,13 @@ class Rollouts final : public PeriodicService {
     size_t sites = 0;
     std::map<std::string, std::pair<uint32_t, Instant>> installing;  // by site: its round, and since when
   };
+  enum class Reach : uint8_t { none, settled, due };  // of a rollout, at one site
   Task<void> run() override;
   Task<Result<Bytes>> answer(const Call& call);
-  Task<Result<bool>> follow(const ListedRollout& rollout, const std::string& site, const UpdateStatus& status);
+  Task<Result<Reach>> follow(const ListedRollout& rollout, const std::string& site, const UpdateStatus& status,
+                             bool is_first);
   Task<Result<bool>> admit(const ListedRollout& rollout, RolloutSite site);
+  Task<Status> propose(std::optional<ListedRollout> added, std::string id, Edit edit);
   Task<Status> erase(std::string id);
 
   Node& node_;

@@ -8,23 +8,33 @@
 #include <array>
 #include <charconv>
 
+#include "core/base/utf8.h"
+#include "core/catalog/logins/base64.h"
+#include "core/env/rng.h"
+#include "core/features/setup/applier.h"
+#include "core/features/uplink/records.h"
+
 namespace ringlet {
 namespace {
 
-struct PublicKey : mbedtls_pk_context {
-  PublicKey() { mbedtls_pk_init(this); }
-  ~PublicKey() { mbedtls_pk_free(this); }
-  PublicKey(const PublicKey&) = delete;
+struct UpdateKey : mbedtls_pk_context {
+  UpdateKey() { mbedtls_pk_init(this); }
+  ~UpdateKey() { mbedtls_pk_free(this); }
+  UpdateKey(const UpdateKey&) = delete;
 };
 
-constexpr std::string_view kBegins = "ringlet-firmware 1\n";
+std::string_view first_line_of(UpdateKind kind) {
+  return kind == UpdateKind::setup ? "ringlet-setup 1\n" : "ringlet-firmware 1\n";
+}
 
-bool is_update(BytesView head) { return head.size() == kUpdateHeadBytes && head.starts_with(kBegins); }
+bool is_update(BytesView head, UpdateKind kind) {
+  return head.size() == kUpdateHeadBytes && head.starts_with(first_line_of(kind));
+}
 
 const unsigned char* raw(BytesView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
 
 bool is_signed(BytesView text, BytesView signature, const std::string& trusted_key) {
-  PublicKey key;
+  UpdateKey key;
   if (mbedtls_pk_parse_public_key(&key, raw(trusted_key), trusted_key.size() + 1) != 0)
     return false;  // with the zero behind it
   std::array<unsigned char, 32> digest;
@@ -32,6 +42,21 @@ bool is_signed(BytesView text, BytesView signature, const std::string& trusted_k
   const size_t bytes =
       std::min(signature.size(), size_t{2} + static_cast<uint8_t>(signature[1]));  // what DER says of itself
   return mbedtls_pk_verify(&key, MBEDTLS_MD_SHA256, digest.data(), digest.size(), raw(signature), bytes) == 0;
+}
+
+int draw_secret(void* rng, unsigned char* out, size_t bytes) {
+  std::ranges::copy(static_cast<RngSource*>(rng)->secret(bytes), out);
+  return 0;
+}
+
+bool is_ecdsa_256(const UpdateKey& key) {
+  return mbedtls_pk_can_do(&key, MBEDTLS_PK_ECDSA) != 0 && mbedtls_pk_get_bitlen(&key) == 256;
+}
+
+Status read_private_key(const std::string& pem, RngSource& rng, UpdateKey& key) {
+  if (mbedtls_pk_parse_key(&key, raw(pem), pem.size() + 1, nullptr, 0, draw_secret, &rng) == 0 && is_ecdsa_256(key))
+    return {};
+  return invalid("the key is no unencrypted private P-256 key in PEM; `ringlet rollout key FILE` creates one");
 }
 
 // Takes the first word off `line`.
@@ -71,6 +96,27 @@ bool read_line(std::string_view line, UpdateManifest& update) {
   return true;  // lines of later versions change nothing for this one
 }
 
+// An unknown line might restrict the setup, so it is an error.
+bool read_setup_line(std::string_view line, UpdateManifest& update) {
+  const std::string_view name = next_word(line);
+  if (name == "revision") return read_number(line, update.built_s);
+  if (name == "part") return read_part(line, update.parts.emplace_back());
+  while (name == "sites" && !line.empty()) update.sites.emplace_back(next_word(line));
+  return name == "sites";
+}
+
+Status check_setup_manifest(const UpdateManifest& update) {
+  if (update.built_s == 0 || update.built_s > kSetupRevisionMax)
+    return invalid("a setup's revision must be between 1 and " + std::to_string(kSetupRevisionMax));
+  if (update.parts.size() != 1 || update.parts.front().bytes > setup::kFileBytesMax)
+    return invalid("a setup must be one file of at most 512 KiB");
+  if (update.sites.empty()) return invalid("a setup must name its sites, or * for all");
+  for (const std::string& site : update.sites)
+    if (site != "*" && !is_uplink_name(site.substr(0, site.size() - (site.ends_with('*') ? 1 : 0))))
+      return invalid("'" + printable(site) + "' is neither a site's name nor the start of one followed by *");
+  return {};
+}
+
 std::string sha256_of_head(const UpdateOffer& offer) {
   Sha256 hash;
   hash.add(head_of(offer));
@@ -87,25 +133,97 @@ uint64_t UpdateManifest::file_bytes() const {
   return bytes;
 }
 
-Result<UpdateManifest> read_unverified_update_head(BytesView head) {
-  if (!is_update(head)) return fail(Errc::corrupt, "the file is not a Ringlet firmware update");
+bool UpdateManifest::is_for(std::string_view site) const {
+  return sites.empty() || std::ranges::any_of(sites, [site](std::string_view wanted) {
+           return wanted.ends_with('*') ? site.starts_with(wanted.substr(0, wanted.size() - 1)) : site == wanted;
+         });
+}
+
+UpdateKind kind_of_update(BytesView head) {
+  return head.starts_with(first_line_of(UpdateKind::setup)) ? UpdateKind::setup : UpdateKind::firmware;
+}
+
+Result<UpdateManifest> read_unverified_update_head(BytesView head, UpdateKind kind) {
+  const bool is_setup = kind == UpdateKind::setup;
+  if (!is_update(head, kind))
+    return fail(Errc::corrupt,
+                is_setup ? "the file is not a signed setup" : "the file is not a Ringlet firmware update");
   BytesView text = head.substr(0, kUpdateTextBytes);
   text = text.substr(0, text.find('\0'));
   UpdateManifest update;
-  for (text.remove_prefix(kBegins.size()); !text.empty();) {
+  for (text.remove_prefix(first_line_of(kind).size()); !text.empty();) {
     const size_t end = std::min(text.find('\n'), text.size());
-    if (!read_line(text.substr(0, end), update)) return fail(Errc::corrupt, "the update's manifest is invalid");
+    if (!(is_setup ? read_setup_line : read_line)(text.substr(0, end), update))
+      return fail(Errc::corrupt, "the update's manifest is invalid");
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   if (update.parts.empty()) return fail(Errc::corrupt, "the update has no parts");
+  if (!is_setup) return update;
+  if (const Status valid = check_setup_manifest(update); !valid) return fail(Errc::corrupt, valid.error().detail);
+  update.board = kSetupBoard;
+  update.version = std::to_string(update.built_s);
   return update;
 }
 
-Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key) {
-  if (is_update(head) && !is_signed(head.substr(0, kUpdateTextBytes), head.substr(kUpdateTextBytes), trusted_key))
-    return fail(Errc::unauthorized,
-                "the update is corrupt or is not signed with the key that this gateway trusts (/etc/signed-by.pem)");
-  return read_unverified_update_head(head);
+Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key, UpdateKind kind) {
+  if (is_update(head, kind) && !is_signed(head.substr(0, kUpdateTextBytes), head.substr(kUpdateTextBytes), trusted_key))
+    return fail(
+        Errc::unauthorized,
+        kind == UpdateKind::setup
+            ? "the setup was altered or is not signed with the key that this site trusts (--hub-setup-key)"
+            : "the update is corrupt or is not signed with the key that this gateway trusts (/etc/signed-by.pem)");
+  return read_unverified_update_head(head, kind);
+}
+
+Result<std::string> make_signing_key(RngSource& rng) {
+  UpdateKey key;
+  std::array<unsigned char, 512> pem{};
+  if (mbedtls_pk_setup(&key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY)) != 0 ||
+      mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(key), draw_secret, &rng) != 0 ||
+      mbedtls_pk_write_key_pem(&key, pem.data(), pem.size()) != 0)
+    return fail(Errc::io, "cannot create a signing key; try again");
+  return reinterpret_cast<const char*>(pem.data());
+}
+
+Result<std::string> public_key_line(const std::string& private_key, RngSource& rng) {
+  UpdateKey key;
+  TRY_STATUS(read_private_key(private_key, rng, key));
+  Bytes der(256, '\0');  // it is filled from its end
+  const int bytes = mbedtls_pk_write_pubkey_der(&key, reinterpret_cast<unsigned char*>(der.data()), der.size());
+  if (bytes <= 0) return invalid("the key has no public half; `ringlet rollout key FILE` creates a new key");
+  return to_base64(der.substr(der.size() - static_cast<size_t>(bytes)));
+}
+
+Result<std::string> public_key_pem(std::string_view line) {
+  std::string pem = "-----BEGIN PUBLIC KEY-----\n" + std::string(line) + "\n-----END PUBLIC KEY-----\n";
+  UpdateKey key;
+  if (mbedtls_pk_parse_public_key(&key, raw(pem), pem.size() + 1) == 0 && is_ecdsa_256(key)) return pem;
+  return fail(Errc::config, "--hub-setup-key is no public key: give the whole line that `ringlet rollout key` prints");
+}
+
+Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::vector<std::string>& sites,
+                         const std::string& private_key, RngSource& rng) {
+  TRY_STATUS(check_setup_manifest({.built_s = revision, .parts = {{0, text.size(), ""}}, .sites = sites}));
+  UpdateKey key;
+  TRY_STATUS(read_private_key(private_key, rng, key));
+  Sha256 of_part, of_manifest;
+  of_part.add(text);
+  Bytes file = Bytes(first_line_of(UpdateKind::setup)) + "revision " + std::to_string(revision) + "\nsites";
+  for (const std::string& site : sites) file += " " + site;
+  file += "\npart 0 " + std::to_string(text.size()) + " " + of_part.finish_as_hex() + "\n";
+  if (file.size() > kUpdateTextBytes)
+    return invalid("the list of sites does not fit into a signature; use a pattern such as store-*");
+  file.resize(kUpdateTextBytes);
+  Sha256Digest digest;
+  of_manifest.add(file);
+  of_manifest.finish(digest);
+  std::array<unsigned char, MBEDTLS_PK_SIGNATURE_MAX_SIZE> signature{};
+  size_t bytes = 0;
+  if (mbedtls_pk_sign(&key, MBEDTLS_MD_SHA256, digest.data(), digest.size(), signature.data(), signature.size(), &bytes,
+                      draw_secret, &rng) != 0)
+    return invalid("cannot sign with this key; `ringlet rollout key FILE` creates a new one");
+  file.append(reinterpret_cast<const char*>(signature.data()), bytes).resize(kUpdateHeadBytes);
+  return file.append(text);
 }
 
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data) {
@@ -141,7 +259,7 @@ Bytes head_of(const UpdateOffer& offer) {
 std::string id_of(const UpdateOffer& offer) { return sha256_of_head(offer).substr(0, 16); }
 
 UpdateChecker::UpdateChecker(const UpdateOffer& offer) {
-  const auto manifest = read_unverified_update_head(head_of(offer));
+  const auto manifest = read_unverified_update_head(head_of(offer), kind_of_update(offer.text));
   if (!manifest) return;
   is_valid_ = true;
   parts_.push_back({0, kUpdateHeadBytes, sha256_of_head(offer)});

@@ -1,4 +1,4 @@
-// UpdateFile: the head of a firmware update, and whether it may be installed here.
+// UpdateFile: the signed head of a firmware update or a setup, and whether firmware may be installed here.
 //
 // An update is a text of 4,096 bytes (padded with zeros), a signature of 512 (DER, padded), then the parts one behind the other. The text:
 //   ringlet-firmware 1
@@ -9,10 +9,17 @@
 //   newest-format 2                   the newest that it supports (core/catalog/format_version.h); release 0.1.0 skips this line
 //   part OFFSET BYTES SHA256          where in a slot; one line for each part
 // The signature is ECDSA over P-256 and the SHA-256 of those 4,096 bytes. firmware/update.py writes what this reads.
+//
+// A setup has the same layout, and its only part is the setup file. Its first line keeps it from passing for firmware:
+//   ringlet-setup 1
+//   revision 7
+//   sites north store-*               the intended sites; a final * matches any rest of a name
+//   part 0 BYTES SHA256
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -22,6 +29,13 @@
 #include "core/features/fleet/updates/messages.h"
 
 namespace ringlet {
+
+class RngSource;
+
+enum class UpdateKind : uint8_t { firmware, setup };
+// A rollout treats a setup as an update for this board, whose version and build time are its revision.
+inline constexpr const char* kSetupBoard = "setup";
+inline constexpr uint64_t kSetupRevisionMax = (uint64_t{1} << 53) - 1;  // exact in JSON
 
 struct UpdatePart {
   uint64_t offset_bytes = 0, bytes = 0;
@@ -35,8 +49,11 @@ struct UpdateManifest {
   uint64_t built_s = 0;
   uint64_t oldest_format_read = 1, format_written = 1, newest_format = 1;
   std::vector<UpdatePart> parts;
+  std::vector<std::string> sites = {};  // of a setup
 
   uint64_t file_bytes() const;
+  bool is_setup() const { return !sites.empty(); }
+  bool is_for(std::string_view site) const;  // firmware is for every site
 };
 
 inline constexpr size_t kUpdateTextBytes = 4096, kUpdateHeadBytes = kUpdateTextBytes + 512;
@@ -44,8 +61,18 @@ inline constexpr uint64_t kSlotBytes = 96 << 20, kUpdateBytesMax = 128 << 20;
 inline constexpr const char* kTrustedKeyFile = "/etc/signed-by.pem";
 
 // Errc::corrupt: no update, or a damaged one. Errc::unauthorized: not signed with the key whose public half (PEM) is `trusted_key`.
-Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key);
-Result<UpdateManifest> read_unverified_update_head(BytesView head);  // for a client that only plans; never to install
+Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key,
+                                        UpdateKind kind = UpdateKind::firmware);
+// For a hub, or a client that only plans; never to install.
+Result<UpdateManifest> read_unverified_update_head(BytesView head, UpdateKind kind = UpdateKind::firmware);
+UpdateKind kind_of_update(BytesView head);
+
+// Private keys are PEM. A public key for setups is one line: the Base64 of its PEM.
+Result<std::string> make_signing_key(RngSource& rng);
+Result<std::string> public_key_line(const std::string& private_key, RngSource& rng);
+Result<std::string> public_key_pem(std::string_view line);
+Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::vector<std::string>& sites,
+                         const std::string& private_key, RngSource& rng);
 
 // Errc::invalid, with why: for another board, older than what runs, or unable to work with data of the format `data`.
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data);

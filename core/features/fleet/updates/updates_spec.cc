@@ -1,15 +1,16 @@
-// What a node gets from firmware updates that a hub offers to its sites.
+// What a node gets from firmware updates and setups that a hub offers to its sites.
 #include "core/features/fleet/updates/updates_spec.h"
 
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_client.h"
 #include "core/features/fleet/updates/rollouts.h"
+#include "core/features/fleet/updates/site_setups.h"
 #include "core/features/fleet/updates/site_updates.h"
 
 namespace ringlet {
 namespace {
 
-void add_updates(Node& node, const FeatureContext& /*context*/) {
+void add_updates(Node& node, const FeatureContext& context) {
   auto& client = node.service<fleet::HubClient>();
   auto& rollouts = node.add_service(std::make_unique<Rollouts>(node));
   node.service<fleet::Hub>().offer_update = std::bind_front(&Rollouts::take_status, &rollouts);
@@ -19,6 +20,10 @@ void add_updates(Node& node, const FeatureContext& /*context*/) {
   auto& updates = node.add_service(std::make_unique<SiteUpdates>(node, std::move(link)));
   client.update_status = [&updates] { return updates.status(); };
   client.on_offer = std::bind_front(&SiteUpdates::take_offer, &updates);
+  if (context.options.hub_setup_key.empty()) return;
+  auto& setups = node.add_service(std::make_unique<SiteSetups>(node, context.options.hub_setup_key));
+  client.setup_status = [&setups] { return setups.status(); };
+  client.on_setup_offer = std::bind_front(&SiteSetups::take_offer, &setups);
 }
 
 std::optional<Finding> find_rollout_stopped(Node& node) { return rollout_stopped(stopped_rollouts(node.catalog())); }
@@ -40,6 +45,7 @@ std::optional<Finding> rollout_stopped(const std::vector<std::string>& reasons) 
 FeatureSpec updates_spec() {
   return {
       .add_services = add_updates,
+      .entry_kinds = {site_setup_entries()},
       .health = {.findings = {{"rollout_stopped", find_rollout_stopped}}},
   };
 }

@@ -1,7 +1,9 @@
 // The records of sites, and what a hub concludes from them.
 #include <doctest/doctest.h>
 
+#include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/sites/hub_addresses.h"
+#include "core/features/fleet/sites/shared_windows.h"
 #include "core/features/fleet/sites/site_list.h"
 
 namespace ringlet::fleet {
@@ -42,7 +44,18 @@ TEST_CASE("sites: the records keep their bytes") {
   CHECK_EQ(hex_of_record(ReportAnswer{Timestamp{1}, {"x"}, {2, Timestamp{3}}, {}}), "01020206000001000178");
   CHECK_EQ(hex_of_record(SavedHub{Timestamp{1}, {{{2, Timestamp{3}}}, true}, {{"c", "k"}}}),
            "01020101010206010163016b");
-  CHECK_EQ(hex_of_record(SiteReport{.dialed = {{1, 2}}}), "02000000000000000000000000000000000000010102");
+  CHECK_EQ(hex_of_record(SiteReport{.dialed = {{1, 2}}}), "0200000000000000000000000000000000000001010200000000");
+  CHECK_EQ(hex_of_record(SiteReport{.findings = {{"c", "t", HealthLevel::bad, "w"}},
+                                    .setup = UpdateStatus{},
+                                    .allows_diagnosis = true,
+                                    .diagnosis_request = 3,
+                                    .diagnosis = "d\n"}),
+           "020000000000000000000000000001016301740201770000000000010302640a010000000000");
+  CHECK_EQ(hex_of_record(ReportAnswer{.setup = {"t", "s"}, .diagnosis_request = 3}), "020000000000000174017303");
+  CHECK_EQ(hex_of_record(SiteRecord{.rows_left_behind = 5}), "0200000100000005");
+  CHECK_EQ(hex_of_record(SiteTimes{.has_joined_before = true}), "02000001");
+  CHECK_EQ(hex_of_record(HubMove{{{"a", 1}}, {{"b", 2}}}), "010101610101016202");
+  CHECK_EQ(hex_of_record(WindowPart{{{"v", "x"}}}), "010101760178");
   CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "010204");
   CHECK_EQ(hex_of_record(MonthlyTraffic{1, {{"n", 2}}}), "010101016e02");
 }
@@ -75,7 +88,7 @@ TEST_CASE("sites: a report cannot hold control characters or long texts, or prom
   sent.findings.assign(50, {"c", std::string(99, 'a') + "ä"});
   const SiteReport report = from_bytes<SiteReport>(to_bytes(sent)).value();
   CHECK_EQ(report.version.find_first_of("\x1b\n\xff"), std::string::npos);
-  CHECK_EQ(report.findings.size(), 5);
+  CHECK_EQ(report.findings.size(), 12);
   CHECK_EQ(report.findings[0].title, std::string(99, 'a'));
   CHECK_EQ(report.next_seconds, 86400);
 }
@@ -107,6 +120,49 @@ TEST_CASE("sites: a silent box that returns after another is a clone, and a cloc
   CHECK_EQ(site.line().state, SiteState::ok);
   for (int i = 0; i < 40; ++i) site.hears(one);
   CHECK_EQ(site.line().state, SiteState::cloned);
+}
+
+TEST_CASE("sites: each finding of a site is a cause at the hub, and so is a slow clock") {
+  ReportedSite site;
+  SiteReport report{
+      .findings = {{"points_rejected", "Rejected."}, {"disk_full", "Full.", HealthLevel::bad, "0 B free."}},
+      .clock = Seconds{5}};
+  site.hears(report);
+  const std::vector<FindingCause> causes = facts_of({site.line()}).causes;
+  REQUIRE_EQ(causes.size(), 3);
+  CHECK_EQ(causes[0].level, HealthLevel::bad);
+  CHECK_EQ(causes[0].text, "Site north: Full. 0 B free.");
+  CHECK_EQ(causes[1].code, "site_clock_behind");
+  report = {.clock = Seconds{900}};
+  site.hears(report);
+  CHECK_EQ(site.line().state, SiteState::ok);
+}
+
+TEST_CASE("sites: a backlog is lost when another box takes over, but not when the same one joins again") {
+  for (const uint32_t node : {1U, 2U}) {
+    ReportedSite site;
+    add_report(site.record, short_hash("earlier"), {.node = 1, .backlog_rows = 50}, site.now);
+    SiteReport report{.node = node};
+    for (int i = 0; i < 2; ++i) site.hears(report);
+    CHECK_EQ(site.line().total.lost_rows, node == 1 ? 0 : 50);
+  }
+}
+
+TEST_CASE("sites: a diagnosis is bounded and printable, and has no values or secrets") {
+  CHECK_EQ(without_values("the node's key 'it's \"x' is 0xBEEF at https://u:p@host:1/hook?t=1 now"),
+           "the node's key [...] is [...] at https://host:1/[...] now");
+  CHECK_EQ(without_values("cut at 'a', 'secr"), "cut at [...]");
+  std::vector<LogLine> lines(1000, {.component = "ring", .text = std::string(4000, '\x1b')});
+  lines.front() = {.component = "node", .text = "the previous run crashed: addresses 0x12"};
+  lines.push_back({.component = "audit", .text = "4711"});
+  lines.push_back({.component = "query", .text = "took 1 s: UPDATE k.t SET v = 4711"});
+  const std::string text = diagnosis_of_log(lines, "");
+  CHECK(text.size() < kDiagnosisBytesMax / 2);
+  CHECK((text.contains("addresses 0x12") && text.contains("took 1 s") && !text.contains("4711")));
+  const SiteReport sent{.allows_diagnosis = true, .diagnosis = "a\r\n" + std::string(60000, '\x1b')};
+  const std::string received = from_bytes<SiteReport>(to_bytes(sent)).value().diagnosis;
+  CHECK_EQ(received.size(), kDiagnosisBytesMax);
+  CHECK_EQ((text + received).find_first_of("\x1b\r"), std::string::npos);
 }
 
 TEST_CASE("sites: a forgotten report shows a restore, unless another node of the site may have overwritten it") {

@@ -1,0 +1,211 @@
+"""A hub sets up, diagnoses and watches real sites."""
+
+import contextlib
+import json
+import os
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from answers import until
+from free_port import free_port
+from hub_kit import Server, basic, start_hub
+from suite import Folder, Outcome, done, refused, ringlet, run_all, test
+
+SITES = int(os.environ.get("RINGLET_SETUP_SITES", "3"))
+SECRET = "a-secret-in-the-path"
+SETUP = """
+allow = ["shorter-retention"]
+[[keyspace]]
+cql = "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+[[table]]
+cql = "CREATE TABLE plant.cold (unit text, time timestamp, t double, PRIMARY KEY (unit, time)) WITH retention = {'max_age': 'NUMBERd'}"
+[[mqtt_rule]]
+filter = "coldNUMBER/{unit}"
+keyspace = "plant"
+table = "cold"
+[[alert_destination]]
+name = "ops"
+url = { file = "hook" }
+[[alert]]
+name = "warm"
+kind = "above"
+keyspace = "plant"
+table = "cold"
+column = "t"
+limit = NUMBER
+to = ["ops"]
+"""
+
+
+class Fleet:
+    def __init__(self, stack: contextlib.ExitStack, folder: Path) -> None:
+        self.stack, self.folder, self.hub = stack, folder, start_hub(stack, folder)
+        self.login = ["--user", "admin", "--password-file", folder / "password"]
+        (folder / "secrets").mkdir()
+        (folder / "secrets/hook").touch(0o600)
+        (folder / "secrets/hook").write_text(f"http://127.0.0.1:{self.hub.http_port}/{SECRET}")
+        self.consent = ["--hub-setup-key", done(ringlet("rollout", "key", folder / "key")).out.strip(), "--setup-secrets", folder / "secrets"]
+
+    def ask(self, *words: object) -> Outcome:
+        return ringlet(*words, "--http-port", self.hub.http_port, *self.login)
+
+    def cql(self, statement: str) -> Outcome:
+        return ringlet("cql", "--port", self.hub.port, "--json", "-e", statement, *self.login)
+
+    def join(self, name: str, *flags: object) -> Server:
+        site = Server(self.stack, self.folder / f"{name}-{free_port()}", "--memory", "64M", "--shards", 1, *flags)
+        site.api("hub", action="join", token=self.hub.invite(name, replace=True), report_seconds=1, every_seconds=0)
+        return site
+
+    def sign(self, text: str, revision: int) -> Path:
+        out = self.folder / f"{revision}.signed"
+        (self.folder / "setup.toml").write_text(f"revision = {revision}\n{text}")
+        done(ringlet("rollout", "sign", self.folder / "setup.toml", "--signing-key", self.folder / "key", "--sites", "site*", "--out", out))
+        return out
+
+    def offer(self, file: Path) -> Outcome:
+        return self.ask("rollout", "add", file, "--share", 100)
+
+    def column(self, name: str) -> list[Any]:
+        return [site[name] for site in self.hub.api("sites")["sites"]]
+
+    def wait_for_revision(self, revision: int, count: int) -> None:
+        until(f"{count} sites have revision {revision}", lambda: self.column("setup_revision").count(revision) == count)
+
+    def wait_for_error(self, words: str) -> None:
+        until(f"all sites say {words}", lambda: all(words in error for error in self.column("setup_error")))
+
+
+@contextlib.contextmanager
+def new_fleet() -> Iterator[Fleet]:
+    with Folder() as folder, contextlib.ExitStack() as stack:
+        yield Fleet(stack, folder)
+
+
+def kill(node: Server) -> None:
+    node.process.kill()
+    node.process.wait()
+
+
+@test
+def three_changes() -> None:
+    """Sites get a setup when they join and three changes from one command, one after an outage, and take no forged or replayed file"""
+    with new_fleet() as fleet:
+        first = fleet.sign(SETUP.replace("NUMBER", "11"), 1)
+        done(fleet.offer(first))
+        sites = [fleet.join(f"site{n}", *fleet.consent) for n in range(SITES)]
+        fleet.wait_for_revision(1, SITES)
+        kill(sites[0])
+        second = fleet.sign(SETUP.replace("NUMBER", "22"), 2)
+        done(fleet.offer(second))
+        fleet.wait_for_revision(2, SITES - 1)
+        sites[0].start()
+        fleet.wait_for_revision(2, SITES)
+
+        refused(fleet.offer(fleet.folder / "setup.toml"), "rollout sign")
+        refused(fleet.offer(first), "older than revision 2")
+        done(fleet.ask("rollout", "remove", "setup"))
+        done(fleet.offer(first))
+        fleet.wait_for_error("not newer than this site's revision 2")
+        altered = fleet.folder / "altered"
+        altered.write_bytes(second.read_bytes().replace(b"limit = 22", b"limit = 99"))
+        refused(fleet.offer(altered), "checksum")
+        altered.write_bytes(first.read_bytes().replace(b"revision 1", b"revision 3"))
+        done(fleet.offer(altered))
+        fleet.wait_for_error("not signed with the key")
+        assert "site0 has not applied a setup: " in done(fleet.ask("site", "list")).out
+        for site in sites:
+            assert "cold22/{unit}" in json.dumps(site.api("mqtt")) and site.api("alerts")["rules"][0]["limit"] == 22
+            assert "'22d'" in done(ringlet("cql", "--port", site.port, "-e", "DESCRIBE TABLE plant.cold")).out
+
+
+@test
+def secrets_and_addresses() -> None:
+    """A missing secret stops a rollout until it is resumed, a diagnosis lacks it, and a site follows its hub to a new address and back"""
+    with new_fleet() as fleet:
+        hub, site, new_port = fleet.hub, fleet.join("site", *fleet.consent, "--hub-diagnose"), free_port()
+        done(fleet.offer(fleet.sign(SETUP.replace("NUMBER", "11").replace("hook", "later") + f'[hub]\naddresses = ["127.0.0.1:{new_port}"]', 1)))
+        fleet.wait_for_error("later")
+        assert "STOPPED" in done(fleet.ask("rollout")).out and not site.api("alerts")["rules"]
+        (fleet.folder / "secrets/hook").rename(fleet.folder / "secrets/later")
+        done(fleet.ask("rollout", "resume"))
+        fleet.wait_for_revision(1, 1)
+        assert "hub_move_failed" in json.dumps(site.api("health"))
+        site.write("boiler temp=4711.25")
+        report = done(fleet.ask("site", "diagnose", "site")).out
+        assert all(part in report for part in ("hub_move_failed", "memory = 64M", "cold11", "applied revision 1")), report
+        assert SECRET not in report and "4711.25" not in report
+
+        def move_hub(port: int) -> None:
+            kill(hub)
+            hub.flags[1] = port
+            hub.start()
+            until("the site reports", lambda: site.request("POST", "/api/v1/hub", '{"action": "report"}')[0] == 200)
+            assert site.api("hub")["addresses"] == [f"127.0.0.1:{port}"]
+            site.write(f"boiler temp=1 {int(time.time() * 1000) - port}")
+
+        move_hub(new_port)
+        move_hub(hub.port)
+        until("all readings arrive", lambda: hub.totals().get("site", [0])[0] == 3)
+
+
+@test
+def findings_and_names() -> None:
+    """A site's bad finding is an alert of its own, a forgotten site is named, and a role without grants sees no name"""
+    with new_fleet() as fleet:
+        hub = fleet.hub
+        (fleet.folder / "full.toml").write_text("[guardrails]\ndata_disk_usage_percentage_fail_threshold = 0\n")
+        site = fleet.join("site-north", "--config", fleet.folder / "full.toml")
+        refused(fleet.ask("site", "diagnose", "site-north"), "--hub-diagnose")
+        done(fleet.ask("rollout", "add", fleet.sign("", 1), "--sites", "site-north"))
+        hub.api("alerts", name="sites", kind="health", level="bad", every_seconds=1)
+        [alert] = until("the alert fires", lambda: hub.api("sites") and hub.api("health")["healthy"] and hub.api("alerts")["firing"])
+        assert all(part in json.dumps(alert) for part in ("site-north", "cause", "guardrail")), alert
+        assert fleet.column("setup_revision") == [None]
+
+        done(fleet.cql("CREATE ROLE guest WITH LOGIN = true AND PASSWORD = 'a guest password'"))
+        guest = basic("guest", "a guest password")
+        for path, methods in hub.api("openapi.json")["paths"].items():
+            assert "get" not in methods or b"site-north" not in hub.request("GET", path, login=guest)[1], path
+        done(fleet.cql("GRANT SELECT ON KEYSPACE ringlet_fleet TO guest"))
+        assert b"site-north" in hub.request("GET", "/api/v1/health", login=guest)[1]
+
+        done(fleet.ask("site", "remove", "site-north"))
+        until("the hub names the site", lambda: site.request("POST", "/api/v1/hub", '{"action": "report"}') and hub.api("sites")["unknown"])
+        assert "log in: site-north" in done(fleet.ask("site", "list")).out and "sites_unknown" in json.dumps(hub.api("health"))
+
+
+@test
+def replaced_box() -> None:
+    """A replaced box's backlog counts as lost, its part of a window stays, and the hub's own roll-up cannot take that table"""
+    with new_fleet() as fleet:
+        start_ms = (int(time.time()) // 3600 - 2) * 3_600_000
+        rollup = ("rollup", "add", "plant.boiler", "--every", "1h")
+
+        def fill(site: Server, seconds: range, value: int, *window: float) -> None:
+            site.write("".join(f"boiler temp={value} {start_ms + 1000 * at}\n" for at in seconds))
+            done(ringlet(*rollup, "--http-port", site.http_port))
+            until(f"the hub has {window}", lambda: window in [
+                tuple(row.values()) for row in fleet.cql("SELECT samples, temp_avg, temp_min, temp_max FROM plant.boiler_1h").rows()])
+
+        old = fleet.join("north")
+        fill(old, range(30), 1, 30, 1, 1, 1)
+        refused(fleet.ask(*rollup), "sites fill plant.boiler_1h")
+        until("nothing waits", lambda: old.api("uplinks")["uplinks"][0]["waiting_rows"] == 0)
+        done(ringlet("uplink", "pause", "hub", "--http-port", old.http_port))
+        old.write("".join(f"door open=1 {start_ms + at}\n" for at in range(50)))
+        until("the backlog is reported", lambda: fleet.column("backlog_rows") == [50])
+        kill(old)
+        new = fleet.join("north")
+        assert fleet.column("lost_rows") == [50]
+        fill(new, range(30, 35), 8, 35, 2, 1, 8)
+        fill(new, range(35, 40), 10, 40, 3, 1, 10)
+        kill(new)
+        done(fleet.ask("site", "noted", "north"))
+        assert fleet.column("lost_rows") == [0]
+
+
+if __name__ == "__main__":
+    run_all()
