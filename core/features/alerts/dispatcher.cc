@@ -4,6 +4,7 @@
 #include "core/catalog/catalog.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/uplink/records.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet::alerts {
 namespace {

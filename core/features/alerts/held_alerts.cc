@@ -46,7 +46,7 @@ std::vector<ChangeRef> HeldAlerts::to_send(std::span<const ChangeRef> changes, I
 
 void HeldAlerts::note_delivered(std::span<const ChangeRef> changes, Instant now) {
   for (auto& [hash, held] : after(changes, now)) {
-    held.is_new = false;
+    if (!std::exchange(held.is_new, false) && now >= held.until) held.fired = nullptr;  // the end has been sent
     if (alerts_.size() < kHeldAlertsMax || alerts_.contains(hash)) alerts_[hash] = std::move(held);
   }
 }

@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+import delivery_cases  # noqa: F401 (it registers its tests)
 from answers import until
 from members import CAN_CUT, Member, Ring, replicated, rule
 from receivers import RESPONSE_TEXT, Receiver, active_sensors, alertmanager, cut_off, http, port_of, receiver, self_signed, tinyproxy
@@ -44,7 +45,7 @@ def watch(ring: Ring, **destinations: str) -> Any:
     node = ring.members[0]
     done(node.ask("cql", "-e", f"{replicated('plant', ring.size)}; {READINGS}"))
     for name, url in destinations.items():
-        done(alert(node, f"destination add {name} --url {url} --format {name}"))
+        done(alert(node, f"destination add {name} --url {url} --format {name}" + " --hold 1s" * (name == "alertmanager")))
     done(alert(node, f"{WARM} --to {','.join(destinations)}"))
     return node
 

@@ -19,8 +19,10 @@ from suite import Skip
 RESPONSE_TEXT = "only-the-receiver-knows"
 
 
-def http(url: str, body: str | None = None, login: str = "", method: str | None = None) -> tuple[int, str]:
+def http(url: str, body: str | None = None, login: str = "", method: str | None = None, content_type: str = "") -> tuple[int, str]:
     request = urllib.request.Request(url, body.encode() if body else None, {"Authorization": f"Token {login}"} if login else {}, method=method)
+    if content_type:
+        request.add_header("Content-Type", content_type)
     try:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
             return response.status, response.read().decode()
@@ -94,9 +96,12 @@ def listening(command: list[str], port: int, log: Path) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def alertmanager(folder: Path) -> Iterator[str]:
+def alertmanager(folder: Path, notifies: str = "") -> Iterator[str]:
+    """With `notifies`, it posts to that URL each alert that is still firing after a second."""
     port = free_port()
-    (folder / "manager.yml").write_text("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
+    (folder / "manager.yml").write_text(json.dumps({
+        "route": {"receiver": "ops", "group_by": ["..."], "group_wait": "1s"},
+        "receivers": [{"name": "ops", "webhook_configs": [{"url": notifies, "send_resolved": False}] if notifies else []}]}))
     with listening(["prometheus-alertmanager", f"--config.file={folder}/manager.yml", f"--storage.path={folder}/manager",
                     f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="], port, folder / "manager.log"):
         yield f"http://127.0.0.1:{port}"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# alerts: messages to a receiver and to Debian's Alertmanager, and connections through Debian's tinyproxy, in a network of the suite's own.
+# alerts: messages to receivers, a mail server and Debian's Alertmanager, and connections through Debian's tinyproxy, in a network of the suite's own.
 # RINGLET_ALERT_CYCLES adds the slow tests, with that many kills.
 set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-python_with "$here/../python/requirements.txt" python
+python_with "$here/requirements.txt" alerts
 need ip iproute2
 need iptables iptables
 need openssl openssl

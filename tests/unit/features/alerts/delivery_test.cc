@@ -1,0 +1,272 @@
+// What reaches a destination through floods, rejections and wrong clocks, without a node.
+#include <doctest/doctest.h>
+
+#include "core/data/json.h"
+#include "core/data/time_text.h"
+#include "core/features/alerts/body_template.h"
+#include "core/features/alerts/courier.h"
+#include "core/features/alerts/peers.h"
+#include "net/client/smtp_client.h"
+#include "net/client/smtp_protocol.h"
+
+namespace ringlet::alerts {
+namespace {
+
+constexpr int64_t kDeliveryStartMillis = 1'767'225'600'000;
+
+Destination mail_destination() {
+  return {.name = "ops",
+          .url = "smtp://h:25",
+          .format = Format::email,
+          .id = 3,
+          .addressing = {"a@b", "u", {"c@d", "e@f"}},
+          .password = "p"};
+}
+
+// The rules r0 to r29 share one destination.
+struct DeliveryBench {
+  explicit DeliveryBench(Format format = Format::json) {
+    to.format = format;
+    if (format == Format::email) to = mail_destination();
+    for (Id id = 0; id < 30; ++id) rules.push_back({.name = "r" + std::to_string(id), .to = {"ops"}, .id = 10 + id});
+    ledger.configure(rules, {to});
+    courier.configure(to);
+  }
+  void change(size_t rule, const std::string& sensor, State state = State::firing) {
+    ledger.record(
+        rules[rule],
+        {.series = series_name({{"s", sensor}}), .state = state, .value = 99, .time_ms = now.ms, .text = "v is 99"},
+        now.ms, now.ms, now.ms);
+  }
+  void run(int second_count) {
+    for (; second_count > 0; --second_count, now = {now.running + seconds(1), now.ms + 1000})
+      while (const auto request = courier.next({now, rules, {"north", "n", "north"}})) {
+        REQUIRE_LT(++requests, 1000);
+        const Reply reply = respond(*request);
+        if (reply.status / 100 == 2) accepted.push_back(request->body);
+        courier.finish({.status = reply.status, .error = error_of(reply, to.format)}, now.running, reply);
+      }
+  }
+  bool got(const std::string& text) const {
+    return std::ranges::any_of(accepted, [&](const std::string& body) { return body.contains(text); });
+  }
+
+  Now now{{}, kDeliveryStartMillis};
+  Destination to{.name = "ops", .url = "http://localhost/", .id = 3};
+  std::vector<Rule> rules;
+  Ledger ledger{1};
+  Courier courier{ledger};
+  std::function<Reply(const Request&)> respond = [](const Request&) { return Reply{200}; };
+  std::vector<std::string> accepted;
+  size_t requests = 0;
+};
+
+}  // namespace
+
+TEST_SUITE("delivery") {
+  TEST_CASE("one rule's flood costs no other rule its alert, and is summarized by name") {
+    DeliveryBench b(Format::text);
+    Ledger peer(1000000);
+    peer.configure(b.rules, {b.to});
+    uint64_t copied = 0;
+    const auto copy = [&] {
+      for (; copied < b.ledger.revision(); copied = b.ledger.page_after(copied).through)
+        REQUIRE(peer.merge(b.ledger.page_after(copied).bytes));
+    };
+    b.change(0, "first");
+    for (int i = 0; i < 3000; ++i) {
+      b.change(1, std::to_string(i));
+      if (i == 900) copy();
+    }
+    for (size_t rule = 2; rule < 30; ++rule) b.change(rule, "last");
+    copy();
+    CHECK_EQ(peer.queue(b.to.id).waiting.begin()->second.change->series, "s=first");
+    CHECK_EQ(peer.queue(b.to.id).total().dropped, 2029);
+    b.run(1);
+    CHECK(b.got("[firing] r0 s=first: v is 99 (north, 2026-01-01 00:00:00 UTC)"));
+    for (size_t rule = 2; rule < 30; ++rule) CHECK(b.got(b.rules[rule].name + " s=last"));
+    CHECK(b.got("dropped: 2,029. Firing now: 3,029 (r0: 1; r1: 3,000; "));
+    copy();
+    CHECK(peer.queue(b.to.id).waiting.empty());
+  }
+
+  TEST_CASE("a rule that has used up its messages delays no other") {
+    DeliveryBench b;
+    for (int i = 0; i < 100; ++i) {
+      b.change(0, std::to_string(i));
+      b.run(1);
+    }
+    b.change(1, "freezer");
+    b.run(1);
+    CHECK(b.got("freezer"));
+  }
+
+  TEST_CASE("a rejected message shrinks until it fits") {
+    for (const uint32_t status : {400U, 413U, 422U}) {
+      DeliveryBench b(Format::text);
+      b.respond = [&](const Request& request) { return Reply{request.body.size() > 300 ? status : 200}; };
+      for (int i = 0; i < 15; ++i) b.change(0, std::to_string(i));
+      b.run(1);
+      CHECK_EQ(b.courier.status().delivered, 15);
+    }
+  }
+
+  TEST_CASE("changes pass those that are always rejected, which are counted") {
+    DeliveryBench b;
+    b.respond = [](const Request& request) { return Reply{request.body.contains("poison") ? 400U : 200U}; };
+    for (int i = 0; i < 5; ++i) b.change(0, "poison" + std::to_string(i));
+    b.change(0, "freezer");
+    b.run(7);
+    CHECK((b.got("freezer") && b.got("(r0: 6)")));
+    CHECK_EQ(b.courier.status().dropped, 5);
+    CHECK_EQ(b.courier.status().waiting, 0);
+    b.change(1, "later");
+    b.run(1);
+    CHECK(b.got(R"("dropped":5)"));
+  }
+
+  TEST_CASE("a destination that rejects everything for a time loses nothing, and keeps each alert's order") {
+    DeliveryBench b(Format::text);
+    b.respond = [&](const Request&) { return Reply{b.now.ms < kDeliveryStartMillis + 600'000 ? 400U : 200U}; };
+    for (const State state : {State::firing, State::resolved})
+      for (int i = 0; i < 4; ++i) b.change(0, std::to_string(i), state);
+    b.run(599);
+    CHECK_LT(b.requests, 25);
+    CHECK(b.courier.problem().contains("400"));
+    b.run(62);
+    CHECK_EQ(b.courier.status().delivered, 8);
+    std::string all;
+    for (const std::string& body : b.accepted) all += body;
+    for (const std::string sensor : {"0", "1", "2", "3"})
+      CHECK_LT(all.find("[firing] r0 s=" + sensor), all.find("[resolved] r0 s=" + sensor));
+  }
+
+  TEST_CASE("Retry-After is honoured, on the receiver's clock and for at most an hour") {
+    for (const Format format : {Format::json, Format::heartbeat}) {
+      DeliveryBench b(format);
+      b.respond = [](const Request&) { return Reply{429, 120}; };
+      b.change(0, "a");
+      b.run(120);
+      CHECK_EQ(b.requests, 1);
+      CHECK(b.courier.problem().ends_with("asked to wait 120 s"));
+      b.run(1);
+      CHECK_EQ(b.requests, 2);
+    }
+    CHECK_EQ(http_date(784'111'777'000), "Sun, 06 Nov 1994 08:49:37 GMT");
+    CHECK_EQ(retry_after_seconds("Sun, 06 Nov 1994 08:50:37 GMT", "Sun, 06 Nov 1994 08:49:37 GMT", 0), 60);
+    CHECK_EQ(retry_after_seconds("99999999999999999999", "", 0), 3600);
+    CHECK_EQ(retry_after_seconds("0.3", "", 0), 1);
+    CHECK_EQ(retry_after_seconds("-5", "", 0), 0);
+  }
+
+  TEST_CASE("Alertmanager hears of a firing alert until it ends, and of the end for five minutes") {
+    DeliveryBench b(Format::alertmanager);
+    b.change(0, "a");
+    b.run(1);
+    b.accepted.clear();
+    b.run(600);
+    CHECK_EQ(std::exchange(b.accepted, {}).size(), 20);
+    b.change(0, "a", State::resolved);
+    b.run(600);
+    CHECK_EQ(b.accepted.size(), 11);
+    CHECK(
+        b.accepted.back().ends_with(R"("startsAt":"2026-01-01T00:00:00.000Z","endsAt":"2026-01-01T00:10:01.000Z"}])"));
+    const auto odd = std::make_shared<Change>(Change{.rule = "hot", .series = "1 x=a,alertname=b"});
+    const Request request = request_for(b.to, {.origin = {.ring = "north"}, .changes = {odd}});
+    CHECK_EQ(request.to.url, "http://localhost/api/v2/alerts");
+    CHECK(request.body.contains(R"("ringlet_sender":"north","tag_1_x":"a","tag_alertname":"b"},)"));
+  }
+
+  TEST_CASE("Alertmanager sees every breach firing for a minute, and its end on its own clock") {
+    for (const int lasts : {0, 15})
+      for (const int64_t ahead : {-600'000, 0, 600'000}) {
+        DeliveryBench b(Format::alertmanager);
+        b.respond = [&](const Request&) { return Reply{.status = 200, .date_ms = b.now.ms + ahead}; };
+        b.change(0, "a");
+        b.run(lasts);
+        const std::string end = timestamp_text(b.now.ms + ahead, 'T');
+        b.change(0, "a", State::resolved);
+        b.run(60 - lasts);
+        CHECK((b.got("[firing]") && !b.got("endsAt")));
+        b.run(1);
+        CHECK(b.got(R"("endsAt":")" + end));
+      }
+  }
+
+  TEST_CASE("a recipient that the mail server defers gets the mail later, and the others get it once") {
+    DeliveryBench b(Format::email);
+    std::vector<Recipients> asked;
+    b.respond = [&](const Request& request) {
+      asked.push_back(request.only);
+      return Reply{.status = 250, .deferred = request.only == 0 ? 2U : 0U};
+    };
+    b.change(0, "a");
+    b.run(1);
+    CHECK(b.courier.problem().contains("deferred address 2"));
+    b.run(1000);
+    CHECK(asked == std::vector<Recipients>{0, 2});
+    CHECK_EQ(b.courier.problem(), "");
+  }
+
+  TEST_CASE("a template about one change gets a request for each, and names stay text") {
+    DeliveryBench b(Format::templated);
+    b.to.body_template = R"({"a":{"s":"\"{{ tag.s }}{{tag.none}}","v":{{value}}},"r":{{rule}}})";
+    REQUIRE(check(b.to));
+    b.courier.configure(b.to);
+    b.change(0, R"(","x":"{{key}})");
+    b.change(1, "@all");
+    b.run(1);
+    CHECK(b.accepted.at(0).starts_with(R"({"a":{"s":"\"\",\"x\":\"{{key}}","v":99)"));
+    CHECK(b.accepted.at(1).contains("@\u200Ball"));
+    for (const char* wrong :
+         {R"({"a":"{{txet}}"})", R"({ {{rule}}:1})", R"([1{{value}}])", R"("\u00{{key}}")", "{", "{{blocks}}"})
+      CHECK_FALSE(check_template(wrong));
+  }
+
+  TEST_CASE("the longest names fit Discord's limit, with every rule and a whole line") {
+    Message message{.origin = {std::string(67, '@')}, .dropped = UINT32_MAX};
+    for (size_t rule = 0; rule < 500; ++rule) {
+      const std::string name = std::string(45, '_') + std::to_string(rule);
+      message.firing_by_rule[name] = 1'000'000;
+      if (rule < kRulesPerMessage)
+        message.changes.push_back(
+            std::make_shared<Change>(Change{.rule = name, .text = std::string(5000, '@') + " is 99"}));
+    }
+    const std::string text = text_of(message, Format::discord);
+    CHECK_LE(text.size(), 2000);
+    CHECK((text.contains("_7: 1,000,000") && text.contains(" is 99")));
+  }
+
+  TEST_CASE("SMTP's replies, dots and default ports") {
+    using namespace client;
+    CHECK_FALSE(parse_smtp_reply("250-a\r\n250 b").value().has_value());
+    const SmtpReply reply = **parse_smtp_reply("250-STARTTLS\r\n250-auth=login\r\n250 X PLAIN\r\n");
+    CHECK((reply.code == 250 && reply.offers("AUTH", "LOGIN") && !reply.offers("AUTH", "PLAIN") &&
+           !reply.offers("STARTTLS")));
+    for (const char* wrong : {"220 go\r\n250 injected\r\n", "HTTP/1.1 400\r\n", "\n"})
+      CHECK_FALSE(parse_smtp_reply(wrong));
+    CHECK_EQ(smtp_data("a\r\n.\r\n"), "a\r\n..\r\n.");
+    for (const auto& [url, port] : {std::pair{"smtp://h1", 587}, {"smtps://u:1@[::1]/", 465}, {"smtp://h:80/", 80}})
+      CHECK_EQ(parse_mail_url(url)->url.port, port);
+  }
+
+  TEST_CASE("new kinds of destinations keep their bytes, name their secrets and need format version 4") {
+    const Bytes bytes = encode(mail_destination());
+    CHECK_EQ(to_hex(bytes),
+             "020403036f70730b736d74703a2f2f683a32350000c1d4c00003614062017502036340640365406600017000c1d4c0");
+    CHECK_EQ(encode(decode_destination(bytes).value()), bytes);
+    const CatalogEntries backup{{"alert-to/ops", bytes}};
+    const std::array kinds{destination_entries()};
+    CHECK_EQ(stored_secrets(kinds, backup).at(1), "the password of alert destination ops");
+    std::vector<CatalogChange> changes;
+    std::vector<std::string> notes;
+    for (const FormatVersion format : {kAlertsFormat, kDeliveryFormat})
+      kinds[0].restore({backup, {}, format, {}, changes, notes});
+    CHECK_EQ(changes.size(), 1);
+    const Bytes relayed = encode(PeerMessage{.relay = Relay{.only = 6, .reply = Reply{1, 2, 3, 4, 5}}});
+    CHECK(to_hex(relayed).ends_with("060102060405"));
+    CHECK_EQ(encode(decode_peer_message(relayed).value()), relayed);
+  }
+}
+
+}  // namespace ringlet::alerts
