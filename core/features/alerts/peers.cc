@@ -16,7 +16,8 @@ constexpr uint32_t kFailedCallsMax = 3;
 constexpr int kPagesAtOnce = 200;
 
 void message_fields(Fields& f, PeerMessage& m) {
-  const uint8_t version = f.version(m.relay && (m.relay->only != 0 || m.relay->reply) ? 2 : 1, 1, 2);
+  const bool has_skips = std::ranges::any_of(m.details.rules, [](const RuleStatus& r) { return r.skipped_rows > 0; });
+  const uint8_t version = f.version(has_skips || (m.relay && (m.relay->only != 0 || m.relay->reply)) ? 2 : 1, 1, 2);
   f(m.run, m.after, m.through, m.revision, m.page, m.merged_run, m.merged, m.catalog_version);
   f.flags({&m.is_evaluating, &m.can_evaluate, &m.wants_details});
   f.list(m.findings, [&f](Condition& c) { f(c.series, c.text); });
@@ -25,6 +26,8 @@ void message_fields(Fields& f, PeerMessage& m) {
     f(d.name);
     f.list(d.attempts, [&f](Attempt& a) { f(a.time_ms, a.took_ms, a.key, a.changes, a.status, a.error); });
   });
+  if (version == 2)
+    for (RuleStatus& r : m.details.rules) f(r.skipped_rows);
   f.trailing(m.relay);
   if (version == 1 || !m.relay) return;
   f(m.relay->only);
@@ -212,6 +215,8 @@ Bytes Peers::answer(const PeerRequest& request, const std::function<void(PeerMes
   if (!take(request.from, request.bytes)) return {};
   PeerMessage response = message_for(request.from);
   complete(peers_[request.from].last, response);
+  if (node_.catalog().format() < kDeliveryFormat)
+    for (RuleStatus& rule : response.details.rules) rule.skipped_rows = 0;
   return encode(response);
 }
 
