@@ -132,6 +132,30 @@ test("From the first page, a device gets a listener, a previewed and edited rule
     await page.locator(".line-keys button", { hasText: "ENERGY_Power40" }).waitFor();
   }));
 
+test("A broker is added, edited, paused and removed in the console, which never receives its password", () =>
+  withNodes(async ({ start }) => {
+    const port = await freePort(),
+      { url } = await start("127.0.0.1", ["--mqtt-port", port]), // the listener accepts a subscriber
+      page = await open(url + "/#/flows/mqtt");
+    const press = (name) => page.getByRole("button", { name, exact: true }).click();
+    await press("Subscribe to a broker…");
+    await page.getByLabel("Address").fill(`mqtt://127.0.0.1:${port}`);
+    await page.getByLabel("User").fill("ada");
+    await page.getByLabel("Password").fill("sesame");
+    await press("Subscribe");
+    await page.getByText(`${port}: subscribed`).waitFor();
+    await press("Edit…");
+    same(await page.getByLabel("Password").inputValue(), "********");
+    await inspect(page, "source");
+    await page.getByLabel("User").fill("grace");
+    for (const name of ["Save", "Pause…", "Pause"]) await press(name);
+    await page.getByText(`${port}: paused`).waitFor();
+    const [{ user, password }] = (await call(url, "/api/v1/mqtt/sources")).sources;
+    same([user, password], ["grace", "********"]);
+    for (const name of ["Remove…", "Remove"]) await press(name);
+    await page.getByText(`${port}: paused`).waitFor({ state: "detached" });
+  }));
+
 test("A table is found and charted under the name that its writer used, with its integers and fractions", () =>
   withNodes(async ({ start }) => {
     const { url } = await start();

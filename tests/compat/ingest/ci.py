@@ -10,13 +10,14 @@ import kills
 import line_protocol
 import mqtt
 import mqtt_setup
+import mqtt_source
 import query_route
 import ring
 import shared_topics
 from suite import run_all
 
 # Importing them registers their tests.
-MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, devices, shared_topics,
+MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, mqtt_source, devices, shared_topics,
            home_assistant, device_access, ring, query_route, kills)
 
 run_all()

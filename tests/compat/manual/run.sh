@@ -8,6 +8,9 @@ need ip iproute2
 need curl curl
 need jq jq
 need mosquitto_pub mosquitto-clients
+# shellcheck source=tests/compat/ingest/programs.sh
+source "$here/../ingest/programs.sh"
+need_mosquitto
 need_go
 need_node
 
@@ -23,7 +26,7 @@ if stale installed drivers/go.sum drivers/package-lock.json || [ ! -d "$GOMODCAC
 fi
 
 export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet} RINGLET_DRIVERS=$PWD/drivers
-PATH=$(dirname "$python"):$PATH
+PATH=$(dirname "$python"):$PWD:$PATH
 
 # The examples use the default ports and addresses in 10.0.0.0/24, so they run only in a network namespace that has nothing but loopback.
 private_network=(unshare --net)
