@@ -9,6 +9,7 @@ import subprocess
 import time
 import urllib.parse
 
+import mqtt_takeover
 import node_clients
 import reading_clients
 from free_port import free_port
@@ -17,7 +18,7 @@ from kit import ADMIN, INFLUXDB, Bridge, Publisher, Server, listens, running, un
 from suite import done, run_all, test
 
 # Importing them registers their tests.
-MODULES = (node_clients, reading_clients)
+MODULES = (mqtt_takeover, node_clients, reading_clients)
 
 TELEGRAF = """
 [agent]
