@@ -1,9 +1,10 @@
-// The ways in for sensors: the address for line protocol, and the MQTT rules.
+// The ways in for sensors: the address for line protocol, the MQTT rules and their brokers.
 import { button, h, link, prose, say } from "./elements.js";
 import { confirmRemoval, copyable, form, section, update, watch } from "./form.js";
 import { listenerSwitch, reachOf, readListener } from "./listener.js";
 import { ask, live, mayManage, urlOf } from "./node.js";
 import { ruleForm } from "./rule_form.js";
+import { sourcesPart } from "./sources.js";
 import { deviceTokenButton } from "./tokens.js";
 import { many, number } from "./words.js";
 
@@ -90,6 +91,6 @@ export async function mqttPart() {
     inspect.hidden = rejected + skipped_members === 0 || !mayManage();
     inspect.textContent = `Show ${many(rejected, "rejected message")}${skipped_members > 0 ? ` and ${many(skipped_members, "skipped member")}` : ""}`;
   }
-  await watcher.refresh();
-  return { ...watcher, element };
+  const [sources] = await Promise.all([sourcesPart(), watcher.refresh()]);
+  return { element: [element, sources.element], tick: () => [watcher, sources].forEach((part) => part.tick()) };
 }

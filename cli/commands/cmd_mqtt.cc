@@ -1,10 +1,11 @@
-// ringlet mqtt: the rules that map MQTT topics to tables, and the messages that were rejected.
+// ringlet mqtt: the rules that map MQTT topics to tables, the brokers that feed them, and the messages that were rejected.
 #include <cstdio>
 
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/mqtt_source.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/data/time_text.h"
@@ -17,6 +18,7 @@ struct MqttWork {
   std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
               consistency, time_zone, points;
   std::vector<std::string> keys;
+  SourceFlags source;
   bool flatten = false, no_flatten = false, arrival_time = false, no_arrival_time = false, no_key = false,
        no_points = false;
 };
@@ -47,7 +49,7 @@ std::string shell_quoted(std::string_view text) {
   return quoted + "'";
 }
 
-std::string notes_on(const Json& rule) {
+std::string notes_on(const Json& rule, bool has_sources) {
   const std::string filter = text_of(rule, "filter");
   std::string text;
   if (const Json zone = rule.value("time_zone", Json()); zone.is_string() && zone != "" && zone != "UTC")
@@ -65,11 +67,13 @@ std::string notes_on(const Json& rule) {
   if (const auto skipped = rule.value("skipped_members", uint64_t{0}); skipped > 0)
     text += filter + " skipped " + counted(skipped, "member") + ": `ringlet mqtt rejected` shows why\n";
   if (const auto repeats = rule.value("repeats", uint64_t{0}); repeats > 0)
-    text += filter + " skipped " + counted(repeats, "retained message") + " that a bridge repeated\n";
+    text += filter + " skipped " + counted(repeats, "retained message") + " that a " +
+            (has_sources ? "broker" : "bridge") + " repeated\n";
   return text;
 }
 
 void print_rules(const Json& json) {
+  const auto sources = json.value("sources", uint64_t{0});
   std::vector<std::vector<std::string>> rows;
   for (const Json& rule : json.at("rules"))
     rows.push_back(
@@ -80,12 +84,13 @@ void print_rules(const Json& json) {
   std::string text = json.value("created", false) ? "created the table\n" : "";
   text += rows.empty() ? "there are no MQTT rules\n"
                        : text_table({"filter", "table", "format", "stored", "rejected", "consistency"}, rows);
-  for (const Json& rule : json.at("rules")) text += notes_on(rule);
+  for (const Json& rule : json.at("rules")) text += notes_on(rule, sources > 0);
   for (const Json& suggestion : json.value("suggestions", Json::array()))
     text += printable(suggestion.get<std::string>()) + "\n";
-  if (json.at("port").is_null())
-    text += "this node does not listen for MQTT: start it with --mqtt-port 1883, or use the console\n";
-  else
+  if (sources > 0) text += counted(sources, "source") + ": see `ringlet mqtt source list`\n";
+  if (json.at("port").is_null() && sources == 0)
+    text += "this node does not listen for MQTT: start it with --mqtt-port 1883, or run `ringlet mqtt source add`\n";
+  if (!json.at("port").is_null())
     text += "port " + std::to_string(count_of(json, "port")) + ": " +
             counted(count_of(json, "connections"), "connection") + ", " + counted(count_of(json, "stored"), "message") +
             " stored, " + grouped(count_of(json, "rejected")) + " rejected\n";
@@ -150,12 +155,20 @@ int set(const MqttWork& work) {
 
 int remove(const MqttWork& work) { return send_rule(work, "DELETE", "/api/v1/mqtt"); }
 
+int run_source(const MqttWork& work) {
+  if (settings_of(work).size() > (work.filter.empty() ? 0U : 1U))
+    return wrong_usage("a source serves all rules, so a rule's flags do not apply to it: use `ringlet mqtt add`");
+  return run_source_action(work.admin, work.action, work.filter, work.source);
+}
+
 }  // namespace
 
 void add_mqtt(CommandLine& line) {
-  Verb* command = line.add_verb("mqtt", "map MQTT topics to tables, and show rejected messages");
+  Verb* command = line.add_verb("mqtt", "map MQTT topics to tables, subscribe to brokers, and show rejected messages");
   auto work = std::make_shared<MqttWork>();
-  command->add_option("filter", &work->filter, "the topics; a level is literal, {column}, + or a final #")
+  command
+      ->add_option("filter", &work->filter,
+                   "a rule's topics, where a level is literal, {column}, + or a final #; or a source's name")
       ->type_name("FILTER");
   command->add_option("--table", &work->table, "the table for the messages")->type_name("KEYSPACE.TABLE");
   command
@@ -204,24 +217,36 @@ void add_mqtt(CommandLine& line) {
                    "replicas that store a message before it is acknowledged (default: one)")
       ->type_name("LEVEL")
       ->one_of({"one", "quorum", "all"});
+  const std::string rule_arguments = "filter --table " + command->flags_after("--table");
+  add_source_flags(*command, work->source);
+  const std::string broker = command->flags_after("--url");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet mqtt add 'plant/{site}/{sensor}' --table plant.readings",
         "store what is published to topics such as plant/north/temperature"},
+       {"ringlet mqtt source add plant --url mqtt://127.0.0.1", "receive the rules' topics from a broker"},
        {"ringlet mqtt add meters --table plant.meters --key id", "keep devices that share a topic apart"},
        {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
        {"ringlet mqtt rejected", "show why messages were not stored"}});
   const std::string settings =
       "--table --keyspace --format --column --time-zone --time-member --time-unit --unknown-members --consistency "
       "--flatten --key --points --arrival-time";
-  command->add_actions(work, {{"list", "", "list the rules", list},
-                              {"add", "FILTER [" + settings + "]",
-                               "add a rule for the whole ring, creating its table if it is missing", add},
-                              {"set", "FILTER [" + settings + " --no-flatten --no-key --no-points --no-arrival-time]",
-                               "change the given settings of a rule", set},
-                              {"remove", "FILTER", "remove a rule, leaving its table", remove},
-                              {"rejected", "", "show the last messages that this node rejected", list_rejected}});
-  command->tolerate(kEveryArgument);
+  command->add_actions(
+      work,
+      {{"list", "", "list the rules", list},
+       {"add", "FILTER [" + settings + "]", "add a rule for the whole ring, creating its table if it is missing", add},
+       {"set", "FILTER [" + settings + " --no-flatten --no-key --no-points --no-arrival-time]",
+        "change the given settings of a rule", set},
+       {"remove", "FILTER", "remove a rule, leaving its table", remove},
+       {"rejected", "", "show the last messages that this node rejected", list_rejected},
+       {"source list", "", "list the brokers that the ring subscribes to", run_source, "source"},
+       {"source add", "NAME --url [" + broker + "]", "subscribe to the rules' topics at a broker", run_source},
+       {"source set", "NAME [--url " + broker + "]",
+        "change the given settings of a source; an empty value removes one", run_source},
+       {"source pause", "NAME", "disconnect, and let the broker queue the messages", run_source},
+       {"source resume", "NAME", "connect again", run_source},
+       {"source remove", "NAME", "remove a source, leaving the rules", run_source}});
+  command->tolerate(rule_arguments);
 }
 
 }  // namespace ringlet::cli

@@ -6,6 +6,7 @@
 #include "core/base/json.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/setup/setup_kind.h"
 #include "net/transport/peer_host.h"
 
 namespace ringlet::http {
@@ -72,30 +73,36 @@ void add_counts(const ingest::MessageCounts& counts, Json& json) {
   json["repeats"] = counts.repeats;
 }
 
+Json mqtt_rule_json(const MqttRule& rule) {
+  Json one = Json::object();
+  one["filter"] = rule.filter;
+  one["keyspace"] = rule.keyspace;
+  one["table"] = rule.table.empty() ? Json() : Json(rule.table);
+  one["format"] = name_of(kFormats, static_cast<int64_t>(rule.format));
+  one["column"] = rule.column;
+  one["time_member"] = rule.time_member;
+  one["time_unit"] = name_of(kTimeUnits, rule.time_unit_ns);
+  one["unknown_members"] = name_of(kUnknownMembers, static_cast<int64_t>(rule.unknown));
+  one["consistency"] = name_of(kLevels, static_cast<int64_t>(rule.level));
+  one["flatten"] = rule.flatten;
+  one["key"] = rule.keys;
+  one["points"] = rule.points;
+  one["arrival_time"] = rule.arrival_time;
+  one["time_zone"] = rule.time_zone.empty() ? "UTC" : rule.time_zone;
+  return one;
+}
+
 std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
   Json json = Json::object();
   json["port"] = mqtt.listener().port ? Json(*mqtt.listener().port) : Json();
   json["connections"] = mqtt.listener().connections;
+  json["sources"] = mqtt.source_count();
   add_counts(mqtt.counts(), json);
   json["suggestions"] = mqtt.suggestions();
   Json& list = json["rules"] = Json::array();
   const ingest::MqttIngest::Rules rules = mqtt.rules();
   for (const MqttRule& rule : *rules) {
-    Json& one = list.emplace_back();
-    one["filter"] = rule.filter;
-    one["keyspace"] = rule.keyspace;
-    one["table"] = rule.table.empty() ? Json() : Json(rule.table);
-    one["format"] = name_of(kFormats, static_cast<int64_t>(rule.format));
-    one["column"] = rule.column;
-    one["time_member"] = rule.time_member;
-    one["time_unit"] = name_of(kTimeUnits, rule.time_unit_ns);
-    one["unknown_members"] = name_of(kUnknownMembers, static_cast<int64_t>(rule.unknown));
-    one["consistency"] = name_of(kLevels, static_cast<int64_t>(rule.level));
-    one["flatten"] = rule.flatten;
-    one["key"] = rule.keys;
-    one["points"] = rule.points;
-    one["arrival_time"] = rule.arrival_time;
-    one["time_zone"] = rule.time_zone.empty() ? "UTC" : rule.time_zone;
+    Json& one = list.emplace_back(mqtt_rule_json(rule));
     add_counts(mqtt.counts_of(rule), one);
     one["stores_objects_as_text"] = !rule.flatten && mqtt.counts_of(rule).has_objects_as_text;
   }
@@ -121,7 +128,56 @@ Task<Response> change_rules(const Call& call, const Identity& who, ingest::MqttI
   co_return Response{.body = rules_json(mqtt, created)};
 }
 
+RouteSpec add_mqtt_rule_spec() {
+  return with_rule_settings(
+             RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
+                       "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
+                 .field("filter", field::string.required(),
+                        "The topics. A level is literal, `{column}`, `+` or a final `#`.")
+                 .field("keyspace", field::string.required(), ""))
+      .example(R"({"filter": "plant/{site}/{sensor}", "keyspace": "plant", "table": "readings"})")
+      .returns("The same as GET, and `created`: whether the table is new.");
+}
+
+Status put_mqtt_rule(setup::Draft& draft, const JsonBody& body) {
+  const ingest::RuleChange wanted = read_rule_change(body);
+  const TableRef table = draft.schema().table(wanted.keyspace, wanted.table);
+  const MqttRule rule = ingest::with_defaults(wanted.applied_to({}), wanted.unknown, draft.entries(), table);
+  if (!ingest::find_rule(draft.entries(), rule.filter)) TRY_STATUS(ingest::plan_new_rule(draft.entries(), rule));
+  TRY_STATUS(ingest::check_rule(rule, table));
+  const Identity itself{kNodeItself};
+  const auto planner = [&] { return ingest::SchemaPlanner{draft.schema(), itself, SIZE_MAX, draft.data_nodes()}; };
+  if (!draft.schema().keyspace(rule.keyspace)) {
+    TRY(const std::string statement, planner().create_keyspace(rule.keyspace));
+    TRY_STATUS(draft.execute(statement));
+  }
+  if (!table && !rule.table.empty()) {
+    TRY(const ingest::TableNeeds needs, ingest::table_for(rule));
+    TRY(const std::string statement, planner().create_or_alter(needs));
+    TRY_STATUS(draft.execute(statement));
+  }
+  return draft.set(ingest::entry_of(rule));
+}
+
 }  // namespace
+
+SetupKind mqtt_rule_kind() {
+  SetupKind kind{.section = "mqtt_rule",
+                 .path = "/api/v1/mqtt",
+                 .prefix = ingest::kMqttEntryPrefix,
+                 .fields = add_mqtt_rule_spec().fields,
+                 .key = {"filter"},
+                 .put = put_mqtt_rule};
+  kind.list = [](const CatalogState& state) {
+    Json list = Json::array();
+    for (const MqttRule& rule : ingest::rules_in(*state.entries)) list.push_back(mqtt_rule_json(rule));
+    return list;
+  };
+  kind.remove = [](setup::Draft& draft, const JsonBody& listed) {
+    return draft.set(ingest::plan_rule_removal(draft.entries(), string_of(listed, "filter")));
+  };
+  return kind;
+}
 
 RouteSpec with_rule_settings(RouteSpec spec) {
   return spec.field("table", field::string, "Without it, payloads are line protocol and each measurement is a table.")
@@ -145,21 +201,13 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
   const auto handler = [&mqtt](const Call& call, const Identity& who) { return change_rules(call, who, mqtt); };
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/mqtt", Need::login, "Lists the MQTT rules, in the order in which they are tried.")
-          .returns("`port` (null without a listener), `connections`, `suggestions` for rules, and `rules`, each with "
+          .returns("`port` (null without a listener), `connections`, the number of `sources`, `suggestions` for rules, "
+                   "and `rules`, each with "
                    "the fields of POST and "
                    "`stores_objects_as_text`. The node and each rule have counts since this node's start: the messages "
                    "`stored` and `rejected`, `skipped_members`, and `repeats` of retained messages."),
       handler);
-  routes.add_for_caller(
-      with_rule_settings(
-          RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
-                    "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
-              .field("filter", field::string.required(),
-                     "The topics. A level is literal, `{column}`, `+` or a final `#`.")
-              .field("keyspace", field::string.required(), ""))
-          .example(R"({"filter": "plant/{site}/{sensor}", "keyspace": "plant", "table": "readings"})")
-          .returns("The same as GET, and `created`: whether the table is new."),
-      handler);
+  routes.add_for_caller(add_mqtt_rule_spec(), handler);
   routes.add_for_caller(
       with_rule_settings(RouteSpec("POST", kChangePath, Need::administrator,
                                    "Changes an MQTT rule in place. Fields that are left out keep their "

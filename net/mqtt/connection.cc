@@ -1,38 +1,25 @@
-// All messages that arrive while earlier ones are being stored become the next batch.
+// A login is checked again whenever the schema has changed, so a revoked one ends its connections.
 #include "net/mqtt/connection.h"
 
-#include "core/base/checksum.h"
 #include "core/catalog/logins/api_tokens.h"
 #include "core/catalog/logins/logins.h"
-#include "core/features/ingest/limits.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "net/mqtt/limits.h"
 #include "net/transport/peer_host.h"
 
 namespace ringlet::mqtt {
-namespace {
-
-constexpr Duration kEndWithin = seconds(1), kFirstRetry = millis(50), kLongestRetry = seconds(2);
-
-Reason reason_of(const std::optional<Error>& rejection) {
-  if (!rejection) return Reason::success;
-  if (rejection->code == Errc::unauthorized) return Reason::not_authorized;
-  return rejection->code == Errc::not_found ? Reason::bad_topic : Reason::bad_payload;
-}
-
-}  // namespace
 
 Connection::Connection(ConnectionHost& host, std::unique_ptr<Stream> stream)
-    : host_(host),
-      stream_(std::move(stream)),
-      queues_memory_(&host.ingest.buffers()),
-      packet_memory_(&host.ingest.buffers()) {
-  publisher_.writer = {.address = host_of(stream_->peer()), .protocol = ingest::Protocol::mqtt};
-  end_deadline_ = now() + seconds(kConnectSecondsMax);
+    : Receiver(host.node, std::move(stream), Peer::publisher, host.read_buffer), host_(host) {
+  publisher_.writer.address = host_of(stream_->peer());
 }
 
-Instant Connection::now() const { return host_.node.env().clock.now(); }
+Reason Connection::on_settled(const ingest::Message& message) {
+  if (!message.rejection) return Reason::success;
+  if (message.rejection->code == Errc::unauthorized) return Reason::not_authorized;
+  return message.rejection->code == Errc::not_found ? Reason::bad_topic : Reason::bad_payload;
+}
 
 void Connection::warn(const std::string& text) {
   if (host_.warnings.may(now()))
@@ -45,8 +32,8 @@ Task<void> Connection::run() {
     warn(read.error().detail);
     end(read.error().code == Errc::overloaded ? Reason::too_large : Reason::malformed);
   }
-  if (is_logged_in() && !is_storing_) storing_.spawn(store_queued());
-  co_await storing_.join();
+  co_await finish_storing();
+  if (has_given_up()) warn("its messages could not be stored: " + last_store().error().detail);
   if (is_logged_in()) {
     if (ending_) encode_disconnect(version_, *ending_, output_);
     host_.sessions.close(session_key_, keeps_session_);
@@ -57,17 +44,8 @@ Task<void> Connection::run() {
   stream_->end_write();
 }
 
-void Connection::end(Reason reason) {
-  if (ending_) return;
-  ending_ = reason;
-  hurry();
-  end_deadline_ = std::min(end_deadline_, now() + kEndWithin);
-  stream_->end_read();
-  progress_.notify_all();
-}
-
 void Connection::check_deadlines() {
-  if (now() > std::min({read_deadline_, send_deadline_, end_deadline_})) close();
+  if (is_overdue()) close();
   if (is_logged_in() && !has_current_login()) end(Reason::not_authorized);
 }
 
@@ -83,7 +61,7 @@ bool Connection::has_current_login() {
 }
 
 Task<Status> Connection::read_packets() {
-  while (!has_given_up_) {
+  while (!has_given_up()) {
     CO_TRY(const std::optional<Packet> packet, reader_.next());
     if (!packet) {
       if (!co_await read_more()) break;
@@ -97,45 +75,6 @@ Task<Status> Connection::read_packets() {
     }
   }
   co_return Status{};
-}
-
-// Starts to store what was read, sends what is due, waits for memory, and reads. False: the connection has ended.
-Task<bool> Connection::read_more() {
-  MemoryBudget& memory = host_.ingest.buffers();
-  queues_memory_.set(queued_.bytes + taken_.bytes);
-  if (!queued_.messages.empty() && (queued_.messages.size() >= kQueuedMessagesMax || queued_.bytes >= kQueuedBytesMax ||
-                                    memory.short_of(kReadBytes)))
-    hurry();
-  if (!is_storing_ && !queued_.messages.empty()) storing_.spawn(store_queued());
-  co_await send();
-  co_await Executor::current()->yield_if_due();
-  while ((is_storing_ && (queued_.messages.size() >= kQueuedMessagesMax || queued_.bytes >= kQueuedBytesMax ||
-                          (!queued_.messages.empty() && memory.short_of(kReadBytes)))) ||
-         (is_sending_ && output_.size() >= kReadBytes))
-    co_await progress_.wait();
-  if (has_given_up_) co_return false;
-
-  if (const size_t needed = reader_.bytes_needed(); needed <= kUnchargedBytes || !is_logged_in()) {
-    packet_memory_.set(0);
-    packet_deadline_ = kNever;
-  } else if (packet_deadline_ == kNever) {
-    packet_memory_.set(0);
-    if (!co_await host_.ingest.reserve(packet_memory_, needed)) {
-      end(Reason::server_busy);
-      co_return false;
-    }
-    packet_deadline_ = now() + seconds(kPacketSecondsMax);
-  }
-  read_deadline_ = std::min(packet_deadline_, silence_max_.nanos == 0 ? kNever : now() + silence_max_);
-  for (host_.read_buffer.resize(kReadBytes);;) {
-    const size_t bytes = is_logged_in() && !memory.short_of(kReadBytes) ? kReadBytes : kUnchargedBytes;
-    const auto got = stream_->try_read(std::span(host_.read_buffer).first(bytes));
-    if (got && !*got && co_await stream_->wait_readable()) continue;
-    read_deadline_ = kNever;
-    if (!got || got->value_or(0) == 0) co_return false;
-    reader_.feed(BytesView(host_.read_buffer).substr(0, **got));
-    co_return true;
-  }
 }
 
 Task<Result<Reason>> Connection::connect(const Packet& packet) {
@@ -216,14 +155,10 @@ Task<bool> Connection::open_session(const Connect& connect, bool& is_resumed) {
 
 Status Connection::handle(const Packet& packet) {
   packet_deadline_ = kNever;
-  if (packet.type == PacketType::publish) return enqueue(packet);
+  if (packet.type == PacketType::publish) return receive(packet);
+  if (packet.type == PacketType::pubrel) return release(packet);
   if (packet.type == PacketType::pingreq) {
     encode_pingresp(output_);
-  } else if (packet.type == PacketType::pubrel) {
-    TRY(const uint16_t id, decode_release(packet));
-    session_->release(id);
-    answered_at_ = now();
-    encode_ack(PacketType::pubcomp, version_, id, Reason::success, output_);
   } else {
     TRY(const Subscription subscription, decode_subscription(packet, version_));
     encode_subscription_ack(packet.type, version_, subscription, output_);
@@ -231,100 +166,17 @@ Status Connection::handle(const Packet& packet) {
   return {};
 }
 
-Status Connection::enqueue(const Packet& packet) {
-  Result<Publish> decoded = decode_publish(packet, version_);
-  if (!decoded && packet.skipped_bytes > 0) decoded = decode_publish(packet, 4);  // its properties may be cut off
-  TRY(const Publish publish, std::move(decoded));
+Status Connection::receive(const Packet& packet) {
+  TRY(const Publish publish, decode_publish(packet, version_));
   const Instant arrived = now();
-  const Duration waited = is_storing_ || !queued_.messages.empty() ? Duration{} : arrived - idle_since_;
-  ingest::Message& message = queued_.messages.emplace_back();
+  const Duration waited = is_idle() ? arrived - idle_since_ : Duration{};
+  ingest::Message& message = enqueue(publish);
   message.may_repeat = repeats_.may_repeat(publish, waited, arrived);
   message.has_marked_rounds = repeats_.has_marked_rounds();
-  message.topic = publish.topic;
-  message.payload =
-      publish.payload.substr(0, packet.skipped_bytes > 0 ? ingest::kRejectedTextBytesKept : BytesView::npos);
-  message.payload_bytes = publish.payload.size() + packet.skipped_bytes;
-  message.arrival_ns = host_.ingest.arrival_ns();
-  message.is_skipped =
-      publish.qos == 2 && !session_->receive(publish.id, checksum32(publish.payload, hash64(publish.topic)));
-  queued_.receipts.push_back({publish.qos, publish.id});
-  queued_.bytes += 2 * sizeof message + message.topic.size() + message.payload.size();
   const bool may_wait =
-      publish.qos == 0 || (host_.ingest.settings().shares_syncs && ingest::has_paused(arrived - answered_at_));
+      publish.qos == 0 || (ingest_.settings().shares_syncs && ingest::has_paused(arrived - answered_at_));
   if (!may_wait || repeats_.is_catching_up()) hurry();  // waiting would hide the pace of a bridge
   return {};
-}
-
-void Connection::hurry() {
-  queued_.is_urgent = true;
-  if (std::exchange(awaits_turn_, false)) host_.ingest.shared_syncs().release();
-}
-
-Task<void> Connection::store_queued() {
-  is_storing_ = true;
-  while (!queued_.messages.empty()) {
-    awaits_turn_ = !queued_.is_urgent && !ending_;
-    co_await host_.ingest.shared_syncs().take_turn(ingest::Protocol::mqtt, awaits_turn_);
-    awaits_turn_ = false;
-    taken_ = std::exchange(queued_, {});
-    progress_.notify_all();
-    size_t acknowledged = 0;
-    if (const Status stored = co_await store_taken(acknowledged); !stored) give_up(acknowledged, stored.error());
-    taken_ = {};
-    queues_memory_.set(queued_.bytes);
-    co_await send();
-  }
-  is_storing_ = false;
-  idle_since_ = now();
-  progress_.notify_all();
-}
-
-Task<Status> Connection::store_taken(size_t& acknowledged) {
-  const Instant deadline = now() + seconds(kRetrySecondsMax);
-  for (Duration pause = kFirstRetry;; pause = std::min(Duration{2 * pause.nanos}, kLongestRetry)) {
-    if (!has_current_login()) co_return fail(Errc::unauthorized, "the client's login is no longer valid");
-    size_t done = 0;
-    Status stored = co_await host_.messages.store(std::span(taken_.messages).subspan(acknowledged), publisher_, done);
-    const Instant answered = now();
-    for (const size_t end = acknowledged + done; acknowledged < end; ++acknowledged) {
-      const auto [qos, id] = taken_.receipts[acknowledged];
-      const Reason reason = reason_of(taken_.messages[acknowledged].rejection);
-      if (qos > 0) encode_ack(qos == 1 ? PacketType::puback : PacketType::pubrec, version_, id, reason, output_);
-      if (qos > 0) answered_at_ = answered;
-      if (qos == 2 && version_ == 5 && reason != Reason::success) session_->release(id);  // no PUBREL follows
-    }
-    if (stored || ending_ || now() > deadline) co_return stored;
-    co_await send();
-    for (const Instant again = now() + pause; !ending_ && co_await progress_.wait_until(again);) continue;
-  }
-}
-
-// The client still has its unacknowledged messages. Those at QoS 0 are lost, and are counted.
-void Connection::give_up(size_t acknowledged, const Error& error) {
-  for (const Queue* queue : {&taken_, &queued_})
-    for (size_t i = queue == &taken_ ? acknowledged : 0; i < queue->messages.size(); ++i) {
-      const auto [qos, id] = queue->receipts[i];
-      if (qos == 0) host_.messages.count_lost(queue->messages[i], publisher_, error);
-      if (qos == 2 && !queue->messages[i].is_skipped) session_->release(id);
-    }
-  queued_ = {};
-  has_given_up_ = true;
-  warn("its messages could not be stored: " + error.detail);
-  end(error.code == Errc::unauthorized ? Reason::not_authorized : Reason::server_busy);
-}
-
-// If the other task is sending, that one takes the output along.
-Task<void> Connection::send() {
-  if (is_sending_ || output_.empty()) co_return;
-  is_sending_ = true;
-  while (!output_.empty()) {
-    const Bytes bytes = std::exchange(output_, {});
-    send_deadline_ = now() + seconds(kSendSecondsMax);
-    (void)co_await stream_->write_all(bytes);  // the reader finds out that the connection has ended
-    send_deadline_ = kNever;
-  }
-  is_sending_ = false;
-  progress_.notify_all();
 }
 
 }  // namespace ringlet::mqtt

@@ -13,7 +13,7 @@ MqttServer::MqttServer(Node& node, LoopExecutor& loop, std::unique_ptr<TcpListen
     : loop_(loop),
       listener_(std::move(listener)),
       connections_max_(std::min(node.info().memory_bytes / kMemoryBytesPerConnection, kMqttConnectionsMax)),
-      host_{node, node.service<ingest::Ingest>(), node.service<ingest::MqttIngest>(), tls} {}
+      host_{node, node.service<ingest::MqttIngest>(), tls} {}
 
 Result<std::unique_ptr<MqttServer>> MqttServer::open(Node& node, LoopExecutor& loop, const std::string& host,
                                                      uint16_t port, TlsServer& tls) {

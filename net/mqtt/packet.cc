@@ -1,4 +1,4 @@
-// Wills, the RETAIN flag and most properties mean something only to subscribers. They are checked for form and then ignored.
+// Wills and most properties mean nothing to a database. They are checked for form and then ignored.
 #include "net/mqtt/packet.h"
 
 #include <algorithm>
@@ -15,7 +15,8 @@ constexpr size_t kLengthBytesMax = 4;
 constexpr size_t kPublishHeadBytesMax = 2 + 65535 + 2;  // topic and ID
 constexpr uint8_t kBridgeBit = 0x80;                    // Mosquitto's `try_private`, in the version
 constexpr uint8_t kSessionExpiry = 0x11, kAssignedId = 0x12, kAuthenticationMethod = 0x15, kReceiveMaximumId = 0x21,
-                  kTopicAlias = 0x23, kMaximumPacketSize = 0x27;
+                  kTopicAlias = 0x23, kMaximumPacketSize = 0x27, kServerKeepAlive = 0x13;
+constexpr uint8_t kClean = 2, kPassword = 0x40, kUser = 0x80;  // flags of CONNECT
 
 std::unexpected<Error> malformed(const char* what) { return fail(Errc::protocol, what); }
 
@@ -31,10 +32,16 @@ std::optional<size_t> read_length(ByteReader& in) {
 }
 
 BytesView read_string(ByteReader& in) { return in.bytes(in.big<uint16_t>()); }
+void write_string(ByteWriter& out, BytesView text) {
+  MUST(text.size() <= UINT16_MAX);
+  out.big(static_cast<uint16_t>(text.size()));
+  out.bytes(text);
+}
 bool is_text(BytesView text) { return is_valid_utf8(text) && !text.contains('\0'); }
 
 struct Properties {
-  uint32_t session_expiry_s = 0;
+  std::optional<uint32_t> session_expiry_s;
+  uint16_t keep_alive_s = 0;
   bool has_authentication_method = false;
 };
 
@@ -48,7 +55,15 @@ Result<Properties> read_properties(ByteReader& packet, uint8_t version) {
       case 0x01:  // payload format
       case 0x17:  // request problem information
       case 0x19:  // request response information
+      case 0x24:  // maximum QoS
+      case 0x25:  // retain available
+      case 0x28:  // wildcards available
+      case 0x29:  // subscription identifiers available
+      case 0x2A:  // shared subscriptions available
         in.u8();
+        break;
+      case kServerKeepAlive:
+        properties.keep_alive_s = in.big<uint16_t>();
         break;
       case kReceiveMaximumId:
       case 0x22:  // topic alias maximum
@@ -72,6 +87,10 @@ Result<Properties> read_properties(ByteReader& packet, uint8_t version) {
       case 0x08:  // response topic
       case 0x09:  // correlation data
       case 0x16:  // authentication data
+      case 0x1A:  // response information
+      case 0x1C:  // server reference
+      case 0x1F:  // reason string
+      case kAssignedId:
       case kAuthenticationMethod:
         read_string(in);
         properties.has_authentication_method |= id == kAuthenticationMethod;
@@ -84,26 +103,34 @@ Result<Properties> read_properties(ByteReader& packet, uint8_t version) {
   return properties;
 }
 
-bool has_valid_flags(PacketType type, uint8_t flags) {
+bool has_valid_flags(PacketType type, uint8_t flags, Peer sender) {
   switch (type) {
     case PacketType::publish:
       return (flags & 6) != 6;
     case PacketType::pubrel:
+      return (flags & 7) == 2;  // version 3.1 may set DUP
     case PacketType::subscribe:
     case PacketType::unsubscribe:
-      return (flags & 7) == 2;  // version 3.1 may set DUP
+      return (flags & 7) == 2 && sender == Peer::publisher;
     case PacketType::connect:
     case PacketType::pingreq:
+      return flags == 0 && sender == Peer::publisher;
+    case PacketType::connack:
+    case PacketType::suback:
+    case PacketType::unsuback:
+    case PacketType::pingresp:
+      return flags == 0 && sender == Peer::broker;
     case PacketType::disconnect:
       return flags == 0;
     default:
-      return false;  // only a subscriber or a server sends the others
+      return false;  // the others answer a PUBLISH, and Ringlet sends none
   }
 }
 
 void encode(PacketType type, BytesView body, Bytes& out) {
   ByteWriter writer(out);
-  writer.u8(static_cast<uint8_t>(static_cast<unsigned>(type) << 4));
+  const unsigned flags = type == PacketType::subscribe || type == PacketType::unsubscribe ? 2 : 0;
+  writer.u8(static_cast<uint8_t>(static_cast<unsigned>(type) << 4 | flags));
   size_t length = body.size();
   for (; length >= 0x80; length >>= 7) writer.u8(static_cast<uint8_t>(length | 0x80));
   writer.u8(static_cast<uint8_t>(length));
@@ -144,12 +171,16 @@ Result<std::optional<Packet>> PacketReader::next() {
   if (!in.done()) {
     const uint8_t first = in.u8();
     Packet packet{static_cast<PacketType>(first >> 4), static_cast<uint8_t>(first & 15)};
-    if (is_first_ != (packet.type == PacketType::connect))
-      return malformed("CONNECT must be the first packet, and only that");
-    if (!has_valid_flags(packet.type, packet.flags)) return malformed("a packet has an unexpected type or flags");
+    const bool is_broker = sender_ == Peer::broker;
+    if (is_first_ != (packet.type == (is_broker ? PacketType::connack : PacketType::connect)))
+      return malformed(is_broker ? "CONNACK must be the first packet, and only that"
+                                 : "CONNECT must be the first packet, and only that");
+    if (!has_valid_flags(packet.type, packet.flags, sender_))
+      return malformed("a packet has an unexpected type or flags");
     const auto length = read_length(in);
     if (!length) return malformed("a packet's length is malformed");
-    if (*length > (packet.type == PacketType::publish ? kSkippedPacketBytesMax : kControlPacketBytesMax))
+    if (packet.type == PacketType::publish ? *length > kSkippedPacketBytesMax && !is_broker
+                                           : *length > kControlPacketBytesMax)
       return fail(Errc::overloaded, "a packet is too large");
     const size_t kept = *length > ingest::kPacketBytesMax ? kPublishHeadBytesMax : *length;
     if (!in.bad() && in.left() >= kept) {
@@ -166,7 +197,7 @@ Result<std::optional<Packet>> PacketReader::next() {
 }
 
 Result<Connect> decode_connect(const Packet& packet) {
-  constexpr uint8_t kReserved = 1, kClean = 2, kWill = 4, kWillOptions = 0x38, kPassword = 0x40, kUser = 0x80;
+  constexpr uint8_t kReserved = 1, kWill = 4, kWillOptions = 0x38;
   ByteReader in(packet.body);
   const BytesView protocol = read_string(in);
   const uint8_t level = in.u8();
@@ -179,7 +210,7 @@ Result<Connect> decode_connect(const Packet& packet) {
   connect.is_clean = (flags & kClean) != 0;
   connect.keep_alive_s = in.big<uint16_t>();
   TRY(const Properties properties, read_properties(in, connect.version));
-  connect.keeps_session = connect.version == 5 ? properties.session_expiry_s > 0 : !connect.is_clean;
+  connect.keeps_session = connect.version == 5 ? properties.session_expiry_s.value_or(0) > 0 : !connect.is_clean;
   connect.has_authentication_method = properties.has_authentication_method;
   connect.client_id = read_string(in);
   if ((flags & kWill) != 0) {
@@ -200,9 +231,11 @@ Result<Publish> decode_publish(const Packet& packet, uint8_t version) {
   ByteReader in(packet.body);
   Publish publish{.qos = static_cast<uint8_t>(packet.flags >> 1 & 3),
                   .topic = read_string(in),
-                  .is_retained = (packet.flags & 1) != 0};
+                  .is_retained = (packet.flags & 1) != 0,
+                  .skipped_bytes = packet.skipped_bytes};
   if (publish.qos > 0) publish.id = in.big<uint16_t>();
-  TRY_STATUS(read_properties(in, version));
+  if (const auto properties = read_properties(in, version); !properties)  // those of a large packet may be cut off
+    return packet.skipped_bytes > 0 ? decode_publish(packet, 4) : fail(properties.error());
   if (in.bad() || (publish.qos > 0 && publish.id == 0)) return malformed("PUBLISH is malformed");
   if (publish.topic.empty() || !is_text(publish.topic) || publish.topic.find_first_of("+#") != BytesView::npos)
     return malformed("a topic must be UTF-8, not empty, and without wildcards");
@@ -242,8 +275,7 @@ void encode_connack(uint8_t version, Reason reason, bool has_session, BytesView 
   }
   if (!assigned_id.empty()) {
     properties.u8(kAssignedId);
-    properties.big(static_cast<uint16_t>(assigned_id.size()));
-    properties.bytes(assigned_id);
+    write_string(properties, assigned_id);
   }
   MUST(list.size() < 0x80);
   if (version == 5) writer.sized_bytes(list);
@@ -273,5 +305,69 @@ void encode_disconnect(uint8_t version, Reason reason, Bytes& out) {
   const char code = static_cast<char>(reason);
   if (version == 5) encode(PacketType::disconnect, {&code, 1}, out);
 }
+
+// A broker that lacks version 5 refuses it with the code of an older version, and without properties.
+Result<Connack> decode_connack(const Packet& packet, uint8_t version) {
+  ByteReader in(packet.body);
+  Connack connack{.has_session = (in.u8() & 1) != 0};
+  const uint8_t code = in.u8();
+  if (in.bad()) return malformed("CONNACK is malformed");
+  connack.reason = static_cast<Reason>(code);
+  for (const Reason reason : {Reason::unsupported_version, Reason::bad_client_id, Reason::server_busy,
+                              Reason::bad_credentials, Reason::not_authorized})
+    if (code == old_connack_code(reason)) connack.reason = reason;
+  if (connack.reason != Reason::success) return connack;
+  if (version == 5 && in.done()) return Connack{Reason::unsupported_version};
+  TRY(const Properties properties, read_properties(in, version));
+  connack.keep_alive_s = properties.keep_alive_s;
+  connack.session_expiry_s = properties.session_expiry_s;
+  return connack;
+}
+
+Result<SubscriptionAck> decode_subscription_ack(const Packet& packet, uint8_t version) {
+  ByteReader in(packet.body);
+  SubscriptionAck ack{in.big<uint16_t>()};
+  TRY_STATUS(read_properties(in, version));
+  if (packet.type == PacketType::suback) ack.code = in.u8();
+  if (in.bad()) return malformed("the answer to a subscription is malformed");
+  return ack;
+}
+
+Reason decode_disconnect(const Packet& packet) {
+  return packet.body.empty() ? Reason::success : static_cast<Reason>(packet.body.front());
+}
+
+void encode_connect(const Connect& connect, Bytes& out) {
+  Bytes body, list;
+  ByteWriter writer(body), properties(list);
+  write_string(writer, "MQTT");
+  writer.u8(connect.version);
+  writer.u8(static_cast<uint8_t>((connect.is_clean ? kClean : 0) | (connect.user.empty() ? 0 : kUser) |
+                                 (connect.password.empty() ? 0 : kPassword)));
+  writer.big(connect.keep_alive_s);
+  properties.u8(kSessionExpiry);
+  properties.big(connect.keeps_session ? UINT32_MAX : uint32_t{0});  // the largest value means never
+  properties.u8(kReceiveMaximumId);
+  properties.big(kSourceReceiveMaximum);
+  if (connect.version == 5) writer.sized_bytes(list);
+  write_string(writer, connect.client_id);
+  if (!connect.user.empty()) write_string(writer, connect.user);
+  if (!connect.password.empty()) write_string(writer, connect.password);
+  encode(PacketType::connect, body, out);
+}
+
+void encode_subscription(PacketType type, uint8_t version, uint16_t id, BytesView filter, Bytes& out) {
+  Bytes body;
+  ByteWriter writer(body);
+  writer.big(id);
+  if (version == 5) writer.u8(0);
+  write_string(writer, filter);
+  if (type == PacketType::subscribe) writer.u8(1);
+  encode(type, body, out);
+}
+
+void encode_pingreq(Bytes& out) { encode(PacketType::pingreq, {}, out); }
+
+void encode_client_disconnect(Bytes& out) { encode(PacketType::disconnect, {}, out); }
 
 }  // namespace ringlet::mqtt

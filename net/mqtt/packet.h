@@ -1,4 +1,4 @@
-// The packets of MQTT 3.1, 3.1.1 and 5 that a server for publishers receives and sends. Pure.
+// The packets of MQTT 3.1, 3.1.1 and 5 that the listener and a subscriber receive and send. Pure.
 //
 // A packet is a byte of type and flags, the length of its body in 1 to 4 bytes of 7 bits (lowest first), and the body. A string has a
 // big-endian 16-bit length. [P] is version 5's list of properties, which starts with a length of the first kind.
@@ -65,15 +65,19 @@ struct Packet {
   size_t skipped_bytes = 0;  // the end of a PUBLISH that is too large
 };
 
+enum class Peer : uint8_t { publisher, broker };
+
 class PacketReader {
  public:
+  explicit PacketReader(Peer sender = Peer::publisher) : sender_(sender) {}
   void feed(BytesView bytes);
-  // nullopt: more bytes are needed. The packet is valid until the next call of either function. The first packet must be CONNECT.
-  // Errc::protocol, or Errc::overloaded for a packet that is too large.
+  // nullopt: more bytes are needed. The packet is valid until the next call of either function. The first packet must be CONNECT,
+  // or CONNACK from a broker. Errc::protocol, or Errc::overloaded for a packet that is too large.
   Result<std::optional<Packet>> next();
   size_t bytes_needed() const { return needed_; }  // for the whole of the incomplete packet, once its length is known
 
  private:
+  Peer sender_;
   Bytes buffer_;
   size_t at_ = 0, needed_ = 0, to_skip_ = 0;
   bool is_first_ = true;
@@ -93,11 +97,25 @@ struct Publish {
   uint16_t id = 0;
   BytesView topic, payload;
   bool is_retained = false;
+  size_t skipped_bytes = 0;  // after `payload`
 };
 
 struct Subscription {
   uint16_t id = 0;
   size_t filters = 0;
+};
+
+struct Connack {
+  Reason reason = Reason::success;
+  bool has_session = false;
+  // What the broker uses instead of the client's values.
+  uint16_t keep_alive_s = 0;
+  std::optional<uint32_t> session_expiry_s;
+};
+
+struct SubscriptionAck {
+  uint16_t id = 0;
+  uint8_t code = 0;  // of the first filter: the granted QoS, or a Reason
 };
 
 Result<Connect> decode_connect(const Packet& packet);
@@ -112,5 +130,15 @@ void encode_ack(PacketType type, uint8_t version, uint16_t id, Reason reason, By
 void encode_subscription_ack(PacketType request, uint8_t version, Subscription subscription, Bytes& out);
 void encode_pingresp(Bytes& out);
 void encode_disconnect(uint8_t version, Reason reason, Bytes& out);  // nothing before version 5
+
+// A subscriber's half.
+Result<Connack> decode_connack(const Packet& packet, uint8_t version);
+Result<SubscriptionAck> decode_subscription_ack(const Packet& packet, uint8_t version);  // SUBACK or UNSUBACK
+Reason decode_disconnect(const Packet& packet);
+void encode_connect(const Connect& connect, Bytes& out);  // version 4 or 5, without a will
+// SUBSCRIBE, at QoS 1 and with the retained messages, or UNSUBSCRIBE.
+void encode_subscription(PacketType type, uint8_t version, uint16_t id, BytesView filter, Bytes& out);
+void encode_pingreq(Bytes& out);
+void encode_client_disconnect(Bytes& out);
 
 }  // namespace ringlet::mqtt

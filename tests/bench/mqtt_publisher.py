@@ -1,6 +1,7 @@
 """An MQTT 3.1.1 publisher at QoS 1 that costs little CPU time, because its packets are made beforehand."""
 
 import socket
+import time
 from collections.abc import Iterable
 
 IN_FLIGHT = 20  # the default of a Mosquitto bridge
@@ -24,15 +25,18 @@ def packets(messages: Iterable[tuple[str, str]]) -> list[bytes]:
             for number, (topic, payload) in enumerate(messages)]
 
 
-def publish(port: int, messages: list[bytes]) -> None:
-    """Sends IN_FLIGHT messages at a time, and waits for their acknowledgements."""
+def publish(port: int, messages: list[bytes], rate: int = 0) -> None:
+    """Sends IN_FLIGHT messages at a time, or single ones at `rate` a second, and waits for their acknowledgements."""
     with socket.create_connection(("127.0.0.1", port), 60) as connection, connection.makefile("rb") as replies:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         connection.sendall(packet(0x10, sized("MQTT") + b"\4\2\0\0" + sized("bench")))
         if replies.read(4) != b"\x20\2\0\0":
             raise RuntimeError("the MQTT server refused the connection")
-        for at in range(0, len(messages), IN_FLIGHT):
-            window = messages[at:at + IN_FLIGHT]
+        step, begun = 1 if rate else IN_FLIGHT, time.monotonic()
+        for at in range(0, len(messages), step):
+            if rate:
+                time.sleep(max(0, begun + at / rate - time.monotonic()))
+            window = messages[at:at + step]
             connection.sendall(b"".join(window))
             if replies.read(PUBACK_BYTES * len(window))[::PUBACK_BYTES] != b"\x40" * len(window):
                 raise RuntimeError(f"the MQTT server acknowledged only the first {at} messages")

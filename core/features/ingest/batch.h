@@ -55,11 +55,11 @@ struct Destination {
   std::string_view topic = {};     // points with the same topic and key_values have the same destination
   std::span<const Tag> tags = {};  // besides the point's own
   UnknownNames unknown = UnknownNames::add;
-  bool is_only_point = false;     // no other point has its time of arrival
-  bool may_repeat = false;        // an only point without a time is dropped if it equals the newest one of its series
-  bool charts_states = false;     // new columns get natural_type_with_states()
-  bool may_be_outdated = false;   // with may_repeat: it is also dropped if it equals an older one
-  BytesView key_values = {};      // those of `tags` that are from the payload
+  bool is_only_point = false;    // no other point has its time of arrival
+  bool may_repeat = false;       // a message is dropped if no point has a time and each equals the newest of its series
+  bool charts_states = false;    // new columns get natural_type_with_states()
+  bool may_be_outdated = false;  // with may_repeat: it is also dropped if it equals an older one
+  BytesView key_values = {};     // those of `tags` that are from the payload
   ObjectRows* objects = nullptr;  // of the point's message, if that has several
 };
 

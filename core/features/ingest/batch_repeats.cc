@@ -1,6 +1,7 @@
 // The part of Batch that drops a point if it only repeats the newest one of its series, or an older one if its bridge has marked it as
 // a repeat. The stored rows are the only memory of that, so it survives a power cut and holds on every node.
 #include <algorithm>
+#include <map>
 
 #include "core/data/keys.h"
 #include "core/features/ingest/batch.h"
@@ -78,8 +79,14 @@ bool Batch::compare_repeat(size_t index, BytesView stored_row) {
 }
 
 void Batch::drop_repeats() {
+  std::map<uint32_t, size_t> new_points;  // by message
+  for (const Partition& partition : partitions_)
+    for (uint32_t row = partition.rows.first; row != kNone; row = rows_[row].next) ++new_points[rows_[row].source];
+  for (const PossibleRepeat& point : possible_repeats_)
+    if (point.found == Likeness::same) --new_points[rows_[point.row].source];
+  std::erase_if(contested_, [&](const Contested& point) { return new_points[rows_[point.row].source] == 0; });
   for (const PossibleRepeat& point : possible_repeats_) {
-    if (point.found != Likeness::same) continue;
+    if (new_points[rows_[point.row].source] > 0) continue;
     remove_row(partitions_[point.partition], point.row);
     repeats_.push_back(rows_[point.row].source);
   }

@@ -2,17 +2,20 @@
 #include "core/features/ingest/ingest_spec.h"
 
 #include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_sources.h"
 
 namespace ringlet::ingest {
 namespace {
 
-void add_ingest(Node& node, const FeatureContext& /*context*/) {
+void add_ingest(Node& node, const FeatureContext& context) {
   auto& points = node.add_service(std::make_unique<Ingest>(node));
   node.add_service(std::make_unique<MqttIngest>(node, points));
+  node.add_service(std::make_unique<MqttSources>(node, context.options.broker_client));
 }
 
 void add_idle_ingest(Node& node, const FeatureContext& /*context*/) {
   add_idle<MqttIngest>(node, add_idle<Ingest>(node));
+  add_idle<MqttSources>(node, nullptr);
 }
 
 std::optional<Finding> find_points_rejected(Node& node) {
@@ -56,6 +59,51 @@ std::optional<Finding> find_mqtt_suggestions(Node& node) {
                       "needs a new `--table` too.");
 }
 
+// `trouble_of` is empty for a source that the finding is not about.
+std::optional<Finding> about_sources(Node& node, std::string (*trouble_of)(const SourceStatus&), const char* title,
+                                     const char* todo) {
+  Finding finding{.title = title,
+                  .todo = todo,
+                  .action_label = "Show the sources",
+                  .action_way = "#/flows/mqtt",
+                  .is_local = false};
+  std::vector<std::string> troubles;
+  for (const SourceOverview& one : node.service<MqttSources>().overview())
+    if (const std::string trouble = trouble_of(one.status); !trouble.empty())
+      troubles.push_back(one.source.name + ": " + trouble);
+  if (troubles.empty()) return {};
+  finding.means = in_a_row(troubles) + ".";
+  return finding;
+}
+
+std::optional<Finding> find_source_failing(Node& node) {
+  constexpr uint64_t kToleratedMillis = 15'000;
+  return about_sources(
+      node, [](const SourceStatus& status) { return status.failing_ms < kToleratedMillis ? "" : status.error; },
+      "Messages from an MQTT broker are not being stored.",
+      "Fix the cause soon, because a broker drops messages once its queue is full. The node keeps trying.");
+}
+
+std::optional<Finding> find_source_incomplete(Node& node) {
+  return about_sources(
+      node, [](const SourceStatus& status) { return status.warning; }, "An MQTT source may be missing messages.",
+      "Change the broker's settings, or those of the source with `ringlet mqtt source set NAME`.");
+}
+
+std::optional<Finding> find_session_lost(Node& node) {
+  std::string means;
+  for (const Reminder& loss : node.service<MqttSources>().lost_sessions()) means += loss.text + ". ";
+  if (means.empty()) return {};
+  return Finding{
+      .title = "An MQTT broker has lost its session with Ringlet.",
+      .means = means + "Messages that were published between the previous connection and that time are missing.",
+      .todo =
+          "Let the broker store its sessions (in Mosquitto, `persistence true`), and keep them for longer than an "
+          "outage. Then run `ringlet status --dismiss mqtt_session_lost`.",
+      .is_local = false,
+      .is_dismissible = true};
+}
+
 void per_protocol(Samples& m, uint64_t IngestCounts::* count) {
   const auto& service = m.node.service<Ingest>();
   m.add(service.counts(Protocol::http).*count, {"http"});
@@ -82,6 +130,12 @@ constexpr Metric kIngest[] = {
     {"ringlet_mqtt_skipped_members_total", "counter", "",
      "JSON members that were skipped, while the rest of their message was stored.",
      [](Samples& m) { m.add(m.node.service<MqttIngest>().counts().skipped_members); }},
+    {"ringlet_mqtt_source_subscribed", "gauge", "source",
+     "1 while a node of the ring is subscribed to the broker and can store its messages.",
+     [](Samples& m) {
+       for (const SourceOverview& one : m.node.service<MqttSources>().overview())
+         m.add(one.status.is_subscribed && one.status.error.empty(), {one.source.name});
+     }},
 };
 
 }  // namespace
@@ -103,8 +157,11 @@ FeatureSpec ingest_spec() {
   return {
       .add_services = add_ingest,
       .add_passive_services = add_idle_ingest,
-      .entry_kinds = {rule_entries()},
-      .health = {.findings = {{"points_rejected", find_points_rejected},
+      .entry_kinds = {rule_entries(), source_entries()},
+      .health = {.findings = {{"mqtt_source_failing", find_source_failing, true, "no MQTT source is failing any more"},
+                              {"mqtt_source_incomplete", find_source_incomplete, true},
+                              {kSessionLost, find_session_lost, true},
+                              {"points_rejected", find_points_rejected},
                               {"readings_replaced", find_readings_replaced},
                               {"numbers_as_text", find_numbers_as_text},
                               {"mqtt_suggestions", find_mqtt_suggestions}}},

@@ -48,6 +48,25 @@ TEST_SUITE("mqtt packets") {
     reader.feed(Bytes(kBodyBytes / 2, 'x') + packet_bytes("c000"));
     CHECK(reader.next().value().value().type == PacketType::pingreq);
   }
+  TEST_CASE("a subscriber's packets have the bytes of the specifications") {
+    Bytes out;
+    encode_connect({.version = 5,
+                    .is_clean = false,
+                    .keeps_session = true,
+                    .keep_alive_s = 60,
+                    .client_id = "c",
+                    .user = "u",
+                    .password = "p"},
+                   out);
+    CHECK_EQ(to_hex(out), "101c00044d51545405c0003c0811ffffffff210400000163000175000170");
+    out.clear();
+    encode_subscription(PacketType::subscribe, 5, 1, "#", out);
+    encode_subscription(PacketType::unsubscribe, 4, 2, "#", out);
+    CHECK_EQ(to_hex(out), "820700010000012301a2050002000123");
+    const Connack answer = decode_connack({.body = packet_bytes("01000a13001e11000000092401")}, 5).value();
+    CHECK((answer.has_session && answer.keep_alive_s == 30 && answer.session_expiry_s == 9U));
+    CHECK(decode_connack({.body = packet_bytes("0001")}, 5).value().reason == Reason::unsupported_version);
+  }
   TEST_CASE("responses have the bytes of the specifications") {
     Bytes out;
     encode_connack(4, Reason::bad_credentials, false, {}, out);

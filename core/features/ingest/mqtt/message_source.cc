@@ -87,7 +87,9 @@ MessageSource::MessageSource(std::span<Message> messages, std::span<const MqttRu
     message.rule = rule == rules_.end() ? SIZE_MAX : static_cast<size_t>(rule - rules_.begin());
     message.rejection.reset();
     message.skipped_members = 0;
-    if (message.payload_bytes > message.payload.size())
+    if (message.is_from_source && rule == rules_.end())
+      message.is_skipped = true;
+    else if (message.payload_bytes > message.payload.size())
       message.rejection = Error(Errc::invalid, "the packet is larger than " + byte_size(kPacketBytesMax));
     else if (message.topic.size() > kTopicBytesMax)
       message.rejection = Error(Errc::invalid, "the topic is longer than " + counted(kTopicBytesMax, "byte"));
@@ -149,7 +151,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   const Column* column = format == PayloadFormat::value && table_ ? table_->find(rule.column) : nullptr;
   const bool is_binary = column != nullptr && column->type->kind == TypeKind::blob;
   to.is_only_point = format != PayloadFormat::line || !payload.contains('\n');
-  to.may_repeat = message.may_repeat;
+  to.may_repeat = message.may_repeat && (to.is_only_point || message.is_from_source);
   to.may_be_outdated = message.has_marked_rounds;
   to.charts_states = rule.flatten;
   Status added;
@@ -187,6 +189,7 @@ Result<bool> MessageSource::add_json(Message& message, Destination to, Batch& ba
   }
   if (objects.size() > 1) to.objects = &filled_.rows;
   to.is_only_point = objects.size() == 1;
+  to.may_repeat &= to.is_only_point || message.is_from_source;
   do {
     if (Status added = add_object(message, objects, to, batch); !added)
       batch.reject(static_cast<uint32_t>(filled_.message), std::move(added).error());

@@ -15,8 +15,9 @@ struct Message {
   size_t payload_bytes = 0;  // as sent: more than `payload` has if the packet was too large
   int64_t arrival_ns = 0;
   bool is_skipped = false;         // it is acknowledged, but neither stored nor counted
-  bool may_repeat = false;         // it is retained, and from a bridge that is catching up
+  bool may_repeat = false;         // it is retained, and from a source or a bridge that is catching up
   bool has_marked_rounds = false;  // its bridge does, so a live reading is not taken for a repeat
+  bool is_from_source = false;     // whose subscriptions may be wider than the rules
 
   // The outcome. Errc::not_found: no rule matches.
   std::optional<Error> rejection;

@@ -7,6 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/data/time_zone.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/mqtt/topic_levels.h"
 #include "core/features/ingest/schema/names.h"
 
 namespace ringlet::ingest {
@@ -14,25 +15,6 @@ namespace {
 
 constexpr FormatVersion kSecondVersionFormat{3}, kThirdVersionFormat{4};
 constexpr size_t kFilterBytesMax = kCatalogEntryNameBytesMax - kMqttEntryPrefix.size();
-
-class Levels {
- public:
-  explicit Levels(std::string_view text) : rest_(text) {}
-  bool done() const { return done_; }
-  std::string_view next() {
-    const std::string_view level = rest_.substr(0, rest_.find('/'));
-    done_ = level.size() == rest_.size();
-    rest_.remove_prefix(done_ ? level.size() : level.size() + 1);
-    return level;
-  }
-
- private:
-  std::string_view rest_;
-  bool done_ = false;
-};
-
-bool is_named(std::string_view level) { return level.size() > 2 && level.front() == '{' && level.back() == '}'; }
-std::string_view name_in(std::string_view level) { return level.substr(1, level.size() - 2); }
 
 // Equal for filters that match the same topics, and smaller for the one that is tried first.
 std::string precedence_of(std::string_view filter) {
@@ -243,6 +225,16 @@ const Column* only_column(const Table& table) {
 std::string default_column(const TableRef& table) {
   const Column* const only = table ? only_column(*table) : nullptr;
   return only != nullptr && only->name != series::kTimeColumn ? only->name : "value";
+}
+
+MqttRule with_defaults(MqttRule rule, std::optional<UnknownNames> unknown, const CatalogEntries& entries,
+                       const TableRef& table) {
+  const auto stored = find_rule(entries, rule.filter);
+  const bool is_known = stored && stored->keyspace == rule.keyspace && stored->table == rule.table;
+  if (rule.column.empty()) rule.column = is_known ? stored->column : default_column(table);
+  if (!unknown && is_known && (stored->flatten || !rule.flatten)) unknown = stored->unknown;
+  rule.unknown = unknown.value_or(table && !rule.flatten ? UnknownNames::reject : UnknownNames::add);
+  return rule;
 }
 
 bool takes_time_member(const MqttRule& rule, const Table& table) {

@@ -73,6 +73,9 @@ bool match_topic(std::string_view filter, std::string_view topic, std::vector<Ta
 Result<TableNeeds> table_for(const MqttRule& rule);
 const Column* only_column(const Table& table);      // the only regular one apart from its siblings, or null
 std::string default_column(const TableRef& table);  // for a bare value
+// Fills in `unknown` and an empty `column`. They depend on the table, which a stored rule's messages may have changed, so that rule's stay.
+MqttRule with_defaults(MqttRule rule, std::optional<UnknownNames> unknown, const CatalogEntries& entries,
+                       const TableRef& table);
 // A column of the member's name takes it as a value instead, unless the rule flattens and that column is outside the key.
 bool takes_time_member(const MqttRule& rule, const Table& table);
 // Errc::invalid if the rule could store no message. `table` is null if it does not exist yet.

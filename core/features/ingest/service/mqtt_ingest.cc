@@ -7,6 +7,7 @@
 #include "core/base/numbers.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/sources/source.h"
 #include "core/node/node.h"
 
 namespace ringlet::ingest {
@@ -44,6 +45,8 @@ MqttIngest::Rules MqttIngest::rules() {
   return rules_;
 }
 
+size_t MqttIngest::source_count() const { return sources_in(*node_.catalog().entries()).size(); }
+
 MessageCounts MqttIngest::counts_of(const MqttRule& rule) const {
   const auto found = by_filter_.find(rule.filter);
   return found == by_filter_.end() ? MessageCounts{} : found->second;
@@ -76,7 +79,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
     count(message, counts_);
     if (rule != nullptr) count(message, by_filter_[rule->filter]);
     if (rule != nullptr && message.has_doubtful_unit) warn_of_doubtful_unit(message, *rule);
-    if (message.is_repeat && !message.has_marked_rounds) warn_of_unmarked_bridge(publisher);
+    if (message.is_repeat && !message.has_marked_rounds && !message.is_from_source) warn_of_unmarked_bridge(publisher);
     if (message.rejection) {
       ingest_.recent_rejections().note(Rejected::mqtt_message, target_of(rule), *message.rejection,
                                        node_.env().clock.now());
@@ -143,14 +146,8 @@ Task<Result<bool>> MqttIngest::add_rule(MqttRule rule, std::optional<UnknownName
                                         const Writer& administrator) {
   Catalog& catalog = node_.catalog();
   const TableRef table = catalog.schema()->table(rule.keyspace, rule.table);
-  // Two defaults depend on the table, which the first addition or its messages may have changed since.
-  if (const auto stored = find_rule(*catalog.entries(), rule.filter)) {
-    if (rule.column.empty()) rule.column = stored->column;
-    rule.unknown = unknown.value_or(stored->unknown);
-    if (rule == *stored) co_return co_await prepare_table(rule, administrator);
-  }
-  if (rule.column.empty()) rule.column = default_column(table);
-  rule.unknown = unknown.value_or(table && !rule.flatten ? UnknownNames::reject : UnknownNames::add);
+  rule = with_defaults(std::move(rule), unknown, *catalog.entries(), table);
+  if (find_rule(*catalog.entries(), rule.filter) == rule) co_return co_await prepare_table(rule, administrator);
   CO_TRY_STATUS(require_format(catalog.format(), kCatalogEntriesFormat, kFeature));
   CO_TRY_STATUS(plan_new_rule(*catalog.entries(), rule));
   CO_TRY(const bool created, co_await prepare_table(rule, administrator));

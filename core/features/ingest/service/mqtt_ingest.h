@@ -46,6 +46,7 @@ class MqttIngest final : public Service {
   Task<Result<bool>> change_rule(RuleChange change, const Writer& administrator);  // likewise
   Task<Status> remove_rule(std::string filter);
 
+  size_t source_count() const;
   ListenerState& listener() { return listener_; }
   const MessageCounts& counts() const { return counts_; }
   MessageCounts counts_of(const MqttRule& rule) const;

@@ -1,0 +1,34 @@
+// HeldSource: what MqttSources shares with the client (net/mqtt/broker_client.h) while this node holds a session. On shard 0's executor.
+//
+// Always holds: the service notifies `changed` after it has changed `wanted` or `is_ending`.
+#pragma once
+
+#include <atomic>
+#include <functional>
+
+#include "core/env/event.h"
+#include "core/features/ingest/sources/holders.h"
+#include "core/features/ingest/sources/source.h"
+
+namespace ringlet {
+class Node;
+}
+
+namespace ringlet::ingest {
+
+struct HeldSource {
+  // The client updates the status and `source.session`.
+  MqttSource source;
+  SourceStatus& status;
+  std::function<void(bool was_lost)> on_session_change;
+
+  Filters wanted = {};
+  bool has_current_rules = true;  // false: another node may have subscribed for a rule that this one does not know
+  std::atomic<bool> is_ending = false;  // any thread may read it
+  Event changed = {};
+};
+
+// Connects again and again until `is_ending` is set.
+using BrokerClient = std::function<Task<void>(Node&, HeldSource&)>;
+
+}  // namespace ringlet::ingest

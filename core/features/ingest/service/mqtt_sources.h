@@ -1,0 +1,85 @@
+// MqttSources: follows the catalog's sources, agrees with the other nodes on a holder for each, and runs the client for those that this
+// node holds. On shard 0's executor.
+//
+// Always holds
+//   - a node has at most one client for a source, and the next one starts only after that has ended
+//   - receiving never waits for the catalog, which needs a majority and a disk with room
+//   - a ring without sources sends nothing and has no timer
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/env/periodic_task.h"
+#include "core/features/ingest/service/held_source.h"
+#include "core/features/spec/reminders.h"
+#include "core/peer/node_service.h"
+
+namespace ringlet::ingest {
+
+inline constexpr const char* kSessionLost = "mqtt_session_lost";  // the code of its finding and reminders
+
+struct SourceOverview {
+  MqttSource source;
+  SourceStatus status;
+  std::string holder;  // its address; empty: no node holds the session
+};
+
+class MqttSources final : public NodeService {
+ public:
+  MqttSources(Node& node, BrokerClient client);  // without a client, this node holds no session
+
+  std::vector<SourceOverview> overview() const;
+  const Filters& filters() const { return filters_; }
+  std::vector<Reminder> lost_sessions() const;  // including those that the catalog does not have yet
+
+  Task<Status> start() override;
+  Task<void> stop() override;
+  Task<Status> join() override;
+  Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override;
+  std::optional<PeerTag> message_tag() const override { return PeerTag::mqtt_sources; }
+  Task<Bytes> answer(PeerRequest request) override;
+
+ private:
+  struct Slot {
+    MqttSource source;  // as the catalog has it
+    bool is_removed = false;
+    SourceView view;
+    std::unique_ptr<HeldSource> held;
+    Instant held_since;
+  };
+  struct Peer {
+    SourcesReport report;
+    Instant heard_at;
+  };
+
+  void follow_catalog();
+  Task<void> step();
+  Task<void> ask_peers();
+  Task<void> ask(NodeId peer);
+  void decide(Slot& slot);
+  void follow_claim(Slot& slot);
+  Task<void> hold(Slot& slot);
+  Task<void> record_sessions();
+  RingRef ring() const;
+  bool can_hold() const;
+  bool has_current_rules() const;
+  Instant now() const;
+
+  Node& node_;
+  const BrokerClient client_;
+  CatalogEntriesRef entries_;  // that the slots and filters were read from
+  Filters filters_;
+  std::map<std::string, Slot> slots_;
+  std::map<NodeId, Peer> peers_;  // those that have answered lately
+  bool has_unheard_peer_ = false;
+  std::map<std::string, std::string> unrecorded_losses_;  // by source
+  Instant started_at_, stepped_at_;
+  PeriodicTask steps_, records_;
+  TaskGroup clients_;
+  Event client_ended_;
+};
+
+}  // namespace ringlet::ingest

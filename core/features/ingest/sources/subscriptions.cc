@@ -1,0 +1,54 @@
+// Two filters that overlap are replaced by the narrowest one that covers both, until none overlap.
+#include "core/features/ingest/sources/subscriptions.h"
+
+#include <algorithm>
+
+#include "core/features/ingest/limits.h"
+#include "core/features/ingest/mqtt/topic_levels.h"
+
+namespace ringlet::ingest {
+namespace {
+
+// REQUIRES: they overlap.
+std::string covering_filter(std::string_view a, std::string_view b) {
+  std::string cover;
+  for (Levels left(a), right(b); !left.done() || !right.done();) {
+    const std::string_view one = left.next(), other = right.next();
+    if (one == "#" || other == "#") return cover + "#";
+    cover.append(one == other && !is_named(one) ? one : "+").append("/");
+  }
+  cover.pop_back();
+  return cover;
+}
+
+}  // namespace
+
+bool is_subscription(std::string_view filter) { return !filter.empty() && filter.size() <= kTopicBytesMax; }
+
+bool filters_overlap(std::string_view a, std::string_view b) {
+  if (a.starts_with('$') != b.starts_with('$')) return false;
+  for (Levels left(a), right(b); !left.done() || !right.done();) {
+    const bool has_ended = left.done() || right.done();
+    const std::string_view one = left.next(), other = right.next();
+    if (one == "#" || other == "#") return true;
+    if (has_ended || (one != other && one != "+" && other != "+")) return false;
+  }
+  return true;
+}
+
+Filters subscriptions_for(std::span<const MqttRule> rules) {
+  Filters filters;
+  for (const MqttRule& rule : rules) {
+    std::string filter = covering_filter(rule.filter, rule.filter);  // without the names of its levels
+    const auto overlaps = [&filter](const std::string& other) { return filters_overlap(filter, other); };
+    for (auto other = std::ranges::find_if(filters, overlaps); other != filters.end();
+         other = std::ranges::find_if(filters, overlaps)) {
+      filter = covering_filter(filter, *other);
+      filters.erase(other);
+    }
+    filters.insert(filter);
+  }
+  return filters;
+}
+
+}  // namespace ringlet::ingest

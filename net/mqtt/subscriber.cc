@@ -1,0 +1,236 @@
+// keep_time() never waits for the peer, so it can close a connection on which the other tasks are stuck.
+#include "net/mqtt/subscriber.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/numbers.h"
+#include "net/mqtt/limits.h"
+
+namespace ringlet::mqtt {
+namespace {
+
+constexpr uint16_t kKeepAliveSeconds = 60;
+constexpr uint32_t kUsefulExpirySeconds = 3600;
+constexpr Duration kSubscriberTick = seconds(1), kBetweenSubscriptionRetries = seconds(60);
+
+std::string explanation_of(Reason reason) {
+  switch (reason) {
+    case Reason::bad_credentials:
+    case Reason::not_authorized:
+      return "it rejects the login. Check the user, the password and the certificate";
+    case Reason::bad_client_id:
+      return "it rejects the client ID. Choose another with --client-id";
+    case Reason::unsupported_version:
+      return "it lacks this version of MQTT. Choose another with --protocol";
+    case Reason::taken_over:
+      return "another client has connected with the same client ID";
+    case Reason::server_busy:
+    case Reason::shutting_down:
+      return "it is busy or shutting down";
+    default:
+      return "its reason code is " + std::to_string(static_cast<int>(reason)) + ". Its log may say more";
+  }
+}
+
+}  // namespace
+
+Subscriber::Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldSource& held, uint8_t version,
+                       bool is_contested, Bytes& read_buffer)
+    : Receiver(node, std::move(stream), Peer::broker, read_buffer),
+      held_(held),
+      changes_(held.source.session.filters),
+      window_(ingest_.settings().shares_syncs) {
+  version_ = version;
+  publisher_.writer.identity = {kNodeItself, "ringlet"};
+  publisher_.writer.address = held.source.settings.broker.host;
+  publisher_.client_id = "source " + held.source.name;
+  if (is_contested) contested_until_ = now() + kStableAfter;
+}
+
+Task<ConnectionEnd> Subscriber::run() {
+  const ingest::MqttSource& source = held_.source;
+  encode_connect({.version = version_,
+                  .is_clean = false,
+                  .keeps_session = true,
+                  .keep_alive_s = kKeepAliveSeconds,
+                  .client_id = source.client_id(),
+                  .user = source.settings.user,
+                  .password = source.settings.password},
+                 output_);
+  tasks_.spawn(keep_time());
+  const Status read = co_await read_packets();
+  if (read && !ending_ && !has_timed_out_) end_.was_closed_by_broker = true;
+  const bool lacked_memory = ending_ == Reason::server_busy;
+  held_.status.is_subscribed = false;
+  end(Reason::success);
+  co_await finish_storing();
+  close();
+  is_reading_ = false;
+  held_.changed.notify_all();
+  co_await tasks_.join();
+
+  if (!last_store())
+    end_.error = "messages cannot be stored: " + last_store().error().detail;
+  else if (!read)
+    end_.error = (read.error().code == Errc::unavailable ? "" : "the answer is not valid MQTT, so check the URL: ") +
+                 read.error().detail;
+  else if (lacked_memory)
+    end_.error = "other writers are using the memory that a large message needs";
+  else if (has_timed_out_)
+    end_.error = "the broker did not answer in time";
+  else if (end_.was_accepted)
+    end_.error = "the connection was closed";
+  else
+    end_.error =
+        "the broker closed the connection before the login: check whether this port needs mqtts:// or a client "
+        "certificate";
+  co_return end_;
+}
+
+Task<Status> Subscriber::read_packets() {
+  while (!has_given_up()) {
+    CO_TRY(const std::optional<Packet> packet, reader_.next());
+    if (packet) {
+      CO_TRY_STATUS(handle(*packet));
+    } else if (!co_await read_more()) {
+      break;
+    }
+  }
+  co_return Status{};
+}
+
+Status Subscriber::handle(const Packet& packet) {
+  packet_deadline_ = kNever;
+  switch (packet.type) {
+    case PacketType::publish:
+      return receive(packet);
+    case PacketType::pubrel:  // a session that another program opened may have subscriptions at QoS 2
+      return release(packet);
+    case PacketType::pingresp:
+      return {};
+    case PacketType::disconnect:
+      end_.was_closed_by_broker = true;
+      return fail(Errc::unavailable, "the broker closed the connection: " + explanation_of(decode_disconnect(packet)));
+    case PacketType::connack:
+      TRY_STATUS(open_session(packet));
+      break;
+    default:
+      TRY_STATUS(changes_.take_answer(packet, version_));
+      if (!changes_.is_waiting()) held_.on_session_change(false);
+  }
+  request_what_is_due();
+  update_status();
+  return {};
+}
+
+Status Subscriber::open_session(const Packet& packet) {
+  TRY(const Connack answer, decode_connack(packet, version_));
+  end_.is_version_refused = answer.reason == Reason::unsupported_version;
+  if (answer.reason != Reason::success)
+    return fail(Errc::unavailable, "the broker refused the connection: " + explanation_of(answer.reason));
+  end_.was_accepted = true;
+  session_ = &unreleased_;
+  if (!ending_) end_deadline_ = kNever;
+  silence_max_ = seconds(kKeepAliveSeconds);
+  const uint16_t keep_alive_s = answer.keep_alive_s == 0 ? kKeepAliveSeconds : answer.keep_alive_s;
+  between_pings_ = millis(int64_t{std::min(keep_alive_s, kKeepAliveSeconds)} * 500);
+  next_ping_ = now() + between_pings_;
+  if (answer.session_expiry_s.value_or(UINT32_MAX) < kUsefulExpirySeconds)
+    expiry_warning_ = "the broker keeps a session for only " + counted(*answer.session_expiry_s, "second") +
+                      ", so a longer outage loses messages: raise its session expiry";
+
+  ingest::SessionRecord& record = held_.source.session;
+  const bool was_lost = !answer.has_session && record.version != 0 && !record.filters.empty();
+  if (!answer.has_session) record.filters.clear();
+  held_.status.version = record.version = version_;
+  held_.on_session_change(was_lost);
+  return {};
+}
+
+Status Subscriber::receive(const Packet& packet) {
+  TRY(const Publish publish, decode_publish(packet, version_));
+  if (ending_ && publish.qos > 0) return {};  // the next connection gets it again
+  if (!held_.has_current_rules) {
+    std::vector<ingest::Tag> tags;
+    const auto matches = [&](const std::string& filter) { return ingest::match_topic(filter, publish.topic, tags); };
+    if (std::ranges::none_of(held_.source.session.filters, matches))
+      return fail(Errc::unavailable,
+                  "a message may belong to a rule that this node has not received: bring the ring's other nodes back");
+  }
+  ingest::Message& message = enqueue(publish);
+  message.is_from_source = true;
+  message.may_repeat = publish.is_retained;  // a broker sets that flag only on what it sends because of a SUBSCRIBE
+  if (!window_.may_wait(acks_queued(), acks_owed(), now())) hurry();
+  return {};
+}
+
+// A broker has no use for the reason of a rejection, and some close the connection if they get one.
+Reason Subscriber::on_settled(const ingest::Message& message) {
+  ingest::SourceStatus& status = held_.status;
+  if (message.is_skipped)
+    ++status.ignored;
+  else if (message.is_repeat)
+    ++status.repeats;
+  else
+    ++(message.rejection ? status.rejected : status.stored);
+  if (!std::exchange(has_settled_any_, true)) update_status();
+  return Reason::success;
+}
+
+Task<void> Subscriber::keep_time() {
+  while (is_reading_) {
+    if (held_.is_ending && !ending_) tasks_.spawn(leave());
+    if (is_overdue()) {
+      has_timed_out_ = !ending_;
+      close();
+    }
+    request_what_is_due();
+    update_status();
+    if (!output_.empty()) tasks_.spawn(send());
+    co_await held_.changed.wait_until(now() + kSubscriberTick);
+  }
+}
+
+void Subscriber::request_what_is_due() {
+  if (!is_logged_in() || ending_) return;
+  if (now() >= next_retry_) {
+    changes_.retry_refused();
+    next_retry_ = now() + kBetweenSubscriptionRetries;
+  }
+  // Without pings, the limit on silence also ends a connection whose requests get no answer.
+  if (now() >= next_ping_ && (!changes_.is_waiting() || !is_idle())) {
+    encode_pingreq(output_);
+    next_ping_ = now() + between_pings_;
+  }
+  if (changes_.request(held_.wanted, version_, output_)) held_.on_session_change(false);
+}
+
+// A new connection alone does not end an error, which may have been a full disk.
+void Subscriber::update_status() {
+  if (!is_logged_in() || ending_ || held_.is_ending) return;
+  ingest::SourceStatus& status = held_.status;
+  if (!last_store()) status.error = "messages cannot be stored: " + last_store().error().detail;
+  if (changes_.is_waiting()) return;
+  if (last_store() && (has_settled_any_ || is_idle())) status.error.clear();
+  status.is_subscribed = true;
+  status.warning = changes_.warning();
+  if (status.warning.empty()) status.warning = expiry_warning_;
+  if (now() < contested_until_)
+    status.warning =
+        "the connection keeps being closed. If the link is sound, another client has the same ID and takes a part of "
+        "the "
+        "messages, such as a copy of this node's disk: give one of them another --client-id";
+}
+
+// The broker closes first, because closing a socket with unread input can discard the last acknowledgements.
+Task<void> Subscriber::leave() {
+  begin_ending(Reason::success);
+  if (!is_logged_in()) co_return close();
+  co_await finish_storing();
+  encode_client_disconnect(output_);
+  co_await send();
+}
+
+}  // namespace ringlet::mqtt

@@ -1,0 +1,59 @@
+// Subscriber: one connection to a broker, which opens or resumes a source's session and receives its messages.
+//
+// Always holds
+//   - the session is never started clean and never deleted, so what was not acknowledged comes again
+//   - the broker is told of no limit on a packet's size, because it would drop larger messages without a trace
+//   - a node whose rules may be outdated acknowledges no message of a subscription that it does not know
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "core/features/ingest/service/held_source.h"
+#include "net/mqtt/broker_window.h"
+#include "net/mqtt/receiver.h"
+#include "net/mqtt/subscription_changes.h"
+
+namespace ringlet::mqtt {
+
+inline constexpr Duration kStableAfter = seconds(120);  // no other client with the same ID has displaced it
+
+struct ConnectionEnd {
+  std::string error;
+  bool was_accepted = false, was_closed_by_broker = false, is_version_refused = false;
+};
+
+class Subscriber final : public Receiver {
+ public:
+  // `is_contested`: the last connections ended as if another client had the same ID.
+  Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldSource& held, uint8_t version, bool is_contested,
+             Bytes& read_buffer);
+
+  Task<ConnectionEnd> run();
+
+ private:
+  bool has_current_login() override { return true; }
+  Reason on_settled(const ingest::Message& message) override;
+
+  Task<Status> read_packets();
+  Status handle(const Packet& packet);
+  Status open_session(const Packet& packet);
+  Status receive(const Packet& packet);
+  Task<void> keep_time();
+  void request_what_is_due();
+  void update_status();
+  Task<void> leave();
+
+  ingest::HeldSource& held_;
+  Session unreleased_;
+  SubscriptionChanges changes_;
+  BrokerWindow window_;
+  ConnectionEnd end_;
+  std::string expiry_warning_;
+  Duration between_pings_{};
+  Instant contested_until_{}, next_ping_{}, next_retry_{};
+  bool is_reading_ = true, has_timed_out_ = false, has_settled_any_ = false;
+  TaskGroup tasks_;
+};
+
+}  // namespace ringlet::mqtt

@@ -1,0 +1,88 @@
+"""A node subscribes to Debian's Mosquitto."""
+
+import json
+import socket
+import subprocess
+
+from free_port import free_port
+from kit import Publisher, Server, until
+from mqtt_broker import Broker, findings, mosquitto_hash, source_of, subscribe, wait_for_rows
+from suite import done, test
+
+
+@test
+def source_outages() -> None:
+    """In both versions, a source gets what Mosquitto queued, skips a stored retained message, and is not blocked by bad messages"""
+    for version in ("5", "3.1.1"):
+        with Server(has_mqtt_flag=False) as node, (broker := Broker(node)).run():
+            node.mqtt("add", "{sensor}/door", "--table", "plant.t")
+            subscribe(node, broker.url, "--protocol", version)
+            with Publisher(broker) as device:
+                device.publish("plant/door", "1", retain=True)
+                wait_for_rows(node, 1)
+                node.process.terminate()
+                assert node.process.wait() == 0
+                for payload in ("warm", "9" * (17 << 20)):
+                    device.publish("plant/kiln", payload)
+                device.publish("other/topic", "1")
+                device.publish("plant/late", "1", qos=0, retain=True)
+            broker.publish(900)
+            wait_for_rows(node.start(), 902)
+            until("all are counted", lambda: [source_of(node)[key] for key in ("stored", "rejected", "repeats", "ignored")] == [901, 2, 1, 1])
+            assert source_of(node)["protocol_in_use"] == version and "mqtt_session_lost" not in findings(node)
+            assert "larger than" in done(node.command("mqtt", "rejected")).out
+
+
+@test
+def source_session() -> None:
+    """A broker that restarts without its sessions is a finding, and only a take-over gives a restored source the old session"""
+    with Server() as node, Server() as spare:
+        broker, store = Broker(node), node.folder / "backups"
+        with broker.run():
+            subscribe(node, broker.url)
+        with broker.run():
+            until("the loss is reported", lambda: "mqtt_session_lost" in findings(node) and source_of(node)["state"] == "subscribed")
+            store.mkdir()
+            done(node.command("backup", "now", "--to", store, "--name", "b"))
+            node.request("POST", "/api/v1/health/dismiss", '{"code": "mqtt_session_lost"}').has(200)
+            assert "mqtt_session_lost" not in findings(node)
+            done(spare.command("restore", "b", "--from", store))
+            assert source_of(spare)["state"] == "paused" and not source_of(spare)["client_id_in_use"]
+            node.kill()
+            broker.publish(30)
+            done(spare.command("restore", "b", "--from", store, "--take-over"))
+            wait_for_rows(spare, 30)
+
+
+@test
+def source_logins() -> None:
+    """A source verifies its broker and logs in with a password and a certificate, which no output shows and no other address gets"""
+    with Server(passwords=True) as node, socket.socket() as closed:
+        cert, key, password, logins, port = *(node.folder / name for name in ("cert", "key", "secret", "logins")), free_port()
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=broker",
+                        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", cert], check=True, capture_output=True)
+        logins.write_text(f"ringlet:{mosquitto_hash('sesame')}\n")
+        password.touch(0o600)
+        password.write_text("sesame\n")
+        broker = Broker(node, f"password_file {logins}\nlistener {port} 127.0.0.1\ncafile {cert}\ncertfile {cert}\nkeyfile {key}\n"
+                              "require_certificate true\n")
+        with broker.run():
+            node.mqtt("add", "plant/{sensor}", "--table", "plant.t")
+            add = ("source", "add", "plant", "--url", f"mqtts://ringlet:sesame2@127.0.0.1:{port}", "--cert", cert, "--cert-key", key)
+            for _ in range(2):
+                node.mqtt(*add, "--ca", node.ca)
+            assert "other settings" in node.command("mqtt", *add).err
+            until("the CA is wrong", lambda: "--ca" in source_of(node)["error"])
+            node.mqtt("source", "set", "plant", "--ca", cert)
+            until("the password is wrong", lambda: "rejects the login" in source_of(node)["error"])
+            node.mqtt("source", "set", "plant", "--broker-password-file", password)
+            until("the source subscribes", lambda: source_of(node)["state"] == "subscribed")
+            node.mqtt("source", "pause", "plant")
+            broker.publish(3)
+            closed.bind(("127.0.0.1", 0))
+            assert "another address" in node.command("mqtt", "source", "set", "plant", "--url", f"mqtts://127.0.0.1:{closed.getsockname()[1]}").err
+            node.mqtt("source", "resume", "plant")
+            wait_for_rows(node, 3)
+            shown = json.dumps(node.mqtt("source")) + node.log()
+            assert "sesame" not in shown and key.read_text().splitlines()[1] not in shown
+            assert node.mqtt("source", "remove", "plant")["sources"] == []

@@ -1,0 +1,268 @@
+// MQTT sources on whole nodes, with a simulated broker: sessions, retained messages, changing rules, failing disks and takeovers.
+#include <doctest/doctest.h>
+
+#include <string>
+#include <utility>
+
+#include "core/catalog/catalog_retry.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_sources.h"
+#include "tests/sim/row_help.h"
+#include "tests/sim/sim_broker.h"
+
+namespace ringlet::sim {
+namespace {
+
+class SourceScene {
+ public:
+  SourceScene(SimCluster& machines, SimBroker& its_broker) : cluster(machines), broker(its_broker) {}
+
+  Task<void> start() {
+    broker.serve(cluster);
+    co_await cluster.start({});
+    co_await add_rule("d/{id}");
+    co_await add_source("plant", "broker");
+    co_await wait(8);
+    REQUIRE(status().is_subscribed);
+  }
+  Task<void> wait(int64_t secs) {
+    co_await Executor::current()->sleep_until(cluster.world(0).clock.now() + seconds(secs));
+  }
+
+  Task<void> add_source(std::string name, std::string host) {
+    const EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
+      return ingest::plan_source(entries, name, {{host, 1883}}, 1);
+    };
+    require_ok(co_await cluster.ask(asked, [&](Node& node) { return change_entry(node.catalog(), "a source", plan); }));
+  }
+  Task<void> add_rule(std::string filter, std::string table = "t", std::vector<std::string> keys = {}) {
+    const ingest::MqttRule rule{
+        .filter = filter, .keyspace = "s", .table = table, .level = Consistency::quorum, .keys = keys};
+    const auto add = [&](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await node.service<ingest::MqttIngest>().add_rule(rule, {}, {}));
+      co_return Status{};
+    };
+    require_ok(co_await cluster.ask(asked, add));
+  }
+  Task<void> remove_rule(std::string filter) {
+    require_ok(co_await cluster.ask(
+        asked, [&](Node& node) { return node.service<ingest::MqttIngest>().remove_rule(filter); }));
+  }
+
+  void publish(int64_t count, const std::string& topic = "d/a") {
+    for (; count > 0; --count)
+      broker.publish(topic, R"({"value": 1, "time": )" + std::to_string(1'700'000'000 + sent++) + "}");
+  }
+  Task<void> expect_rows(int64_t count, std::string table = "t") {
+    for (int second = 0; second < 120 && broker.unacknowledged() > 0; ++second) co_await wait(1);
+    CHECK_EQ(broker.unacknowledged(), 0);
+    const auto answer = co_await cluster.query(asked, "SELECT count(*) FROM s." + table);
+    REQUIRE(answer);
+    CHECK_EQ(load_big<int64_t>(std::get<RowsResult>(answer->body).cells.data() + sizeof(uint32_t)), count);
+  }
+  ingest::SourceStatus status() {
+    return cluster.node(asked).node().service<ingest::MqttSources>().overview().at(0).status;
+  }
+  std::string finding(const std::string& code) {
+    for (const Finding& one : cluster.node(asked).node().service<HealthMonitor>().latest().findings)
+      if (one.code == code) return one.means;
+    return "";
+  }
+  // Returns the holder, and asks another node from now on.
+  size_t turn_from_holder() {
+    const size_t holder = broker.connected_machine().value();
+    asked = (holder + 1) % cluster.size();
+    return holder;
+  }
+
+  SimCluster& cluster;
+  SimBroker& broker;
+  size_t asked = 0;
+  int64_t sent = 0;
+};
+
+// Once with each version of the protocol.
+void with_source(uint32_t machines, Task<void> (*story)(SourceScene&)) {
+  for (uint8_t version = 4; version <= 5; ++version) {
+    SimBroker broker(version);
+    broker.newest_version = version;
+    run_cluster(version, {.machines = machines, .factor = machines}, [&](SimCluster& cluster) -> Task<void> {
+      SourceScene scene(cluster, broker);
+      co_await scene.start();
+      CHECK_EQ(scene.status().version, version);
+      co_await story(scene);
+    });
+  }
+}
+
+TEST_SUITE("mqtt sources") {
+  TEST_CASE("a source acknowledges nothing that a power cut can lose") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      for (uint64_t cut = 1; cut <= 6; ++cut) {
+        s.cluster.world(0).disk.plan({.nth = cut});
+        s.publish(90);
+        co_await s.wait(2);
+        co_await s.cluster.crash(0);
+        s.cluster.world(0).disk.clear_faults();
+        s.publish(5);
+        co_await s.cluster.wake(0, cut);
+        co_await s.expect_rows(s.sent);
+      }
+    });
+  }
+
+  TEST_CASE("a clean stop in the middle of a queue repeats no message") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      for (int i = 0; i < 500; ++i) s.broker.publish("d/a", "1");
+      co_await Executor::current()->sleep_until(s.cluster.world(0).clock.now() + millis(4));
+      co_await s.cluster.shut_down(0);
+      CHECK_GT(s.broker.unacknowledged(), 0);
+      co_await s.cluster.wake(0, 1);
+      co_await s.expect_rows(500);
+    });
+  }
+
+  TEST_CASE("a retained message is skipped only if all of it is stored") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.broker.publish("many", R"([{"id": "a", "v": 1}, {"id": "b", "v": 2}])", true);
+      co_await s.add_rule("many", "m", {"id"});
+      for (int i = 0; i < 2; ++i) s.broker.publish("d/a", "7", true);
+      co_await s.wait(3);
+      s.broker.cut_connections();
+      co_await s.wait(3);
+      co_await s.expect_rows(2);
+      co_await s.expect_rows(2, "m");
+      CHECK_EQ(s.status().repeats, 2);
+      s.broker.forget_sessions();
+      s.broker.publish("d/a", "8", true);
+      s.broker.publish("many", R"([{"id": "a", "v": 1}, {"id": "b", "v": 3}])", true);
+      co_await s.wait(3);
+      co_await s.expect_rows(3);
+      co_await s.expect_rows(4, "m");
+    });
+  }
+
+  TEST_CASE("subscriptions follow the rules without a gap or a second copy, also across a restart") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.broker.refused_filters = {"+/+"};
+      co_await s.add_rule("{id}/x");
+      co_await s.wait(15);
+      CHECK(s.finding("mqtt_source_incomplete").contains("refused the subscription to +/+"));
+      s.broker.publish("d/x", "1");
+      s.broker.refused_filters.clear();
+      co_await s.wait(70);
+      for (const char* topic : {"d/x", "e/x", "e/y"}) s.broker.publish(topic, "1");
+      co_await s.expect_rows(3);
+      CHECK((s.status().ignored == 1 && s.status().rejected == 0 && s.status().warning.empty()));
+      s.broker.unreachable_from = {0};
+      s.broker.cut_connections();
+      co_await s.remove_rule("{id}/x");
+      co_await s.cluster.crash(0);
+      s.broker.unreachable_from.clear();
+      co_await s.cluster.wake(0, 1);
+      co_await s.wait(3);
+      CHECK(s.broker.filters() == ingest::Filters{"d/+"});
+    });
+  }
+
+  TEST_CASE("a full disk leaves the messages at the broker, and is a finding") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.cluster.world(0).disk.plan({.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true});
+      s.publish(50);
+      co_await s.wait(80);
+      CHECK_EQ(s.broker.unacknowledged(), 50);
+      CHECK(s.finding("mqtt_source_failing").contains("cannot be stored"));
+      s.cluster.world(0).disk.clear_faults();
+      co_await s.expect_rows(50);
+      co_await s.wait(15);
+      CHECK_EQ(s.finding("mqtt_source_failing"), "");
+    });
+  }
+
+  TEST_CASE("an unreachable broker is a finding, and a lost session is one that survives a restart") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.broker.unreachable_from = {0};
+      s.broker.forget_sessions();
+      co_await s.wait(30);
+      CHECK(s.finding("mqtt_source_failing").contains("cannot connect"));
+      CHECK_EQ(s.finding("mqtt_session_lost"), "");
+      s.broker.unreachable_from.clear();
+      co_await s.wait(5);
+      co_await s.cluster.crash(0);
+      co_await s.cluster.wake(0, 1);
+      co_await s.wait(15);
+      CHECK(s.finding("mqtt_session_lost").contains("plant"));
+    });
+  }
+
+  TEST_CASE("an idle connection lasts, and a second client with its ID is a finding") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      co_await s.wait(200);
+      CHECK_EQ(s.broker.connections, 1);
+      co_await s.add_source("twin", "another name of the broker");
+      co_await s.wait(20);
+      CHECK(s.finding("mqtt_source_incomplete").contains("the same ID"));
+    });
+  }
+
+  TEST_CASE("messages share syncs without stalling a small window") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      for (const size_t window : {1, 20}) {
+        s.broker.window = window;
+        s.publish(300);
+        co_await s.wait(3);
+        CHECK_EQ(s.broker.unacknowledged(), 0);
+      }
+      SimWorld& world = s.cluster.world(0);
+      const uint64_t syncs = world.disk.operations(DiskOp::sync);
+      for (int i = 0; i < 200; ++i) {
+        s.publish(1);
+        co_await Executor::current()->sleep_until(world.clock.now() + millis(20));
+      }
+      CHECK_LT(world.disk.operations(DiskOp::sync) - syncs, 40);
+    });
+  }
+
+  TEST_CASE("one node of a ring holds the session, and another takes over if it dies or cannot reach the broker") {
+    with_source(3, [](SourceScene& s) -> Task<void> {
+      CHECK_EQ(s.broker.connections, 1);
+      const size_t first = s.turn_from_holder();
+      s.publish(100);
+      co_await s.cluster.crash(first);
+      s.publish(10);
+      co_await s.wait(12);
+      CHECK_EQ(s.broker.unacknowledged(), 0);
+      co_await s.cluster.wake(first, 1);
+      co_await s.wait(12);
+      CHECK_EQ(s.broker.connections, 2);
+      s.broker.unreachable_from = {s.turn_from_holder()};
+      s.broker.cut_connections();
+      s.publish(10);
+      co_await s.expect_rows(s.sent);
+      CHECK_EQ(s.finding("mqtt_session_lost"), "");
+    });
+  }
+
+  TEST_CASE("a holder that is cut off from its ring discards no message of a rule that it does not know") {
+    with_source(3, [](SourceScene& s) -> Task<void> {
+      const size_t isolated = s.turn_from_holder();
+      for (size_t m = 0; m < s.cluster.size(); ++m) {
+        s.cluster.network.cut(s.cluster.world(m).net, s.cluster.world(isolated).net);
+        s.cluster.network.cut(s.cluster.world(isolated).net, s.cluster.world(m).net);
+      }
+      co_await s.wait(15);
+      co_await s.add_rule("new/{id}");
+      co_await s.wait(5);
+      for (int i = 0; i < 300; ++i) {
+        s.publish(1, "new/a");
+        co_await Executor::current()->sleep_until(s.cluster.world(0).clock.now() + millis(200));
+      }
+      s.cluster.network.mend();
+      co_await s.expect_rows(s.sent);
+    });
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::sim
