@@ -7,7 +7,6 @@
 #include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/data/value.h"
-#include "core/features/uplink/outbox.h"
 #include "core/features/uplink/target_schema.h"
 #include "net/client/circle.h"
 #include "net/client/proxy_tunnel.h"
@@ -168,8 +167,8 @@ Task<Status> CqlUplink::connect_to(const UplinkHost& host) {
   const Clock& clock = means_.loop.clock();
   const Instant deadline = clock.now() + kConnectWithin;
   CO_TRY(auto stream, co_await dial(host, deadline));
-  stream->keep_alive(probe_after_);
   CO_TRY(link_, co_await CqlLink::open(clock, std::move(stream), settings_.user, settings_.password, deadline));
+  link_->keep_alive(probe_after_, means_.proxy.is_used_for(host.host));
   prepared_.clear();
   if (stopped_) link_->stop();
   co_return co_await look_for_circle(deadline);

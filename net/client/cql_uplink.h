@@ -13,7 +13,7 @@
 #include "core/features/fleet/intake/column_list.h"
 #include "core/features/fleet/intake/write_block.h"
 #include "core/features/uplink/records.h"
-#include "core/features/uplink/target.h"
+#include "core/features/uplink/targets/cql_target.h"
 #include "net/client/cql_link.h"
 #include "net/client/proxy.h"
 #include "net/loop/loop_executor.h"
@@ -21,7 +21,7 @@
 
 namespace ringlet::client {
 
-class CqlUplink final : public UplinkTarget {
+class CqlUplink final : public CqlTarget {
  public:
   struct Means {
     LoopExecutor& loop;

@@ -3,13 +3,13 @@
 
 #include "core/features/fleet/intake/column_list.h"
 #include "core/features/fleet/intake/write_block.h"
-#include "core/features/uplink/outbox.h"
+#include "core/features/uplink/targets/cql_target.h"
 #include "tests/sim/sim_calls.h"
 
 namespace ringlet::sim {
 namespace {
 
-class HubLink final : public UplinkTarget {
+class HubLink final : public CqlTarget {
  public:
   HubLink(HubDoor door, UplinkSettings settings) : door_(std::move(door)), settings_(std::move(settings)) {}
 

@@ -139,7 +139,7 @@ TEST_SUITE("intake") {
       add("north", "future", 30);
       const auto link = hub.dialer()(IntakeHub::settings("north"), ShardId{0});
       require_ok(co_await link->connect());
-      require_ok(co_await link->send(batches, kNever));
+      require_ok(co_await static_cast<CqlTarget&>(*link).send(batches, kNever));
       for (const UplinkBatch& batch : batches) CHECK_EQ(batch.answer->has_value(), &batch == batches.data());
       for (const char* from : {"k.t", "k.t WHERE v = 'good'", "k.t_cdc_log"}) {
         const Bytes count = co_await hub.ask(std::string("SELECT JSON count(*) FROM ") + from);
@@ -173,7 +173,7 @@ TEST_SUITE("intake") {
       const auto link = hub.dialer()(IntakeHub::settings("north"), ShardId{0});
       require_ok(co_await link->connect());
       const uint64_t before = hub.node().log().counts().records;
-      require_ok(co_await link->send(batches, kNever));
+      require_ok(co_await static_cast<CqlTarget&>(*link).send(batches, kNever));
       CHECK_LT(hub.node().log().counts().records - before, batches.size() / 4);
       for (size_t p = 0; p < batches.size(); ++p) CHECK_EQ(batches[p].answer->has_value(), p != 1 && p != 2);
       const Bytes found = co_await hub.ask("SELECT JSON count(*) AS n, sum(writetime(v)) AS at FROM k.t");

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "core/features/uplink/records.h"
-#include "core/features/uplink/target.h"
 #include "core/features/uplink/target_schema.h"
+#include "core/features/uplink/targets/cql_target.h"
 #include "core/features/uplink/uplinks.h"
 #include "tests/sim/site.h"
 
@@ -50,7 +50,7 @@ class SimTarget {
 
  private:
   // Its batches are carried out by the target's own processor.
-  class Link final : public UplinkTarget {
+  class Link final : public CqlTarget {
    public:
     Link(SimTarget& target, int caller) : target_(target), site_(target.site), caller_(caller), dice_(target.dice_()) {}
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/checksum.h"
-#include "core/features/uplink/target.h"
+#include "core/features/uplink/targets/cql_target.h"
 #include "tests/sim/sim_world.h"
 #include "tests/sim/year_calendar.h"
 
@@ -70,7 +70,7 @@ class Ledger {
   const int64_t first_ms_, round_ms_;
 };
 
-class LedgerTarget final : public UplinkTarget {
+class LedgerTarget final : public CqlTarget {
  public:
   LedgerTarget(Ledger& ledger, SimWorld& sender, uint64_t seed) : ledger_(ledger), sender_(sender), dice_(seed) {}
 

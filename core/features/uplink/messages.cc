@@ -10,7 +10,7 @@ namespace {
 constexpr uint8_t kUplinkMessageVersion = 1, kAnswerKind = 0xFF;
 constexpr uint8_t kKnown = 1, kFailing = 2, kCopying = 4;
 constexpr uint8_t kChecked = 1, kNeedsOperator = 2, kMetered = 4, kOverBudget = 8, kSuspect = 16;
-constexpr uint64_t kNearAgeMicrosMax = uint64_t{1} << 50;
+constexpr uint64_t kBufferAgeMicrosMax = uint64_t{1} << 50;
 constexpr Duration kPeerAnswerWithin = seconds(3);
 
 constexpr uint64_t UplinkReport::* kCounts[] = {
@@ -53,7 +53,7 @@ void encode_report(const UplinkReport& report, ByteWriter& out) {
 UplinkReport decode_report(ByteReader& in) {
   UplinkReport report;
   for (const auto count : kCounts) report.*count = in.unsigned_vint();
-  report.losses = UplinkLosses::decode(in);
+  report.losses = RowSpan::decode(in);
   report.oldest = Timestamp{in.signed_vint()};
   report.trouble_since = Timestamp{in.signed_vint()};
   const uint8_t flags = in.u8();
@@ -109,10 +109,10 @@ Result<UplinkQuestion> decode_uplink_question(BytesView bytes) {
 Bytes encode_uplink_answer(const UplinkAnswer& answer) {
   Bytes bytes = begin_message(kAnswerKind);
   ByteWriter out(bytes);
-  const DutyStatus& status = answer.status;
+  const ReplicaStatus& status = answer.status;
   out.u8(static_cast<uint8_t>((answer.is_known ? kKnown : 0) | (status.is_failing ? kFailing : 0) |
                               (status.is_copying ? kCopying : 0)));
-  out.unsigned_vint(static_cast<uint64_t>(status.near_age.nanos / 1000));
+  out.unsigned_vint(static_cast<uint64_t>(status.buffer_age.nanos / 1000));
   status.spilled.encode(out);
   out.signed_vint(status.floor.raw);
   out.unsigned_vint(status.settled);
@@ -137,10 +137,10 @@ Result<UplinkAnswer> decode_uplink_answer(BytesView bytes) {
   answer.is_known = (flags & kKnown) != 0;
   answer.status.is_failing = (flags & kFailing) != 0;
   answer.status.is_copying = (flags & kCopying) != 0;
-  const uint64_t near_age = in.unsigned_vint();
-  if (kind != kAnswerKind || near_age > kNearAgeMicrosMax) return malformed();
-  answer.status.near_age = micros(static_cast<int64_t>(near_age));
-  answer.status.spilled = UplinkLosses::decode(in);
+  const uint64_t buffer_age = in.unsigned_vint();
+  if (kind != kAnswerKind || buffer_age > kBufferAgeMicrosMax) return malformed();
+  answer.status.buffer_age = micros(static_cast<int64_t>(buffer_age));
+  answer.status.spilled = RowSpan::decode(in);
   answer.status.floor = Timestamp{in.signed_vint()};
   answer.status.settled = in.unsigned_vint();
   const uint64_t count = in.unsigned_vint();

@@ -2,7 +2,7 @@
 //
 // Both messages, version 1: u32 checksum of the rest (little-endian), u8 PeerTag::uplinks, u8 version, then
 //   question  u8 kind, u64 uplink ID, table, u8 deep, signed vint first and last token and timestamp, vint n, n x u64 hash
-//   answer    u8 0xFF, u8 flags (bit 0 known, 1 failing, 2 copying), vint near age in microseconds, rows spilled, signed vint floor, vint
+//   answer    u8 0xFF, u8 flags (bit 0 known, 1 failing, 2 copying), vint buffer age in microseconds, rows spilled, signed vint floor, vint
 //             settled, vint n, n bits (lowest first), the report's members in the order of messages.cc, text
 // Texts are sized bytes, and u64 is big-endian.
 #pragma once
@@ -12,15 +12,15 @@
 
 #include "core/catalog/ring.h"
 #include "core/env/env.h"
-#include "core/features/uplink/duties.h"
 #include "core/features/uplink/receipts.h"
 #include "core/features/uplink/report.h"
+#include "core/features/uplink/scheduler/replicas.h"
 
 namespace ringlet {
 
 struct UplinkQuestion {
   enum class Kind : uint8_t {
-    receipts,  // and the DutyStatus of the table
+    receipts,  // and the ReplicaStatus of the table
     report,
     refused,  // the rows that were set aside
     noted,    // clear the record of losses
@@ -37,7 +37,7 @@ struct UplinkQuestion {
 
 struct UplinkAnswer {
   bool is_known = false;  // the node runs this uplink
-  DutyStatus status;
+  ReplicaStatus status;
   std::vector<bool> found;
   UplinkReport report;
   std::string text;

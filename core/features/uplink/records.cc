@@ -5,11 +5,11 @@
 //   last, vint rows refused, vint files x (vint id, vint seconds waited). Version 1 ends before the files.
 //   Version 3 appends: vint rows expired, vint files x (vint id, u8 flags (bit 0 copy, bit 1 counted), vint rows, signed vint first, last
 //   and from, vint position).
-//   Version 4 appends: vint tables x (name, vint periods x (16 bytes table ID, vint rows, signed vint first, last, expiry and deletion
+//   Version 4 appends: vint tables x (name, vint ranges x (16 bytes table ID, vint rows, signed vint first, last, expiry and deletion
 //   time, vint seconds waited, u8 state, u8 flags (bit 0 copy, 1 for columns, 2 spans shards)), the cursor as vint shard, prefix and
 //   position, vint missing columns x name, vint seconds missing, vint segment and offset of the truncation, signed vint doubted through).
 //   Version 5 appends to each of these tables: the removal mark, vint seconds of grace.
-//   Version 6 appends to each of these tables the periods that were sent (flag bit 3: doubted), and to the record: vint month, bytes,
+//   Version 6 appends to each of these tables the ranges that were sent (flag bit 3: doubted), and to the record: vint month, bytes,
 //   seconds, other month, other bytes and resend ID. It is written only if one of them is set.
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
@@ -42,16 +42,16 @@ static void fields_of(Fields& f, UplinkMark& m) {
   f(m.store, m.copies);
 }
 static void fields_of(Fields& f, LogPosition& p) { f(p.segment, p.offset); }
-static void fields_of(Fields& f, UplinkLosses& l) { f(l.rows, l.first, l.last); }
-static void fields_of(Fields& f, UplinkPeriod& p) {
+static void fields_of(Fields& f, RowSpan& l) { f(l.rows, l.first, l.last); }
+static void fields_of(Fields& f, WriteRange& p) {
   f(p.table, p.rows, p.expires, p.deleted, p.waited_seconds);
-  f.choice(p.state, UplinkPeriod::State::awaits_columns);
+  f.choice(p.state, WriteRange::State::awaits_columns);
   f.flags({&p.is_copy, &p.is_for_columns, &p.spans_shards, &p.is_doubted});
 }
 
 namespace {
 
-constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kPeriodsProgressVersion = 4;
+constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kBackfillProgressVersion = 4;
 constexpr uint8_t kRemovalsProgressVersion = 5, kFleetProgressVersion = 6;
 constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3;
 constexpr size_t kNameBytesMax = 48;
@@ -90,8 +90,8 @@ void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
     f.flags({&key.second, &file.is_counted});
     f(file.rows, file.from, file.position);
   });
-  if (version < kPeriodsProgressVersion) return;
-  f.list(p.periods, [&f, version](auto& item) {
+  if (version < kBackfillProgressVersion) return;
+  f.list(p.ranges, [&f, version](auto& item) {
     auto& [table, of] = item;
     f(table, of.all, of.cursor.shard, of.cursor.prefix, of.cursor.position, of.missing_columns, of.missing_seconds);
     f(of.truncated_through, of.doubted_through);
@@ -113,20 +113,20 @@ void restore_uplinks(const EntryRestore& restore) {
       notes.push_back("left the existing uplink " + name + " unchanged");
     } else if (!uplink || uplink->name != name) {
       notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
-    } else if (restore.active < kUplinkPeriodsFormat && uplink->has_fleet_options()) {
+    } else if (restore.active < kBackfillFormat && uplink->has_fleet_options()) {
       notes.push_back("the uplink " + name + " was not restored, because its options need format version " +
-                      to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then add it again");
+                      to_string(kBackfillFormat) + ": run `ringlet ring finalize`, then add it again");
     } else if (count >= kUplinksMax) {
       notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
                       counted(count, "uplink"));
     } else {
       ++count;
       uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
-      if (restore.active < kUplinkPeriodsFormat && (uplink->adds_columns || uplink->is_append_only)) {
+      if (restore.active < kBackfillFormat && (uplink->adds_columns || uplink->is_append_only)) {
         uplink->adds_columns = uplink->is_append_only = false;
         notes.push_back("the uplink " + name + " lost --create-table and --append-only, which need format version " +
-                        to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then `ringlet uplink set " +
-                        name + "` with them");
+                        to_string(kBackfillFormat) + ": run `ringlet ring finalize`, then `ringlet uplink set " + name +
+                        "` with them");
       }
       restore.changes.emplace_back(SetEntry{std::string(kUplinkEntryPrefix) + name, encode_uplink_entry(*uplink)});
       notes.push_back("restored the uplink " + name + (uplink->paused ? ", which is paused" : "") +
@@ -136,53 +136,53 @@ void restore_uplinks(const EntryRestore& restore) {
   }
 }
 
-// After a change of the number of shards, any shard may hold a period's rows.
-void reset_for_other_shards(UplinkPeriods& periods) {
-  periods.cursor = {};
-  for (UplinkPeriod& period : periods.sent) period.spans_shards = true;
-  for (UplinkPeriod& period : periods.all) {
-    period.state = UplinkPeriod::State::due;
-    period.spans_shards = true;
+// After a change of the number of shards, any shard may hold a range's rows.
+void reset_for_other_shards(BackfillRecord& ranges) {
+  ranges.cursor = {};
+  for (WriteRange& range : ranges.sent) range.spans_shards = true;
+  for (WriteRange& range : ranges.all) {
+    range.state = WriteRange::State::due;
+    range.spans_shards = true;
   }
 }
 
 // Gives `into` the doubts of another shard, whose rows it may inherit. An empty mark differs from every mark that a table has.
-void add_doubts(const UplinkPeriods& other, UplinkPeriods& into) {
+void add_doubts(const BackfillRecord& other, BackfillRecord& into) {
   into.doubted_through = std::max(into.doubted_through, other.doubted_through);
   into.grace_seconds = std::min(into.grace_seconds, other.grace_seconds);
   if (into.removal_mark != other.removal_mark) into.removal_mark.clear();
 }
 
-void inherit(const UplinkPeriods& other, UplinkPeriods& into) {
+void inherit(const BackfillRecord& other, BackfillRecord& into) {
   into.all.insert(into.all.end(), other.all.begin(), other.all.end());
-  for (const UplinkPeriod& period : other.sent) {
-    const auto is_younger = [&period](const UplinkPeriod& one) { return one.waited_seconds < period.waited_seconds; };
-    into.sent.insert(std::ranges::find_if(into.sent, is_younger), period);
+  for (const WriteRange& range : other.sent) {
+    const auto is_younger = [&range](const WriteRange& one) { return one.waited_seconds < range.waited_seconds; };
+    into.sent.insert(std::ranges::find_if(into.sent, is_younger), range);
   }
 }
 
 }  // namespace
 
-void UplinkLosses::add(const UplinkLosses& more) {
+void RowSpan::add(const RowSpan& more) {
   rows += more.rows;
   first = std::min(first, more.first);
   last = std::max(last, more.last);
 }
 
-void UplinkLosses::encode(ByteWriter& out) const {
-  UplinkLosses copy = *this;
+void RowSpan::encode(ByteWriter& out) const {
+  RowSpan copy = *this;
   Fields fields(out);
   fields(copy);
 }
 
-UplinkLosses UplinkLosses::decode(ByteReader& in) {
-  UplinkLosses losses;
+RowSpan RowSpan::decode(ByteReader& in) {
+  RowSpan losses;
   Fields fields(in);
   fields(losses);
   return losses;
 }
 
-void UplinkPeriod::add(const UplinkPeriod& more) {
+void WriteRange::add(const WriteRange& more) {
   rows.add(more.rows);
   expires = std::min(expires, more.expires);
   deleted = std::min(deleted, more.deleted);
@@ -216,12 +216,12 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   std::map<FileId, uint64_t> waited;  // a file may be any shard's now
   for (const UplinkProgress& one : left)
     for (const auto& [file, seconds] : one.waited_seconds) waited[file] = std::max(waited[file], seconds);
-  std::map<std::string, UplinkPeriods> doubts;
+  std::map<std::string, BackfillRecord> doubts;
   for (UplinkProgress& one : left) {
     one.waited_seconds = waited;
-    for (auto& [table, periods] : one.periods) {
-      if (one.shard_count != shards) reset_for_other_shards(periods);
-      add_doubts(periods, doubts.try_emplace(table, UplinkPeriods{.removal_mark = periods.removal_mark}).first->second);
+    for (auto& [table, ranges] : one.ranges) {
+      if (one.shard_count != shards) reset_for_other_shards(ranges);
+      add_doubts(ranges, doubts.try_emplace(table, BackfillRecord{.removal_mark = ranges.removal_mark}).first->second);
     }
   }
   if (left.size() == shards) return left;
@@ -244,8 +244,8 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
       heir.meter.bytes += one.meter.bytes;
       if (heir.resend_id != one.resend_id) heir.resend_id = 0;
     }
-    for (const auto& [table, periods] : one.periods)
-      if (const auto [at, is_new] = heir.periods.try_emplace(table, periods); !is_new) inherit(periods, at->second);
+    for (const auto& [table, ranges] : one.ranges)
+      if (const auto [at, is_new] = heir.ranges.try_emplace(table, ranges); !is_new) inherit(ranges, at->second);
     for (const auto& [table, at] : one.cursors)
       least.try_emplace(table);  // the first shard has not stored a new table yet
     for (auto& [table, at] : least) {
@@ -256,9 +256,9 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   for (UplinkProgress& one : all) {
     one.cursors = least;
     for (const auto& [table, of_all] : doubts) {
-      UplinkPeriods& periods = one.periods.try_emplace(table, of_all).first->second;
-      add_doubts(of_all, periods);
-      reset_for_other_shards(periods);
+      BackfillRecord& ranges = one.ranges.try_emplace(table, of_all).first->second;
+      add_doubts(of_all, ranges);
+      reset_for_other_shards(ranges);
     }
     one.waited_seconds = waited;
   }
@@ -312,9 +312,9 @@ void add_serial(std::vector<HubSerial>& serials, HubSerial serial, size_t runs_m
 
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
   bool is_of_fleet = progress.meter != UplinkMeter{} || progress.resend_id != 0 || !progress.serials.empty();
-  for (const auto& [table, periods] : progress.periods) is_of_fleet |= !periods.sent.empty();
+  for (const auto& [table, ranges] : progress.ranges) is_of_fleet |= !ranges.sent.empty();
   const uint8_t newest = is_of_fleet ? kFleetProgressVersion : kRemovalsProgressVersion;
-  const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : newest;
+  const uint8_t ring_version = format < kBackfillFormat ? kRingProgressVersion : newest;
   const uint8_t version = format < kRingUplinksFormat ? kProgressVersion : ring_version;
   return encode_record(progress, [version](Fields& f, UplinkProgress& p) { progress_fields(f, p, version); });
 }

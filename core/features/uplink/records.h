@@ -14,7 +14,9 @@
 namespace ringlet {
 
 inline constexpr FormatVersion kRingUplinksFormat{2};
-inline constexpr FormatVersion kUplinkPeriodsFormat{3};
+inline constexpr FormatVersion kBackfillFormat{3};
+inline constexpr FormatVersion kUrlUplinksFormat{4};
+inline constexpr uint64_t kUplinkGatherSecondsMax = 60;
 inline constexpr size_t kUplinkTablesMax = 64;
 inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
 inline constexpr uint16_t kUplinkConsistency = 6;  // LOCAL_QUORUM in the CQL protocol
@@ -37,6 +39,8 @@ struct UplinkHost {
   uint16_t port = 9042;
   friend bool operator==(const UplinkHost&, const UplinkHost&) = default;
 };
+
+enum class UplinkFormat : uint8_t { cql, line_protocol, json };  // frozen values
 
 struct UplinkSettings {
   std::string name;
@@ -62,25 +66,30 @@ struct UplinkSettings {
   uint64_t every_seconds = 0;    // between the rounds in which it sends; 0: it sends at once
   uint64_t bytes_per_month = 0;  // of the whole ring, on the wire; 0: no limit
   std::string site = {};         // UplinkRoute::site of all its tables
+  // From format version 4 on.
+  UplinkFormat format = UplinkFormat::cql;
+  std::string url = {}, authorization = {};  // secrets; `to` and `tls` repeat the URL's host and scheme
+  uint64_t gather_seconds = 0;               // how long steady traffic is gathered, unless there are rounds
 
-  bool has_fleet_options() const;  // one of the last three members, or a wildcard
+  bool has_fleet_options() const;  // rounds, a budget, a site or a wildcard
+  bool has_url_options() const { return format != UplinkFormat::cql || gather_seconds > 0; }
   bool has_default_keep_bytes() const { return keep_bytes == kUplinkKeepBytes && !is_keep_bytes_explicit; }
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;
 };
 
-// What will never arrive, until a person has taken note of it.
-struct UplinkLosses {
+// A number of rows, and the range of their write timestamps.
+struct RowSpan {
   uint64_t rows = 0;
-  Timestamp first{INT64_MAX}, last{INT64_MIN};  // written between
-  void add(const UplinkLosses& more);
+  Timestamp first{INT64_MAX}, last{INT64_MIN};
+  void add(const RowSpan& more);
   void encode(ByteWriter& out) const;
-  static UplinkLosses decode(ByteReader& in);
-  friend bool operator==(const UplinkLosses&, const UplinkLosses&) = default;
+  static RowSpan decode(ByteReader& in);
+  friend bool operator==(const RowSpan&, const RowSpan&) = default;
 };
 
 // What a shard still has to send of one file.
 struct UplinkFileProgress {
-  UplinkLosses rows;          // that would be lost with the file
+  RowSpan rows;               // that would be lost with the file
   Timestamp from{INT64_MIN};  // rows whose newest timestamp is lower were acknowledged
   uint64_t position = 0;      // and so were this many at the start of the file
   bool is_counted = false;    // `rows` is exactly the number of the others
@@ -88,11 +97,11 @@ struct UplinkFileProgress {
 };
 using UplinkFileKey = std::pair<FileId, bool>;  // true: the file is part of a copy
 
-// Write timestamps for which a table's current state has to be sent (periods.h).
-struct UplinkPeriod {
-  enum class State : uint8_t { due, in_pass, awaits_columns };  // frozen values
+// Write timestamps for which a table's current state has to be sent (backlog/backfill.h).
+struct WriteRange {
+  enum class State : uint8_t { due, in_scan, awaits_columns };  // frozen values
   TableId table;
-  UplinkLosses rows;            // its range, and the rows that are not counted as lost yet
+  RowSpan rows;                 // its range, and the rows that are not counted as lost yet
   Seconds expires = kNoExpiry;  // when the first of its rows expires
   Seconds deleted = kNoExpiry;  // when the first of its tombstones was made
   uint64_t waited_seconds = 0;
@@ -101,11 +110,11 @@ struct UplinkPeriod {
   bool is_for_columns = false;  // its rows were sent without some columns
   bool spans_shards = false;    // other shards hold some of its rows
   bool is_doubted = false;      // of one that was sent: the table may have removed some of its rows since
-  void add(const UplinkPeriod& more);
-  friend bool operator==(const UplinkPeriod&, const UplinkPeriod&) = default;
+  void add(const WriteRange& more);
+  friend bool operator==(const WriteRange&, const WriteRange&) = default;
 };
 
-// Where a pass over a table continues.
+// Where a scan over a table continues.
 struct TableCursor {
   uint16_t shard = 0;
   Bytes prefix = {};    // of a partition
@@ -114,9 +123,9 @@ struct TableCursor {
 };
 
 // What a shard has to send of one table from the table itself.
-struct UplinkPeriods {
-  std::vector<UplinkPeriod> all;
-  TableCursor cursor;                        // the pass has settled everything before it
+struct BackfillRecord {
+  std::vector<WriteRange> all;
+  TableCursor cursor;                        // the scan has settled everything before it
   std::vector<std::string> missing_columns;  // on the target
   uint64_t missing_seconds = 0;              // since the last of them was found missing
   LogPosition truncated_through;             // the last TRUNCATE that is accounted for
@@ -124,11 +133,11 @@ struct UplinkPeriods {
   Bytes removal_mark = {};                   // the last one that is accounted for (core/storage/table_removals.h)
   uint64_t grace_seconds = UINT64_MAX;       // the shortest life of the table's tombstones since nothing was owed
   // Of an uplink with a site: what the target has acknowledged, oldest first. `waited_seconds` count from the last acknowledgement.
-  std::vector<UplinkPeriod> sent = {};
-  friend bool operator==(const UplinkPeriods&, const UplinkPeriods&) = default;
+  std::vector<WriteRange> sent = {};
+  friend bool operator==(const BackfillRecord&, const BackfillRecord&) = default;
 };
 
-// The bytes that one shard has used this month (fleet/budget.h). Months count from January 1970 as 1, and 0 is an unknown one.
+// The bytes that one shard has used this month (backlog/budget.h). Months count from January 1970 as 1, and 0 is an unknown one.
 struct UplinkMeter {
   uint64_t month = 0, bytes = 0;
   uint64_t seconds = 0;                       // for which the node has run in this month
@@ -140,22 +149,24 @@ struct UplinkMeter {
 using HubSerial = std::pair<uint64_t, uint64_t>;
 void add_serial(std::vector<HubSerial>& serials, HubSerial serial, size_t runs_max);  // forgets the least recent run
 
-// Of one shard. All that it has logged of a table up to the cursor has been acknowledged, is in a file that waits, or is in a period.
+// Of one shard. All that it has logged of a table up to the cursor has been acknowledged, is in a file that waits, or is in a range.
 struct UplinkProgress {
   uint16_t shard_count = 1;
   std::map<std::string, LogPosition> cursors;  // by the table's name here, "keyspace.table"
-  UplinkLosses losses;
+  RowSpan losses;
   uint64_t refused_rows = 0;
   std::map<FileId, uint64_t> waited_seconds;  // of each file, while the node ran: no clock can be wrong about that
   // Stored from format version 2 on.
   uint64_t expired_rows = 0;  // among the losses
   std::map<UplinkFileKey, UplinkFileProgress> files;
   // Stored from format version 3 on.
-  std::map<std::string, UplinkPeriods> periods = {};  // by the table's name here
+  std::map<std::string, BackfillRecord> ranges = {};  // by the table's name here
   // Only of an uplink with fleet options.
   UplinkMeter meter = {};
   uint64_t resend_id = 0;               // of the last Uplinks::resend()
   std::vector<HubSerial> serials = {};  // since then
+  // Stored from format version 4 on.
+  uint64_t unsent_deletions = 0;
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 

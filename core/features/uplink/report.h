@@ -26,7 +26,7 @@ struct UplinkReport {
   uint64_t sent_rows = 0, sent_bytes = 0;  // since the start
   uint64_t refused_rows = 0;
   uint64_t failing_rows = 0;  // among those that wait
-  UplinkLosses losses;
+  RowSpan losses;
   uint64_t expired_rows = 0;    // among the losses
   uint64_t keep_bytes = 0;      // the limit in force
   std::optional<Uuid> host_id;  // of the target's node that answered last
@@ -42,6 +42,7 @@ struct UplinkReport {
   Timestamp newest_sent{INT64_MIN};                  // write timestamp, of an uplink with a site; not sent to peers
   std::vector<HubSerial> serials = {};               // likewise
   bool has_suspect_rows = false;  // some of the failing rows may be at fault themselves, unlike at a full target
+  uint64_t unsent_deletions = 0;  // which the target's format cannot express
 
   void add(const UplinkReport& more);
   std::string trouble_with_row() const;

@@ -1,14 +1,10 @@
-// The other table is this one with other names and fewer columns: what it lacks is not told.
+// The target's table is the local one with other names and fewer columns.
 #include "core/features/uplink/route.h"
 
 #include <algorithm>
 
-#include "core/cql/expr/plan_context.h"
-#include "core/cql/plan/modify_plan.h"
-#include "core/cql/syntax/parser.h"
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
-#include "core/data/value.h"
 
 namespace ringlet {
 
@@ -49,7 +45,7 @@ static void put_site_first(Table& table) {
   table.indexes.clear();
 }
 
-Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route, std::span<const std::string> withheld) {
+Result<RowMapper> RowMapper::make(TableRef table, const UplinkRoute& route, std::span<const std::string> withheld) {
   TRY_STATUS(check_table(*table));
   TRY(KeyFilter filter, KeyFilter::make(*table, route.where, route.key_names));
   auto there = std::make_shared<Table>(*table);
@@ -67,22 +63,17 @@ Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route, 
       if (is_withheld(column)) withheld_ids.push_back(column.id);
     std::erase_if(*columns, is_withheld);
   }
-  RouteTeller teller(std::move(table), std::move(there), std::move(filter));
-  teller.withheld_ = std::move(withheld_ids);
-  teller.site_ = route.site;
-  return teller;
+  RowMapper mapper(std::move(table), std::move(there), std::move(filter));
+  mapper.withheld_ = std::move(withheld_ids);
+  mapper.site_ = route.site;
+  return mapper;
 }
 
-RouteTeller::RouteTeller(TableRef here, TableRef there, KeyFilter filter)
-    : here_(std::move(here)),
-      filter_(std::move(filter)),
-      hidden_(hidden_columns(*here_)),
-      statements_(std::move(there)) {
-  statements_.keep_expired();
-}
+RowMapper::RowMapper(TableRef here, TableRef there, KeyFilter filter)
+    : here_(std::move(here)), there_(std::move(there)), filter_(std::move(filter)), hidden_(hidden_columns(*here_)) {}
 
 // The site may make the key too long. Then the target rejects that row, and the table goes on.
-Bytes RouteTeller::partition_key_there(BytesView partition_key) const {
+Bytes RowMapper::partition_key_there(BytesView partition_key) const {
   if (site_.empty()) return Bytes(partition_key);
   std::vector<BytesView> components = split_partition_key(*here_, partition_key);
   components.insert(components.begin(), site_);
@@ -96,11 +87,11 @@ Bytes RouteTeller::partition_key_there(BytesView partition_key) const {
   return key;
 }
 
-bool RouteTeller::takes_columns_of(const RowChange& change) const {
+bool RowMapper::takes_columns_of(const RowChange& change) const {
   if (change.row.empty()) return true;
   RowReader row(change.row);
   if (!row.liveness().none() || !row.deletion().none()) return true;
-  const Table& there = *table_there();
+  const Table& there = *target_table();
   for (const ComplexDeletion& emptied : row.complex_deletions())
     if (there.find(emptied.column) != nullptr) return true;
   for (CellView cell; row.next(cell);)
@@ -108,7 +99,7 @@ bool RouteTeller::takes_columns_of(const RowChange& change) const {
   return withholds_part_of(change);
 }
 
-bool RouteTeller::withholds_part_of(const RowChange& change) const {
+bool RowMapper::withholds_part_of(const RowChange& change) const {
   if (withheld_.empty() || change.row.empty()) return false;
   RowReader row(change.row);
   for (const ComplexDeletion& emptied : row.complex_deletions())
@@ -118,65 +109,41 @@ bool RouteTeller::withholds_part_of(const RowChange& change) const {
   return false;
 }
 
-Status RouteTeller::add(const RowChange& change, Seconds now, std::vector<cassandra::Statement>& out) {
-  using Kind = RowChange::Kind;
-  Bytes prefix;
-  append_partition_prefix(change.token, partition_key_there(change.partition_key), prefix);
-  const Deletion of_partition = change.kind == Kind::partition_deletion ? change.deletion : Deletion{};
-  TRY_STATUS(statements_.add({.prefix = prefix, .deletion = of_partition}, now, out));
-  if (change.kind == Kind::partition_deletion) return {};
-  if (change.kind == Kind::range_deletion) {
-    constexpr auto kMarker = Fragment::Kind::marker;
-    TRY_STATUS(statements_.add({.kind = kMarker, .position = change.position, .after = change.deletion}, now, out));
-    return statements_.add({.kind = kMarker, .position = change.end, .before = change.deletion}, now, out);
-  }
-  Bytes shown;
-  const BytesView row = hide_columns(change.row, hidden_, shown) ? BytesView(shown) : change.row;
-  if (row.empty()) return {};
-  const auto kind = change.kind == Kind::static_row ? Fragment::Kind::static_row : Fragment::Kind::row;
-  return statements_.add({.kind = kind, .position = change.position, .row = row}, now, out);
-}
-
-// Planned like a client's statement: the plan knows the types of its markers.
-static Result<std::vector<ResultColumn>> markers_of(const cassandra::Statement& statement, const TableRef& table) {
-  Keyspace keyspace{.name = table->keyspace};
-  keyspace.tables[table->name] = table;
-  Schema schema;
-  schema.keyspaces[table->keyspace] = std::make_shared<const Keyspace>(std::move(keyspace));
-  const cql::PlanContext context{schema, {}};
-  cql::BindMarkers markers(statement.values.size());
-  TRY(const cql::ParsedStatement parsed, cql::parse_statement(statement.text));
-  cql::ModifyPlan::Ast ast;
-  if (const auto* insert = std::get_if<cql::Insert>(&parsed.statement)) ast = *insert;
-  if (const auto* update = std::get_if<cql::Update>(&parsed.statement)) ast = *update;
-  if (const auto* removal = std::get_if<cql::Delete>(&parsed.statement)) ast = *removal;
-  TRY_STATUS(cql::ModifyPlan::prepare(ast, context, markers));
-  return std::move(markers).take();
-}
-
-std::vector<TypeRef> marker_types(const cassandra::Statement& statement, const TableRef& table) {
-  std::vector<TypeRef> types;
-  if (const auto markers = markers_of(statement, table))
-    for (const ResultColumn& marker : *markers) types.push_back(marker.type);
-  return types;
-}
-
-std::string to_text(const cassandra::Statement& statement, const TableRef& table) {
-  const std::vector<TypeRef> types = marker_types(statement, table);
-  std::string text;
-  bool quoted = false;
-  size_t next = 0;
-  for (const char c : statement.text) {
-    quoted ^= c == '"';
-    if (c != '?' || quoted) {
-      text += c;
-      continue;
+// Each write repeats the key, and has a timestamp and a TTL.
+static void measure(TargetRow& row) {
+  constexpr size_t kWriteBytes = 52, kLengthBytes = 4;
+  const Table& table = *row.table;
+  row.writes = row.deletion.none() ? 0 : 1;
+  if (!row.cells.empty()) {
+    RowReader reader(row.cells);
+    row.writes += (reader.liveness().none() ? 0 : 1) + (reader.deletion().none() ? 0 : 1);
+    for (const ComplexDeletion& emptied : reader.complex_deletions())
+      row.writes += table.find(emptied.column) != nullptr ? 1 : 0;
+    Timestamp last = reader.liveness().at;
+    for (CellView cell; reader.next(cell);) {
+      if (table.find(cell.column) == nullptr) continue;
+      row.writes += std::exchange(last, cell.at) != cell.at || row.writes == 0 ? 1 : 0;
+      row.bytes += kLengthBytes + cell.path.size() + cell.value.size();
     }
-    const std::optional<Bytes>& value = statement.values[next];
-    text += value ? to_literal(types.empty() ? *native_type(TypeKind::blob) : *types[next], *value) : "null";
-    ++next;
   }
-  return text;
+  row.bytes += row.writes * (kWriteBytes + (kLengthBytes * (table.partition_key.size() + table.clustering.size())) +
+                             row.partition_key.size() + row.position.size() + row.end.size());
+}
+
+TargetRow RowMapper::map(const RowChange& change, const RowTimes& times) const {
+  TargetRow row{.kind = change.kind,
+                .table = there_,
+                .source = here_,
+                .token = change.token,
+                .partition_key = partition_key_there(change.partition_key),
+                .source_key = Bytes(change.partition_key),
+                .position = Bytes(change.position),
+                .end = Bytes(change.end),
+                .deletion = change.deletion,
+                .times = times};
+  if (!change.row.empty() && !hide_columns(change.row, hidden_, row.cells)) row.cells = change.row;
+  measure(row);
+  return row;
 }
 
 }  // namespace ringlet

@@ -1,4 +1,4 @@
-// The CQL that checks and creates an uplink's table on its target. `table` is RouteTeller::table_there(). Pure.
+// The CQL that checks and creates an uplink's table on its target. `table` is RowMapper::target_table(). Pure.
 #pragma once
 
 #include <string>

@@ -38,7 +38,7 @@ Result<HubTable> decode_hub_table(BytesView bytes);
 
 // Whether the uplink logs in as a site, which may run no DDL.
 bool is_site_uplink(const UplinkSettings& settings);
-// `table` is RouteTeller::table_there(). Errc::config and Errc::unauthorized are about the table; other errors pass with time.
+// `table` is RowMapper::target_table(). Errc::config and Errc::unauthorized are about the table; other errors pass with time.
 Task<Result<HubTable>> declare_columns(UplinkTarget& hub, TableRef table, Instant deadline);
 
 }  // namespace ringlet

@@ -22,7 +22,7 @@
 #include <span>
 
 #include "core/cql/expr/bound_value.h"
-#include "core/features/uplink/target.h"
+#include "core/features/uplink/targets/cql_target.h"
 
 namespace ringlet {
 

@@ -211,11 +211,11 @@ TEST_SUITE("remote_backup") {
     UplinkSettings uplink = decode_uplink_entry(uplink_entry("cloud", 0)).value();
     uplink.is_append_only = true;
     const BackupManifest backup{.head = {.whole = true}, .entries = {{"uplink/cloud", encode_uplink_entry(uplink)}}};
-    for (const FormatVersion active : {kRingUplinksFormat, kUplinkPeriodsFormat}) {
+    for (const FormatVersion active : {kRingUplinksFormat, kBackfillFormat}) {
       std::vector<std::string> notes;
       const CatalogCommand command = plan_settings_restore(entry_kinds(), backup, {}, {}, {}, active, notes);
       REQUIRE_EQ(command.changes.size(), 1);
-      const bool can_read = active == kUplinkPeriodsFormat;
+      const bool can_read = active == kBackfillFormat;
       CHECK_EQ(decode_uplink_entry(*std::get<SetEntry>(command.changes[0]).value).value().is_append_only, can_read);
       CHECK_EQ(notes[1].contains("lost --create-table and --append-only"), !can_read);
     }

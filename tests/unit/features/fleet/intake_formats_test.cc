@@ -5,6 +5,7 @@
 
 #include "core/features/fleet/intake/site_schema.h"
 #include "core/features/fleet/intake/write_block.h"
+#include "core/features/uplink/route.h"
 
 namespace ringlet {
 namespace {
@@ -108,7 +109,7 @@ TEST_SUITE("intake_formats") {
     const TypeRef text = native_type(TypeKind::text);
     table->partition_key = {{ColumnId{1}, "series", text, ColumnKind::partition_key}};
     table->statics = {{ColumnId{2}, "room", text, ColumnKind::static_}, {ColumnId{3}, "id", text, ColumnKind::static_}};
-    RouteTeller teller = RouteTeller::make(table, {.keyspace = "k", .table = "t", .site = "north"}).value();
+    const RowMapper mapper = RowMapper::make(table, {.keyspace = "k", .table = "t", .site = "north"}).value();
     std::vector<UplinkBatch> batches;
     const auto add = [&](const std::string& key, const std::string& room, const std::string& id) {
       Bytes row;
@@ -116,7 +117,8 @@ TEST_SUITE("intake_formats") {
       builder.cell({.column = ColumnId{2}, .at = Timestamp{5}, .value = room});
       builder.cell({.column = ColumnId{3}, .at = Timestamp{5}, .value = id});
       builder.finish();
-      CHECK(teller.add({RowChange::Kind::static_row, {}, key, {}, {}, row}, {}, batches.emplace_back().statements));
+      CHECK(CqlEncoder().append(mapper.map({RowChange::Kind::static_row, {}, key, {}, {}, row}, {}), {},
+                                batches.emplace_back().statements));
       batches.back().statements.at(0).text = "tags";
     };
     add(R"(id=first-pump,room=hall\ 1\,\=a\b)", R"(hall 1,=a\b)", "first-pump");

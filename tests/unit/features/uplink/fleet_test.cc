@@ -1,9 +1,9 @@
 // The pure parts of an uplink's options for fleets: their records, the month, and the history of what was sent.
 #include <doctest/doctest.h>
 
-#include "core/features/uplink/fleet/budget.h"
+#include "core/features/uplink/backlog/backfill.h"
+#include "core/features/uplink/backlog/budget.h"
 #include "core/features/uplink/messages.h"
-#include "core/features/uplink/periods.h"
 
 namespace ringlet {
 
@@ -22,13 +22,13 @@ TEST_SUITE("uplink options for fleets") {
 
   TEST_CASE("progress has version 6 only with a meter or a history") {
     UplinkProgress progress;
-    auto& sent = progress.periods["t"].sent;
-    const std::string plain = to_hex(encode_progress(progress, kUplinkPeriodsFormat));
+    auto& sent = progress.ranges["t"].sent;
+    const std::string plain = to_hex(encode_progress(progress, kBackfillFormat));
     sent = {
         {.rows = {3, Timestamp{1}, Timestamp{2}}, .expires = Seconds{4}, .deleted = Seconds{5}, .is_doubted = true}};
     progress.meter = {1, 2, 3, 4, 5};
     progress.resend_id = 6;
-    const Bytes stored = encode_progress(progress, kUplinkPeriodsFormat);
+    const Bytes stored = encode_progress(progress, kBackfillFormat);
     CHECK_EQ(to_hex(stored), "06" + plain.substr(2) + "01" + std::string(32, '0') + "030204080a000008010203040506");
     CHECK(decode_progress(stored).value() == progress);
     for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
@@ -59,13 +59,13 @@ TEST_SUITE("uplink options for fleets") {
 
   TEST_CASE("after a year, a restore makes a site send all rows since the backup, and at most three times as many") {
     constexpr int64_t kHours = int64_t{365} * 24;
-    PeriodLedger year;
+    BackfillLedger year;
     for (int64_t hour = 0; hour < kHours; ++hour) {
       year.note_sent({.rows = {1, Timestamp{hour}, Timestamp{hour}}}, 24);
       year.age_sent(3600);
     }
     for (const int64_t hours : {1, 5, 24, 168, 720}) {
-      PeriodLedger ledger = year;
+      BackfillLedger ledger = year;
       CHECK_EQ(ledger.owe_again(static_cast<uint64_t>(hours) * 3600).rows, 0);
       CHECK_LE(ledger.waiting().first.raw, kHours - hours);
       CHECK_LE(ledger.waiting().rows, 3 * hours);

@@ -72,29 +72,29 @@ TEST_SUITE("uplink records") {
     CHECK(decode_marks(encode_marks(marks)).value() == marks);
   }
 
-  TEST_CASE("from format version 3 on, progress has periods") {
+  TEST_CASE("from format version 3 on, progress has ranges") {
     UplinkProgress progress;
-    progress.periods["t"] = {.all = {{.rows = {3, Timestamp{1}, Timestamp{2}},
-                                      .expires = Seconds{4},
-                                      .deleted = Seconds{5},
-                                      .waited_seconds = 6,
-                                      .state = UplinkPeriod::State::awaits_columns,
-                                      .is_for_columns = true,
-                                      .spans_shards = true}},
-                             .cursor = {1, "p", "c"},
-                             .missing_columns = {"z"},
-                             .missing_seconds = 7,
-                             .truncated_through = {SegmentId{8}, 9},
-                             .doubted_through = Timestamp{2}};
+    progress.ranges["t"] = {.all = {{.rows = {3, Timestamp{1}, Timestamp{2}},
+                                     .expires = Seconds{4},
+                                     .deleted = Seconds{5},
+                                     .waited_seconds = 6,
+                                     .state = WriteRange::State::awaits_columns,
+                                     .is_for_columns = true,
+                                     .spans_shards = true}},
+                            .cursor = {1, "p", "c"},
+                            .missing_columns = {"z"},
+                            .missing_seconds = 7,
+                            .truncated_through = {SegmentId{8}, 9},
+                            .doubted_through = Timestamp{2}};
     progress.losses = {5, Timestamp{1}, Timestamp{2}};
     const std::string fields =
         "0100050204000000000101740100000000000000000000000000000000030204080a060206010170016301017a07080904";
     Bytes of_version_4;
     REQUIRE(from_hex("04" + fields, of_version_4));
     CHECK(decode_progress(of_version_4).value() == progress);
-    progress.periods["t"].removal_mark = "7";
-    progress.periods["t"].grace_seconds = 10;
-    const Bytes stored = encode_progress(progress, kUplinkPeriodsFormat);
+    progress.ranges["t"].removal_mark = "7";
+    progress.ranges["t"].grace_seconds = 10;
+    const Bytes stored = encode_progress(progress, kBackfillFormat);
     CHECK_EQ(to_hex(stored), "05" + fields + "01370a");
     CHECK(decode_progress(stored).value() == progress);
     for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());

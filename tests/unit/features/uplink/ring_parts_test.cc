@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "core/features/uplink/messages.h"
-#include "core/features/uplink/migration.h"
 #include "core/features/uplink/row_change.h"
+#include "core/features/uplink/service/migration.h"
 
 namespace ringlet {
 namespace {
@@ -50,17 +50,17 @@ TEST_SUITE("uplink ring") {
   TEST_CASE("a replica waits until the sender has worked past its write, in memory and in files") {
     const NodeId peer{{1}};
     const Instant arrived = Instant{} + seconds(100);
-    const UplinkLosses rows{1, Timestamp{50}, Timestamp{50}};
-    Duties duties({});
-    CHECK_FALSE(duties.has_passed(peer, rows, arrived));
-    duties.heard(peer, {}, arrived + millis(10), false);
-    CHECK_FALSE(duties.has_passed(peer, rows, arrived));  // the write may still be on its way there
-    duties.heard(peer, {.near_age = seconds(9)}, arrived + seconds(9), false);
-    CHECK_FALSE(duties.has_passed(peer, rows, arrived));
-    duties.heard(peer, {.spilled = {9, Timestamp{40}, Timestamp{60}}}, arrived + seconds(9), false);
-    CHECK_FALSE(duties.has_passed(peer, rows, arrived));
-    duties.heard(peer, {.spilled = {9, Timestamp{10}, Timestamp{20}}}, arrived + seconds(9), false);
-    CHECK(duties.has_passed(peer, rows, arrived));
+    const RowSpan rows{1, Timestamp{50}, Timestamp{50}};
+    ReplicaTracker replicas({});
+    CHECK_FALSE(replicas.has_passed(peer, rows, arrived));
+    replicas.heard(peer, {}, arrived + millis(10), false);
+    CHECK_FALSE(replicas.has_passed(peer, rows, arrived));  // the write may still be on its way there
+    replicas.heard(peer, {.buffer_age = seconds(9)}, arrived + seconds(9), false);
+    CHECK_FALSE(replicas.has_passed(peer, rows, arrived));
+    replicas.heard(peer, {.spilled = {9, Timestamp{40}, Timestamp{60}}}, arrived + seconds(9), false);
+    CHECK_FALSE(replicas.has_passed(peer, rows, arrived));
+    replicas.heard(peer, {.spilled = {9, Timestamp{10}, Timestamp{20}}}, arrived + seconds(9), false);
+    CHECK(replicas.has_passed(peer, rows, arrived));
   }
 
   TEST_CASE(

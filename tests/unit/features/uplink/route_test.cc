@@ -7,6 +7,7 @@
 
 #include "core/data/keys.h"
 #include "core/data/logged_mutation.h"
+#include "core/features/uplink/targets/cql_target.h"
 #include "tests/unit/data/sample_table.h"
 
 namespace ringlet {
@@ -48,22 +49,22 @@ CellView cell_of(uint32_t column, int64_t at, BytesView value, uint32_t ttl = 0,
   return cell;
 }
 
-std::vector<cassandra::Statement> told(RouteTeller& teller, const Mutation& mutation) {
+std::vector<cassandra::Statement> told(RowMapper& mapper, const Mutation& mutation) {
   Bytes body;
   ByteWriter out(body);
   encode_mutation_body(mutation, out);
   std::vector<cassandra::Statement> statements;
   MutationChanges changes(body);
-  if (teller.takes_partition(changes.partition_key()))
-    while (const auto change = changes.next()) REQUIRE(teller.add(*change, kNow, statements));
+  if (mapper.takes_partition(changes.partition_key()))
+    while (const auto change = changes.next()) REQUIRE(CqlEncoder().append(mapper.map(*change, {}), kNow, statements));
   return statements;
 }
 
 std::vector<std::string> told(const UplinkRoute& route, const Table& table, const Mutation& mutation) {
-  auto teller = RouteTeller::make(std::make_shared<const Table>(table), route);
-  REQUIRE(teller.has_value());
+  auto mapper = RowMapper::make(std::make_shared<const Table>(table), route);
+  REQUIRE(mapper.has_value());
   std::vector<std::string> texts;
-  for (const cassandra::Statement& one : told(*teller, mutation)) texts.push_back(to_text(one, teller->table_there()));
+  for (const cassandra::Statement& one : told(*mapper, mutation)) texts.push_back(to_text(one, mapper->target_table()));
   return texts;
 }
 
@@ -80,10 +81,10 @@ TEST_SUITE("uplink route") {
     CHECK(told(kRoute, table, mutation) ==
           std::vector<std::string>{"INSERT INTO far.\"Readings\" (site, sensor, at, value) VALUES ('a', 7, "
                                    "'1970-01-01 00:00:00.000+0000', 1.5) USING TIMESTAMP 42 AND TTL 30"});
-    auto teller = RouteTeller::make(std::make_shared<const Table>(table), kRoute);
-    auto waited = told(*teller, mutation);
+    auto mapper = RowMapper::make(std::make_shared<const Table>(table), kRoute);
+    auto waited = told(*mapper, mutation);
     waited.at(0).renew(Seconds{1010});
-    CHECK(to_text(waited[0], teller->table_there()).ends_with("TTL 20"));
+    CHECK(to_text(waited[0], mapper->target_table()).ends_with("TTL 20"));
   }
 
   TEST_CASE("columns and partitions can stay at home") {

@@ -1,0 +1,296 @@
+// Batches rows, and moves them between the states that scheduler.h describes.
+#include "core/features/uplink/scheduler/scheduler.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/base/must.h"
+
+namespace ringlet {
+namespace {
+
+using State = UplinkRow::Attempts::State;
+
+// Cassandra rejects batches of some tens of kilobytes only if they span partitions. These limits keep the wait for one answer short.
+constexpr size_t kBatchBytesMost = 256U << 10, kBatchWritesMost = 500;
+constexpr size_t kWindowBytesLeast = 64u << 10, kWindowBytesMost = 1u << 20;
+constexpr size_t kWindowRowsLeast = 128, kWindowRowsMost = 2048;
+constexpr size_t kFailedRowsMax = 256;
+constexpr size_t kRetriedRowsMax = 32;  // while retries are in vain: the link may be metered
+constexpr size_t kBatchWritesLeast = 16;
+constexpr uint8_t kStrikesMax = 2;
+constexpr uint8_t kUnansweredMax = 3;  // connections that broke with only this row on them
+constexpr size_t kEvidenceBytesMax = 64u << 10;
+constexpr Duration kEvidenceAge =
+    seconds(3600);  // an older row may have been deleted on the target, and its tombstone purged
+constexpr Duration kBackoffLeast = seconds(1);
+
+bool breaks_connections(const UplinkRow& row) { return row.attempts.unanswered >= kUnansweredMax; }
+
+// The backfill ledger counts the rows that expire in their table.
+RowFate fate_of_accepted(const UplinkRow& row, const RowBatch& batch, Seconds wall) {
+  if (row.times.expires <= wall) return row.counts && !row.is_table_state() ? RowFate::expired : RowFate::ignored;
+  if (batch.is_omitted) return RowFate::ignored;
+  const bool is_too_old = row.times.has_values && row.times.newest < batch.acceptance.horizon;
+  return is_too_old && row.counts ? RowFate::below_horizon : RowFate::delivered;
+}
+
+}  // namespace
+
+UplinkScheduler::UplinkScheduler(Duration backoff_max)
+    : window_bytes_(kWindowBytesLeast),
+      batch_writes_(kBatchWritesMost),
+      backoff_(kBackoffLeast),
+      backoff_max_(backoff_max) {
+  share_among(1);
+}
+
+void UplinkScheduler::share_among(size_t tables) {
+  const bool is_unrestrained = rows_at_once_ >= rows_max_;
+  rows_max_ = std::max(kWindowRowsLeast, kWindowRowsMost / tables);
+  bytes_max_ = std::max(kWindowBytesLeast, kWindowBytesMost / tables);
+  window_bytes_ = std::min(window_bytes_, bytes_max_);
+  if (is_unrestrained) rows_at_once_ = rows_max_;
+}
+
+RowQuota UplinkScheduler::room() const {
+  RowQuota fresh{rows_max_, window_bytes_}, failed{kFailedRowsMax, bytes_max_};
+  for (const UplinkRow& row : rows_) (row.has_failed() ? failed : fresh).use(row);
+  // A few rows that are larger than the whole window must not stop their table.
+  constexpr size_t kAlwaysPassed = 2;
+  return failed.any() || failed.rows + kAlwaysPassed >= kFailedRowsMax ? fresh : RowQuota{};
+}
+
+void UplinkScheduler::add(UplinkRow row) {
+  MUST(row.bytes > 0 && row.attempts.state == State::fresh);
+  rows_.push_back(std::move(row));
+}
+
+UplinkRows UplinkScheduler::remove(const RowIndexes& indexes) {
+  const auto is_removed = [](const UplinkRow& row) { return row.attempts.state == State::removed; };
+  UplinkRows removed;
+  removed.reserve(indexes.size());
+  for (const size_t i : indexes) {
+    MUST(!is_removed(rows_[i]));
+    removed.push_back(std::move(rows_[i]));
+    rows_[i].attempts.state = State::removed;
+  }
+  if (!indexes.empty()) std::erase_if(rows_, is_removed);
+  if (rows_.empty()) rows_ = UplinkRows();  // releases the memory
+  return removed;
+}
+
+RowIndexes UplinkScheduler::all() const {
+  RowIndexes indexes(rows_.size());
+  for (size_t i = 0; i < indexes.size(); ++i) indexes[i] = i;
+  return indexes;
+}
+
+size_t UplinkScheduler::failed_rows() const {
+  return static_cast<size_t>(std::ranges::count_if(rows_, &UplinkRow::has_failed));
+}
+
+const UplinkRow* UplinkScheduler::worst_row() const {
+  const UplinkRow* worst = nullptr;
+  for (const UplinkRow& row : rows_)
+    if (row.has_failed() && (worst == nullptr || row.attempts.failures > worst->attempts.failures)) worst = &row;
+  return worst;
+}
+
+void UplinkScheduler::retry_now() {
+  retry_at_ = {};
+  backoff_ = kBackoffLeast;
+}
+
+RowIndexes UplinkScheduler::due(Instant now) const {
+  RowIndexes selection;
+  if (now >= retry_at_) {
+    std::multimap<uint32_t, size_t> failed;  // those with the fewest failures first, so that each has its turn
+    for (size_t i = 0; i < rows_.size(); ++i)
+      if (rows_[i].has_failed()) failed.emplace(rows_[i].attempts.failures, i);
+    if (!failed.empty() && breaks_connections(rows_[failed.begin()->second])) return {failed.begin()->second};
+    const size_t most = is_recovering_ ? rows_at_once_ : std::min(rows_at_once_, kRetriedRowsMax);
+    for (const auto& [failures, i] : failed)
+      if (selection.size() < most && !breaks_connections(rows_[i])) selection.push_back(i);
+  }
+  for (size_t i = 0; i < rows_.size() && selection.size() < rows_at_once_; ++i)
+    if (!rows_[i].has_failed()) selection.push_back(i);
+  return selection;
+}
+
+UplinkScheduler::Exchange UplinkScheduler::prepare(const RowIndexes& selection, const TargetTraits& target,
+                                                   Instant now) const {
+  Exchange exchange;
+  const auto was_invalid = [this](size_t i) { return rows_[i].attempts.blame == Blame::row; };
+  if (evidence_ && now < evidence_at_ + kEvidenceAge && std::ranges::any_of(selection, was_invalid))
+    exchange = {{RowBatch{{&*evidence_}}}, {RowIndexes{}}};
+  struct OpenBatch {
+    const UplinkRow* first = nullptr;
+    size_t index = 0, bytes = 0, writes = 0;
+  };
+  std::map<BytesView, OpenBatch> by_partition;
+  for (const size_t i : selection) {
+    const UplinkRow& row = rows_[i];
+    OpenBatch alone;
+    OpenBatch& open =
+        row.attempts.state == State::fresh && !target.answers_each_row ? by_partition[row.partition_key] : alone;
+    if (open.first == nullptr || open.first->table != row.table || open.first->origin != row.origin ||
+        open.bytes + row.bytes > kBatchBytesMost || open.writes + row.writes > batch_writes_) {
+      open = {&row, exchange.batches.size()};
+      exchange.batches.emplace_back();
+      exchange.rows.emplace_back();
+    }
+    open.bytes += row.bytes;
+    open.writes += row.writes;
+    exchange.batches[open.index].rows.push_back(&row);
+    exchange.rows[open.index].push_back(i);
+  }
+  return exchange;
+}
+
+struct UplinkScheduler::Tally {
+  bool has_evidence = false;  // the target accepted values
+  bool had_failed_rows = false, has_new_failure = false;
+  bool has_retried = false, has_advanced = false;  // failed rows
+  bool is_congested = false, is_clean = true;
+  RowIndexes leaving;  // in the order of outcome.fates
+  Outcome outcome;
+};
+
+void UplinkScheduler::note_accepted(const Exchange& exchange, const Facts& facts, Tally& tally) {
+  const TargetRow* evidence = nullptr;
+  for (size_t b = 0; b < exchange.batches.size(); ++b) {
+    const RowBatch& batch = exchange.batches[b];
+    const bool is_accepted = batch.answer && *batch.answer;
+    tally.has_evidence |= is_accepted && !batch.is_omitted && exchange.rows[b].empty();
+    for (const size_t i : exchange.rows[b]) {
+      const UplinkRow& row = rows_[i];
+      tally.has_retried |= row.has_failed();
+      if (!is_accepted) continue;
+      tally.leaving.push_back(i);
+      tally.outcome.fates.push_back(fate_of_accepted(row, batch, facts.wall));
+      tally.outcome.unsent_deletions += batch.has_unsent_deletion ? 1 : 0;
+      tally.outcome.has_accepted |= !batch.is_omitted;
+      tally.has_advanced |= row.has_failed();
+      if (!row.times.has_values || batch.is_omitted) continue;  // a full target still accepts deletions
+      tally.has_evidence = true;
+      if (row.bytes <= kEvidenceBytesMax) evidence = &row;
+    }
+  }
+  if (evidence == nullptr) return;
+  evidence_ = *evidence;
+  evidence_->origin = RowOrigin::resent;
+  evidence_at_ = facts.now;
+}
+
+void UplinkScheduler::note_rejected(const RowIndexes& rows, const RowBatch& batch, Tally& tally) {
+  const Error& error = batch.answer->error();
+  const bool is_certain = batch.blame == Blame::certain_row;
+  tally.is_clean &= is_certain;
+  tally.is_congested |= batch.blame == Blame::target || error.code == Errc::timeout;
+  if (batch.blame == Blame::row && rows.size() > kBatchWritesLeast)  // some targets limit the size of a batch
+    batch_writes_ = std::min(batch_writes_, std::max(kBatchWritesLeast, rows.size() / 2));
+  for (const size_t i : rows) {
+    UplinkRow::Attempts& attempts = rows_[i].attempts;
+    attempts.blame = batch.blame;
+    if (rows.size() > 1 && batch.blame != Blame::target) {
+      MUST(attempts.state == State::fresh);
+      attempts.state = State::suspect;
+      continue;
+    }
+    tally.has_new_failure |= std::exchange(attempts.state, State::failed) != State::failed;
+    attempts.why = error.detail;
+    attempts.unanswered = 0;
+    ++attempts.failures;
+    attempts.strikes = batch.blame == Blame::row && tally.has_evidence ? attempts.strikes + 1 : 0;
+    tally.has_advanced |= attempts.strikes > 0;
+    if (attempts.strikes < kStrikesMax && !is_certain) continue;
+    MUST(rows.size() == 1);  // no row is rejected for another's fault
+    tally.leaving.push_back(i);
+    tally.outcome.fates.push_back(RowFate::rejected);
+  }
+}
+
+// One row may be what breaks the connection, so fewer and fewer are sent at a time.
+void UplinkScheduler::note_unanswered(const Exchange& exchange, const Error& error, Tally& tally) {
+  RowIndexes unanswered;
+  for (size_t b = 0; b < exchange.batches.size(); ++b)
+    if (!exchange.batches[b].answer)
+      unanswered.insert(unanswered.end(), exchange.rows[b].begin(), exchange.rows[b].end());
+  tally.is_clean = false;
+  if (unanswered.empty()) return;
+  if (!breaks_connections(rows_[unanswered.front()])) {
+    tally.is_congested = true;
+    rows_at_once_ = std::max<size_t>(1, unanswered.size() / 2);
+  }
+  if (unanswered.size() > 1) return;
+  UplinkRow& row = rows_[unanswered.front()];
+  if (!breaks_connections(row)) ++row.attempts.unanswered;
+  if (!breaks_connections(row)) return;
+  tally.outcome.has_row_broken_link = true;
+  row.attempts.state = State::failed;
+  row.attempts.why = error.detail;
+  row.attempts.blame = Blame::unknown;
+  row.attempts.strikes = 0;
+  ++row.attempts.failures;
+}
+
+UplinkScheduler::Outcome UplinkScheduler::settle(const Exchange& exchange, const Facts& facts) {
+  MUST(exchange.batches.size() == exchange.rows.size());
+  Tally tally{.had_failed_rows = failed_rows() > 0};
+  note_accepted(exchange, facts, tally);
+  for (size_t b = 0; b < exchange.batches.size(); ++b) {
+    const RowBatch& batch = exchange.batches[b];
+    if (!batch.answer || *batch.answer) continue;
+    if (exchange.rows[b].empty()) {
+      tally.has_new_failure = true;
+    } else if (batch.blame == Blame::table && facts.table &&
+               rows_[exchange.rows[b].front()].source->id == facts.table->id) {
+      tally.outcome.table_error = batch.answer->error();
+    } else {
+      tally.outcome.has_orphans |= batch.blame == Blame::table;
+      note_rejected(exchange.rows[b], batch, tally);
+    }
+  }
+  if (!facts.link) note_unanswered(exchange, facts.link.error(), tally);
+  adapt(tally, facts.now);
+  is_overtaking_ = tally.has_evidence || (is_overtaking_ && tally.had_failed_rows && !tally.has_new_failure);
+  for (const RowIndexes& rows : exchange.rows)
+    for (const size_t i : rows) rows_[i].attempts.failed_among_accepted = is_overtaking_;
+  tally.outcome.rows = remove(tally.leaving);
+  for (UplinkRow& row : rows_)
+    row.attempts.is_overtaken = is_overtaking_ && row.has_failed() && row.attempts.failed_among_accepted;
+  return std::move(tally.outcome);
+}
+
+void UplinkScheduler::adapt(const Tally& tally, Instant now) {
+  if (tally.is_congested) window_bytes_ = std::max(kWindowBytesLeast, window_bytes_ / 2);
+  if (tally.is_clean) {
+    window_bytes_ = std::min(bytes_max_, window_bytes_ * 2);
+    batch_writes_ = std::min(kBatchWritesMost, batch_writes_ + 1);
+  }
+  if (!tally.is_congested) rows_at_once_ = std::min(rows_max_, rows_at_once_ * 2);
+  if (tally.has_retried || tally.has_advanced) is_recovering_ = tally.has_advanced;
+  if (tally.has_advanced || !tally.had_failed_rows) backoff_ = kBackoffLeast;
+  if (tally.has_advanced && !tally.is_congested) {
+    retry_at_ = now;
+  } else if (tally.has_retried || !tally.had_failed_rows) {
+    retry_at_ = now + backoff_;
+    backoff_ = std::min(backoff_max_, Duration{backoff_.nanos * 2});
+  }
+}
+
+UplinkScheduler::Outcome UplinkScheduler::skip(bool is_requested) {
+  if (!is_requested && skipped_tables_.empty()) return {};
+  RowIndexes skipped;
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    const UplinkRow& row = rows_[i];
+    if (is_requested && row.is_orphan()) skipped_tables_.insert(row.source->id);
+    if (row.is_orphan() ? skipped_tables_.contains(row.source->id) : is_requested && row.has_failed())
+      skipped.push_back(i);
+  }
+  return {remove(skipped), std::vector(skipped.size(), RowFate::rejected)};
+}
+
+}  // namespace ringlet

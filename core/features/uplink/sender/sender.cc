@@ -1,0 +1,128 @@
+// The sender's loop.
+#include "core/features/uplink/sender/sender.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ringlet {
+
+UplinkSender::UplinkSender(std::shared_ptr<UplinkBacklog> backlog, std::unique_ptr<UplinkTarget> target)
+    : backlog_(std::move(backlog)),
+      account_(backlog_->account()),
+      connection_(account_, std::move(target)),
+      interval_end_(next_interval_end()) {
+  MUST(!account_.on_work);  // a backlog has one sender
+  account_.on_work = [this] { wake(); };
+  follow_tables();
+}
+
+void UplinkSender::wake() {
+  is_woken_ = true;
+  if (woken_.has_waiters()) woken_.notify_all();
+}
+
+void UplinkSender::stop() {
+  MUST(!connection_.is_stopped());
+  account_.on_work = {};
+  connection_.stop();
+  wake();
+}
+
+void UplinkSender::retry_now() {
+  if (interval_end_ != kNever) interval_end_ = std::min(interval_end_, last_interval_end_ + seconds(1));
+  connection_.retry_now();
+  for (const auto& table : tables_) table->retry_now();
+  wake();
+}
+
+void UplinkSender::skip_failing_rows() {
+  for (const auto& table : tables_) table->skip_failing_rows();
+  wake();
+}
+
+void UplinkSender::follow_tables() {
+  if (std::exchange(tables_version_, backlog_->tables_version()) == backlog_->tables_version()) return;
+  const std::vector<TableBacklogRef>& wanted = backlog_->tables();
+  if (reading_ != nullptr && std::ranges::count(wanted, reading_->table()) == 0) reading_ = nullptr;
+  std::erase_if(tables_, [&wanted](const auto& one) { return std::ranges::count(wanted, one->table()) == 0; });
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    if (i == tables_.size()) tables_.push_back(std::make_unique<TableSender>(*backlog_, wanted[i], connection_));
+    MUST(tables_[i]->table() == wanted[i]);  // new tables come last
+    tables_[i]->scheduler().share_among(wanted.size());
+  }
+}
+
+Instant UplinkSender::next_interval_end() const {
+  const Instant now = account_.now();
+  const auto every = static_cast<uint64_t>(account_.interval().nanos);
+  if (every == 0) return kNever;
+  const uint64_t passed = (static_cast<uint64_t>(now.nanos) + account_.shared->phase) % every;
+  return now + Duration{static_cast<int64_t>(every - passed)};
+}
+
+Task<void> UplinkSender::run() {
+  while (!connection_.is_stopped()) {
+    is_woken_ = false;
+    follow_tables();
+    if (account_.now() >= interval_end_) {
+      last_interval_end_ = account_.now();
+      interval_end_ = next_interval_end();
+      for (const auto& table : tables_) table->end_interval();
+    }
+    const Instant due = co_await serve_all(), next = std::min(due, interval_end_);
+    connection_.count_wire_bytes();
+    if (is_woken_ || next <= account_.now())
+      co_await Executor::current()->yield();
+    else
+      co_await woken_.wait_until(next);
+  }
+}
+
+// Returns when there is more to do. A table that breaks the connection is the last one the next time.
+Task<Instant> UplinkSender::serve_all() {
+  const Instant ready_at = connection_.ready_at();
+  Instant next = kNever;
+  for (size_t i = 0; i < tables_.size(); ++i) {
+    turn_ = (turn_ + 1) % tables_.size();
+    const Instant due = co_await serve(*tables_[turn_]);
+    next = std::min(next, due);
+    if (connection_.is_stopped() || connection_.ready_at() != ready_at) co_return account_.now();
+  }
+  if (!connection_.is_failing() || account_.settings->paused) co_return next;
+  if (account_.now() < ready_at || next <= account_.now()) co_return std::min(next, ready_at);
+  co_await connection_.probe();
+  co_return account_.now();
+}
+
+Task<Instant> UplinkSender::serve(TableSender& table) {
+  // With an interval the tables are read one after the other, so each may use the memory that the others leave free.
+  const auto is_busy = [](const auto& other) { return !other->scheduler().rows().empty(); };
+  if (account_.settings->every_seconds > 0 && !is_busy(&table) && !table.table()->is_idle())
+    table.scheduler().share_among(1 + static_cast<size_t>(std::ranges::count_if(tables_, is_busy)));
+  const TableSender* const other = reading_ == &table ? nullptr : reading_;
+  const Instant due = co_await table.take_turn(other == nullptr || !other->needs_open_segment());
+  if (connection_.is_stopped() || !table.table()->is_reading()) co_return due;
+  if (other != nullptr) other->table()->open.reset();
+  reading_ = &table;
+  co_return due;
+}
+
+void UplinkSender::add_to(UplinkReport& report) const {
+  report.is_checked = report.is_checked && tables_version_ == backlog_->tables_version();
+  connection_.add_to(report);
+  for (const auto& table : tables_) table->add_to(report);
+}
+
+ReplicaStatus UplinkSender::replica_status(const TableBacklog& table) const {
+  for (const auto& one : tables_)
+    if (one->table().get() == &table) return one->replica_status();
+  return table.replica_status(false);
+}
+
+std::string UplinkSender::failing_rows() const {
+  std::string text;
+  for (const auto& table : tables_) table->describe_failing_rows(text);
+  return text;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,413 @@
+// A turn does the first of these that is due: skipping rows, a step of the schema, or an exchange.
+#include "core/features/uplink/sender/table_sender.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "core/base/numbers.h"
+#include "core/base/planted.h"
+#include "core/data/keys.h"
+#include "core/data/value.h"
+#include "core/env/run_on.h"
+#include "core/features/uplink/messages.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kAnswerWithin = seconds(20);
+constexpr uint64_t kBytesPerSecondLeast = 8U << 10;  // on the worst link that still counts as one
+constexpr Duration kPollLeast = millis(250), kPollMost = seconds(30);
+constexpr Duration kIdleIsFailing = seconds(120), kBackfillRetry = seconds(10);
+constexpr size_t kPartitionTextMax = 200;
+
+std::string retried_every(Duration pause) {
+  const int64_t minutes = pause.nanos / seconds(60).nanos;
+  return minutes == 1 ? "retried every minute" : "retried every " + std::to_string(minutes) + " minutes";
+}
+
+std::string partition_text(const UplinkRow& row) {
+  const std::vector<BytesView> values = split_partition_key(*row.table, row.partition_key);
+  std::string text;
+  for (size_t i = 0; i < values.size(); ++i) {
+    const Column& column = row.table->partition_key[i];
+    const std::string value = to_literal(*column.type, values[i]);
+    text += (i == 0 ? "" : " AND ") + column.name + " = " + (value.size() > kPartitionTextMax ? "..." : value);
+  }
+  return text;
+}
+
+uint64_t bytes_in(const std::vector<RowBatch>& batches, bool are_answered) {
+  uint64_t bytes = 0;
+  for (const RowBatch& batch : batches)
+    for (const TargetRow* row : batch.rows) bytes += batch.answer.has_value() == are_answered ? row->bytes : 0;
+  return bytes;
+}
+
+}  // namespace
+
+TableSender::TableSender(UplinkBacklog& backlog, TableBacklogRef table, UplinkConnection& connection)
+    : backlog_(backlog),
+      account_(backlog.account()),
+      clock_(account_.here.env.clock),
+      table_(std::move(table)),
+      connection_(connection),
+      is_site_(!account_.settings->site.empty() && connection.target().traits().stores_tags),
+      replicas_(account_.here.self),
+      reader_(*table_, replicas_, connection.is_stopped()),
+      scheduler_(connection.retry_pause()),
+      schema_(*table_, connection) {}
+
+void TableSender::retry_now() {
+  blocked_until_ = poll_at_ = segment_at_ = backfill_at_ = {};
+  schema_.match_soon();
+  schema_.check_soon();
+  scheduler_.retry_now();
+}
+
+Task<Instant> TableSender::take_turn(bool may_open_segment) {
+  const Instant now = clock_.now();
+  settle({});
+  if (auto skipped = scheduler_.skip(std::exchange(wants_skip_, false)); !skipped.rows.empty()) {
+    co_await finish(std::move(skipped));
+    co_return now;
+  }
+  if (account_.settings->paused) co_return kNever;
+  if (is_interval_over_ || account_.settings->every_seconds == 0) is_interval_over_ = !table_->queue.release(now);
+  const Instant schema_at = co_await sync_schema();
+  if (schema_at <= clock_.now()) co_return now;
+  if (!table_->queue.has_due_rows() && !table_->backfill.has_work()) {
+    MUST(scheduler_.rows().empty());  // the backlog owes every row that is in flight
+    blocked_ = {};
+    has_outdated_rows_ = false;
+    co_return schema_at;
+  }
+  const Instant send_at = co_await send(may_open_segment);
+  co_return std::min(send_at, schema_at);
+}
+
+// --- the schema ---------------------------------------------------------------------------------------------------------
+
+// Takes one step if one is due. Returns when to call again.
+Task<Instant> TableSender::sync_schema() {
+  const Instant now = clock_.now();
+  follow_missing_columns();
+  if (now >= schema_.match_at()) {
+    if (!co_await schema_.match_columns()) co_return now;
+    follow_missing_columns();
+    has_outdated_rows_ |= blocked_ || !scheduler_.rows().empty() || table_->is_reading();
+  } else if (schema_.has_new_orphans() && now >= connection_.ready_at()) {
+    if (co_await schema_.match_orphans(scheduler_.rows())) scheduler_.retry_now();
+  } else if (has_outdated_rows_ && blocked_) {
+    rewind(reader_.withheld());  // they may name a column that was added, dropped or renamed since
+  } else if (now >= schema_.check_at()) {
+    co_await schema_.check();
+  } else {
+    co_return std::min(schema_.match_at(), schema_.check_at());
+  }
+  co_return now;
+}
+
+// Before format version 3 no range can be stored, so rows wait whole for their columns.
+void TableSender::follow_missing_columns() {
+  const std::vector<std::string>& missing = table_->backfill.stored().missing_columns;
+  if (reader_.withheld() == missing || !account_.can_backfill()) return;
+  schema_.check_soon();
+  rewind(missing);
+}
+
+void TableSender::rewind(std::vector<std::string> withheld) {
+  scheduler_.remove(scheduler_.all());
+  reader_.rewind(std::move(withheld));
+  has_outdated_rows_ = false;
+  blocked_ = {};
+  blocked_until_ = {};
+}
+
+void TableSender::block(const std::string& why) {
+  const Duration pause = connection_.retry_pause();
+  blocked_until_ = clock_.now() + pause;
+  if (blocked_.set(why, clock_))
+    account_.warn(" cannot send " + table_->wanted().name() + ": " + why + ". It is " + retried_every(pause));
+}
+
+// --- from the backlog ---------------------------------------------------------------------------------------------------
+
+// A node that cannot send still reads in a ring, because the other replicas may have receipts for its rows.
+Task<Instant> TableSender::send(bool may_open_segment) {
+  const Instant now = clock_.now(), send_at = std::max(connection_.ready_at(), blocked_until_);
+  const bool can_send = now >= send_at;
+  const PlacementRef placement = table_->placement();
+  if (!can_send && !placement) co_return send_at;
+  if (placement && now >= poll_at_) {
+    RowIndexes unsendable = can_send ? RowIndexes{} : scheduler_.all();
+    co_await ask_peers(placement, std::move(unsendable));
+    if (is_stopped()) co_return now;
+  }
+  const Instant flush_at = can_send && !connection_.is_failing() && !blocked_ ? backlog_.flush_spilled(table_) : kNever;
+  const bool has_read = co_await fill(placement, may_open_segment);
+  const bool can_fill_up = account_.settings->every_seconds > 0 && table_->is_reading() && scheduler_.room().any();
+  RowIndexes selection = can_send ? scheduler_.due(now) : RowIndexes{};
+  if (is_stopped() || (has_read && (can_fill_up || selection.empty()))) co_return now;
+  if (selection.empty()) {
+    const Instant due = can_send && now >= blocked_until_ ? scheduler_.retry_at() : std::max(send_at, blocked_until_);
+    co_return std::min({due, flush_at, backfill_at_ > now ? backfill_at_ : kNever, placement ? poll_at_ : kNever});
+  }
+  if (placement) {
+    std::set<uint64_t> asked;
+    for (const size_t i : selection) asked.insert(scheduler_.rows()[i].hash);
+    co_await ask_peers(placement, std::move(selection));
+    selection = scheduler_.due(now);
+    std::erase_if(selection, [&](size_t i) { return !asked.contains(scheduler_.rows()[i].hash); });
+  }
+  if (!selection.empty()) co_await deliver(std::move(selection));
+  co_return now;
+}
+
+// Reads a page from each tier. Returns whether it has made progress.
+Task<bool> TableSender::fill(PlacementRef placement, bool may_open_segment) {
+  RowPage page{scheduler_.room(), placement, !placement && connection_.target().traits().keeps_last_arrival};
+  if (const Status read = reader_.read_buffer(page); !read) block(read.error().detail);
+  bool has_read = admit(page);
+
+  if (table_->backfill.has_work() && clock_.now() >= backfill_at_) {
+    reader_.plan_backfill(placement.get(), is_failing());
+    settle({});
+    page.room = scheduler_.room();
+    const Status read = co_await reader_.read_backfill(page);
+    if (is_stopped()) co_return false;
+    if (page.has_advanced) unreadable_ = {};
+    if (!read) {
+      unreadable_.set(read.error().detail, clock_);
+      backfill_at_ = clock_.now() + kBackfillRetry;
+    }
+    has_read |= admit(page);
+  }
+
+  if (!may_open_segment || clock_.now() < (placement ? segment_at_ : blocked_until_)) co_return has_read;
+  const Status read = co_await reader_.read_segment(page);
+  if (is_stopped()) co_return false;
+  if (!read) {
+    block(read.error().detail);
+    segment_at_ = blocked_until_;
+  }
+  co_return admit(page) || has_read;
+}
+
+// Empties the page for the next read, and returns whether it had made progress.
+bool TableSender::admit(RowPage& page) {
+  MUST(page.has_advanced || page.rows.empty());
+  if (page.has_advanced) {
+    if (page.rows.empty()) table_->note_progress();
+    UplinkRows empty;
+    for (UplinkRow& row : std::exchange(page.rows, {})) {
+      if (row.writes == 0)
+        empty.push_back(std::move(row));
+      else
+        scheduler_.add(std::move(row));
+    }
+    settle(empty);
+  }
+  page.room = scheduler_.room();
+  return std::exchange(page.has_advanced, false);
+}
+
+// REQUIRES: every other row that was read is in the scheduler.
+void TableSender::settle(const UplinkRows& rows) {
+  MUST(!is_stopped() && finishing_since_ == kNever);
+  table_->settle(rows, is_site_);
+  scheduler_.remove(reader_.advance(scheduler_.rows()));
+  if (scheduler_.failed_rows() == 0)
+    failing_ = {};
+  else
+    failing_.set("rows fail", clock_);
+}
+
+// --- to the target ------------------------------------------------------------------------------------------------------
+
+// Settles the selected rows that some node has a receipt for.
+Task<void> TableSender::ask_peers(PlacementRef placement, RowIndexes selection) {
+  UplinkShard& here = account_.here;
+  UplinkQuestion question{.uplink = account_.settings->id, .table = table_->wanted().name()};
+  for (const size_t i : selection) {
+    const UplinkRow& row = scheduler_.rows()[i];
+    question.receipts.hashes.push_back(row.hash);
+    question.receipts.bounds.add(row.token, row.times.newest);
+    question.receipts.is_deep |= row.place.tier != UplinkRow::Place::Tier::buffer;
+  }
+  const Instant asked = clock_.now();
+  std::vector<NodeId> nodes;
+  for (const RingNode& node : placement->ring().nodes())
+    if (node.id != here.self && may_have_backlog(node) && replicas_.is_worth_asking(node.id, asked))
+      nodes.push_back(node.id);
+  std::vector<bool> found = co_await account_.shared->receipts.find(question.receipts, here.self);
+  const auto answers = co_await ask_about_uplink(here.env, nodes, encode_uplink_question(question));
+  if (is_stopped()) co_return;
+
+  bool have_peers_advanced = false;
+  for (size_t n = 0; n < nodes.size(); ++n) {
+    const std::optional<UplinkAnswer>& answer = answers[n];
+    if (!answer) {
+      replicas_.missed(nodes[n], clock_.now());
+      continue;
+    }
+    have_peers_advanced |= replicas_.heard(nodes[n], answer->status, asked, is_failing());
+    if (answer->found.size() != found.size()) continue;
+    for (size_t i = 0; i < found.size(); ++i) found[i] = found[i] || answer->found[i];
+  }
+  RowIndexes confirmed;
+  for (size_t i = 0; i < found.size(); ++i) {
+    const UplinkRow& row = scheduler_.rows()[selection[i]];
+    if (found[i] || (PLANTED(uplink_trusts_first_replica) && replicas_.sender_of(*placement, row.token)))
+      confirmed.push_back(selection[i]);
+  }
+  settle(scheduler_.remove(confirmed));
+  if (const ReplicaStatus own = replica_status();
+      have_peers_advanced && own.buffer_age == Duration{} && own.spilled.rows == 0 && !own.is_copying)
+    table_->note_progress();  // waiting for a peer that works is no stall
+  const Duration pause = std::clamp(Duration{table_->since_progress().nanos / 4}, kPollLeast, kPollMost);
+  poll_at_ = confirmed.empty() || !is_failing() ? clock_.now() + pause : clock_.now();
+}
+
+Task<void> TableSender::deliver(RowIndexes selection) {
+  if (!co_await connection_.connect()) co_return;
+  UplinkTarget& target = connection_.target();
+  const Instant began = clock_.now();
+  UplinkScheduler::Exchange exchange = scheduler_.prepare(selection, target.traits(), began);
+  if (is_site_) co_await omit_known_tags(exchange);  // elsewhere, another writer's older value would win
+  if (is_stopped()) co_return;
+  const Duration transfer = seconds(static_cast<int64_t>(bytes_in(exchange.batches, false) / kBytesPerSecondLeast));
+  Status link =
+      co_await target.write(exchange.batches, to_seconds(clock_.wall()), clock_.now() + kAnswerWithin + transfer);
+  if (is_stopped()) co_return;
+  const uint64_t answered_bytes = bytes_in(exchange.batches, true);
+  if (answered_bytes == 0 && link) link = fail(Errc::io, "the target answered none of the requests");
+
+  for (const RowBatch& batch : exchange.batches) account_.note_serial(batch.acceptance);
+  connection_.known_tags().follow(exchange.batches);
+  const bool is_rows_fault = !link && !target.retry_after();
+  UplinkScheduler::Outcome outcome = scheduler_.settle(
+      exchange, {is_rows_fault ? link : Status{}, clock_.now(), to_seconds(clock_.wall()), table_->definition()});
+  // A row that breaks the link has its own backoff. If the link had one, too, the row would always be due first.
+  if (link || outcome.has_accepted || (is_rows_fault && answered_bytes > 0) || outcome.has_row_broken_link)
+    connection_.note_answer();
+  if (!link && !outcome.has_row_broken_link) connection_.note_failure(link.error());
+  if (outcome.has_orphans) schema_.note_orphans();
+  if (outcome.has_accepted) table_->set_accepted(true);
+  if (outcome.table_error) {
+    block(outcome.table_error->detail);
+    schema_.match_soon();  // the target may have lost a column
+  } else if (answered_bytes > 0) {
+    blocked_ = {};
+  }
+  co_await finish(std::move(outcome));
+  co_await connection_.limit_rate(began, answered_bytes);
+}
+
+// A partition that cannot be read is sent as it is, and its tags stay unknown.
+Task<void> TableSender::omit_known_tags(UplinkScheduler::Exchange& exchange) {
+  const UplinkTarget& target = connection_.target();
+  const KnownTags::Link link{target.connections(), target.traits().derives_tags, table_->placement() != nullptr};
+  const auto changes = connection_.known_tags().omit(exchange, scheduler_.rows(), link, clock_.now());
+  for (const KnownTags::Change& change : changes)
+    if (std::optional<TargetRow> current = co_await reader_.read_static_row(*change.oldest))
+      connection_.known_tags().add_current(change, *std::move(current), exchange.batches[change.batch]);
+}
+
+Task<void> TableSender::finish(UplinkScheduler::Outcome outcome) {
+  Env& env = account_.here.env;
+  const bool needs_receipts = table_->placement() != nullptr;
+  std::vector<uint64_t> receipts;
+  ReceiptBounds bounds;
+  std::vector<std::string> rejected;
+  for (const UplinkRow& row : outcome.rows) {
+    finishing_since_ = std::min(finishing_since_, row.place.arrived);
+    if (needs_receipts) receipts.push_back(row.hash);
+    bounds.add(row.token, row.times.newest);
+  }
+  for (size_t i = 0; i < outcome.rows.size(); ++i) {
+    if (outcome.fates[i] != RowFate::rejected) continue;
+    const UplinkRow& row = outcome.rows[i];
+    rejected.push_back(connection_.target().describe(row, to_seconds(clock_.wall()), row.attempts.why));
+    co_await Executor::current()->yield_if_due();
+  }
+  const auto keep = [&] { return keep_refused(env.disk, account_.shared->store, account_.here.shard.id, rejected); };
+  if (!rejected.empty() && !is_stopped()) std::ignore = co_await run_on(env.background, keep);
+  if (is_stopped()) co_return;
+  account_.count(outcome.rows, outcome.fates);
+  account_.progress.unsent_deletions += outcome.unsent_deletions;
+  co_await account_.shared->receipts.add(std::move(receipts), bounds);
+  finishing_since_ = kNever;
+  if (!is_stopped()) settle(outcome.rows);
+}
+
+// --- status -------------------------------------------------------------------------------------------------------------
+
+bool TableSender::needs_open_segment() const {
+  return table_->is_reading() && !blocked_ && (scheduler_.room().any() || scheduler_.failed_rows() == 0);
+}
+
+bool TableSender::is_failing() const {
+  return connection_.is_failing() || blocked_ || (scheduler_.failed_rows() > 0 && !scheduler_.is_overtaking());
+}
+
+ReplicaStatus TableSender::replica_status() const {
+  const Instant now = clock_.now();
+  ReplicaStatus status = table_->replica_status(reader_.has_sent_own_backfill() || unreadable_);
+  status.is_failing =
+      is_failing() ||
+      (!table_->is_idle() && table_->since_progress().nanos - account_.interval().nanos > kIdleIsFailing.nanos);
+  // An overtaken row is left to the other replicas, too, or it would hold up all of their rows.
+  Instant oldest = std::min(now, finishing_since_);
+  for (const UplinkRow& row : scheduler_.rows())
+    if (!row.attempts.is_overtaken) oldest = std::min(oldest, row.place.arrived);
+  const PlacementRef placement = table_->placement();
+  for (const auto& [number, write] : table_->queue.buffer()) {
+    if (write.arrived >= oldest) break;
+    if (!write.is_taken && !(placement && replicas_.sender_of(*placement, write.token))) oldest = write.arrived;
+  }
+  for (const auto& [number, segment] : table_->queue.segments()) oldest = std::min(oldest, segment.held_since);
+  status.buffer_age = now - oldest;
+  return status;
+}
+
+void TableSender::add_to(UplinkReport& report) const {
+  const auto about = [this](const UplinkProblem& problem, const std::string& text, bool needs_operator) {
+    return problem.report(table_->wanted().name() + ": " + text, needs_operator, clock_.now());
+  };
+  std::vector<const UplinkRow*> failed;
+  for (const UplinkRow& row : scheduler_.rows())
+    if (row.has_failed()) failed.push_back(&row);
+  const auto failing_rows = static_cast<size_t>(std::ranges::count(counted_among(failed), true));
+  report.failing_rows += failing_rows;
+  for (const UplinkRow* row : failed) report.has_suspect_rows |= row->attempts.blame != Blame::target;
+  report.is_checked = report.is_checked && schema_.is_checked();
+  if (unreadable_ && table_->backfill.has_work())
+    report.add(about(unreadable_, "its rows cannot be read: " + unreadable_.why, false));
+  if (connection_.is_failing()) return;  // the rest may be out of date
+
+  if (const UplinkProblem& of_table = !blocked_ && !schema_.is_checked() ? schema_.mismatch() : blocked_) {
+    const std::string& why = schema_.create_refusal().empty() ? of_table.why : schema_.create_refusal();
+    report.add(about(of_table, why + " (" + retried_every(connection_.retry_pause()) + ")", true));
+  } else if (const auto orphan = std::ranges::find_if(failed, &UplinkRow::is_orphan);
+             orphan != failed.end() && failing_) {
+    const std::string& advice = schema_.orphan_advice();
+    report.add(about(failing_, describe_orphans(advice.empty() ? (*orphan)->attempts.why : advice), true));
+  } else if (const UplinkRow* row = scheduler_.worst_row(); row != nullptr && failing_) {
+    const std::string target = scheduler_.is_overtaking() ? "the target accepts other rows but" : "the target";
+    UplinkReport more = about(
+        failing_, target + " rejects " + counted(failing_rows, "row") + ", which will be retried: " + row->attempts.why,
+        false);
+    more.failing_row = partition_text(*row);
+    report.add(more);
+  }
+}
+
+void TableSender::describe_failing_rows(std::string& text) const {
+  for (const UplinkRow& row : scheduler_.rows())
+    if (row.has_failed() && text.size() + row.bytes < kUplinkRefusedBytesMax)
+      text += connection_.target().describe(row, to_seconds(clock_.wall()), "still retried: " + row.attempts.why);
+}
+
+}  // namespace ringlet
