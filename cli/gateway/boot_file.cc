@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/client/setup_files.h"
 #include "cli/client/text_input.h"
 #include "cli/commands/password_file.h"
 #include "cli/gateway/device.h"
@@ -91,6 +92,14 @@ Status check_own_certificate(const std::string& text) {
       context.error().detail + ": the file needs the gateway's certificate, its chain and its unencrypted key, in PEM");
 }
 
+// A bad file is stored too, so that the node reports it. What an earlier one has set up still holds.
+Status take_setup_file(const std::string& path, const std::string& name) {
+  TRY(const std::string text, read_setup_text(path));
+  TRY_STATUS(store_setting(name, text));
+  TRY_STATUS(http::read_setup_file(text));
+  return {};
+}
+
 }  // namespace
 
 Result<std::string> read_settings_text(const std::string& path) {
@@ -117,6 +126,7 @@ Status check_network_text(std::string_view text) {
 }
 
 Status take_boot_file(const std::string& path, const std::string& name) {
+  if (name == "setup.toml") return take_setup_file(path, name);
   TRY(std::string text, read_settings_text(path));
   if (name == "recover-ring.txt") {
     TRY(const std::string flags, recovery_flags(text));

@@ -52,7 +52,8 @@ Status store_setting(const std::string& name, const std::string& text) {
 
 Status mend_settings() {
   Status first;
-  for (const char* name : {"network.txt", "authority.pem", "certificate.pem", "ring-secret.txt", "ringlet.toml"})
+  for (const char* name :
+       {"network.txt", "authority.pem", "certificate.pem", "ring-secret.txt", "ringlet.toml", "setup.toml"})
     if (const Status mended = mend_setting(name); first) first = mended;
   return first;
 }

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# on_image.sh BOARD image|site|fleet [TEST...]: runs that NAME_test.py on the board's image, which firmware/build.sh has built with
+# on_image.sh BOARD image|site|fleet|unattended [TEST...]: runs that NAME_test.py on the board's image, which firmware/build.sh has built with
 # RINGLET_SIGNING_KEY. With only BOARD it installs what they need.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 source "$root/toolchains/private_apt.sh"
 
-export RINGLET_BOARD=${1:?usage: on_image.sh BOARD image|site|fleet [TEST...]} RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
+export RINGLET_BOARD=${1:?usage: on_image.sh BOARD image|site|fleet|unattended [TEST...]} RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
 export RINGLET_QEMU_10=$PWD/qemu-10/usr/bin/qemu-system-aarch64
 need qemu-system-aarch64 qemu-system-arm
 need cryptsetup cryptsetup-bin
