@@ -49,7 +49,8 @@ Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureR
   if (scene.cluster.size() > 1 && !scene.has_failed()) co_await change_topology(scene, writers, features);
 }
 
-Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_settings, std::string& violation) {
+Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_settings, std::string& violation,
+                CatalogState& catalog) {
   Scene scene(cluster, seed, read_settings);
   Writers writers(scene);
   std::vector<FeatureRef> features;
@@ -60,6 +61,11 @@ Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_set
   TaskGroup story;
   story.spawn(tell_story(scene, writers, features));
   co_await scene.keep_watch(story);
+  for (size_t m = 0; m < cluster.size(); ++m) {
+    if (!cluster.is_up(m)) continue;
+    const Catalog& last = cluster.node(m).node().catalog();
+    catalog = {last.schema(), nullptr, last.format(), last.entries()};
+  }
   co_await cluster.stop();
   for (const FeatureRef& feature : features) co_await feature->finish();
   if (writers.unacknowledged > writers.acknowledged)
@@ -69,12 +75,12 @@ Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_set
 
 }  // namespace
 
-std::string run_seed(uint64_t seed, const ReadSettings& read_settings) {
+std::string run_seed(uint64_t seed, const ReadSettings& read_settings, CatalogState& catalog) {
   const Plan plan(seed);
   const auto machines = static_cast<uint32_t>(plan.number("nodes"));
   std::string violation;
   run_cluster(seed, {.machines = machines, .shards = kShardsDrawnMax, .factor = machines},
-              [&](SimCluster& cluster) { return play(cluster, seed, read_settings, violation); });
+              [&](SimCluster& cluster) { return play(cluster, seed, read_settings, violation, catalog); });
   add_figure("combined: seeds");
   return violation.empty() ? "" : violation + "\n  plan: " + plan.text();
 }

@@ -10,6 +10,7 @@
 #include "core/query/ddl/scylla_options.h"
 #include "core/query/ddl/table_options.h"
 #include "tests/sim/combined_features.h"
+#include "tests/sim/setup_round_trip.h"
 
 namespace ringlet {
 
@@ -62,7 +63,10 @@ TEST_SUITE("combined_sim") {
     if (every_seed())
       all.insert(all.end(), {1039, 1767, 1864, 2097, 3054, 3234, 3477, 4324, 9109, 10277, 10810, 13698, 17248, 17359});
     for (const uint64_t seed : all) {
-      const std::string violation = run_seed(seed, read_as_serve_does);
+      CatalogState catalog;
+      std::string violation = run_seed(seed, read_as_serve_does, catalog);
+      if (violation.empty())
+        violation = setup_round_trip(seed, catalog, read_as_serve_does(Plan(seed).settings_file()));
       if (!violation.empty()) FAIL_CHECK("seed " << seed << ": " << violation);
     }
   }
