@@ -12,6 +12,9 @@ constexpr Shape kSiteFindingShape{"SiteFinding", kSiteFindingMembers};
 constexpr Field kHostMembers[] = {{"host", field::string.required()}, {"port", field::integer.required()}};
 constexpr Shape kHostShape{"Host", kHostMembers};
 
+constexpr Field kMuteMembers[] = {{"tags", field::string.map().required()}, {"until_ms", field::integer.required()}};
+constexpr Shape kMuteShape{"Mute", kMuteMembers};
+
 constexpr Field kRuleMembers[] = {{"name", field::string.required()},
                                   {"kind", field::string.required()},
                                   {"to", field::string.list().required()},
@@ -21,6 +24,13 @@ constexpr Field kRuleMembers[] = {{"name", field::string.required()},
                                   {"column", field::string},
                                   {"limit", field::number},
                                   {"clear", field::number.or_null()},
+                                  {"lower", field::number},
+                                  {"lower_clear", field::number.or_null()},
+                                  {"text", field::string},
+                                  {"tag_lists", field::any.map()},
+                                  {"remind_seconds", field::integer.required()},
+                                  {"skipped_rows", field::integer.required()},
+                                  {"mutes", field::object(kMuteShape).list().required()},
                                   {"level", field::string},
                                   {"for_seconds", field::integer.required()},
                                   {"every_seconds", field::integer.required()},
@@ -37,7 +47,8 @@ constexpr Field kChangeMembers[] = {
     {"rule", field::string.required()},       {"series", field::string.required()},
     {"tags", field::string.map().required()}, {"state", field::string.required()},
     {"time_ms", field::integer.required()},   {"since_ms", field::integer.or_null().required()},
-    {"text", field::string.required()},       {"muted", field::boolean.required()}};
+    {"text", field::string.required()},       {"muted", field::boolean.required()},
+    {"past", field::boolean.required()},      {"unconfirmed", field::boolean.required()}};
 constexpr Shape kChangeShape{"Change", kChangeMembers};
 
 constexpr Field kAttemptMembers[] = {
