@@ -126,6 +126,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "rollup seconds", {"10", "60", "300"}, "rollup"},
       {kScene, "rollup columns", {"all", "all", "named"}, "rollup"},
 
+      {kScene, "alerts at a hub", {kUnset, "at once", "every 5", "every 600"}, "alerts"},
       {kScene, "uplink", {kUnset, "from the start", "from the start", "later, with a copy"}},
       {kScene, "uplink tables", {"source", "source and roll-up"}, "uplink"},
       {kScene, "uplink keep-bytes", {kUnset, "4096", "300000"}, "uplink"},
