@@ -12,6 +12,7 @@
 #include "core/snapshot/restore_until.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/setup/setup_kind.h"
 #include "net/admin/shapes.h"
 #include "net/admin/store_field.h"
 
@@ -221,7 +222,79 @@ RouteSpec of_backup(std::string_view method, std::string_view path, std::string_
           "`seconds`. A restore adds `restored`, `missing` and `kept`.");
 }
 
+RouteSpec schedule_spec() {
+  return at_destination("POST", "/api/v1/remote-backups/schedule", "Creates or changes the schedule of a destination.")
+      .field("every_seconds", field::integer.required(), "Time between backups.")
+      .field("keep", field::integer.required(), "Number of complete backups to keep.")
+      .example(R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})")
+      .returns("The same as GET `/api/v1/remote-backups`, and `notes` with warnings about the destination.");
+}
+
+JsonBody listed_schedules(const CatalogState& state) {
+  std::map<std::string, Json> by_destination;
+  for (const BackupSchedule& schedule : schedules_in(*state.entries)) {
+    const StoreAddress& address = schedule.target.store;
+    Json& one = by_destination[address.url];
+    one["id"] = schedule.id;
+    one["destination"] = address.url;
+    one["every_seconds"] = schedule.every_seconds;
+    one["keep"] = schedule.keep;
+    Json& store = one["store"];
+    store["endpoint"] = address.endpoint;
+    store["region"] = address.region;
+    store["user"] = address.user;
+    store["password"] = address.password;
+    store["token"] = address.token;
+    store["ca"] = address.ca;
+    store["key"] = to_hex(schedule.target.key);
+  }
+  Json all = Json::array();
+  for (auto& [destination, one] : by_destination) all.push_back(std::move(one));
+  return all;
+}
+
+Status put_schedule(setup::Draft& draft, const JsonBody& body) {
+  TRY(const BackupTarget target, target_of(body));
+  if (target.store.is_directory() && !target.store.url.starts_with('/'))
+    return invalid(R"("destination" must be an absolute path, or s3://BUCKET/PREFIX)");
+  if (target.store.url != string_of(body, "destination"))
+    return invalid(R"(write "destination" as )" + target.store.url);
+  Bytes id;
+  ByteWriter(id).big(draft.new_id());
+  return draft.set(plan_schedule(draft.entries(), target, *count_of(body, "every_seconds"), *count_of(body, "keep"),
+                                 to_hex(id.substr(0, 6))));
+}
+
+Task<Status> probe_schedule(Node& node, const JsonBody& body) {
+  CO_TRY(BackupTarget target, target_of(body));
+  co_return co_await node.service<RemoteBackups>().prepare_destination(std::move(target));
+}
+
 }  // namespace
+
+SetupKind backup_schedule_kind() {
+  const RouteSpec spec = schedule_spec();
+  const auto remove = [](setup::Draft& draft, const JsonBody& listed) {
+    return draft.change(SetEntry{std::string(kBackupSchedulePrefix) + string_of(listed, "id"), std::nullopt});
+  };
+  const auto keeps_fewer = [](const JsonBody& before, const JsonBody& after) {
+    return !after.is_null() && count_of(after, "keep") < count_of(before, "keep");
+  };
+  return {.section = "backup_schedule",
+          .path = spec.path,
+          .prefix = kBackupSchedulePrefix,
+          .fields = spec.fields,
+          .key = {"destination"},
+          .secrets = {"store.password", "store.token", "store.key"},
+          .sensitive = {"store.user"},
+          .addresses = {"store.endpoint"},
+          .list = listed_schedules,
+          .put = put_schedule,
+          .remove = remove,
+          .discards = keeps_fewer,
+          .probe = probe_schedule,
+          .keeps_copies = true};
+}
 
 void add_remote_backup_requests(Routes& routes, Node& node) {
   const auto add = [&](const RouteSpec& spec, const RemoteHandler& handler) {
@@ -273,12 +346,7 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
   add(RouteSpec("POST", "/api/v1/remote-backups/cancel", Need::administrator, "Cancels the running job.")
           .returns("The same as GET `/api/v1/remote-backups`."),
       cancel_job);
-  add(at_destination("POST", "/api/v1/remote-backups/schedule", "Creates or changes the schedule of a destination.")
-          .field("every_seconds", field::integer.required(), "Time between backups.")
-          .field("keep", field::integer.required(), "Number of complete backups to keep.")
-          .example(R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})")
-          .returns("The same as GET `/api/v1/remote-backups`, and `notes` with warnings about the destination."),
-      set_schedule);
+  add(schedule_spec(), set_schedule);
   add(at_destination("DELETE", "/api/v1/remote-backups/schedule",
                      "Removes the schedule of a destination. Its backups stay.")
           .returns("The same as GET `/api/v1/remote-backups`."),

@@ -2,8 +2,10 @@
 #include "net/admin/rollup_requests.h"
 
 #include "core/base/json.h"
+#include "core/node/node.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/setup/setup_kind.h"
 
 namespace ringlet::http {
 namespace {
@@ -61,7 +63,79 @@ Task<Response> answered(const Call& call, Rollups& rollups) {
   co_return answer(co_await change_rollups(call, rollups));
 }
 
+RouteSpec add_rollup_spec() {
+  return RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
+      .field("keyspace", field::string.required(), "Keyspace of the table.")
+      .field("table", field::string.required(), "The source table.")
+      .field("every_seconds", field::integer, "Window length. Default: 60.")
+      .field("keep", field::string.list_or_single(), "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
+      .field("columns", field::string.list_or_single(),
+             "Columns to aggregate, and tags to carry. Default: all, including later ones.")
+      .field("time", field::string, "The time column. Default: that of the table's readings, or the only `bigint`.")
+      .field("time_unit", field::string, "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
+      .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
+      .returns("The same as GET.");
+}
+
+JsonBody listed_rollups(const CatalogState& state) {
+  Json all = Json::array();
+  for (const auto& [name, keyspace] : state.schema->keyspaces) {
+    for (const auto& [table_name, table] : keyspace->tables) {
+      if (rollup_seconds(*table) == 0) continue;
+      const auto wish = rollup_wish(*state.schema, *table, state.format);
+      if (!wish) continue;  // its source is gone
+      Json& one = all.emplace_back();
+      one["keyspace"] = wish->keyspace;
+      one["table"] = wish->table;
+      one["every_seconds"] = wish->every_seconds;
+      one["keep"] = wish->keep;
+      one["columns"] = wish->columns;
+      one["time"] = wish->time;
+      one["time_unit"] = wish->time_unit;
+    }
+  }
+  return all;
+}
+
+Status undefine_rollup(setup::Draft& draft, const JsonBody& body) {
+  const RollupWish wish = wish_of(body);
+  const TableRef target = draft.schema().table(wish.keyspace, wish.target());
+  if (!target || rollup_seconds(*target) == 0) return {};
+  return draft.change(PutTable{with_rollup_definition(*target, {})});
+}
+
+// Unlike a repeated POST, which only adds aggregates, this replaces the definition.
+Status put_rollup(setup::Draft& draft, const JsonBody& body) {
+  TRY_STATUS(undefine_rollup(draft, body));
+  if (listed_rollups(draft.state()).size() >= kRollupsMax)
+    return invalid("there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
+  const RollupWish wish = wish_of(body);
+  TRY(const RollupSetup planned, rollup_setup(draft.schema(), wish, draft.format(), draft.surroundings().disk_bytes));
+  for (const std::string& statement : planned.statements) TRY_STATUS(draft.execute(statement));
+  return draft.change(
+      PutTable{with_rollup_definition(*draft.schema().table(wish.keyspace, wish.target()), planned.definition)});
+}
+
+Task<Status> begin_rollup(Node& node, const JsonBody& /*body*/) {
+  node.service<Rollups>().follow_schema();
+  co_return Status{};
+}
+
 }  // namespace
+
+SetupKind rollup_kind() {
+  RouteSpec spec = add_rollup_spec();
+  for (Field& one : spec.fields)
+    if (one.name == "every_seconds" || one.name == "keep") one.type = one.type.required();
+  return {.section = "rollup",
+          .path = spec.path,
+          .fields = spec.fields,
+          .key = {"keyspace", "table", "every_seconds"},
+          .list = listed_rollups,
+          .put = put_rollup,
+          .remove = undefine_rollup,
+          .follow_up = begin_rollup};
+}
 
 void add_rollup_requests(Routes& routes, Rollups& rollups) {
   const auto handler = [&rollups](const Call& call) { return answered(call, rollups); };
@@ -72,19 +146,7 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
                           "`columns_warning` if it lacks columns of the source, a "
                           "`warning` if windows lack samples and, after an error, `trouble`."),
              handler);
-  routes.add(
-      RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
-          .field("keyspace", field::string.required(), "Keyspace of the table.")
-          .field("table", field::string.required(), "The source table.")
-          .field("every_seconds", field::integer, "Window length. Default: 60.")
-          .field("keep", field::string.list_or_single(), "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
-          .field("columns", field::string.list_or_single(),
-                 "Columns to aggregate, and tags to carry. Default: all, including later ones.")
-          .field("time", field::string, "The time column. Default: that of the table's readings, or the only `bigint`.")
-          .field("time_unit", field::string, "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
-          .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
-          .returns("The same as GET."),
-      handler);
+  routes.add(add_rollup_spec(), handler);
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
                  .field("keyspace", field::string.required(), "Keyspace of the table.")
                  .field("table", field::string.required(), "The roll-up table.")

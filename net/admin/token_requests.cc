@@ -4,6 +4,7 @@
 #include "core/base/json.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/logins/api_tokens.h"
+#include "core/catalog/logins/revocations.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 
@@ -41,11 +42,17 @@ Task<Response> change_tokens(const Call& call, Node& node) {
   token.now = node.env().clock.wall();
   token.is_device = call.request.path == kDeviceTokensPath;
   token.active = node.catalog().format();
-  EntryPlan plan = [&](const Schema& schema, const CatalogEntries& entries) {
-    return creates ? plan_new_token(schema, entries, token) : plan_revocation(entries, token.name);
+  Catalog& catalog = node.catalog();
+  CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
+    TRY_STATUS(require_format(catalog.format(), kCatalogEntriesFormat, "an API token"));
+    const CatalogEntriesRef entries = catalog.entries();
+    TRY(SetEntry change, creates ? plan_new_token(schema, *entries, token) : plan_revocation(*entries, token.name));
+    CatalogCommand command{schema.version, {std::move(change)}};
+    if (!creates) record_revocations({catalog.schema(), nullptr, catalog.format(), entries}, command.changes);
+    return command;
   };
   if (creates || call.request.method == "DELETE")
-    if (const Status changed = co_await change_entry(node.catalog(), "an API token", std::move(plan)); !changed)
+    if (const Status changed = co_await propose_with_retry(catalog, std::move(plan)); !changed)
       co_return refuse(changed.error());
   co_return Response{.body = tokens_json(node.catalog(), token.secret)};
 }

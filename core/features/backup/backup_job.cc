@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/base/numbers.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/snapshot/snapshot_folder.h"
 
@@ -120,6 +121,35 @@ bool BackupJob::has_workers_left() const {
 }
 
 std::string BackupJob::snapshot_name() const { return transfer_snapshot_name(id); }
+
+SetEntry entry_of(const BackupSchedule& schedule) {
+  return {std::string(kBackupSchedulePrefix) + schedule.id, encode_backup_schedule(schedule)};
+}
+
+Result<SetEntry> plan_schedule(const CatalogEntries& entries, const BackupTarget& target, uint64_t every_seconds,
+                               uint64_t keep, const std::string& new_id) {
+  if (every_seconds == 0 || every_seconds > kBackupEverySecondsMax)
+    return fail(Errc::invalid, "the time between backups must be between one second and 366 days");
+  if (keep == 0 || keep > kBackupsKeptMax)
+    return fail(Errc::invalid, "the number of backups to keep must be between 1 and " + grouped(kBackupsKeptMax));
+  const std::vector<BackupSchedule> all = schedules_in(entries);
+  const auto known =
+      std::ranges::find(all, target.store.url, [](const BackupSchedule& one) { return one.target.store.url; });
+  if (known == all.end() && all.size() >= kBackupSchedulesMax)
+    return fail(Errc::invalid,
+                "a ring can have at most " + counted(kBackupSchedulesMax, "backup schedule") + ": remove one first");
+  if (known != all.end() && !known->target.key.empty() && target.key.empty())
+    return fail(Errc::invalid,
+                "the schedule for " + target.store.url +
+                    " is encrypted: specify --key-file again, or remove the schedule first to switch encryption off");
+  BackupSchedule schedule = known != all.end() ? *known : BackupSchedule{.id = new_id};
+  schedule.is_requested |= schedule.target.key != target.key;  // no backup has the new key yet
+  schedule.target = target;
+  schedule.every_seconds = every_seconds;
+  schedule.keep = keep;
+  schedule.is_requested |= known == all.end() || !schedule.problem.empty();  // the change may be the fix
+  return entry_of(schedule);
+}
 
 std::string short_job_id(const Uuid& job) { return to_hex(job.bytes().substr(0, 6)); }
 

@@ -119,6 +119,11 @@ struct BackupSchedule {
   std::string name_of(uint64_t sequence) const;
 };
 
+SetEntry entry_of(const BackupSchedule& schedule);
+// Creates the destination's schedule under `new_id`, or changes it. Errc::invalid.
+Result<SetEntry> plan_schedule(const CatalogEntries& entries, const BackupTarget& target, uint64_t every_seconds,
+                               uint64_t keep, const std::string& new_id);
+
 // For how long one node has been running since it first saw a mark. It is stored in metadata.db, and needs no wall clock.
 struct RunningAge {
   uint64_t sequence = 0, millis = 0;

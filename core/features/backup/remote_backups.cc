@@ -31,10 +31,6 @@ constexpr int kRequestSilentSecondsMax = 10, kJobRetrySeconds = 60;
 constexpr FormatVersion kBucketHostFormat{3};
 constexpr size_t kErrorBytesMax = 2000, kNotesMax = 32, kTablesReportedMax = 1000;
 
-SetEntry entry_of(const BackupSchedule& schedule) {
-  return {std::string(kBackupSchedulePrefix) + schedule.id, encode_backup_schedule(schedule)};
-}
-
 void order_workers(BackupJob& job, const std::vector<NodeId>& nodes) {
   std::vector<BackupWorker> ordered;
   for (const NodeId& node : nodes)
@@ -422,37 +418,31 @@ Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds
                                      std::vector<std::string>* warnings) {
   const Entered entered(requests_);
   CO_TRY_STATUS(check_format(target, node_.catalog().format()));
-  if (every_seconds == 0 || every_seconds > kBackupEverySecondsMax)
-    co_return fail(Errc::invalid, "the time between backups must be between one second and 366 days");
-  if (keep == 0 || keep > kBackupsKeptMax)
-    co_return fail(Errc::invalid, "the number of backups to keep must be between 1 and " + grouped(kBackupsKeptMax));
-  const RepositoryWork probe = [self = node_.info().host_id](BackupRepository& repository) {
-    return repository.probe(self);
-  };
-  CO_TRY_STATUS(co_await with_repository(target, Use::write, probe, warnings));
   const std::string new_id = to_hex(node_.env().rng.secret(6));
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
-    const std::vector<BackupSchedule> all = schedules_in(entries);
-    const auto known =
-        std::ranges::find(all, target.store.url, [](const BackupSchedule& one) { return one.target.store.url; });
-    if (known == all.end() && all.size() >= kBackupSchedulesMax)
-      return fail(Errc::invalid,
-                  "a ring can have at most " + counted(kBackupSchedulesMax, "backup schedule") + ": remove one first");
-    if (known != all.end() && !known->target.key.empty() && target.key.empty())
-      return fail(Errc::invalid,
-                  "the schedule for " + target.store.url +
-                      " is encrypted: specify --key-file again, or remove the schedule first to switch encryption off");
-    BackupSchedule schedule = known != all.end() ? *known : BackupSchedule{.id = new_id};
-    schedule.is_requested |= schedule.target.key != target.key;  // no backup has the new key yet
-    schedule.target = target;
-    schedule.every_seconds = every_seconds;
-    schedule.keep = keep;
-    schedule.is_requested |= known == all.end() || !schedule.problem.empty();  // the change may be the fix
-    return std::vector<CatalogChange>{entry_of(schedule)};
+    TRY(SetEntry entry, plan_schedule(entries, target, every_seconds, keep, new_id));
+    return std::vector<CatalogChange>{std::move(entry)};
   };
+  CO_TRY_STATUS(plan_schedule(*node_.catalog().entries(), target, every_seconds, keep, new_id));
+  CO_TRY_STATUS(co_await probe(target, warnings));
   CO_TRY_STATUS(co_await propose(plan));
   if (warnings != nullptr) co_await remember_warnings(*warnings);
   supervisor_.wake();
+  co_return Status{};
+}
+
+Task<Status> RemoteBackups::probe(const BackupTarget& target, std::vector<std::string>* warnings) {
+  const RepositoryWork work = [self = node_.info().host_id](BackupRepository& repository) {
+    return repository.probe(self);
+  };
+  co_return co_await with_repository(target, Use::write, work, warnings);
+}
+
+Task<Status> RemoteBackups::prepare_destination(BackupTarget target) {
+  const Entered entered(requests_);
+  std::vector<std::string> warnings;
+  CO_TRY_STATUS(co_await probe(target, &warnings));
+  co_await remember_warnings(std::move(warnings));
   co_return Status{};
 }
 

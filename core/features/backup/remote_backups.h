@@ -63,7 +63,8 @@ class RemoteBackups final : public NodeService, public JobSource {
   // Creates the destination's schedule or changes it. A new schedule's first backup starts immediately.
   Task<Status> schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep,
                         std::vector<std::string>* warnings = nullptr);
-  Task<Status> unschedule(std::string url);  // its backups stay
+  Task<Status> prepare_destination(BackupTarget target);  // what schedule() does besides storing the schedule
+  Task<Status> unschedule(std::string url);               // its backups stay
 
   RemoteBackupStatus status() const;
   std::vector<std::string> problems() const;       // of schedules that fail or are overdue
@@ -102,6 +103,7 @@ class RemoteBackups final : public NodeService, public JobSource {
 
   // Short steps, every second.
   Task<void> supervise();
+  Task<Status> probe(const BackupTarget& target, std::vector<std::string>* warnings);
   Task<void> age_schedules();
   Task<void> give_up_on_absent_nodes(const BackupJob& job);
   Task<void> start_due_backup();

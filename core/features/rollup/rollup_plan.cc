@@ -7,6 +7,7 @@
 #include "core/base/fields.h"
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
+#include "core/data/rollup_note.h"
 #include "core/features/rollup/rollup_key.h"
 #include "core/series/tags.h"
 
@@ -295,10 +296,37 @@ std::string add_columns_statement(const Table& target, const std::string& defini
   return "ALTER TABLE " + cql_name(target.keyspace, target.name) + " ADD IF NOT EXISTS (" + definitions + ")";
 }
 
+Result<RollupWish> rollup_wish(const Schema& schema, const Table& target, FormatVersion format) {
+  const RollupDefinition definition = rollup_definition(target);
+  RollupWish wish{target.keyspace, rollup_source(target), definition.every_seconds};
+  const TableRef source = schema.table(wish.keyspace, wish.table);
+  if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
+  TRY(const WindowKey key, window_key(*source, &target, ""));
+  wish.time = key.time->name;
+  for (const auto& [name, ticks] : kRollupTimeUnits)
+    if (is_bigint(*key.time) && ticks == definition.ticks_per_second) wish.time_unit = name;
+  const AggregateSet keep = column_coverage(*source, target, format).keep;
+  for (size_t i = 0; i < kAggregateNames.size(); ++i)
+    if (keep.test(i)) wish.keep.emplace_back(kAggregateNames[i]);
+  if (definition.scope == ColumnScope::all) return wish;
+  std::set<std::string> present, partial;
+  for (const KeptColumn& kept : kept_columns(*source, target, definition, format))
+    if (!kept.aggregate || keep.test(static_cast<size_t>(*kept.aggregate)))
+      (kept.state == KeptColumn::State::present ? present : partial).insert(kept.source->name);
+  // A column with other aggregates needs no mention, because the target's columns say what is kept.
+  std::ranges::set_difference(present, partial, std::back_inserter(wish.columns));
+  if (wish.columns.empty()) wish.columns.assign(present.begin(), present.end());
+  return wish;
+}
+
 Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, FormatVersion format,
                                  uint64_t disk_bytes) {
   const TableRef source = schema.table(wish.keyspace, wish.table), target = schema.table(wish.keyspace, wish.target());
   if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
+  if (target && rollup_seconds(*target) == 0 && target->options.extensions.contains(kSiteChargesExtension))
+    return invalid("sites fill " + full_name(*target) +
+                   " with their own roll-up: choose another window length, or remove the roll-up at the sites and drop "
+                   "the table here");
   if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
     return invalid("a roll-up's window must be between one second and one day long");
   if (const int64_t ttl_s = source->options.default_time_to_live;

@@ -42,6 +42,9 @@ struct RollupSetup {
 Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, FormatVersion format,
                                  uint64_t disk_bytes = UINT64_MAX);
 
+// The wish that defines this roll-up again, given its two tables.
+Result<RollupWish> rollup_wish(const Schema& schema, const Table& target, FormatVersion format);
+
 std::string add_columns_statement(const Table& target, const std::string& definitions);
 
 using Cells = std::vector<std::optional<Bytes>>;

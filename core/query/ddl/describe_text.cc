@@ -187,6 +187,18 @@ std::string create_index_text(const Table& table, const TableIndex& index) {
   return out + ";";
 }
 
+std::string option_map_text(const std::map<std::string, std::string>& map) { return map_text(map); }
+std::string string_literal_text(std::string_view text) { return quoted(text); }
+
+std::string create_table_with(const Table& table, std::vector<std::string> options) {
+  if (std::ranges::any_of(table.clustering, &Column::descending)) options.insert(options.begin(), order_text(table));
+  if (table.is_compact) options.insert(options.begin(), "COMPACT STORAGE");
+  std::string out =
+      "CREATE TABLE " + qualified(table.keyspace, table.name) + " (\n" + columns_text(table, false) + "\n)";
+  for (size_t i = 0; i < options.size(); ++i) out += (i == 0 ? " WITH " : "\n    AND ") + options[i];
+  return out;
+}
+
 std::string create_table_text(const Table& table, bool with_internals) {
   const bool is_virtual = is_virtual_keyspace(table.keyspace);
   const std::string name = qualified(table.keyspace, table.name);

@@ -3,6 +3,8 @@
 #include "core/query/ddl/role_statements.h"
 
 #include "core/catalog/logins/password_hash.h"
+#include "core/catalog/logins/revocations.h"
+#include "core/env/run_on.h"
 #include "core/query/ddl/role_plans.h"
 
 namespace ringlet {
@@ -72,6 +74,13 @@ Task<Result<QueryResult>> run_role_statement(const cql::Statement& statement, Sh
     schema = with_system_keyspaces(home.schema);
     CO_TRY(RolePlan planned, plan(statement, {*schema, who, keyspace, password, center}));
     if (planned.changes.empty()) co_return QueryResult{VoidResult{}, std::move(planned.warnings)};
+    // If the entries are newer than the schema, the proposal fails.
+    const auto record = [&] {
+      record_revocations({schema, nullptr, services.catalog.format(), services.catalog.entries()}, planned.changes);
+    };
+    if (!std::holds_alternative<cql::CreateRole>(statement) &&
+        !std::holds_alternative<cql::GrantPermissions>(statement))
+      co_await run_on(*services.env.shards.front(), record);
     const auto done = co_await services.catalog.propose({schema->version, std::move(planned.changes)});
     if (done) {
       const auto* altered = std::get_if<cql::AlterRole>(&statement);

@@ -236,6 +236,16 @@ Result<std::optional<PlannedSchemaChange>> plan_schema_statement(const cql::Stat
   return planned;
 }
 
+Result<std::optional<PlannedSchemaChange>> plan_for_format(const cql::Statement& statement, const Schema& schema,
+                                                           const SchemaPlanning& planning, FormatVersion format) {
+  TRY(auto planned, plan_schema_statement(statement, schema, planning));
+  if (!planned) return planned;
+  keep_retention_choice(planned->command, schema, names_table_retention(statement), format);
+  TRY_STATUS(check_retention(planned->command, format));
+  TRY_STATUS(check_series_options(planned->command, format));
+  return planned;
+}
+
 std::optional<ColumnName> column_dropped_by(const cql::Statement& statement, const Schema& schema,
                                             const SchemaPlanning& planning) {
   const auto* alter = std::get_if<cql::AlterTable>(&statement);
@@ -264,11 +274,8 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
                                                SchemaPlanning planning) {
   for (int tries = 1;; ++tries) {
     const SchemaRef schema = home.schema;
-    CO_TRY(auto planned, plan_schema_statement(statement, *schema, planning));
+    CO_TRY(auto planned, plan_for_format(statement, *schema, planning, catalog.format()));
     if (!planned) co_return QueryResult{};
-    keep_retention_choice(planned->command, *schema, names_table_retention(statement), catalog.format());
-    CO_TRY_STATUS(check_retention(planned->command, catalog.format()));
-    CO_TRY_STATUS(check_series_options(planned->command, catalog.format()));
     if (const auto change = retention_change(planned->command, *schema))
       if (std::string age = spelled_max_age(*change); !age.empty()) planned->warnings.push_back(std::move(age));
     auto done = co_await catalog.propose(std::move(planned->command));

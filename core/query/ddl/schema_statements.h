@@ -35,6 +35,9 @@ struct PlannedSchemaChange {
 };
 Result<std::optional<PlannedSchemaChange>> plan_schema_statement(const cql::Statement& statement, const Schema& schema,
                                                                  const SchemaPlanning& planning);
+// The same, completed and checked for the ring's format version.
+Result<std::optional<PlannedSchemaChange>> plan_for_format(const cql::Statement& statement, const Schema& schema,
+                                                           const SchemaPlanning& planning, FormatVersion format);
 
 struct ColumnName {
   std::string keyspace, table, name;

@@ -1,0 +1,237 @@
+// The order: the schema, the rules, statements about tables that rules create, access, pruning, and the records.
+#include "net/admin/setup/setup_plan.h"
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "core/base/json.h"
+#include "core/base/utf8.h"
+#include "core/features/setup/schema_match.h"
+#include "net/admin/json_body.h"
+#include "net/admin/setup/access_plan.h"
+#include "net/admin/setup/planner.h"
+#include "net/admin/setup/setup_export.h"
+
+namespace ringlet::http {
+namespace {
+
+constexpr size_t kShownValueBytesMax = 300, kHiddenSecretBytesMin = 6, kSetupCommandBytesMax = size_t{4} << 20;
+
+Status plan_statement(SetupPlanner& planner, const SetupItem& item, std::vector<const SetupItem*>* postponed) {
+  const setup::Definition definition = definition_of(item);
+  TRY(const setup::Subject subject, setup::subject_of(definition));
+  const Schema& schema = planner.draft.schema();
+  const bool needs_table = !subject.table.empty() && (subject.is_altered || definition.section == "index");
+  const bool is_early = needs_table ? !schema.table(subject.keyspace, subject.table)
+                                    : subject.is_altered && !schema.keyspace(subject.keyspace);
+  if (is_early && postponed != nullptr) {
+    postponed->push_back(&item);
+    return {};
+  }
+  const std::string title = std::string(definition.section) + ' ' + subject.full_name();
+  TRY_STATUS(planner.declare(item, title));
+  const auto match = setup::match_definition(planner.draft, definition);
+  if (!match) return item.error(title + ": " + match.error().detail);
+  if (match->is_new || !match->differences.empty())
+    planner.report(match->is_new ? "add" : "change", title, match->differences);
+  return {};
+}
+
+Fact rule_fact(const SetupKind& kind, const JsonBody& listed) {
+  return fact_of({title_of(kind, listed), toml_value(member_of(listed, "id"))});
+}
+
+JsonBody rule_titled(const SetupKind& kind, const JsonBody& rules, const std::string& title) {
+  for (const JsonBody& rule : rules)
+    if (title_of(kind, rule) == title) return rule;
+  return {};
+}
+
+std::vector<std::string> rule_differences(const SetupKind& kind, const JsonBody& before, const JsonBody& after) {
+  std::vector<std::string> differences;
+  const auto shown = [](const JsonBody& value) { return value.is_null() ? "none" : toml_value(value); };
+  for (const Field& one : kind.fields) {
+    const std::string name(one.name), was = shown(member_at(before, name)), now = shown(member_at(after, name));
+    if (was == now) continue;
+    const auto is_within = [&name](std::string_view path) { return path.substr(0, path.find('.')) == name; };
+    const bool is_hidden =
+        std::ranges::any_of(hidden_fields(kind), is_within) || was.size() + now.size() > kShownValueBytesMax;
+    differences.push_back(is_hidden ? name : name + ' ' + was + " -> " + now);
+  }
+  return differences;
+}
+
+// Returns the name of a file whose stored secret it has used instead, or "".
+Result<std::string> fill_secrets(SetupPlanner& planner, const SetupItem& item, const JsonBody& stored, JsonBody& body) {
+  std::string kept;
+  for (const std::string_view path : hidden_fields(*item.kind)) {
+    TRY(const auto secret, planner.secret(item, path, !member_at(stored, path).is_null()));
+    const auto reference = item.secret_files.find(std::string(path));
+    if (reference == item.secret_files.end()) continue;
+    place_at(body, path) = secret ? JsonBody(*secret) : member_at(stored, path);
+    if (!secret) kept = reference->second;
+  }
+  return kept;
+}
+
+void need_rule_consent(SetupPlanner& planner, const SetupKind& kind, uint32_t line, const JsonBody& before,
+                       const JsonBody& after) {
+  if (kind.discards == nullptr || !kind.discards(before, after)) return;
+  planner.need(
+      kind.keeps_copies ? setup::kShorterRetention : setup::kDiscardBacklog, line,
+      (kind.keeps_copies ? "delete older copies of " : "put at risk the backlog of ") + title_of(kind, before));
+}
+
+// `rules` is the kind's list, which it keeps up to date.
+Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::string& title, JsonBody& rules) {
+  const SetupKind& kind = *item.kind;
+  const JsonBody before = rule_titled(kind, rules, title), stored = settings_of(kind, before);
+  const auto body = std::make_shared<JsonBody>(*item.body);
+  TRY(const std::string kept, fill_secrets(planner, item, stored, *body));
+  planner.plan.rules.push_back({&item, body});
+  planner.stated.insert(rule_fact(kind, before));
+  if (!before.is_null() && *body == stored) return {};  // even if its table has been dropped
+
+  setup::Draft trial(planner.draft.state(), planner.draft.surroundings());
+  TRY_STATUS(kind.put(trial, *body));
+  JsonBody listed = kind.list(trial.state());
+  const JsonBody after = rule_titled(kind, listed, title), wanted = settings_of(kind, after);
+  if (after.is_null())
+    return invalid("the node would store it under another name: write it as `ringlet setup export` does");
+  if (wanted == stored) return {};
+  for (const std::string_view path : kind.addresses)
+    if (!kept.empty() && member_at(stored, path) != member_at(wanted, path))
+      return invalid('"' + std::string(path) + "\" changes, so the stored secret is not reused: put the file " + kept +
+                     " into the directory of secrets");
+  TRY_STATUS(planner.draft.change_all(trial.changes()));
+  rules = std::move(listed);
+  planner.plan.rules.back().is_changed = true;
+  planner.stated.insert(rule_fact(kind, after));
+  if (before.is_null()) {
+    planner.author().created.insert(rule_fact(kind, after));
+    planner.report("add", title);
+    return {};
+  }
+  for (auto* const author : {&planner.record.file, &planner.record.hub})
+    if (author->created.contains(rule_fact(kind, before))) author->created.insert(rule_fact(kind, after));
+  planner.report("change", title, rule_differences(kind, stored, wanted));
+  need_rule_consent(planner, kind, item.line, before, after);
+  return {};
+}
+
+Status plan_rules_of(SetupPlanner& planner, const SetupKind& kind) {
+  JsonBody rules = kind.list(planner.draft.state());
+  for (const SetupItem* item : planner.order.file.section(kind.section)) {
+    const std::string title = title_of(kind, *item->body);
+    TRY_STATUS(planner.declare(*item, title));
+    if (const Status planned = plan_one_rule(planner, *item, title, rules); !planned)
+      return item->error(title + ": " + hide_secrets(planned.error().detail, planner.order.secrets));
+  }
+  return {};
+}
+
+Status prune_rules_of(SetupPlanner& planner, const SetupKind& kind) {
+  for (const JsonBody& rule : kind.list(planner.draft.state())) {
+    if (!planner.prunes(rule_fact(kind, rule))) continue;
+    if (const Status removed = kind.remove(planner.draft, rule); !removed)
+      return invalid(printable("cannot prune " + title_of(kind, rule) + ": " + removed.error().detail));
+    planner.report("remove", title_of(kind, rule));
+    need_rule_consent(planner, kind, 0, rule, {});
+  }
+  return {};
+}
+
+void need_schema_consents(SetupPlanner& planner, const Schema& before) {
+  for (const setup::Risk& risk : setup::risks_between(before, planner.draft.schema())) {
+    const uint32_t of_table = planner.lines["table " + risk.keyspace + '.' + risk.table];
+    const TableRef table = before.table(risk.keyspace, risk.table);
+    const bool has_changed = table && setup::options_of(*table) !=
+                                          setup::options_of(*planner.draft.schema().table(risk.keyspace, risk.table));
+    planner.need(risk.consent, std::max(1U, has_changed ? of_table : planner.lines["keyspace " + risk.keyspace]),
+                 risk.what);
+  }
+}
+
+// The record forgets what no longer exists, so it grows only with the catalog.
+Status plan_records(SetupPlanner& planner, const CatalogState& before) {
+  const SetupOrder& order = planner.order;
+  setup::Record& record = planner.record;
+  std::set<Fact> present;
+  for (const auto& [fact, value] : access_facts(planner.draft.state())) present.insert(fact);
+  for (const SetupKind& kind : setup_kinds()) {
+    if (kind.list == nullptr) continue;
+    for (const JsonBody& rule : kind.list(planner.draft.state())) {
+      present.insert(rule_fact(kind, rule));
+      for (const std::string_view path : hidden_fields(kind)) present.insert(fact_of({title_of(kind, rule), path}));
+    }
+  }
+  for (auto* const author : {&record.file, &record.hub})
+    std::erase_if(author->created, [&present](Fact fact) { return !present.contains(fact); });
+  std::erase_if(record.secret_files, [&present](const auto& one) { return !present.contains(one.first); });
+  const uint64_t revision = planner.author().revision = std::max(planner.author().revision, order.file.revision);
+  if (order.text) {
+    std::erase(record.texts, *order.text);
+    record.texts.push_back(*order.text);
+    if (record.texts.size() > setup::kRememberedTextsMax) record.texts.erase(record.texts.begin());
+  }
+  add_revocations(planner.revocations, before, planner.draft.state(), order.author, revision);
+  if (Bytes bytes = setup::encode_setup_record(record);
+      bytes != setup::encode_setup_record(*setup::record_in(*before.entries)))
+    TRY_STATUS(planner.draft.change(SetEntry{setup::kRecordEntry, std::move(bytes)}));
+  if (Bytes bytes = encode_revocations(planner.revocations);
+      bytes != encode_revocations(*revocations_in(*before.entries)))
+    TRY_STATUS(planner.draft.change(SetEntry{kRevocationsEntry, std::move(bytes)}));
+  return {};
+}
+
+}  // namespace
+
+Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
+                             const setup::Surroundings& surroundings) {
+  TRY_STATUS(require_format(state.format, kSetupFormat, "a setup file"));
+  const SetupFile& file = order.file;
+  SetupPlanner planner{order, setup::Draft(state, surroundings)};
+  TRY(planner.record, setup::record_in(*state.entries));
+  TRY(planner.revocations, revocations_in(*state.entries));
+  if (order.author == SetupAuthor::file && file.revision != 0 && file.revision < planner.author().revision)
+    return SetupItem{.line = file.revision_line}.error(
+        "revision " + std::to_string(planner.author().revision) +
+        " has been applied, and this file is older: to go back to it, give it a higher revision");
+  if (order.author == SetupAuthor::file && !file.hub_addresses.empty())
+    planner.plan.notes.emplace_back("[hub] was skipped: it applies only when a hub offers the file");
+
+  std::vector<const SetupItem*> postponed;
+  for (const SetupKind& kind : setup_kinds()) {
+    if (kind.put != nullptr) TRY_STATUS(plan_rules_of(planner, kind));
+    if (kind.list != nullptr) continue;
+    for (const SetupItem* item : file.section(kind.section)) TRY_STATUS(plan_statement(planner, *item, &postponed));
+  }
+  for (const SetupItem* item : postponed) TRY_STATUS(plan_statement(planner, *item, nullptr));
+  TRY_STATUS(plan_access(planner));
+  for (const SetupKind& kind : std::views::reverse(setup_kinds()))
+    if (kind.remove != nullptr) TRY_STATUS(prune_rules_of(planner, kind));
+  need_schema_consents(planner, *state.schema);
+  TRY_STATUS(plan_records(planner, state));
+
+  planner.plan.command = {state.schema->version, planner.draft.changes()};
+  planner.plan.after = planner.draft.state();
+  Bytes encoded;
+  ByteWriter out(encoded);
+  encode_command(planner.plan.command, out);
+  if (encoded.size() > kSetupCommandBytesMax)
+    return invalid("the file's changes take more than 4 MiB: apply it in parts");
+  return std::move(planner.plan);
+}
+
+std::string hide_secrets(std::string message, const SetupSecrets& secrets) {
+  for (const auto& [name, secret] : secrets) {
+    if (secret.size() < kHiddenSecretBytesMin) continue;  // hiding a common word would show what the secret is
+    for (size_t at = message.find(secret); at != std::string::npos; at = message.find(secret, at + 1))
+      message.replace(at, secret.size(), "***");
+  }
+  return message;
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,72 @@
+// SetupService: applies setup files to a running node, and watches the node's own file. Used on shard 0.
+//
+// Always holds
+//   - apply() reads no file: its caller brings the secrets
+//   - the node's own file is applied once for each content, and only after two reads have agreed, except at the start
+//   - no file keeps the node from starting or serving
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/env/periodic_task.h"
+#include "core/env/rng.h"
+#include "core/features/setup/applier.h"
+#include "core/features/setup/record.h"
+#include "net/admin/setup/setup_plan.h"
+
+namespace ringlet::http {
+
+// The functions may block, and are empty if the owner has named no such file or directory.
+struct SetupSources {
+  using ReadSecrets = std::function<Result<SetupSecrets>(const SetupFile&)>;
+  std::string name;  // of the node's own file
+  std::function<Result<std::string>()> read_file;
+  ReadSecrets read_secrets, read_hub_secrets;
+};
+
+struct SetupReport {
+  std::vector<std::string> changes, notes, missing_consents;  // the last only after a dry run
+};
+
+class SetupService final : public PeriodicService, public setup::Applier {
+ public:
+  SetupService(Node& node, SetupSources sources);
+
+  Task<Result<SetupReport>> apply(SetupOrder order, bool is_dry_run = false);
+  Task<Result<setup::Outcome>> apply_from_hub(std::string text, uint64_t revision) override;
+  std::string exported() const override;
+  std::string problem() const override { return problem_; }
+
+  Task<Status> start()
+      override;  // waits some seconds for the own file, so that the first clients find its tables and roles
+
+ private:
+  Task<void> run() override;
+  Task<Status> apply_own_file();
+  Task<Result<SetupPlan>> commit(SetupOrder& order, bool is_dry_run);
+  Task<Result<SetupPlan>> plan(const SetupOrder& order, const CatalogState& state);
+  Task<Status> prepare(const SetupOrder& order, const SetupPlan& plan, const Schema& before,
+                       std::vector<std::string>& notes);
+  void end_first_attempt();
+
+  Node& node_;
+  const SetupSources sources_;
+  std::unique_ptr<Rng> dice_;
+  Semaphore turn_{1};
+  size_t waiting_ = 0;  // for the turn, or holding it
+
+  bool has_attempted_ = false;
+  Event attempted_;
+  std::optional<setup::Content> seen_, settled_;  // at the last read; what needs no more work
+  Instant retry_at_{};
+  Duration retry_pause_{};
+  std::string problem_;
+};
+
+SetupService& add_setup(Node& node, SetupSources sources);  // to a data node, after its features
+
+}  // namespace ringlet::http
