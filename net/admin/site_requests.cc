@@ -7,7 +7,7 @@
 #include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub.h"
 #include "core/features/fleet/sites/hub_client.h"
-#include "core/features/fleet/updates/install_plan.h"
+#include "core/features/fleet/updates/rollouts.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/shapes.h"
@@ -92,9 +92,18 @@ Result<std::string> sites_json(const Call& call, const std::vector<SiteLine>& li
   return "{\"sites\":[" + sites + "]," + dump(json).substr(1);
 }
 
-Task<Response> list_sites(const Call& call, Hub* hub) {
+// A site repeats its last error until it gets another setup.
+void drop_errors_of_removed_setups(const std::vector<ListedRollout>& offered, std::vector<SiteLine>& lines) {
+  for (SiteLine& line : lines)
+    if (auto& setup = line.total.setup; setup && std::ranges::count(offered, setup->id, &ListedRollout::id) == 0)
+      setup->detail.clear();
+}
+
+Task<Response> list_sites(const Call& call, Node& node) {
+  Hub* const hub = node.find_service<Hub>();
   if (hub == nullptr) co_return answer(sites_json(call, {}, {}, {}));
-  const auto lines = co_await hub->list();
+  auto lines = co_await hub->list();
+  if (lines) drop_errors_of_removed_setups(list_rollouts(node.catalog()), *lines);
   co_return lines ? answer(sites_json(call, *lines, hub->restores(), hub->unknown_sites())) : refuse(lines.error());
 }
 
@@ -237,7 +246,7 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
                           "`findings`, `disk_free_bytes`, `disk_total_bytes`, `version`, `lacks_ca`, "
                           "`allows_diagnosis`, `setup_revision` (null if it takes no setups) and `setup_error`. "
                           "`unknown` has the names under which unknown sites have tried to log in."),
-             [&node](const Call& call) { return list_sites(call, node.find_service<Hub>()); });
+             [&node](const Call& call) { return list_sites(call, node); });
   routes.add(
       RouteSpec("POST", "/api/v1/sites", Need::administrator, "Invites or changes a site, as `ringlet site` does.")
           .field("action", field::string.required().one_of("invite|set|revoke|remove|reviewed|noted|diagnose"),

@@ -116,6 +116,8 @@ def three_changes() -> None:
         done(fleet.offer(altered))
         fleet.wait_for_error("not signed with the key")
         assert "site0 has not applied a setup: " in done(fleet.ask("site", "list")).out
+        done(fleet.ask("rollout", "remove", "setup"))
+        assert not any(fleet.column("setup_error"))
         for site in sites:
             assert "cold22/{unit}" in json.dumps(site.api("mqtt")) and site.api("alerts")["rules"][0]["limit"] == 22
             assert "'22d'" in done(ringlet("cql", "--port", site.port, "-e", "DESCRIBE TABLE plant.cold")).out
