@@ -9,7 +9,7 @@ namespace {
 
 constexpr uint8_t kUplinkMessageVersion = 1, kAnswerKind = 0xFF;
 constexpr uint8_t kKnown = 1, kFailing = 2, kCopying = 4;
-constexpr uint8_t kChecked = 1, kNeedsOperator = 2, kMetered = 4, kOverBudget = 8, kSuspect = 16;
+constexpr uint8_t kChecked = 1, kNeedsOperator = 2, kMetered = 4, kOverBudget = 8, kSuspect = 16, kUnsent = 32;
 constexpr uint64_t kBufferAgeMicrosMax = uint64_t{1} << 50;
 constexpr Duration kPeerAnswerWithin = seconds(3);
 
@@ -44,10 +44,11 @@ void encode_report(const UplinkReport& report, ByteWriter& out) {
   out.signed_vint(report.trouble_since.raw);
   out.u8(static_cast<uint8_t>((report.is_checked ? kChecked : 0) | (report.needs_operator ? kNeedsOperator : 0) |
                               (report.month_bytes > 0 ? kMetered : 0) | (report.is_over_budget ? kOverBudget : 0) |
-                              (report.has_suspect_rows ? kSuspect : 0)));
+                              (report.has_suspect_rows ? kSuspect : 0) | (report.unsent_deletions > 0 ? kUnsent : 0)));
   out.sized_bytes(report.trouble);
   out.sized_bytes(report.failing_row);
-  if (report.month_bytes > 0) out.unsigned_vint(report.month_bytes);  // only from format version 3 on
+  if (report.month_bytes > 0) out.unsigned_vint(report.month_bytes);            // only from format version 3 on
+  if (report.unsent_deletions > 0) out.unsigned_vint(report.unsent_deletions);  // and 4
 }
 
 UplinkReport decode_report(ByteReader& in) {
@@ -64,6 +65,7 @@ UplinkReport decode_report(ByteReader& in) {
   report.is_over_budget = (flags & kOverBudget) != 0;
   report.has_suspect_rows = (flags & kSuspect) != 0;
   if ((flags & kMetered) != 0) report.month_bytes = in.unsigned_vint();
+  if ((flags & kUnsent) != 0) report.unsent_deletions = in.unsigned_vint();
   return report;
 }
 

@@ -11,10 +11,12 @@
 //   Version 5 appends to each of these tables: the removal mark, vint seconds of grace.
 //   Version 6 appends to each of these tables the ranges that were sent (flag bit 3: doubted), and to the record: vint month, bytes,
 //   seconds, other month, other bytes and resend ID. It is written only if one of them is set.
+//   Version 7 has the vint number of unsent deletions after the resend ID. It is written only if there are any.
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
 //   Version 2 appends: u8 flags (bit 0 adds columns, bit 1 append only). It is written only if a flag is set.
 //   Version 3 appends: vint seconds between rounds, vint bytes a month, site. It is written only with one of them, or with a table "*".
+//   Version 4 appends: vint format, URL, authorization, vint seconds of gathering. It is written only with one of them.
 // Marks, version 1: u8 version, vint n, n x (u64 id, store, vint copies).
 #include "core/features/uplink/records.h"
 
@@ -52,8 +54,8 @@ static void fields_of(Fields& f, WriteRange& p) {
 namespace {
 
 constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kBackfillProgressVersion = 4;
-constexpr uint8_t kRemovalsProgressVersion = 5, kFleetProgressVersion = 6;
-constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3;
+constexpr uint8_t kRemovalsProgressVersion = 5, kFleetProgressVersion = 6, kUrlProgressVersion = 7;
+constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3, kUrlEntryVersion = 4;
 constexpr size_t kNameBytesMax = 48;
 
 template <class T>
@@ -63,8 +65,9 @@ void list_fields(Fields& f, std::vector<T>& all) {
 }
 
 void entry_fields(Fields& f, UplinkSettings& s) {
-  const uint8_t written = s.adds_columns || s.is_append_only ? kEntryWithFlagsVersion : kVersion;
-  const uint8_t version = f.version(s.has_fleet_options() ? kFleetEntryVersion : written, kVersion, kFleetEntryVersion);
+  uint8_t written = s.adds_columns || s.is_append_only ? kEntryWithFlagsVersion : kVersion;
+  if (s.has_fleet_options()) written = kFleetEntryVersion;
+  const uint8_t version = f.version(s.has_url_options() ? kUrlEntryVersion : written, kVersion, kUrlEntryVersion);
   f(s);
   f.big_endian(s.id);
   f(s.certificate, s.key, s.consistency, s.is_keep_bytes_explicit, s.copies);
@@ -72,13 +75,21 @@ void entry_fields(Fields& f, UplinkSettings& s) {
   for (UplinkTable& table : s.tables) f(table.route.key_names);
   if (version >= kEntryWithFlagsVersion) f.flags({&s.adds_columns, &s.is_append_only});
   if (version >= kFleetEntryVersion) f(s.every_seconds, s.bytes_per_month, s.site);
+  if (version >= kUrlEntryVersion) {
+    f.choice(s.format, UplinkFormat::json);
+    f(s.url, s.authorization, s.gather_seconds);
+    f.secret(!s.url.empty(), "the URL of uplink ", s.name);
+    f.secret(!s.authorization.empty(), "the authorization of uplink ", s.name);
+    f.require(s.gather_seconds <= kUplinkGatherSecondsMax &&
+              (s.format != UplinkFormat::cql || (s.url.empty() && s.authorization.empty())));
+  }
   f.require(s.every_seconds <= kUplinkEverySecondsMax && (s.site.empty() || is_uplink_name(s.site)));
   f.require(s.id != 0 && is_uplink_name(s.name) && !s.to.empty());
   f.require(!s.tables.empty() && s.tables.size() <= kUplinkTablesMax);
 }
 
 void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
-  const uint8_t version = f.version(written, kVersion, kFleetProgressVersion);
+  const uint8_t version = f.version(written, kVersion, kUrlProgressVersion);
   f(p.shard_count, p.cursors, p.losses, p.refused_rows);
   if (version < kProgressVersion) return;
   f(p.waited_seconds);
@@ -100,6 +111,7 @@ void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
   });
   if (version < kFleetProgressVersion) return;
   f(p.meter.month, p.meter.bytes, p.meter.seconds, p.meter.other_month, p.meter.other_bytes, p.resend_id);
+  if (version >= kUrlProgressVersion) f(p.unsent_deletions);
   f.until_end(p.serials);
 }
 
@@ -113,14 +125,19 @@ void restore_uplinks(const EntryRestore& restore) {
       notes.push_back("left the existing uplink " + name + " unchanged");
     } else if (!uplink || uplink->name != name) {
       notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
-    } else if (restore.active < kBackfillFormat && uplink->has_fleet_options()) {
+    } else if (const bool has_url = uplink->format != UplinkFormat::cql;
+               has_url ? restore.active < kUrlUplinksFormat
+                       : restore.active < kBackfillFormat && uplink->has_fleet_options()) {
       notes.push_back("the uplink " + name + " was not restored, because its options need format version " +
-                      to_string(kBackfillFormat) + ": run `ringlet ring finalize`, then add it again");
+                      to_string(has_url ? kUrlUplinksFormat : kBackfillFormat) +
+                      ": run `ringlet ring finalize`, then add it again");
     } else if (count >= kUplinksMax) {
       notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
                       counted(count, "uplink"));
     } else {
       ++count;
+      uplink->paused |= has_url && !restore.takes_over;  // a test of a backup must not write to production
+      if (restore.active < kUrlUplinksFormat) uplink->gather_seconds = 0;
       uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
       if (restore.active < kBackfillFormat && (uplink->adds_columns || uplink->is_append_only)) {
         uplink->adds_columns = uplink->is_append_only = false;
@@ -236,6 +253,7 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
     heir.losses.add(one.losses);
     heir.refused_rows += one.refused_rows;
     heir.expired_rows += one.expired_rows;
+    heir.unsent_deletions += one.unsent_deletions;
     for (const HubSerial& serial : one.serials) add_serial(heir.serials, serial, SIZE_MAX);
     if (s < shards) {
       heir.meter = one.meter;
@@ -313,7 +331,8 @@ void add_serial(std::vector<HubSerial>& serials, HubSerial serial, size_t runs_m
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
   bool is_of_fleet = progress.meter != UplinkMeter{} || progress.resend_id != 0 || !progress.serials.empty();
   for (const auto& [table, ranges] : progress.ranges) is_of_fleet |= !ranges.sent.empty();
-  const uint8_t newest = is_of_fleet ? kFleetProgressVersion : kRemovalsProgressVersion;
+  uint8_t newest = is_of_fleet ? kFleetProgressVersion : kRemovalsProgressVersion;
+  if (progress.unsent_deletions > 0 && format >= kUrlUplinksFormat) newest = kUrlProgressVersion;
   const uint8_t ring_version = format < kBackfillFormat ? kRingProgressVersion : newest;
   const uint8_t version = format < kRingUplinksFormat ? kProgressVersion : ring_version;
   return encode_record(progress, [version](Fields& f, UplinkProgress& p) { progress_fields(f, p, version); });

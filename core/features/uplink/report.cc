@@ -19,6 +19,7 @@ void UplinkReport::add(const UplinkReport& more) {
   failing_rows += more.failing_rows;
   losses.add(more.losses);
   expired_rows += more.expired_rows;
+  unsent_deletions += more.unsent_deletions;
   month_bytes += more.month_bytes;
   is_over_budget = is_over_budget || more.is_over_budget;
   newest_sent = std::max(newest_sent, more.newest_sent);

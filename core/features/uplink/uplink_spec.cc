@@ -65,6 +65,9 @@ constexpr Metric kUplinks[] = {
     {"ringlet_uplink_lost_rows", "gauge", "uplink",
      "Rows dropped by the backlog's limits or expired in it, until cleared by `ringlet uplink noted`.",
      [](Samples& m) { per_uplink(m, [](const auto& u) { return u.report.losses.rows; }); }},
+    {"ringlet_uplink_unsent_deletions", "gauge", "uplink",
+     "Deletions that line protocol cannot express, until cleared by `ringlet uplink noted`.",
+     [](Samples& m) { per_uplink(m, [](const auto& u) { return u.report.unsent_deletions; }); }},
     {"ringlet_uplink_trouble", "gauge", "uplink", "1 while the uplink has a delivery problem or is stalled.",
      [](Samples& m) {
        per_uplink(m, [](const auto& u) {

@@ -25,6 +25,7 @@ void BacklogReader::rewind(std::vector<std::string> withheld) {
   MUST(!is_stopped_);
   withheld_ = std::move(withheld);
   mapper_.reset();
+  end_gathering();
   table_.rewind();
 }
 
@@ -70,6 +71,10 @@ WriteQueue::Number BacklogReader::first_unread_segment() const {
 
 // The newest writes leave room for old ones, so that neither waits for all of the other.
 Status BacklogReader::read_buffer(RowPage& page) {
+  if (!table_.queue.can_gather()) end_gathering();
+  const bool is_gathering = account_.now() < gathers_until_;
+  if (is_gathering && !page.placement) return {};
+  bool has_own = false;
   if (table_.is_reading() || table_.backfill.has_work()) page.room = page.room.half();
   const bool takes_others = account_.now() >= others_at_;
   const WriteQueue::Number last_segment = page.is_ordered ? first_unread_segment() : UINT64_MAX;
@@ -78,9 +83,12 @@ Status BacklogReader::read_buffer(RowPage& page) {
     const auto& [number, write] = *at++;  // reading a write may erase it
     if (write.is_taken || write.segment > last_segment) continue;
     const auto sender = page.placement ? replicas_.sender_of(*page.placement, write.token) : std::nullopt;
-    if (sender && !(takes_others && replicas_.has_passed(*sender, write.rows, write.arrived))) continue;
+    if (sender ? !(takes_others && replicas_.has_passed(*sender, write.rows, write.arrived)) : is_gathering) continue;
+    has_own |= !sender;
     TRY_STATUS(read_write(page, number));
   }
+  if (has_own && page.room.any())
+    gathers_until_ = account_.now() + seconds(static_cast<int64_t>(account_.settings->gather_seconds));
   if (takes_others && page.room.any()) others_at_ = account_.now() + kOthersEvery;
   return {};
 }

@@ -31,7 +31,10 @@ class BacklogReader {
   const std::vector<std::string>& withheld() const { return withheld_; }  // the columns that its rows lack
   void rewind(std::vector<std::string> withheld);                         // REQUIRES: no row is in flight
 
+  // After it has yielded all new writes, the next ones are gathered for UplinkSettings::gather_seconds.
   Status read_buffer(RowPage& page);
+  Instant gathers_until() const { return gathers_until_; }
+  void end_gathering() { gathers_until_ = {}; }
   Task<Status> read_segment(RowPage& page);
   void plan_backfill(const Placement* placement, bool is_failing);  // then advance(), then read_backfill()
   Task<Status> read_backfill(RowPage& page);
@@ -73,7 +76,7 @@ class BacklogReader {
   std::vector<std::string> withheld_;
   std::optional<RowMapper> mapper_;
   Scan scan_;
-  Instant others_at_;
+  Instant others_at_, gathers_until_;
 };
 
 }  // namespace ringlet

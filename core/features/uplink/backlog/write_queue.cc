@@ -268,6 +268,11 @@ bool WriteQueue::has_due_rows() const {
   return !buffer_.empty() || std::ranges::any_of(segments_, is_due);
 }
 
+bool WriteQueue::can_gather() const {
+  return buffer_bytes_ < buffer_bytes_max_ / 3 &&
+         std::ranges::none_of(segments_, [](const auto& one) { return one.second.needs_flush(); });
+}
+
 bool WriteQueue::is_empty() const {
   return buffer_.empty() && std::ranges::none_of(segments_, [](const auto& one) { return one.second.has_spilled; });
 }

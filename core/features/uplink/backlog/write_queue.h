@@ -127,6 +127,7 @@ class WriteQueue {
   RowSpan waiting() const;
   uint64_t waiting_bytes() const;
   bool is_empty() const;
+  bool can_gather() const;    // the buffer has room for a burst, and nothing has spilled
   bool has_due_rows() const;  // that are not held
 
  private:

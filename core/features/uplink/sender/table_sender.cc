@@ -61,6 +61,7 @@ TableSender::TableSender(UplinkBacklog& backlog, TableBacklogRef table, UplinkCo
 
 void TableSender::retry_now() {
   blocked_until_ = poll_at_ = segment_at_ = backfill_at_ = {};
+  reader_.end_gathering();
   schema_.match_soon();
   schema_.check_soon();
   scheduler_.retry_now();
@@ -152,7 +153,9 @@ Task<Instant> TableSender::send(bool may_open_segment) {
   if (is_stopped() || (has_read && (can_fill_up || selection.empty()))) co_return now;
   if (selection.empty()) {
     const Instant due = can_send && now >= blocked_until_ ? scheduler_.retry_at() : std::max(send_at, blocked_until_);
-    co_return std::min({due, flush_at, backfill_at_ > now ? backfill_at_ : kNever, placement ? poll_at_ : kNever});
+    const auto if_later = [now](Instant at) { return at > now ? at : kNever; };
+    co_return std::min(
+        {due, flush_at, if_later(backfill_at_), if_later(reader_.gathers_until()), placement ? poll_at_ : kNever});
   }
   if (placement) {
     std::set<uint64_t> asked;

@@ -27,6 +27,11 @@ Status check_wildcard(const UplinkTable& wanted) {
 Status check_settings(const UplinkSettings& settings, const Schema& schema, const std::vector<UplinkTable>& before) {
   if (!is_uplink_name(settings.name))
     return fail(Errc::invalid, "an uplink name may contain only letters, digits, - and _, and at most 48 characters");
+  if ((settings.format == UplinkFormat::cql) != settings.url.empty() ||
+      (settings.url.empty() && !settings.authorization.empty()))
+    return fail(
+        Errc::invalid,
+        "an uplink to a URL needs --format line-protocol or json, and no other uplink has them or an authorization");
   if (settings.to.empty()) return fail(Errc::invalid, "an uplink needs an address to send to");
   if (settings.tables.empty() || settings.tables.size() > kUplinkTablesMax)
     return fail(Errc::invalid, "an uplink must have 1 to " + std::to_string(kUplinkTablesMax) + " tables");

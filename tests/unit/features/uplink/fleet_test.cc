@@ -34,6 +34,26 @@ TEST_SUITE("uplink options for fleets") {
     for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
   }
 
+  TEST_CASE("a URL, gathering and unsent deletions have frozen bytes") {
+    UplinkSettings one{.name = "c", .to = {{"h", 1}}, .tables = {{"k", "t", {"k", "t", {}}}}, .id = 1};
+    const std::string plain = to_hex(encode_uplink_entry(one));
+    one.format = UplinkFormat::json;
+    one.url = "u";
+    one.authorization = "a";
+    one.gather_seconds = 5;
+    CHECK_EQ(to_hex(encode_uplink_entry(one)), "04" + plain.substr(2) + "00000000020175016105");
+    CHECK(decode_uplink_entry(encode_uplink_entry(one)).value() == one);
+
+    const UplinkProgress progress{.serials = {{1, 2}}, .unsent_deletions = 9};
+    const Bytes stored = encode_progress(progress, kUrlUplinksFormat);
+    CHECK_EQ(to_hex(stored), "07" + to_hex(encode_progress({}, kUrlUplinksFormat)).substr(2) + "000000000000090102");
+    CHECK(decode_progress(stored).value() == progress);
+
+    const UplinkAnswer answer{.report = {.unsent_deletions = 9}};
+    CHECK(to_hex(encode_uplink_answer(answer)).ends_with("2100000900"));
+    CHECK(decode_uplink_answer(encode_uplink_answer(answer)).value() == answer);
+  }
+
   TEST_CASE("a peer's report has the month's bytes") {
     const UplinkAnswer answer{.report = {.month_bytes = 9, .is_over_budget = true}};
     CHECK(to_hex(encode_uplink_answer(answer)).ends_with("0d00000900"));
