@@ -59,7 +59,7 @@ ringlet_folder(core/features/uplink LINKS core/formats/cassandra core/features/r
 ringlet_folder(core/features/rollup LINKS core/features/retention)
 ringlet_folder(core/features/ingest LINKS core/features/spec)
 ringlet_folder(core/features/influxql LINKS core/influxql core/features/uplink core/features/ingest core/features/rollup)
-ringlet_folder(core/features/fleet/intake LINKS core/features/ingest core/features/uplink)
+ringlet_folder(core/features/fleet/intake LINKS core/features/ingest core/features/rollup core/features/uplink)
 ringlet_folder(core/features/jobs LINKS core/node)
 ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/spec)
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
