@@ -135,6 +135,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "uplink create-table", {kUnset, "yes", "yes", "without permission"}, "uplink"},
       {kScene, "uplink rate", {kUnset, "1000000"}, "uplink"},
       {kScene, "uplink every seconds", {kUnset, kUnset, "2", "60"}, "uplink"},
+      {kScene, "uplink gather seconds", {kUnset, "5"}, "uplink"},
       {kScene, "uplink monthly bytes", {kUnset, kUnset, "100000"}, "uplink"},
       {kScene, "uplink site", {kUnset, "north"}, "uplink"},
       {kScene, "uplink wildcard", {kUnset, "if it creates tables"}, "uplink"},

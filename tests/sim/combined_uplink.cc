@@ -241,6 +241,7 @@ class UplinkFeature final : public Feature {
     settings.bytes_per_second = static_cast<uint64_t>(plan_.number("uplink rate"));
     settings.is_append_only = plan_.has("uplink append-only");
     settings.every_seconds = static_cast<uint64_t>(plan_.number("uplink every seconds"));
+    settings.gather_seconds = static_cast<uint64_t>(plan_.number("uplink gather seconds"));
     settings.bytes_per_month = static_cast<uint64_t>(plan_.number("uplink monthly bytes"));
   }
 
