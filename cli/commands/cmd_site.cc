@@ -238,7 +238,10 @@ void add_hub(CommandLine& line) {
   Verb* command = line.add_verb("hub", "on a site: join a hub, or show the link to it");
   auto work = std::make_shared<HubWork>();
   command->add_option("token", &work->token, "from `ringlet site add`")->type_name("TOKEN");
-  command->add_option("--every", &work->every, "collect rows and send them this often (default: at once)")
+  command
+      ->add_option(
+          "--every", &work->every,
+          "collect rows and send them this often (default: at once, but steady traffic is gathered for up to 5s)")
       ->type_name("TIME");
   command->add_option("--report-every", &work->report_every, "how often the site reports its health (default: 15m)")
       ->type_name("TIME");

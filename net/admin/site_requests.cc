@@ -274,15 +274,17 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
                  .returns("`state` (`none`, `joining`, `joined` or `rejected`), `site`, `addresses`, `keyspaces`, "
                           "`unsent_tables`, `last_report_ms` and `trouble`."),
              hub);
-  routes.add(RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")
-                 .field("action", field::string.required().one_of("join|report|leave"), "`join`, `report` or `leave`.")
-                 .field("token", field::string.used(kJoinsHub), "The invitation.")
-                 .field("every_seconds", field::integer.used(kJoinsHub), "How often rows are sent. Default: at once.")
-                 .field("report_seconds", field::integer.used(kJoinsHub), "How often the site reports. Default: 900.")
-                 .field("keep_trying", field::boolean.used(kJoinsHub), "Joins later if the hub is unreachable.")
-                 .example(R"({"action": "report"})")
-                 .returns("The same as GET."),
-             hub);
+  routes.add(
+      RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")
+          .field("action", field::string.required().one_of("join|report|leave"), "`join`, `report` or `leave`.")
+          .field("token", field::string.used(kJoinsHub), "The invitation.")
+          .field("every_seconds", field::integer.used(kJoinsHub),
+                 "How often rows are sent. Default: at once, but steady traffic is gathered for up to five seconds.")
+          .field("report_seconds", field::integer.used(kJoinsHub), "How often the site reports. Default: 900.")
+          .field("keep_trying", field::boolean.used(kJoinsHub), "Joins later if the hub is unreachable.")
+          .example(R"({"action": "report"})")
+          .returns("The same as GET."),
+      hub);
 }
 
 }  // namespace ringlet::http

@@ -20,6 +20,7 @@ namespace {
 constexpr const char* kKnownRestoreSetting = "hub-restore";
 constexpr Duration kCallTimeout = seconds(60), kFindingsPause = seconds(10), kOlderHubPause = seconds(21600);
 constexpr uint64_t kFirstRetrySeconds = 15, kFirstRejectedSeconds = 120, kRejectedSecondsMax = uint64_t{4} * 3600;
+constexpr uint64_t kHubGatherSeconds = 5;
 constexpr uint32_t kFailuresBeforeFinding = 7;  // about a quarter of an hour
 
 bool is_rejection(const Status& outcome) {
@@ -372,7 +373,10 @@ Task<Status> HubClient::finish_join() {
   if (done && uplink()) {
     done = co_await uplinks.change(kHubUplink, std::move(edit));
   } else if (done) {
-    if (const auto added = co_await uplinks.add(uplink_for(entry)); !added) done = fail(added.error());
+    UplinkSettings settings = uplink_for(entry);
+    if (!entry.every_seconds && node_.catalog().format() >= kUrlUplinksFormat)
+      settings.gather_seconds = kHubGatherSeconds;
+    if (const auto added = co_await uplinks.add(std::move(settings)); !added) done = fail(added.error());
   }
   entry.new_secret.clear();
   if (done)
