@@ -25,14 +25,34 @@ std::string shown_seconds(const Json& json, const char* name) {
   return std::to_string(count) + "s";
 }
 
+std::string shown_tags(const Json& tags) {
+  std::string text;
+  for (const auto& [name, values] : tags.items()) {
+    text.append(" ").append(name);
+    for (char separator = '='; const Json& value : values)
+      text += std::exchange(separator, '|') + value.get<std::string>();
+  }
+  return printable(text);
+}
+
 std::string alert_condition(const Json& rule) {
   const std::string lasts = rule.at("for_seconds") == 0 ? "" : " for " + shown_seconds(rule, "for_seconds");
   if (rule.contains("level")) return "health " + shown_member(rule, "level") + lasts;
   std::string text = shown_member(rule, "keyspace") + "." + shown_member(rule, "table");
-  for (const auto& [name, value] : rule.at("tags").items())
-    text += printable(" " + name + "=" + value.get<std::string>());
-  if (!rule.contains("limit")) return text + " silent" + lasts;
-  for (const char* name : {"column", "kind", "limit"}) text += " " + shown_member(rule, name);
+  text += shown_tags(rule.at("tags")) + shown_tags(rule.value("tag_lists", Json::object()));
+  if (!rule.value("column", "").empty()) text += " " + shown_member(rule, "column");
+  text += " " + shown_member(rule, "kind");
+  if (rule.contains("text")) text += " " + shown_member(rule, "text");
+  if (!rule.contains("limit")) return text + lasts;
+  if (rule.contains("lower")) {
+    const auto shown = [&rule](const char* name, const char* otherwise) {
+      return shown_member(rule, rule.at(name).is_null() ? otherwise : name);
+    };
+    const std::string band = shown_member(rule, "lower") + " to " + shown_member(rule, "limit");
+    const std::string clear = shown("lower_clear", "lower") + " to " + shown("clear", "limit");
+    return text + " " + band + lasts + (clear == band ? "" : ", clears at " + clear);
+  }
+  text += " " + shown_member(rule, "limit");
   return text + lasts + (rule.at("clear").is_null() ? "" : ", clears at " + shown_member(rule, "clear"));
 }
 
@@ -54,10 +74,17 @@ std::string alert_rules_text(const Json& overview) {
     std::string to;
     for (const Json& each : rule.at("to")) to += (to.empty() ? "" : ",") + printable(each.get<std::string>());
     rows.push_back({name, alert_condition(rule), to.empty() ? "nobody" : to});
+    if (rule.value("remind_seconds", 0) != 0)
+      rows.back()[1] += ", reminds every " + shown_seconds(rule, "remind_seconds");
     for (const char* count : {"series", "pending", "firing"})
       rows.back().push_back(rule.at("evaluated_ms").is_null() ? "-" : shown_member(rule, count));
     if (!rule.at("muted_until_ms").is_null())
       notes += name + " is muted until " + shown_time(rule, "muted_until_ms") + "\n";
+    for (const Json& mute : rule.value("mutes", Json::array()))
+      notes += name + " is muted for" + shown_tags(mute.at("tags")) + " until " + shown_time(mute, "until_ms") + "\n";
+    if (const auto skipped = rule.value("skipped_rows", uint64_t{0}); skipped > 0)
+      notes += name + " has skipped " + counted(skipped, "row") + " of its table as more than " +
+               shown_seconds(rule, "late_seconds") + " late: unless that was an import, check --late and the clocks\n";
     if (rule.at("error") != "")
       notes += name + " cannot be evaluated: " + shown_member(rule, "error") + "\n";
     else if (rule.contains("late_seconds") && !rule.at("evaluated_ms").is_null() && rule.at("series") == 0)

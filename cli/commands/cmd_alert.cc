@@ -18,13 +18,17 @@ namespace {
 
 constexpr AlertFlag kAlertFlags[] = {
     {"--table", "KEYSPACE.TABLE", "table", "the table to watch"},
-    {"--column", "COLUMN", "column", "the column for --above or --below"},
+    {"--column", "COLUMN", "column", "the column to watch; with --silent it is optional"},
     {"--above", "NUMBER", "limit", "fire when a value is greater than this"},
-    {"--below", "NUMBER", "limit", "fire when a value is less than this"},
+    {"--below", "NUMBER", "lower", "fire when a value is less than this; with --above it makes a band"},
+    {"--equals", "TEXT", "text", "fire while the column has this text"},
     {"--clear", "NUMBER", "clear", "the value at which the alert ends (default: the limit)"},
+    {"--lower-clear", "NUMBER", "lower_clear", "the same for the lower limit of a band"},
+    {"--remind", "DURATION", "remind_seconds", "repeat the message at this interval while an alert fires (0: never)"},
     {"--for", "DURATION", "for_seconds",
      "how long a value or finding must last, such as 5m; for mute: how long to mute"},
-    {"--silent", "DURATION", "for_seconds", "fire when a series has had no row for this long"},
+    {"--silent", "DURATION", "for_seconds",
+     "fire when a series has had no row, or no value in --column, for this long"},
     {"--health", "LEVEL", "level", "fire for health findings from this level up"},
     {"--every", "DURATION", "every_seconds", "the interval of evaluations (default: 30s) or heartbeats (default: 1m)"},
     {"--late", "DURATION", "late_seconds", "ignore rows that are older than this (default: 1h)"},
@@ -33,9 +37,9 @@ constexpr AlertFlag kAlertFlags[] = {
 void add_alert_flags(Verb& verb, AlertWork& work) {
   work.verb = &verb;
   verb.add_option("name", &work.name, "the rule or destination")->type_name("NAME");
-  verb.add_option("--to", &work.to, "a rule's destinations, or a destination's recipients, separated by commas")
-      ->type_name("NAMES");
-  verb.add_option("--tag", &work.tags, "watch only series with this tag; repeat it to require several")
+  verb.add_option("--to", &work.to, "the rule's destinations, separated by commas")->type_name("NAMES");
+  verb.add_option("--tag", &work.tags,
+                  "only series with this tag; repeat it to require several tags, or to list a rule's values of one")
       ->type_name("TAG=VALUE");
   work.add_flags(verb, kAlertFlags);
   add_destination_flags(verb, work);
@@ -44,30 +48,46 @@ void add_alert_flags(Verb& verb, AlertWork& work) {
   verb.find("--health")->one_of({"note", "warn", "bad"});
   for (const char* other : {"--table", "--tag", "--late", "--column", "--clear"})
     verb.find("--health")->excludes(verb.find(other));
-  for (const char* other : {"--for", "--column", "--clear"}) verb.find("--silent")->excludes(verb.find(other));
+  for (const char* other : {"--for", "--clear"}) verb.find("--silent")->excludes(verb.find(other));
   add_admin_options(verb, work.admin);
 }
 
 Status take_rule(AlertWork& work) {
   const bool is_new = work.action == "add";
   int kinds = 0;
-  for (const std::string kind : {"above", "below", "silent", "health"})
+  for (const std::string kind : {"above", "below", "equals", "silent", "health"})
     if (work.has("--" + kind) && ++kinds == 1) work.body["kind"] = kind;
-  if (kinds > 1 || (is_new && kinds == 0))
-    return fail(Errc::config, "specify exactly one of --above, --below, --silent and --health");
-  if (is_new && work.body.contains("limit") && !work.has("--column"))
+  const bool is_band = work.has("--above") && work.has("--below");
+  if (kinds > (is_band ? 2 : 1) || (is_new && kinds == 0))
+    return fail(
+        Errc::config,
+        "specify exactly one of --above, --below, --equals, --silent and --health, or the first two for a band");
+  if (is_new && !work.has("--silent") && !work.has("--health") && !work.has("--column"))
     return fail(Errc::config, "--" + work.body["kind"].get<std::string>() + " requires --column");
+  if (is_band) work.body["kind"] = "outside";
   if (work.has("--table") || (is_new && !work.has("--health"))) {
     const auto [keyspace, table] = split_name(work.values["--table"]);
     if (keyspace.empty() || table.empty()) return fail(Errc::config, "specify the table as --table KEYSPACE.TABLE");
     work.body["keyspace"] = keyspace;
     work.body["table"] = table;
   }
+  return {};
+}
+
+Status take_alert_tags(AlertWork& work) {
+  std::map<std::string, std::vector<std::string>> values;
   for (const std::string& tag : work.tags) {
     const std::string name = tag.substr(0, tag.find('='));
-    if (name.empty() || name == tag || work.body["tags"].contains(name))
-      return fail(Errc::config, "--tag '" + printable(tag) + "': write TAG=VALUE, once for each tag");
-    work.body["tags"][name] = tag.substr(name.size() + 1);
+    if (name.empty() || name == tag) return fail(Errc::config, "--tag '" + printable(tag) + "': write TAG=VALUE");
+    values[name].push_back(tag.substr(name.size() + 1));
+  }
+  for (const auto& [name, list] : values) {
+    if (list.size() == 1)
+      work.body["tags"][name] = list.front();
+    else if (work.action == "add" || work.action == "set")
+      work.body["tag_lists"][name] = list;
+    else
+      return fail(Errc::config, "--tag " + printable(name) + " is given twice: run the command once for each value");
   }
   return {};
 }
@@ -75,6 +95,7 @@ Status take_rule(AlertWork& work) {
 Status prepare(AlertWork& work) {
   if (work.name.contains("://")) return fail(Errc::config, "a URL is not a name: pass it with --url");
   TRY_STATUS(take_alert_flags(work));
+  TRY_STATUS(take_alert_tags(work));
   if (work.action == "add" || work.action == "set") TRY_STATUS(take_rule(work));
   if (work.action.ends_with("set")) {
     if (work.body.empty()) return fail(Errc::config, "specify what to change");
@@ -96,7 +117,29 @@ int list_history(const AlertWork& work) {
   return show(work, get(work, "/history" + query), alert_history_text);
 }
 
-int store_rule(const AlertWork& work) { return show(work, send(work, "POST", ""), alert_rules_text); }
+bool lists_band(const std::string& response, const std::string& name) {
+  const Json overview = Json::parse(response, nullptr, false);
+  return overview.contains("rules") && std::ranges::any_of(overview["rules"], [&name](const Json& rule) {
+           return rule.contains("lower") && rule.at("name") == name;
+         });
+}
+
+// `set` with one limit of a band keeps the other.
+int store_rule(const AlertWork& given) {
+  AlertWork work = given;
+  if (work.has("--above") != work.has("--below")) {
+    const Result<std::string> listed = work.action == "set" ? get(work) : std::string();
+    if (!listed) return show(work, listed, alert_rules_text);
+    if (lists_band(*listed, work.name)) {
+      work.body.erase("kind");
+    } else if (work.has("--below")) {
+      work.body["limit"] = given.body.at("lower");
+      work.body.erase("lower");
+    }
+  }
+  return show(work, send(work, "POST", ""), alert_rules_text);
+}
+
 int remove_rule(const AlertWork& work) { return show(work, send(work, "DELETE", ""), alert_rules_text); }
 int mute(const AlertWork& work) { return show(work, send(work, "POST", "/mute", {{"seconds", 0}}), alert_rules_text); }
 
@@ -119,17 +162,19 @@ void add_alert(CommandLine& line) {
        {"ringlet alert add quiet --to ops --table plant.readings --silent 30m", "report sensors that have stopped"},
        {"ringlet alert add health --to ops --health warn", "report problems of any node"}});
   command->checks([work] { return prepare(*work); });
-  const std::string rule = "--to --table --tag --column --above --below --clear --for --silent --health --every --late";
+  const std::string rule =
+      "--to --table --tag --column --above --below --equals --clear --lower-clear --for --silent --health --remind "
+      "--every --late";
   command->add_actions(
       work, {{"list", "", "show rules, firing alerts and destinations", list},
-             {"add", "NAME [" + rule + " --replace]", "add a rule with one of --above, --below, --silent and --health",
-              store_rule},
+             {"add", "NAME [" + rule + " --replace]",
+              "add a rule with --above, --below, both, --equals, --silent or --health", store_rule},
              {"set", "NAME [" + rule + "]", "change the given settings of a rule", store_rule},
              {"remove", "NAME", "remove a rule", remove_rule},
              {"history", "[NAME --limit]", "show changes of state", list_history},
-             {"mute", "NAME --for", "stop a rule's messages for a time", mute},
-             {"unmute", "NAME", "send a rule's messages again", mute},
-             {"dismiss", "NAME [--series]", "forget a rule's series until they report again", dismiss}});
+             {"mute", "NAME --for [--tag]", "stop a rule's messages for a time", mute},
+             {"unmute", "NAME [--tag]", "send a rule's messages again", mute},
+             {"dismiss", "NAME [--series --tag]", "forget a rule's series until they report again", dismiss}});
   add_destination_actions(*command, work);
 }
 

@@ -6,7 +6,7 @@
 
 namespace ringlet {
 
-static constexpr FormatVersion kCallsFormat{3};
+static constexpr FormatVersion kCallsFormat{3}, kProgressFormat{4};
 
 void Calls::handle(CallKind kind, Handler handler, RunsOn where) {
   handlers_[static_cast<size_t>(kind)] = {std::move(handler), where};
@@ -14,8 +14,12 @@ void Calls::handle(CallKind kind, Handler handler, RunsOn where) {
 
 bool Calls::are_offered() const { return node_.catalog().format() >= kCallsFormat; }
 
+bool Calls::offers_progress() const { return node_.catalog().format() >= kProgressFormat; }
+
 Status Calls::check(CallKind kind, const Call& call) const {
   TRY_STATUS(require_format(node_.catalog().format(), kCallsFormat, "Serving sites"));
+  if (kind == CallKind::marked_blocks || kind == CallKind::progress)
+    TRY_STATUS(require_format(node_.catalog().format(), kProgressFormat, "Taking a site's progress"));
   if (!node_.processor(call.shard).is_current(call.client.identity))
     return fail(Errc::bad_credentials, "the role has changed since the login: log in again");
   if (const SiteLogin* site = call.client.identity.site.get()) {

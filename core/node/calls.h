@@ -33,7 +33,8 @@ class Calls {
 
   explicit Calls(Node& node) : node_(node) {}
   void handle(CallKind kind, Handler handler, RunsOn where = RunsOn::shard_0);
-  bool are_offered() const;  // from any thread
+  bool are_offered() const;      // from any thread
+  bool offers_progress() const;  // likewise: the kinds `marked_blocks` and `progress`, from format version 4 on
   // On the executor of `call.shard`. `kind` may be any byte.
   Task<Result<Bytes>> answer(CallKind kind, Call call);
 

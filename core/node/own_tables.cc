@@ -26,6 +26,12 @@ Task<Result<std::vector<Bytes>>> run_as_node(Node& node, std::string statement, 
   co_return cells;
 }
 
+Task<Result<std::vector<Bytes>>> run_as_node_on_any(Node& node, std::string statement, std::vector<Bytes> values) {
+  auto cells = co_await run_as_node(node, statement, values);
+  if (cells || cells.error().code != Errc::unavailable) co_return cells;
+  co_return co_await run_as_node(node, std::move(statement), std::move(values), Consistency::one);
+}
+
 Task<Status> ensure_own_keyspace(Node& node, std::string keyspace) {
   const RingRef ring = co_await node.catalog().ring();
   const auto nodes = ring ? std::ranges::count(ring->nodes(), RingNode::State::normal, &RingNode::state) : 1;

@@ -13,6 +13,8 @@ class Node;
 // Runs a statement as the node itself. Returns the cells row after row, with null as empty. There is no paging, so use LIMIT.
 Task<Result<std::vector<Bytes>>> run_as_node(Node& node, std::string statement, std::vector<Bytes> values = {},
                                              Consistency level = Consistency::quorum);
+// The same at QUORUM, or at ONE if too few replicas are up.
+Task<Result<std::vector<Bytes>>> run_as_node_on_any(Node& node, std::string statement, std::vector<Bytes> values = {});
 
 // Creates the keyspace, or adjusts its replication factor to the number of data nodes, up to three. Cheap if it is as it should be.
 Task<Status> ensure_own_keyspace(Node& node, std::string keyspace);

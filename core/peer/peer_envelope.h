@@ -28,6 +28,7 @@ enum class PeerTag : uint8_t {
   secrets = 0x86,
   copies = 0x90,
   alerts = 0x8C,
+  late_rows = 0x8E,
   updates = 0x8D,
   mqtt_sources = 0x93,
   keys = 0x8A

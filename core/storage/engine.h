@@ -51,6 +51,7 @@ class SpaceReclaimer;
 class TableLock;
 class Truncation;
 class WriteJournal;
+class WriteObserver;
 class WriteThrottle;
 struct ShardStore;
 struct TableStore;
@@ -188,6 +189,7 @@ class Engine {
   void set_repaired(std::shared_ptr<const RepairedThrough> repaired);
   void show_repair(std::optional<StorageTask> task);             // among tasks()
   std::shared_ptr<WriteJournal>& journal() { return journal_; }  // records every write; null except in a witness ring
+  std::shared_ptr<WriteObserver>& observer() { return observer_; }  // null unless an alert rule watches a table
 
   EngineCounts counts() const;
   std::vector<StorageTask> tasks() const;                  // long work on files that runs now
@@ -248,6 +250,7 @@ class Engine {
   Event write_wanted_;
   Bytes prefix_;  // scratch of make_visible()
   std::shared_ptr<WriteJournal> journal_;
+  std::shared_ptr<WriteObserver> observer_;
   std::vector<LoggedBatch> left_batches_;
   size_t left_batch_bytes_ = 0;
   std::vector<Sequence> pins_;

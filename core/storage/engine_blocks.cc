@@ -8,6 +8,7 @@
 #include "core/storage/log/reading_codec.h"
 #include "core/storage/row_joiner.h"
 #include "core/storage/write_journal.h"
+#include "core/storage/write_observer.h"
 
 namespace ringlet {
 namespace {
@@ -87,6 +88,7 @@ void Engine::replay(const ReadingBlock& block, LogPosition end, uint64_t bytes) 
 
 void Engine::make_visible(TableStore& store, const ReadingBlock& block, LogPosition end, uint64_t log_bytes) {
   if (journal_) journal_->record(block);
+  if (observer_) observer_->written(block);
   Memtable& memtable = *store.active;
   const size_t before = memtable.bytes(), largest_before = memtable.largest_row_bytes();
   last_ = Sequence{last_.raw + 1};

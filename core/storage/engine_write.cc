@@ -13,6 +13,7 @@
 #include "core/storage/row_joiner.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/write_journal.h"
+#include "core/storage/write_observer.h"
 
 namespace ringlet {
 
@@ -198,6 +199,8 @@ void Engine::finish(WriteGroup& group, const Status& status) {
 void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
   if (journal_) [[unlikely]]
     journal_->record(store.table->id, token, encoded);
+  if (observer_) [[unlikely]]
+    observer_->written(*store.table, encoded);
   MutationReader mutation(encoded);
   prefix_.clear();
   append_partition_prefix(token, mutation.partition_key, prefix_);

@@ -264,8 +264,11 @@ void read_supported(ByteReader& in, CqlAnswer& answer) {
   for (auto options = in.big<uint16_t>(); options > 0 && !in.bad(); --options) {
     const std::string option = text_of(in);
     answer.offers_calls |= option == wire::kCallsOption;
-    for (auto values = in.big<uint16_t>(); values > 0 && !in.bad(); --values)
-      if (std::string value = text_of(in); option == "COMPRESSION") answer.compressions.push_back(std::move(value));
+    for (auto values = in.big<uint16_t>(); values > 0 && !in.bad(); --values) {
+      std::string value = text_of(in);
+      answer.offers_progress |= option == wire::kCallsOption && value == "2";
+      if (option == "COMPRESSION") answer.compressions.push_back(std::move(value));
+    }
   }
 }
 

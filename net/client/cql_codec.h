@@ -56,6 +56,7 @@ struct CqlAnswer {
   std::optional<Uuid> trace;                   // of a request that asked to be traced
   std::vector<std::string> compressions = {};  // in the response to OPTIONS, whose body is CqlVoid
   bool offers_calls = false;                   // likewise
+  bool offers_progress = false;                // likewise
   std::optional<Bytes> payload = {};           // of the response to a call, whose body is CqlVoid
 };
 

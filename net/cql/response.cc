@@ -36,12 +36,14 @@ void write_authenticate(BytesView authenticator_class, ByteWriter& out) { write_
 
 // Drivers index the first two keys without looking. Those that know shards want all five of ScyllaDB's keys or none; they then open a
 // connection to each shard, and add USING TIMEOUT to their own queries.
-void write_supported(BytesView cql_version, ShardId shard, uint16_t shard_count, ByteWriter& out, bool offers_calls) {
+void write_supported(BytesView cql_version, ShardId shard, uint16_t shard_count, ByteWriter& out, bool offers_calls,
+                     bool offers_progress) {
   out.big(static_cast<uint16_t>((shard_count > 1 ? 8 : 3) + (offers_calls ? 1 : 0)));
   write_multimap_entry("CQL_VERSION", {cql_version}, out);
   write_multimap_entry("COMPRESSION", {"lz4"}, out);
   write_multimap_entry("PROTOCOL_VERSIONS", {"3/v3", "4/v4", "5/v5"}, out);
-  if (offers_calls) write_multimap_entry(kCallsOption, {"1"}, out);
+  if (offers_calls && offers_progress) write_multimap_entry(kCallsOption, {"1", "2"}, out);
+  if (offers_calls && !offers_progress) write_multimap_entry(kCallsOption, {"1"}, out);
   if (shard_count == 1) return;
   write_multimap_entry("SCYLLA_SHARD", {std::to_string(shard.raw)}, out);
   write_multimap_entry("SCYLLA_NR_SHARDS", {std::to_string(shard_count)}, out);

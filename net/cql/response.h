@@ -15,7 +15,7 @@ inline constexpr BytesView kPasswordAuthenticator = "org.apache.cassandra.auth.P
 void write_authenticate(BytesView authenticator_class, ByteWriter& out);
 // With the versions and compressions of this folder; where there are several shards, with the one that serves this connection.
 void write_supported(BytesView cql_version, ShardId shard, uint16_t shard_count, ByteWriter& out,
-                     bool offers_calls = false);
+                     bool offers_calls = false, bool offers_progress = false);
 void write_auth_challenge(BytesView token, ByteWriter& out);
 void write_auth_success(ByteWriter& out);  // no token, as PLAIN has it
 

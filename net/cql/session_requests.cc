@@ -42,7 +42,8 @@ void Session::take(const Frame& frame) {
     reader_.note_good_message();
     ByteWriter& out = writer_.begin(ResponseHead{frame.header.version(), Opcode::supported, frame.header.stream});
     write_supported(kCqlVersion, host_.shard, host_.node.shards, out,
-                    host_.calls != nullptr && host_.calls->are_offered());
+                    host_.calls != nullptr && host_.calls->are_offered(),
+                    host_.calls != nullptr && host_.calls->offers_progress());
     return writer_.end();
   }
   if (stage_ == Stage::expects_startup) {

@@ -1,8 +1,10 @@
-// Any bytes as an alert rule, a destination, a page of the ledger, a peer's message and a name from a device.
+// Any bytes as an alert rule, a destination, a page of the ledger, a message of a peer or a site, and a name from a device.
 #include "core/base/utf8.h"
 #include "core/data/json.h"
+#include "core/features/alerts/late_rows.h"
 #include "core/features/alerts/messages.h"
 #include "core/features/alerts/peers.h"
+#include "core/features/fleet/intake/site_delivery.h"
 
 using namespace ringlet;
 using namespace ringlet::alerts;
@@ -14,6 +16,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Bytes envelope = begin_envelope(PeerTag::alerts) + bytes;
   seal_envelope(envelope);
   if (const auto message = decode_peer_message(envelope)) MUST(decode_peer_message(encode(*message)));
+
+  if (const auto rows = decode_late_rows(bytes)) MUST(decode_late_rows(encode_late_rows(*rows)));
+  SiteDelivery site = decode_site_delivery(bytes).value_or(SiteDelivery{});
+  BytesView payload = bytes;
+  if (const auto mark = take_block_mark(payload)) site.add("k.t", *mark, 5, 0);
+  const ProgressWait wait{"k", 1000, 1000};
+  if (const auto progress = decode_site_progress(bytes))
+    site.add(*progress, progress_request(*progress, {&wait, 1}), 5);
+  if (const auto request = decode_progress_request(bytes)) ProgressPacer().sent({}, *request, {});
+  MUST(site.slowest_node().has_value() != site.nodes.empty() && decode_site_delivery(encode_site_delivery(site)));
 
   Ledger ledger(1);
   ledger.configure({{.id = 5}}, {{.name = "ops", .id = 3}});

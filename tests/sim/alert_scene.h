@@ -11,7 +11,12 @@ namespace ringlet::sim {
 struct ReceivedChange {
   std::string rule, series, state;
   int64_t time_ms = 0;
-  auto operator<=>(const ReceivedChange&) const = default;
+  bool is_past = false, is_unconfirmed = false;
+  std::string shown_state() const { return (is_past ? "past " : is_unconfirmed ? "unconfirmed " : "") + state; }
+  // A change is the same whether it is reported at once or as a past event.
+  auto identity() const { return std::tie(rule, series, state, time_ms); }
+  auto operator<=>(const ReceivedChange& other) const { return identity() <=> other.identity(); }
+  bool operator==(const ReceivedChange& other) const { return identity() == other.identity(); }
 };
 
 // Takes JSON at the destination "ops". The destination "dead" never responds, and all others only count their requests.
@@ -20,8 +25,10 @@ class AlertReceiver {
   enum class Link : uint8_t { works, down, loses_responses, throttles, takes_one_change };
 
   void connect(SimCluster& cluster) {
-    for (size_t m = 0; m < cluster.size(); ++m)
-      cluster.node(m).enable_services().alert_sender = std::make_shared<Port>(*this, cluster.world(m));
+    for (size_t m = 0; m < cluster.size(); ++m) connect(cluster.node(m), cluster.world(m));
+  }
+  void connect(NodeDriver& node, SimWorld& world) {
+    node.enable_services().alert_sender = std::make_shared<Port>(*this, world);
   }
 
   Link link = Link::works;
@@ -69,7 +76,9 @@ class AlertReceiver {
     for (const JsonValue& change : member(*body, "changes").items)
       if (keys_.insert(member(change, "key").text).second)
         changes.push_back({member(change, "rule").text, member(change, "series").text, member(change, "state").text,
-                           parse_timestamp_ms(member(change, "time").text).value_or(0)});
+                           parse_timestamp_ms(member(change, "time").text).value_or(0),
+                           member(change, "text").text.contains("(past event)"),
+                           member(change, "text").text.contains("(unconfirmed")});
       else
         ++duplicates;
   }

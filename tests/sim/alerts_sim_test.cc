@@ -77,8 +77,8 @@ struct AlertPlant {
     co_await wait(time);
     std::string text;
     for (; read < receiver.changes.size(); ++read)
-      text +=
-          receiver.changes[read].rule + ' ' + receiver.changes[read].series + ' ' + receiver.changes[read].state + ';';
+      text += receiver.changes[read].rule + ' ' + receiver.changes[read].series + ' ' +
+              receiver.changes[read].shown_state() + ';';
     co_return text;
   }
   Task<void> expect(std::string changes, int64_t time = 3, int line = __builtin_LINE()) {
@@ -167,7 +167,7 @@ Task<void> lasting_silence(AlertPlant& p) {
   co_await p.cql(AlertPlant::insert("a", 1, p.now()) + " USING TTL 4");
   co_await p.expect("", 6);
   co_await p.cut_power(0);
-  co_await p.expect("", 8);
+  co_await p.expect("", 3);
   co_await p.expect("quiet s=a firing;", 6);
   co_await p.cut_power(0);
   co_await p.expect("", 14);
@@ -396,6 +396,41 @@ Task<void> random_trouble(AlertPlant& p) {
   CHECK_EQ(model.without_cause(p.receiver, true), "");
 }
 
+Task<void> frequent_restarts(AlertPlant& p) {
+  Rule rule = quiet_rule();
+  rule.for_ms = rule.every_ms = 30'000;
+  co_await p.write("dead", 1);
+  co_await p.add(rule);
+  for (int restart = 0; restart < 3; ++restart) {
+    co_await p.write("alive", 1);
+    co_await p.wait(22);
+    co_await p.cut_power(0);
+  }
+  co_await p.expect("quiet s=dead firing;");
+}
+
+Task<void> out_of_order(AlertPlant& p) {
+  co_await p.cql("CREATE KEYSPACE one WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}");
+  co_await p.cql(
+      "CREATE TABLE one.t (s int, at timeuuid, v int, PRIMARY KEY (s, at)) WITH CLUSTERING ORDER BY (at DESC)");
+  co_await p.add(LimitModel::rule("one"));
+  for (const std::string sensor : {"1", "2", "3", "4"}) {
+    const auto write = [&p, &sensor, start = p.now()](int64_t age_ms, int value) {
+      return p.cql("INSERT INTO one.t (s, at, v) VALUES (" + sensor + ", minTimeuuid(" +
+                   std::to_string(start - age_ms) + "), " + std::to_string(value) + ")");
+    };
+    const std::string alert = "hot s=" + sensor;
+    co_await write(0, 20);
+    co_await p.expect("");
+    co_await write(200, 99);
+    co_await p.expect((alert + " past firing;").append(alert).append(" past resolved;"), 6);
+    co_await write(300, 99);  // the same excursion
+    co_await write(7'200'000, 99);
+  }
+  co_await p.expect("", 6);
+  CHECK_EQ(p.cluster.node(p.evaluator()).node().service<Alerts>().local_overview().rules.at(0).skipped_rows, 4);
+}
+
 Task<void> with_witness(SimCluster& cluster) {
   cluster.node(2).options().info.is_witness = true;
   AlertPlant p{cluster};
@@ -456,6 +491,11 @@ TEST_SUITE("alerts_sim") {
   TEST_CASE("sim: every change of an alert is delivered under one key, whatever fails") {
     run_plant(1, 6, random_trouble);
     run_plant(3, 3, random_trouble);
+  }
+  TEST_CASE("sim: silence adds up over restarts") { run_plant(1, 1, frequent_restarts); }
+  TEST_CASE("sim: a row out of order is evaluated and one that is too old is counted, whichever node holds them") {
+    run_plant(1, 1, out_of_order);
+    run_plant(3, 1, out_of_order);
   }
   TEST_CASE("sim: a data node sends the findings of a witness") { run_cluster(1, {}, with_witness); }
   TEST_CASE("sim: alerts need a finalized ring") {

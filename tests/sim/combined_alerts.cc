@@ -1,6 +1,7 @@
 // A limit on a table of its own, whose changes the model knows exactly, and a silence rule on k.t, which meets all that happens there.
 #include "tests/sim/alert_scene.h"
 #include "tests/sim/combined_features.h"
+#include "tests/sim/combined_freezers.h"
 
 namespace ringlet::sim::combined {
 namespace {
@@ -14,13 +15,15 @@ class AlertsFeature final : public Feature {
 
   Task<void> prepare() override {
     receiver_.connect(scene_.cluster);
-    co_return;
+    return freezers_->prepare();
   }
+  Task<void> finish() override { return freezers_->finish(); }
 
   Task<void> step(int round) override {
     if (round == 0) co_await set_up();
+    co_await freezers_->step(round);
     if (scene_.plan["alerts"] == "with outages" && scene_.chance(30))
-      receiver_.link = static_cast<Link>(scene_.below(3));
+      receiver_.link = static_cast<Link>(scene_.below(5));
     for (size_t rows = scene_.below(3); rows > 0; --rows) {
       co_await scene_.sleep(millis(2));
       const std::string sensor = std::to_string(scene_.below(3));
@@ -42,6 +45,7 @@ class AlertsFeature final : public Feature {
         co_await scene_.skip(seconds(60));
       check("every change of an alert is delivered or counted", model_.unaccounted(receiver_));
     }
+    co_await freezers_->audit(is_last);
     check("no alert changes without a cause", model_.without_cause(receiver_, has_all_rows));
     for (const ReceivedChange& change : receiver_.changes) {
       const auto is_its_row = [&](const auto& row) { return change.series.ends_with(row.first.series); };
@@ -68,12 +72,17 @@ class AlertsFeature final : public Feature {
     });
     alerts::Rule hot = LimitModel::rule("alarm");
     hot.late_ms = 86'400'000;
-    const alerts::Rule quiet{.name = "quiet",
-                             .kind = alerts::RuleKind::silent,
-                             .to = {"ops"},
-                             .keyspace = "k",
-                             .table = "t",
-                             .for_ms = 120'000};
+    alerts::Rule quiet{.name = "quiet",
+                       .kind = alerts::RuleKind::silent,
+                       .to = {"ops"},
+                       .keyspace = "k",
+                       .table = "t",
+                       .for_ms = 120'000};
+    if (scene_.chance(50)) {  // none of these changes what the model expects
+      hot.kind = alerts::RuleKind::outside;
+      hot.tag_lists["s"] = {"0", "1", "2"};
+      quiet.remind_ms = 1'800'000;
+    }
     co_await scene_.insist("a limit is added", [&](Node& node) { return node.service<Alerts>().add_rule(hot, true); });
     co_await scene_.insist("silence is watched",
                            [&](Node& node) { return node.service<Alerts>().add_rule(quiet, true); });
@@ -82,6 +91,7 @@ class AlertsFeature final : public Feature {
   Scene& scene_;
   AlertReceiver receiver_;
   LimitModel model_;
+  const FeatureRef freezers_ = freezers_feature(scene_, receiver_);
 };
 
 }  // namespace

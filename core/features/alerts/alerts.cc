@@ -9,16 +9,20 @@
 #include "core/features/alerts/edits.h"
 #include "core/features/alerts/history.h"
 #include "core/features/alerts/journal.h"
+#include "core/features/alerts/late_row_watch.h"
 #include "core/features/alerts/peers.h"
 #include "core/features/alerts/table_pass.h"
+#include "core/features/fleet/intake/delivery_records.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/node_info.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet::alerts {
 namespace {
 
 constexpr Duration kStoreWait = seconds(2), kStoreRetry = seconds(10), kReleaseEvery = seconds(1);
-constexpr size_t kMemoryPerSeries = 2048, kSeriesMax = 50'000, kFindingsMax = 10'000, kListedMax = 1000;
+constexpr Duration kLateRowsEvery = seconds(3), kChooseTablesEvery = seconds(30);
+constexpr size_t kFindingsMax = 50'000, kListedMax = 1000;
 
 class AlertService final : public Alerts {
  public:
@@ -52,7 +56,7 @@ class AlertService final : public Alerts {
   }
 
   Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override {
-    if (before.entries != after.entries) configure();
+    if (before.entries != after.entries || before.format != after.format) configure();
     if (is_active()) recording_.wake();
     co_return;
   }
@@ -85,7 +89,8 @@ class AlertService final : public Alerts {
   Task<Status> add_rule(Rule rule, bool replaces) override {
     rule.id = new_id(node_.env());
     rule.created_ms = now().ms;
-    return edit([=](const Schema& schema, const CatalogEntries& all) -> Result<SetEntry> {
+    return edit([=, this](const Schema& schema, const CatalogEntries& all) -> Result<SetEntry> {
+      TRY_STATUS(require_format(node_.catalog().format(), format_needed_by(rule), "such a rule"));
       TRY(SetEntry entry, plan_rule(all, rule, replaces));
       TRY_STATUS(check_against(rule, schema));
       return entry;
@@ -94,14 +99,20 @@ class AlertService final : public Alerts {
   Task<Status> remove_rule(std::string name) override {
     return edit([name](const Schema&, const CatalogEntries& all) { return plan_rule_removal(all, name); });
   }
-  Task<Status> mute(std::string rule, int64_t for_ms) override {
-    return edit([=, this](const Schema&, const CatalogEntries& all) { return plan_mute(all, rule, now().ms, for_ms); });
+  Task<Status> mute(std::string name, int64_t for_ms, Tags tags) override {
+    return edit([=, this](const Schema& schema, const CatalogEntries& all) -> Result<SetEntry> {
+      if (!tags.empty()) TRY_STATUS(require_format(node_.catalog().format(), kPlantRulesFormat, "muting by tag"));
+      TRY(const Rule rule, find_rule(all, name));
+      TRY_STATUS(check_series_tags(rule, tags, schema));
+      return plan_mute(all, name, now().ms, for_ms, tags);
+    });
   }
 
-  Task<Result<uint64_t>> dismiss(std::string name, std::optional<std::string> series) override {
+  Task<Result<uint64_t>> dismiss(std::string name, std::optional<std::string> series, Tags tags) override {
     CO_TRY_STATUS(check_available());
     CO_TRY(const Rule rule, find_rule(*node_.catalog().entries(), name));
-    const uint64_t count = ledger_.dismiss(rule, series, now().ms);
+    CO_TRY_STATUS(check_series_tags(rule, tags, *node_.catalog().schema()));
+    const uint64_t count = ledger_.dismiss(rule, series, now().ms, tags);
     if (series && count == 0)
       co_return fail(Errc::not_found, "the rule " + name + " has no alert for that series: see `ringlet alert`");
     requests_.enter();
@@ -124,10 +135,21 @@ class AlertService final : public Alerts {
       if (const auto found = evaluations_.find(rule.id); found != evaluations_.end()) status = found->second.status();
       status.rule = rule;
       status.is_muted = rule.is_muted(now().ms);
+      std::erase_if(status.rule.mutes, [this](const Mute& mute) { return !mute.is_active(now().ms); });
       for (const auto& [series, alert] : ledger_.alerts(rule.id)) status.firing += alert.is(State::firing) ? 1 : 0;
     }
     overview.destinations = dispatcher_.statuses();
     return overview;
+  }
+
+  void for_each_firing(const Rule& rule, const std::function<void(const Change&)>& visit) const override {
+    const int64_t now_ms = now().ms;
+    for (const auto& [series, alert] : ledger_.alerts(rule.id)) {
+      if (!alert.is(State::firing)) continue;
+      Change shown = *alert.last;
+      shown.is_muted = rule.is_muted(now_ms, series);
+      visit(shown);
+    }
   }
 
   Task<Overview> overview() override {
@@ -147,6 +169,7 @@ class AlertService final : public Alerts {
   std::array<PeriodicTask*, 5> tasks() { return {&exchanging_, &evaluating_, &delivering_, &storing_, &recording_}; }
   Now now() const { return now_on(clock_); }
   bool is_active() const { return !rules_.empty() || dispatcher_.has_destinations(); }
+  bool watches_tables() const { return std::ranges::count(rules_, RuleKind::health, &Rule::kind) < std::ssize(rules_); }
   bool is_passive() const { return node_.info().is_witness || node_.info().is_export_only; }
 
   // --- settings ---
@@ -163,6 +186,7 @@ class AlertService final : public Alerts {
 
   void configure() {
     if (is_passive()) return;
+    if (node_.catalog().format() >= kPlantRulesFormat) ledger_.extend();
     const bool was_active = is_active();
     const CatalogEntriesRef entries = node_.catalog().entries();
     const std::vector<Rule> former_rules = std::exchange(rules_, rules_in(*entries));
@@ -177,6 +201,12 @@ class AlertService final : public Alerts {
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
     dispatcher_.configure(destinations);
+    if (auto* const records = node_.find_service<DeliveryRecords>()) {
+      records->waits.clear();
+      for (const Rule& rule : rules_)
+        if (rule.for_ms > 0) records->waits.push_back({rule.keyspace, rule.for_ms, rule.every_ms});
+    }
+    choose_tables_at_ = {};
     if (was_active || is_active())
       for (PeriodicTask* task : tasks()) task->wake();
   }
@@ -188,13 +218,8 @@ class AlertService final : public Alerts {
       for (const RuleStatus& theirs : details.rules)
         if (theirs.rule.id == ours.rule.id)
           ours = {ours.rule,      ours.is_muted, theirs.evaluated_ms, theirs.series,
-                  theirs.pending, ours.firing,   theirs.error};
-      for (const auto& [series, alert] : ledger_.alerts(ours.rule.id)) {
-        if (!alert.is(State::firing)) continue;
-        Change shown = *alert.last;
-        shown.is_muted = ours.is_muted;
-        firing.add(std::move(shown));
-      }
+                  theirs.pending, ours.firing,   theirs.error,        theirs.skipped_rows};
+      for_each_firing(ours.rule, [&firing](const Change& change) { firing.add(change); });
     }
     overview.firing = firing.take();
     for (DestinationStatus& ours : overview.destinations)
@@ -297,7 +322,7 @@ class AlertService final : public Alerts {
     history_fails_ = history_fails_ || is_behind();
   }
 
-  Task<void> evaluate_together(const std::vector<Evaluation*>& evaluations) {
+  Task<void> evaluate_together(const std::vector<Evaluation*>& evaluations, const SiteDeliveries& sites) {
     const Now began = now();
     for (Evaluation* evaluation : evaluations) evaluation->begin(began);
     if (evaluations.front()->rule.kind == RuleKind::health) {
@@ -305,7 +330,7 @@ class AlertService final : public Alerts {
       const std::vector<Condition> findings = peers_.findings(unknown_nodes);
       for (Evaluation* evaluation : evaluations) evaluation->add_findings(findings, unknown_nodes);
     } else {
-      TablePass pass{node_, began, evaluations, evaluating_.stop_flag(), [this] { return pause(); }};
+      TablePass pass{node_, began, evaluations, evaluating_.stop_flag(), [this] { return pause(); }, sites};
       co_await read_table(std::move(pass));
     }
     for (Evaluation* evaluation : evaluations) {
@@ -316,12 +341,48 @@ class AlertService final : public Alerts {
     }
   }
 
+  Task<SiteDeliveries> watch_tables() {
+    SiteDeliveries sites;
+    if (auto* const records = node_.find_service<DeliveryRecords>(); records != nullptr && watches_tables())
+      sites = co_await records->read();
+    node_.service<LateRowWatch>().choose_tables(rules_, sites);
+    co_return sites;
+  }
+
+  Task<void> take_late_rows() {
+    const LateRows late = co_await node_.service<LateRowWatch>().take();
+    if (late.empty()) co_return;
+    const RingRef ring = co_await node_.catalog().ring();
+    const auto nodes = ring ? std::ranges::count(ring->nodes(), RingNode::State::normal, &RingNode::state) : 1;
+    const SchemaRef schema = node_.catalog().schema();
+    for (auto& [id, evaluation] : evaluations_) {
+      const TableRef table = schema->table(evaluation.rule.keyspace, evaluation.rule.table);
+      if (!table || !late.contains(table->id)) continue;
+      const uint32_t factor = replication_factor(schema->keyspace(table->keyspace)->replication);
+      evaluation.add_late_rows(late.at(table->id),
+                               ledger_.is_extended() ? std::min(factor, static_cast<uint32_t>(nodes)) : 1);
+    }
+  }
+
+  Task<void> pass_late_rows_on() {
+    if (watches_tables()) evaluating_.run_by(clock_.now() + kLateRowsEvery);
+    if (clock_.now() >= choose_tables_at_) {
+      choose_tables_at_ = clock_.now() + kChooseTablesEvery;
+      std::ignore = co_await watch_tables();
+    }
+    co_await node_.service<LateRowWatch>().send_to(peers_.evaluator_address());
+  }
+
   Task<void> evaluate() {
     const auto due = plan_pass();
+    if (!peers_.is_evaluating()) co_return co_await pass_late_rows_on();
+    // In this order, no row that a site has reported as delivered is missing from the pass.
+    const SiteDeliveries sites = co_await watch_tables();
+    co_await take_late_rows();
     released_ = ledger_.revision();
     release_at_ = clock_.now() + kReleaseEvery;
     for (auto table = due.begin(); table != due.end() && !evaluating_.is_stopping(); ++table)
-      co_await evaluate_together(table->second);
+      co_await evaluate_together(table->second, sites);
     co_await release();
     released_ = UINT64_MAX;
     for (const auto& [id, evaluation] : evaluations_) evaluating_.run_by(evaluation.due);
@@ -338,13 +399,13 @@ class AlertService final : public Alerts {
   Journal journal_{node_.local(), ledger_};
   Peers peers_{node_, ledger_};
   std::vector<Rule> rules_;
-  SeriesRoom series_room_{std::min(kSeriesMax, node_.info().memory_bytes / kMemoryPerSeries),
-                          node_.info().memory_bytes / 16 * 7};
-  SeriesRoom findings_room_{kFindingsMax};
+  const size_t series_max_ = series_limit(node_.info().memory_bytes);
+  SeriesRoom series_room_{series_max_, node_.info().memory_bytes / 16 * 7, series_max_ < series_limit(SIZE_MAX)};
+  SeriesRoom findings_room_{std::min(kFindingsMax, series_max_ / 3), SIZE_MAX, series_max_ / 3 < kFindingsMax};
   std::map<Id, Evaluation> evaluations_;           // only plan_pass() adds and removes them
   uint64_t followed_ = 0, released_ = UINT64_MAX;  // revisions
   bool is_started_ = false, was_evaluating_ = false, journal_fails_ = false, history_fails_ = false;
-  Instant release_at_{};
+  Instant release_at_{}, choose_tables_at_{};
   Event progress_;
   TaskGroup requests_;
   PeriodicTask exchanging_{clock_, PeriodicTask::kOnDemand, [this] { return exchange(); }};
@@ -358,6 +419,7 @@ class AlertService final : public Alerts {
 }  // namespace
 
 std::unique_ptr<Alerts> make_alerts(Node& node, std::shared_ptr<Sender> sender) {
+  node.add_service(std::make_unique<LateRowWatch>(node));
   return std::make_unique<AlertService>(node, std::move(sender));
 }
 

@@ -24,12 +24,14 @@ class Alerts : public NodeService {
   // A replaced rule keeps its alerts if its kind, table, column and tags are the same.
   virtual Task<Status> add_rule(Rule rule, bool replaces) = 0;
   virtual Task<Status> remove_rule(std::string name) = 0;
-  virtual Task<Status> mute(std::string rule, int64_t for_ms) = 0;  // 0 ends the muting
-  // Forgets a series until it reports again, or without one, all that are firing. Returns their number.
-  virtual Task<Result<uint64_t>> dismiss(std::string rule, std::optional<std::string> series) = 0;
+  virtual Task<Status> mute(std::string rule, int64_t for_ms, Tags tags = {}) = 0;  // 0 ends the muting
+  // Forgets a series, or those with the tags, until they report again. Without either, all that are firing. Returns their number.
+  virtual Task<Result<uint64_t>> dismiss(std::string rule, std::optional<std::string> series, Tags tags = {}) = 0;
 
   virtual Task<Overview> overview() = 0;        // of the ring; it asks the evaluating node
   virtual Overview local_overview() const = 0;  // for metrics: without the list of firing alerts, and without asking
+  virtual void for_each_firing(const Rule& rule,
+                               const std::function<void(const Change&)>& visit) const = 0;  // without asking
   // Newest first, and at most 1,000. An empty name means all rules.
   virtual Task<Result<std::vector<Change>>> history(std::string rule, uint32_t limit) = 0;
   virtual std::vector<std::string> failing_destinations() const = 0;  // each with its error

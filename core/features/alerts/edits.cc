@@ -40,6 +40,7 @@ bool has_same_settings(Rule stored, Rule added) {
   for (Rule* rule : {&stored, &added}) {
     rule->id = 0;
     rule->created_ms = rule->muted_from_ms = rule->muted_until_ms = 0;
+    rule->mutes.clear();
     std::ranges::sort(rule->to);
   }
   return encode(added) == encode(stored);
@@ -92,10 +93,13 @@ Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replac
     if (std::ranges::count(rule.to, name) > 1) return invalid("the destination " + name + " is named twice");
   }
   if (const auto former = find_rule(entries, rule.name); former && replaces) {
-    const auto subject = [](const Rule& of) { return std::tie(of.kind, of.keyspace, of.table, of.column, of.tags); };
+    const auto subject = [](const Rule& of) {
+      return std::tie(of.kind, of.keyspace, of.table, of.column, of.tags, of.tag_lists);
+    };
     if (subject(*former) == subject(rule)) rule.id = former->id;
     rule.muted_from_ms = former->muted_from_ms;
     rule.muted_until_ms = former->muted_until_ms;
+    rule.mutes = former->mutes;
   } else if (former && has_same_settings(*former, rule)) {
     rule = *former;
   } else {
@@ -109,11 +113,22 @@ Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::str
   return SetEntry{rule_entry(name), std::nullopt};
 }
 
-Result<SetEntry> plan_mute(const CatalogEntries& entries, const std::string& name, int64_t now_ms, int64_t for_ms) {
+Result<SetEntry> plan_mute(const CatalogEntries& entries, const std::string& name, int64_t now_ms, int64_t for_ms,
+                           const Tags& tags) {
   if (for_ms < 0 || for_ms > int64_t{366} * 86'400'000) return invalid("a rule can be muted for at most 366 days");
   TRY(Rule rule, find_rule(entries, name));
-  rule.muted_from_ms = for_ms == 0 ? 0 : now_ms;
-  rule.muted_until_ms = rule.muted_from_ms + for_ms;
+  if (for_ms == 0 && !tags.empty() && rule.is_muted(now_ms))
+    return invalid("the whole rule " + name + " is muted: unmute it without --tag");
+  std::erase_if(rule.mutes, [&](const Mute& mute) {
+    return mute.until_ms <= now_ms || (for_ms == 0 ? std::ranges::includes(mute.tags, tags) : mute.tags == tags);
+  });
+  if (tags.empty()) {
+    rule.muted_from_ms = for_ms == 0 ? 0 : now_ms;
+    rule.muted_until_ms = rule.muted_from_ms + for_ms;
+  } else if (for_ms > 0) {
+    rule.mutes.push_back({tags, now_ms, now_ms + for_ms});
+  }
+  TRY_STATUS(check(rule));
   return SetEntry{rule_entry(name), encode(rule)};
 }
 

@@ -14,6 +14,8 @@ Result<SetEntry> plan_pause(const CatalogEntries& entries, const std::string& na
 Result<Rule> find_rule(const CatalogEntries& entries, const std::string& name);
 Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces);
 Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& name);
-Result<SetEntry> plan_mute(const CatalogEntries& entries, const std::string& name, int64_t now_ms, int64_t for_ms);
+// Without tags it mutes the whole rule, and 0 also ends all mutes by tag.
+Result<SetEntry> plan_mute(const CatalogEntries& entries, const std::string& name, int64_t now_ms, int64_t for_ms,
+                           const Tags& tags = {});
 
 }  // namespace ringlet::alerts

@@ -5,23 +5,14 @@
 #include <cmath>
 
 #include "core/base/numbers.h"
-#include "core/data/text_value.h"
 
 namespace ringlet::alerts {
 namespace {
 
-constexpr int64_t kClockSkewMillis = 60'000, kUsualBatchMillis = 600'000, kEndedKeptMillis = 7 * 86'400'000;
+constexpr int64_t kEndedKeptMillis = 7 * 86'400'000;
 constexpr int64_t kTimeZonesMillis = 15 * 3'600'000;
 constexpr uint8_t kRereads = 2;
 constexpr Duration kFindingsSettle = seconds(30);  // a node that has just started has not made all its findings yet
-
-std::string number_text(double number) {
-  std::string text = floating_text(number);
-  if (text.ends_with(".0")) text.resize(text.size() - 2);
-  return text;
-}
-
-std::string span_text(int64_t ms) { return duration_text({.ns = millis(ms).nanos}); }
 
 // Of a firing series during a pass. Its track, its alert, its last change and the pass hold copies of the name.
 size_t memory_of_series(std::string_view name) { return 800 + 8 * name.size(); }
@@ -45,14 +36,73 @@ void Evaluation::forget_tracks() {
   tracks_.clear();
 }
 
+void Evaluation::add_late_rows(const LateRowsOfTable& rows, uint32_t replicas) {
+  if (rule.has_limit()) rewinds_.add(rows.rewinds);
+  if (const auto count = rows.skipped.find(rule.late_ms); count != rows.skipped.end())
+    skipped_rows_ += static_cast<double>(count->second) / std::max(replicas, 1u);
+  status_.skipped_rows = static_cast<uint64_t>(std::llround(skipped_rows_));
+}
+
 void Evaluation::begin(Now now) {
   now_ = now;
   started_ = std::min(started_, now.running);
   const int64_t every = millis(rule.every_ms).nanos;
   due = {(now.running.nanos / every + 1) * every};  // rules with the same interval share their passes
+  // A node that restarts more often than that must still add up the silence.
+  if (rule.kind == RuleKind::silent && now.running < started_ + Duration{every})
+    due = std::min(due, now.running + millis(silence_step_ms()));
+  next_expired_.reset();
   outcome_ = {};
   is_full_ = false;
   for (auto& [series, track] : tracks_) track.newest_ms = kNoTime;
+}
+
+bool Evaluation::has_marks(const SiteDelivery& site) const {
+  return ledger_.is_extended() && site.sends_marks && site.tables.contains(rule.keyspace + '.' + rule.table);
+}
+
+void Evaluation::describe_table(int64_t window_ms, const SiteDeliveries& sites) {
+  window_ms_ = window_ms;
+  for (auto& [name, view] : sites_) view.is_current = false;
+  for (const auto& [name, site] : sites)
+    if (has_marks(site)) sites_[name].begin_pass(rule, site, now_.ms, is_first_);
+  const auto is_gone = [](const auto& site) { return !site.second.is_current; };
+  if (std::ranges::none_of(sites_, is_gone)) return;
+  for (auto& [name, track] : tracks_)
+    if (track.site != nullptr && !track.site->is_current) track.site = nullptr;
+  std::erase_if(sites_, is_gone);
+}
+
+void Evaluation::add_marks(Series& series, const std::string& site, const SiteDelivery& delivery) {
+  if (!has_marks(delivery)) return;
+  sites_[site].take_marks(rule, delivery, now_.ms, is_first_);
+  series.second.site = &sites_[site];
+}
+
+const SiteView* Evaluation::site_named(const std::string& name) const {
+  const auto found = sites_.find(name);
+  return found == sites_.end() ? nullptr : &found->second;
+}
+
+// A roll-up's row has the time at which its window begins, and ages from the end.
+int64_t Evaluation::floor_ms(const SiteView* site) const {
+  return std::min(now_.ms - rule.late_ms - window_ms_, site != nullptr ? site->floor_ms() : INT64_MAX);
+}
+
+int64_t Evaluation::oldest_needed_ms() const {
+  int64_t oldest = floor_ms(nullptr);
+  for (const auto& [name, site] : sites_) oldest = std::min(oldest, site.floor_ms());
+  return oldest;
+}
+
+// In the times of the series' rows.
+int64_t Evaluation::created_ms(const Track& track) const {
+  return rule.created_ms - window_ms_ +
+         (track.site != nullptr ? std::min<int64_t>(0, track.site->now_ms - now_.ms) : 0);
+}
+
+bool Evaluation::keeps_short_name(const std::string& series) const {
+  return !ledger_.is_extended() || ledger_.alert(rule.id, series).revision != 0;
 }
 
 // Starts over if another node or an operator has changed the alert.
@@ -68,7 +118,13 @@ Evaluation::Series* Evaluation::track_of(const std::string& series) {
   if (is_new || track.stamp != alert.stamp) {
     const bool has_new_limit = rule.has_limit() && alert.stamp / 1000 < static_cast<uint64_t>(rule.created_ms);
     track = {.stamp = alert.stamp, .evaluated_ms = alert.row_ms - (has_new_limit ? 1 : 0), .future = alert.future};
-    if (!rule.has_limit()) track.fires_at = now_.running + millis(rule.for_ms);
+    if (rule.kind == RuleKind::health || (rule.kind == RuleKind::silent && alert.revision != 0))
+      track.fires_at = now_.running + millis(rule.for_ms - std::clamp<int64_t>(alert.silent_ms, 0, rule.for_ms));
+    if (rule.has_limit() && alert.is_unconfirmed()) {
+      track.breach_ms = alert.last->since_ms - rule.for_ms;
+      track.value = alert.last->value.value_or(1);
+      track.fires_at = now_.running;
+    }
   }
   return &*found;
 }
@@ -85,11 +141,14 @@ void Evaluation::follow_clock(Track& track) const {
   }
 }
 
-Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms) {
-  if (newest_ms < now_.ms - rule.late_ms) return nullptr;
+Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, uint64_t hash,
+                                    const std::string& site_name) {
+  const SiteView* const site = site_named(site_name);
+  if (newest_ms < floor_ms(site)) return nullptr;
   Series* const series = track_of(name);
   if (series == nullptr) return nullptr;
   Track& track = series->second;
+  track.site = site;
   follow_clock(track);
   track.newest_ms = std::max(track.newest_ms, newest_ms);
   track.after_ms = track.evaluated_ms;
@@ -99,36 +158,35 @@ Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms) 
   // To a node that starts in 1970, the whole table lies in the future.
   if (is_first_ && !track.future.reaches(newest_ms))
     track.future_floor_ms = std::max(track.future_floor_ms, track.newest_ms - kTimeZonesMillis);
+  if (rule.has_limit()) plan_review(*series, hash);
+  if (track.is_rewound() && newest_ms >= track.review->from_ms - 2 * rule.for_ms) return series;
   if (newest_ms == track.evaluated_ms && rule.has_limit() && track.rereads_left > 0) {
     --track.rereads_left;
     return series;
   }
   if (newest_ms <= track.evaluated_ms) return nullptr;
-  if (rule.has_limit() || newest_ms > now_.ms) return series;
+  if (!rule.column.empty() || site != nullptr || newest_ms > now_.ms) return series;
   if (take_row(track, newest_ms, true)) hear(*series, newest_ms);
   if (newest_ms == track.previous_ms) track.previous_rows = UINT32_MAX;  // they were not read, and all have counted
   return nullptr;
 }
 
-void Evaluation::hear(Series& series, int64_t time_ms) {
-  Track& track = series.second;
-  track.fires_at = now_.running + millis(rule.for_ms);
-  if (ledger_.alert(rule.id, series.first).is(State::firing))
-    return change(series, State::resolved, now_.ms, time_ms, "it reports again");
-  ledger_.remember_series(rule.id, series.first, track.evaluated_ms, now_.ms);
-  track.stamp = ledger_.alert(rule.id, series.first).stamp;
-}
-
 // Of the rows that are older than the rule, only a series' newest one counts. The age of a future row is its distance from that one.
 int64_t Evaluation::first_counted_ms(const Track& track, bool of_future) const {
-  if (!is_first_) return now_.ms - rule.late_ms;
+  const bool seeks_last_value = rule.kind == RuleKind::silent && !rule.column.empty() && !of_future;
+  if (!is_first_ || seeks_last_value) return floor_ms(track.site);
   if (of_future) return track.newest_ms - std::clamp<int64_t>(now_.ms - rule.created_ms, 0, rule.late_ms);
-  return std::max(now_.ms - rule.late_ms, std::min(rule.created_ms, track.newest_ms));
+  return std::max(floor_ms(track.site), std::min(created_ms(track), track.newest_ms));
 }
 
 // Rows before the first one that counts change no state, but they show how long a value has lasted.
 int64_t Evaluation::first_needed_ms(const Series& series, bool of_future) const {
   const Track& track = series.second;
+  const int64_t first = first_new_ms(track, of_future);
+  return of_future || !track.is_rewound() ? first : std::min(first, track.review->from_ms - 2 * rule.for_ms);
+}
+
+int64_t Evaluation::first_new_ms(const Track& track, bool of_future) const {
   const int64_t floor = of_future ? std::max(track.future_floor_ms, track.future.first_unread_ms(now_.ms))
                                   : first_counted_ms(track, false) - (rule.has_limit() ? 2 * rule.for_ms : 0);
   const int64_t first = std::max(track.after_ms + 1, floor);
@@ -154,63 +212,30 @@ bool Evaluation::take_row(Track& track, int64_t time_ms, bool has_value) const {
   return true;
 }
 
-void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values) {
-  Track& track = series.second;
-  const Alert& alert = ledger_.alert(rule.id, series.first);
-  if (times.empty() || alert.stamp != track.stamp) return;  // with another stamp, the next pass starts over
-  bool is_firing = alert.is(State::firing);
-  const bool of_future = times.front() > now_.ms;
-  const int64_t first_needed = first_needed_ms(series, of_future), first_counted = first_counted_ms(track, of_future);
-  const double sign = rule.kind == RuleKind::above ? 1 : -1;
-  for (size_t row = 0; row < times.size(); ++row) {
-    const int64_t time = times[row];
-    if (time < first_needed || !take_row(track, time, !rule.has_limit() || !std::isnan(values[row]))) continue;
-    if (!rule.has_limit()) {
-      hear(series, time);
-      continue;
-    }
-    // The previous value has held until this row. Its timer misses that if both rows come in one batch, or after a restart.
-    const int64_t due_ms = track.breach_ms + rule.for_ms;
-    const bool is_beyond = sign * values[row] > sign * rule.limit;
-    if (!is_firing && !is_beyond && first_counted <= due_ms && due_ms < time) {
-      is_firing = true;
-      change_by_value(series, State::firing, due_ms);
-    }
-    track.value = values[row];
-    const int64_t delay = now_.ms - time - rule.every_ms;
-    track.delay_ms = std::max(track.delay_ms, is_first_ ? std::min(delay, kUsualBatchMillis) : delay);
-    if (!is_beyond || track.breach_ms == kNoTime) track.breach_ms = is_beyond ? time : kNoTime;
-    const Instant former = std::exchange(track.fires_at, kNever);
-    if (time < first_counted) continue;
-    const int64_t left = track.breach_ms + rule.for_ms - time;
-    if (is_firing ? sign * track.value <= sign * rule.clear.value_or(rule.limit) : is_beyond && left <= 0) {
-      is_firing = !is_firing;
-      change_by_value(series, is_firing ? State::firing : State::resolved, time);
-    } else if (is_beyond && !is_firing) {
-      // A sensor may report only changes, but the next batch may also be on its way.
-      track.fires_at = now_.running + millis(left + 2 * track.delay_ms);
-      if (of_future) track.fires_at = std::min(track.fires_at, former);  // such times may stand almost still
-    }
-  }
+void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values,
+                          std::span<const int64_t> written_ms) {
+  MUST(values.size() == times.size() && (written_ms.empty() || written_ms.size() == times.size()));
+  if (times.empty() || alert_of(series).stamp != series.second.stamp)
+    return;  // with another stamp, the next pass starts over
+  if (rule.has_limit())
+    add_values(series, {times, values, written_ms});
+  else
+    add_signs_of_life(series, {times, values, {}});
 }
 
-void Evaluation::change(Series& series, State state, int64_t time_ms, int64_t cause_ms, std::string text) {
+void Evaluation::change(Series& series, Change made, int64_t cause_ms) {
   Track& track = series.second;
-  Change made{.series = series.first, .state = state, .time_ms = time_ms, .text = std::move(text)};
-  if (time_ms > now_.ms + kClockSkewMillis) made.time_ms = now_.ms;
-  if (rule.has_limit()) made.value = track.value;
+  made.series = series.first;
+  if (made.time_ms > now_.ms + kClockSkewMillis) made.time_ms = now_.ms;
   ledger_.record(rule, std::move(made), cause_ms, track.evaluated_ms, now_.ms, &track.future);
-  track.stamp = ledger_.alert(rule.id, series.first).stamp;
+  track.stamp = alert_of(series).stamp;
 }
 
-void Evaluation::change_by_value(Series& series, State state, int64_t time_ms) {
-  const Track& track = series.second;
-  std::string text = one_line(rule.column, 64) + " is " + number_text(track.value);
-  if (state == State::firing) {
-    text += std::string(", ") + name_of(rule.kind) + ' ' + number_text(rule.limit);
-    if (rule.for_ms > 0) text += " for " + span_text(rule.for_ms);
-  }
-  change(series, state, time_ms, state == State::firing ? track.breach_ms : time_ms, std::move(text));
+void Evaluation::report_past(Series& series, Change start, Change end, int64_t cause_ms) {
+  if (alert_of(series).reported.overlaps(cause_ms, end.time_ms)) return;
+  start.series = end.series = series.first;
+  ledger_.record_past(rule, std::move(start), std::move(end), cause_ms, series.second.evaluated_ms, now_.ms);
+  series.second.stamp = alert_of(series).stamp;
 }
 
 void Evaluation::add_findings(std::span<const Condition> findings, std::span<const std::string> unknown_nodes) {
@@ -221,7 +246,7 @@ void Evaluation::add_findings(std::span<const Condition> findings, std::span<con
     if (series == nullptr) continue;
     series->second.newest_ms = series->second.evaluated_ms = now_.ms;
     if (now_.running >= series->second.fires_at && ledger_.alert(rule.id, finding.series).is(State::resolved))
-      change(*series, State::firing, now_.ms, now_.ms, finding.text);
+      change(*series, {.time_ms = now_.ms, .text = finding.text}, now_.ms);
   }
   for (const auto& [name, alert] : ledger_.alerts(rule.id)) {
     if (alert.is(State::resolved) || name == kFailureSeries) continue;
@@ -242,28 +267,32 @@ void Evaluation::fail(Error error) {
 }
 
 bool Evaluation::expire() {
-  // Writers that could not reach the ring either get some time to come back.
-  if (!outcome_ || now_.running < failed_at_ + millis(std::min(rule.for_ms, kUsualBatchMillis))) return false;
   if (rule.kind == RuleKind::health) return false;
-  if (rule.kind == RuleKind::silent)
-    for (const auto& [name, alert] : ledger_.alerts(rule.id))
-      if (name != kFailureSeries && !alert.is(State::dismissed)) track_of(name);
-  size_t fired = 0;
-  for (Series& series : tracks_) {
-    Track& track = series.second;
-    const bool is_clock_catching_up = now_.ms < track.evaluated_ms && track.evaluated_ms <= now_.ms + kClockSkewMillis;
-    if (is_clock_catching_up && !rule.has_limit()) track.fires_at = now_.running + millis(rule.for_ms);
-    if (now_.running < track.fires_at) continue;
-    track.fires_at = kNever;
-    const Alert& alert = ledger_.alert(rule.id, series.first);
-    if (alert.stamp != track.stamp || alert.is(State::firing)) continue;
-    if (rule.has_limit() && track.breach_ms != kNoTime)
-      change_by_value(series, State::firing, track.breach_ms + rule.for_ms);
-    else if (!rule.has_limit() && alert.is(State::resolved))
-      change(series, State::firing, now_.ms, track.evaluated_ms, "no rows for " + span_text(rule.for_ms));
-    if (++fired == kWaitingMax) return true;
+  // Writers that could not reach the ring either get some time to come back.
+  const bool has_all_rows = outcome_ && now_.running >= failed_at_ + millis(std::min(rule.for_ms, kUsualBatchMillis));
+  // After a lack of replicas, all rows are read again anyway.
+  const bool repeats_reviews = !outcome_ && !lacked_replicas_;
+  if (!next_expired_) {
+    if (!repeats_reviews) rewinds_ = {};
+    if (rule.kind == RuleKind::silent && has_all_rows)
+      for (const auto& [name, alert] : ledger_.alerts(rule.id))
+        if (name != kFailureSeries && !alert.is(State::dismissed)) track_of(name);
+    next_expired_ = tracks_.begin();
   }
-  return false;
+  auto& next = *next_expired_;
+  for (size_t count = 0; next != tracks_.end() && count < kWaitingMax; ++next, ++count) {
+    Track& track = next->second;
+    if (track.review && repeats_reviews) rewinds_.add(Rewinds{.all_ms = track.review->from_ms});
+    end_review(*next);
+    if (!has_all_rows || track.fires_at == kNever) continue;
+    if (alert_of(*next).stamp != track.stamp)
+      track.fires_at = kNever;
+    else if (rule.has_limit())
+      expire_breach(*next);
+    else
+      expire_silence(*next);
+  }
+  return next != tracks_.end();
 }
 
 // One read may fail while a node goes down or the schema changes, so only the second failure is an alert.
@@ -287,7 +316,7 @@ void Evaluation::end() {
       if (rule.kind == RuleKind::health) return true;
       const Alert& alert = ledger_.alert(rule.id, series.first);
       return rule.has_limit() ? series.second.fires_at == kNever && !alert.is(State::firing)
-                              : alert.is(State::dismissed);
+                              : alert.is(State::dismissed) || alert.revision == 0;
     };
     std::erase_if(tracks_, [&](const Series& series) {
       if (!has_ended(series)) return false;
@@ -300,7 +329,9 @@ void Evaluation::end() {
   status_.pending = 0;
   for (auto& [name, track] : tracks_) {
     if (is_first_) track.delay_ms = 0;  // those rows were not late, but there before
-    if (rule.kind != RuleKind::silent && track.fires_at != kNever && track.fires_at > now_.running) ++status_.pending;
+    if (rule.kind == RuleKind::silent || track.fires_at == kNever) continue;
+    if (track.site != nullptr ? !ledger_.alert(rule.id, name).is(State::firing) : track.fires_at > now_.running)
+      ++status_.pending;
   }
   is_first_ = is_first_ && !outcome_;
   if (outcome_ && std::exchange(lacked_replicas_, false) && rule.has_limit()) {  // rows may have been missed
@@ -309,11 +340,12 @@ void Evaluation::end() {
   }
   if (is_full_ && outcome_)
     outcome_ = invalid("it covers only " + grouped(tracks_.size()) +
-                       " of its series, because all rules together have too many: narrow them, or raise --memory");
+                       " of its series, because all rules together have too many: narrow them" +
+                       (room_.can_grow || room_.series > 0 ? ", or raise --memory" : ""));
   report_failure();
-  ledger_.announce_muted(rule, now_.ms);
+  ledger_.announce_due(rule, now_.ms);
   const bool is_crowded = ledger_.alerts(rule.id).size() > tracks_.size() + 100;
-  ledger_.forget_ended(rule, now_.ms - rule.late_ms - (is_crowded ? 0 : kEndedKeptMillis));
+  ledger_.forget_ended(rule, oldest_needed_ms() - (is_crowded ? 0 : kEndedKeptMillis));
 }
 
 }  // namespace ringlet::alerts

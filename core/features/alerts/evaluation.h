@@ -6,9 +6,13 @@
 //   - nothing here is stored. A new Evaluation continues from each alert's last change, by reading the rows since then again
 //   - a row from the future counts when it arrives, and leaves `evaluated_ms` as it is
 //   - the absence of rows proves something only in a pass that has read a quorum of replicas
+//   - a site's value holds only up to the time through which the site has delivered everything
+//   - rows may be evaluated any number of times, and an excursion is still reported once (reported.h)
 #pragma once
 
+#include "core/features/alerts/late_rows.h"
 #include "core/features/alerts/ledger.h"
+#include "core/features/alerts/site_view.h"
 
 namespace ringlet::alerts {
 
@@ -16,16 +20,32 @@ struct Condition {  // a health finding
   std::string series{}, text{};
 };
 
+inline constexpr size_t kMemoryPerSeries = 2048;
+inline size_t series_limit(size_t memory_bytes) { return std::min<size_t>(1'000'000, memory_bytes / kMemoryPerSeries); }
+
 // What all rules together may still add.
 struct SeriesRoom {
   bool take(std::string_view name);  // false: the series does not fit
   void give_back(std::string_view name);
 
   size_t series = 0, bytes = SIZE_MAX;
+  bool can_grow = false;  // more memory would allow more series
 };
 
 class Evaluation {
  public:
+  struct Review {  // within one pass; see evaluation_limits.cc
+    struct Former {
+      int64_t breach_ms;
+      double value;
+      Instant fires_at;
+      bool is_from_future;
+    };
+    int64_t from_ms = INT64_MAX;                // evaluated rows count again from then on
+    int64_t breach_ms = kNoTime, fired_ms = 0;  // of the excursion that is held
+    double value = 0;
+    std::optional<Former> former;  // the track before its first row was read again
+  };
   struct Track {
     uint64_t stamp = 0;  // of the alert that it continues from
     int64_t evaluated_ms = kNoTime;
@@ -40,8 +60,13 @@ class Evaluation {
     int64_t previous_ms = kNoTime;      // of the last row that counted
     // More rows may follow within that millisecond, so it is read again, and the rows that have counted are skipped.
     uint32_t previous_rows = 0, reread_rows = 0;
-    uint8_t rereads_left = 0;  // passes that do so even without a later row
-    bool has_counted = false;  // in this pass
+    uint8_t rereads_left = 0;        // passes that do so even without a later row
+    bool has_counted = false;        // in this pass
+    const SiteView* site = nullptr;  // null unless a site sends the series with marks
+    int64_t skew_ms = 0;             // from a row's time until the site wrote it
+    int64_t doubt_ms = kNoTime;      // the first breach that could not be confirmed yet
+    std::unique_ptr<Review> review{};
+    bool is_rewound() const { return review && review->from_ms != INT64_MAX; }
   };
   using Series = std::pair<const std::string, Track>;
 
@@ -51,16 +76,27 @@ class Evaluation {
   Evaluation(const Evaluation&) = delete;
   ~Evaluation() { forget_tracks(); }
 
+  void add_late_rows(const LateRowsOfTable& rows,
+                     uint32_t replicas);  // between passes; each replica counts a skipped row
   void begin(Now now);
+  // Both follow begin(). The window is that of a roll-up.
+  void describe_table(int64_t window_ms, const SiteDeliveries& sites);
+  int64_t oldest_needed_ms() const;
   // Takes the time of a partition's newest row. Returns its series, valid until end(), if the rows are needed.
-  Series* see(const std::string& series, int64_t newest_ms);
+  Series* see(const std::string& series, int64_t newest_ms, uint64_t hash = 0, const std::string& site = {});
+  bool keeps_short_name(
+      const std::string& series) const;  // its alert is from release 0.3.0, or such a node may take over
   int64_t first_needed_ms(const Series& series, bool of_future) const;  // after the last see()
   // In the order of their times, and either all or none from the future. NaN: the row has no value.
-  void add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values);
+  void add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values,
+                std::span<const int64_t> written_ms = {});
+  // If it is true for rows of a site, pass the site's latest marks, and then the times at which it wrote the rows.
+  bool needs_write_times(const Series& series, std::span<const double> values) const;
+  void add_marks(Series& series, const std::string& site, const SiteDelivery& delivery);
   // The alerts of the nodes with these addresses stay as they are.
   void add_findings(std::span<const Condition> findings, std::span<const std::string> unknown_nodes);
   void fail(Error error);
-  // Fires the alerts whose time is up, at most a thousand. Returns whether there may be more.
+  // Fires the alerts whose time is up, among the next thousand series. Returns whether there may be more.
   bool expire();
   void end();
 
@@ -70,19 +106,58 @@ class Evaluation {
   Instant due{INT64_MIN};
 
  private:
+  static constexpr int64_t kClockSkewMillis = 60'000, kUsualBatchMillis = 600'000;
+  struct Rows {
+    std::span<const int64_t> times;
+    std::span<const double> values;
+    std::span<const int64_t> written;
+  };
+  struct Row {
+    int64_t time_ms, written_ms, first_counted_ms;
+    double value;
+    bool is_reread = false;
+  };
+
+  const Alert& alert_of(const Series& series) const { return ledger_.alert(rule.id, series.first); }
+  const SiteView* site_named(const std::string& name) const;
+  bool has_marks(const SiteDelivery& site) const;
+  int64_t floor_ms(const SiteView* site) const;
+  int64_t created_ms(const Track& track) const;
+  int64_t first_new_ms(const Track& track, bool of_future) const;
   Series* track_of(const std::string& series);
   void forget_tracks();
   void follow_clock(Track& track) const;
   int64_t first_counted_ms(const Track& track, bool of_future) const;
   bool take_row(Track& track, int64_t time_ms, bool has_value) const;
-  void hear(Series& series, int64_t time_ms);
-  void change(Series& series, State state, int64_t time_ms, int64_t cause_ms, std::string text);
-  void change_by_value(Series& series, State state, int64_t time_ms);
+  void change(Series& series, Change made, int64_t cause_ms);
+  void report_past(Series& series, Change start, Change end, int64_t cause_ms);
   void report_failure();
+
+  // evaluation_limits.cc
+  void plan_review(Series& series, uint64_t hash);
+  void end_review(Series& series);
+  bool is_history(const Track& track, const Row& row) const;
+  void add_values(Series& series, const Rows& rows);
+  void note_delay(Track& track, int64_t age_ms) const;
+  void follow_value(Series& series, Row row);
+  void confirm(Series& series, const Row& row, int64_t fired_ms);
+  void end_excursion(Series& series, const Row& row);
+  void expire_breach(Series& series);
+
+  // evaluation_silence.cc
+  int64_t silence_step_ms() const;
+  void add_signs_of_life(Series& series, const Rows& rows);
+  void hear(Series& series, int64_t time_ms);
+  void expire_silence(Series& series);
 
   Ledger& ledger_;
   SeriesRoom& room_;
   std::map<std::string, Track> tracks_;
+  std::optional<std::map<std::string, Track>::iterator> next_expired_;
+  std::map<std::string, SiteView> sites_;
+  Rewinds rewinds_;
+  int64_t window_ms_ = 0;
+  double skipped_rows_ = 0;
   Now now_;
   Instant started_ = kNever, failed_at_{INT64_MIN};
   Status outcome_;

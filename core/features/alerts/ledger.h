@@ -6,12 +6,15 @@
 //   - each edit gets the next revision, so a page holds what was edited between two revisions. Pages go to the disk and to peers
 //   - a change has a lower revision than the state that it led to, so nobody knows the state without the change
 //
-// Page: version 1, then items to the end. An item is its kind, the ID of its rule or queue, and its fields (ledger.cc).
+// Page: version 1, or 2 from format version 4 on, then items to the end. An item is its kind, the ID of its rule or queue, and its fields (ledger.cc).
 #pragma once
+
+#include <deque>
 
 #include "core/env/clock.h"
 #include "core/features/alerts/future_rows.h"
 #include "core/features/alerts/queue.h"
+#include "core/features/alerts/reported.h"
 #include "core/features/alerts/status.h"
 
 namespace ringlet::alerts {
@@ -22,7 +25,6 @@ struct Now {
 };
 inline Now now_on(const Clock& clock) { return {clock.now(), clock.wall().raw / 1000}; }
 
-inline constexpr int64_t kNoTime = INT64_MIN / 2;
 inline constexpr Id kHistoryQueue = 0;
 inline constexpr size_t kWaitingMax = 1000, kHistoryWaitingMax = 5000, kPageItemsMax = 1000;
 
@@ -30,15 +32,25 @@ struct Alert {
   uint64_t stamp = 0, revision = 0;
   int64_t row_ms = kNoTime;   // rows up to this time have been evaluated
   bool is_announced = false;  // the last change that was not muted was to firing
-  ChangeRef last{};           // null: a silence rule only knows the series
+  ChangeRef last{};           // null: it has never fired
   FutureRows future{};
+  Reported reported{};
+  int64_t silent_ms = 0;  // for at least so long, no row has followed `row_ms`
+  int64_t sent_ms = 0;    // when it was announced or last repeated
   bool is(State state) const { return (last ? last->state : State::resolved) == state; }
+  bool is_confirmed() const { return is(State::firing) && !last->is_unconfirmed; }
+  bool is_unconfirmed() const { return is(State::firing) && last->is_unconfirmed; }
 };
 using AlertsBySeries = std::map<std::string, Alert, std::less<>>;
 
 class Ledger {
  public:
   explicit Ledger(Id node) : node_(node) {}
+  Ledger(const Ledger&) = delete;
+
+  // From format version 4 on, the pages hold all members of alerts and changes.
+  void extend() { is_extended_ = true; }
+  bool is_extended() const { return is_extended_; }
 
   // Forgets all other rules and destinations, and ignores them from now on. Returns whether any of these is new.
   bool configure(const std::vector<Rule>& rules, const std::vector<Destination>& destinations);
@@ -53,9 +65,14 @@ class Ledger {
   // Completes the change and queues it. Its text is what follows the series. Equal causes give equal keys on all nodes.
   void record(const Rule& rule, Change change, int64_t cause_ms, int64_t row_ms, int64_t now_ms,
               const FutureRows* future = nullptr);
+  // Queues the start and the end of an excursion that is over, and leaves the alert's state as it is.
+  void record_past(const Rule& rule, Change start, Change end, int64_t cause_ms, int64_t row_ms, int64_t now_ms);
+  bool cut_reported(Id rule, const std::string& series, int64_t time_ms, int64_t now_ms);  // Reported::cut_at()
   void remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms);
-  void announce_muted(const Rule& rule, int64_t now_ms);
-  uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms,
+  void remember_silence(Id rule, const std::string& series, int64_t silent_ms, int64_t row_ms, const FutureRows& future,
+                        int64_t now_ms);
+  void announce_due(const Rule& rule, int64_t now_ms);  // reminders, and what a mute has held back
+  uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms, const Tags& tags = {},
                    const char* reason = "dismissed by an operator");
   void end_rule(Rule rule, int64_t now_ms);  // dismisses its alerts; call it before configure() forgets them
   // New destinations get the alerts that the others know of, and former ones get their ends, also while the rule is muted.
@@ -74,11 +91,21 @@ class Ledger {
 
  private:
   struct Item;
-  static void item_fields(Fields& f, Item& item);
+  static void item_fields(Fields& f, Item& item, bool is_extended);
+  struct Edit {  // outdated if the alert has another revision
+    uint64_t revision = 0;
+    Id rule = 0;
+    const AlertsBySeries::value_type* entry = nullptr;
+    bool is_outdated() const { return entry->second.revision != revision; }
+  };
+  std::vector<Edit> edits_after(uint64_t revision) const;  // at most a page of them
+  void note_edit(Id rule, AlertsBySeries::value_type& entry);
   uint64_t page_end(uint64_t after) const;
   uint64_t next_stamp(int64_t now_ms);
   void put(Id rule, const std::string& series, Alert alert);
-  void announce(const Rule& rule, Alert& alert);
+  void announce(const Rule& rule, Alert& alert, int64_t now_ms);
+  void remind(const Rule& rule, Alert& alert, int64_t now_ms);
+  void send(const Rule& rule, uint64_t stamp, const ChangeRef& change);
   void enqueue(Id id, uint64_t stamp, const ChangeRef& change);  // each change of a queue needs a new stamp
 
   const Id node_;
@@ -86,6 +113,8 @@ class Ledger {
   uint64_t revision_ = 0;
   size_t alert_count_ = 0;
   std::map<Id, AlertsBySeries> rules_;
+  std::deque<Edit> edits_;  // by revision, so that a page costs the same with a million alerts
+  bool is_extended_ = false;
   std::map<Id, Queue> queues_;
   std::map<std::string, Id> queue_ids_;
 };

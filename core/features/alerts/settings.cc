@@ -5,29 +5,75 @@
 #include <bit>
 #include <cmath>
 
+#include "core/features/alerts/status.h"
+
 namespace ringlet::alerts {
 namespace {
 
+constexpr size_t kMutesMax = 100, kTagBytesMax = 2048, kTextBytesMax = 256;
+
+void limit_fields(Fields& f, double& limit, std::optional<double>& clear) {
+  std::optional<double> stored = limit;
+  real_field(f, stored);
+  if (f.is_reading()) limit = stored.value_or(0);
+  real_field(f, clear);
+}
+
+// A rule that release 0.3.0 understands keeps version 1.
 void rule_fields(Fields& f, Rule& r) {
-  f.version(1);
-  f.choice(r.kind, RuleKind::health);
+  const bool is_extended = f.version(format_needed_by(r) == kAlertsFormat ? 1 : 2, 1, 2) == 2;
+  f.choice(r.kind, is_extended ? RuleKind::equals : RuleKind::health);
   f(r.id, r.name, r.to, r.keyspace, r.table, r.tags, r.column, r.level);
-  std::optional<double> limit = r.limit;
-  real_field(f, limit);
-  if (f.is_reading()) r.limit = limit.value_or(0);
-  real_field(f, r.clear);
+  limit_fields(f, r.limit, r.clear);
   f(r.for_ms, r.every_ms, r.late_ms, r.created_ms, r.muted_from_ms, r.muted_until_ms);
+  if (is_extended) {
+    limit_fields(f, r.lower, r.lower_clear);
+    f(r.text, r.tag_lists, r.remind_ms);
+    f.list(r.mutes, [&f](Mute& mute) { f(mute.tags, mute.from_ms, mute.until_ms); });
+  }
   f.require(check(r).has_value());
 }
 
 Status check_limit(const Rule& rule) {
-  if (!rule.has_limit())
-    return rule.column.empty() && !rule.clear ? Status{} : invalid("--column and --clear need --above or --below");
-  if (rule.column.empty()) return invalid("--above and --below need --column");
-  const double clear = rule.clear.value_or(rule.limit);
-  if (!std::isfinite(rule.limit) || !std::isfinite(clear)) return invalid("a limit must be a finite number");
-  if (rule.kind == RuleKind::above ? clear > rule.limit : clear < rule.limit)
-    return invalid(std::string("--clear must not be ") + name_of(rule.kind) + " the limit");
+  if (rule.has_limit() && rule.column.empty()) return invalid("--above, --below and --equals need --column");
+  if (rule.kind == RuleKind::health && !rule.column.empty()) return invalid("a health rule takes no column");
+  if (rule.kind == RuleKind::equals && (rule.text.empty() || rule.text.size() > kTextBytesMax))
+    return invalid("--equals needs a text of 1 to 256 bytes");
+  if (!rule.has_number()) return rule.clear ? invalid("--clear needs --above or --below") : Status{};
+  const double clear = rule.clear.value_or(rule.limit), lower_clear = rule.lower_clear.value_or(rule.lower);
+  for (const double number : {rule.limit, clear, rule.lower, lower_clear})
+    if (!std::isfinite(number)) return invalid("a limit must be a finite number");
+  const bool is_below = rule.kind == RuleKind::below;
+  if (is_below ? clear < rule.limit : clear > rule.limit)
+    return invalid(std::string("--clear must not be ") + (is_below ? "below" : "above") + " the limit");
+  if (rule.kind != RuleKind::outside) return {};
+  if (rule.lower > rule.limit)
+    return invalid(
+        "every value would fire, because --below is greater than --above: for a band of 2 to 5, write --below 2 "
+        "--above 5");
+  if (lower_clear < rule.lower || lower_clear > clear)
+    return invalid("a band needs this order: --below, --lower-clear, --clear, --above");
+  return {};
+}
+
+size_t bytes_of_tags(const Tags& tags) {
+  size_t bytes = 0;
+  for (const auto& [tag, value] : tags) bytes += tag.size() + value.size();
+  return bytes;
+}
+
+Status check_tags(const Rule& rule) {
+  size_t bytes = bytes_of_tags(rule.tags), muted_bytes = 0;
+  for (const auto& [tag, values] : rule.tag_lists) {
+    if (values.empty() || rule.tags.contains(tag))
+      return invalid("the tag " + one_line(tag, 64) + " needs either one value or a list that is not empty");
+    bytes += tag.size();
+    for (const std::string& value : values) bytes += value.size();
+  }
+  if (bytes > kTagBytesMax) return invalid("a rule's tags must have at most 2,048 bytes");
+  for (const Mute& mute : rule.mutes) muted_bytes += bytes_of_tags(mute.tags);
+  if (rule.mutes.size() > kMutesMax || muted_bytes > 2 * kTagBytesMax)
+    return invalid("a rule can have at most 100 mutes, with 4,096 bytes of tags: unmute some, or mute the whole rule");
   return {};
 }
 
@@ -35,13 +81,13 @@ void restore_rules(const EntryRestore& restore) {
   size_t room = kRulesMax - std::min(kRulesMax, rules_in(restore.existing).size());
   for (const Rule& rule : rules_in(restore.backup))
     restore_entry(restore, "the alert rule " + rule.name, {std::string(kRulePrefix) + rule.name, encode(rule)}, room,
-                  "");
+                  "", format_needed_by(rule));
 }
 
 }  // namespace
 
 const char* name_of(RuleKind kind) {
-  constexpr const char* kNames[] = {"above", "below", "silent", "health"};
+  constexpr const char* kNames[] = {"above", "below", "silent", "health", "outside", "equals"};
   return kNames[static_cast<size_t>(kind)];
 }
 
@@ -53,16 +99,29 @@ Status check(const Rule& rule) {
   if (rule.level != "note" && rule.level != "warn" && rule.level != "bad")
     return invalid("--health must be note, warn or bad");
   if (rule.kind == RuleKind::health) {
-    if (!rule.table.empty() || !rule.tags.empty()) return invalid("a health rule takes neither a table nor tags");
+    if (!rule.table.empty() || !rule.tags.empty() || !rule.tag_lists.empty())
+      return invalid("a health rule takes neither a table nor tags");
   } else if (rule.keyspace.empty() || rule.table.empty()) {
     return invalid("this rule needs --table KEYSPACE.TABLE");
   } else if (rule.late_ms < rule.every_ms) {
     return invalid("--late must be at least --every, or rows would be too old when they are evaluated");
   }
-  size_t tag_bytes = 0;
-  for (const auto& [tag, value] : rule.tags) tag_bytes += tag.size() + value.size();
-  if (tag_bytes > 2048) return invalid("a rule's tags must have at most 2,048 bytes");
+  if (rule.remind_ms != 0 && (rule.remind_ms < 1000 || rule.remind_ms > 366 * kDayMillis))
+    return invalid("--remind must be 0, or from 1 second to 366 days");
+  TRY_STATUS(check_tags(rule));
   return check_limit(rule);
+}
+
+FormatVersion format_needed_by(const Rule& rule) {
+  const bool is_extended = rule.kind > RuleKind::health || (rule.kind == RuleKind::silent && !rule.column.empty()) ||
+                           !rule.tag_lists.empty() || rule.remind_ms != 0 || !rule.mutes.empty();
+  return is_extended ? kPlantRulesFormat : kAlertsFormat;
+}
+
+bool Rule::is_muted(int64_t now_ms, std::string_view series) const {
+  return is_muted(now_ms) || std::ranges::any_of(mutes, [&](const Mute& mute) {
+           return mute.is_active(now_ms) && has_tags(series, mute.tags);
+         });
 }
 
 void real_field(Fields& f, std::optional<double>& number) {

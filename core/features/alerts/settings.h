@@ -8,37 +8,54 @@ namespace ringlet::alerts {
 
 inline constexpr std::string_view kRulePrefix = "alert/";
 inline constexpr size_t kRulesMax = 500;
+inline constexpr FormatVersion kPlantRulesFormat{4};  // of all that release 0.3.0 lacks
 
 using Tags = std::map<std::string, std::string>;
 
-enum class RuleKind : uint8_t { above, below, silent, health };
+enum class RuleKind : uint8_t { above, below, silent, health, outside, equals };
+
+struct Mute {
+  // A clock that is set back must not prolong the muting. The minute allows for the clocks of other nodes.
+  bool is_active(int64_t now_ms) const { return from_ms <= now_ms + 60'000 && now_ms < until_ms; }
+
+  Tags tags{};  // a series must have all of them in its name
+  int64_t from_ms = 0, until_ms = 0;
+};
 
 struct Rule {
   std::string name{};
   RuleKind kind = RuleKind::above;
   std::vector<std::string> to{};  // without destinations, it shows only in the status and the history
   std::string keyspace{}, table{};
-  Tags tags{};           // a series must have all of them
-  std::string column{};  // for above and below, as are the next two
-  double limit = 0;
+  Tags tags{};                    // a series must have all of them
+  std::string column{};           // for silence it may be empty: any row counts
+  double limit = 0;               // of a band, the upper one
   std::optional<double> clear{};  // none: the limit
   int64_t for_ms = 0;             // how long the value, the silence or the finding must last
   std::string level = "warn";     // for health: note, warn or bad
   int64_t every_ms = 30'000, late_ms = 3'600'000;
+  double lower = 0;  // of a band
+  std::optional<double> lower_clear{};
+  std::string text{};                                        // for equals
+  std::map<std::string, std::set<std::string>> tag_lists{};  // a series must have one value of each
+  int64_t remind_ms = 0;                                     // 0: a firing alert is sent once
 
   // Set by the service. Times are milliseconds since 1970.
   Id id = 0;
   int64_t created_ms = 0, muted_from_ms = 0, muted_until_ms = 0;
+  std::vector<Mute> mutes{};  // of some of its series
 
-  bool has_limit() const { return kind == RuleKind::above || kind == RuleKind::below; }
-  // A clock that is set back must not prolong the muting. The minute allows for the clocks of other nodes.
-  bool is_muted(int64_t now_ms) const { return muted_from_ms <= now_ms + 60'000 && now_ms < muted_until_ms; }
+  bool has_limit() const { return kind != RuleKind::silent && kind != RuleKind::health; }  // or a band, or a text
+  bool has_number() const { return has_limit() && kind != RuleKind::equals; }
+  bool is_muted(int64_t now_ms) const { return Mute{{}, muted_from_ms, muted_until_ms}.is_active(now_ms); }
+  bool is_muted(int64_t now_ms, std::string_view series) const;
 };
 
 const char* name_of(RuleKind kind);
 
 // Errc::invalid says what is wrong.
 Status check(const Rule& rule);
+FormatVersion format_needed_by(const Rule& rule);
 
 Bytes encode(const Rule& rule);
 Result<Rule> decode_rule(BytesView bytes);

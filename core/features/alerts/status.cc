@@ -1,8 +1,11 @@
 // Names of series. They come from devices, so they are made printable and short here, before anything stores or sends them.
 #include "core/features/alerts/status.h"
 
+#include <algorithm>
+
 #include "core/base/checksum.h"
 #include "core/base/utf8.h"
+#include "core/data/text_value.h"
 
 namespace ringlet::alerts {
 
@@ -24,8 +27,11 @@ std::string one_line(std::string_view text, size_t bytes_max) {
   return line.substr(0, valid_utf8_prefix(line)) + "...";
 }
 
-std::string series_name(const Tags& tags) {
-  constexpr size_t kBytesMax = 200;
+std::string span_text(int64_t ms) { return duration_text({.ns = ms * 1'000'000}); }
+
+static constexpr size_t kNameBytesMax = 2048;
+
+static std::string joined_tags(const Tags& tags) {
   std::string name;
   const auto append = [&name](std::string_view text, char end) {
     for (const char c : printable(text)) {
@@ -39,7 +45,26 @@ std::string series_name(const Tags& tags) {
     append(value, ',');
   }
   if (!name.empty()) name.pop_back();
-  return name.size() <= kBytesMax ? name : one_line(name, kBytesMax) + ",series_hash=" + key_of(name);
+  return name;
+}
+
+std::string short_series_name(const Tags& tags) {
+  const std::string name = joined_tags(tags);
+  return name.size() <= kShortNameBytesMax ? name : one_line(name, kShortNameBytesMax) + ",series_hash=" + key_of(name);
+}
+
+std::string series_name(const Tags& tags) {
+  std::string name = joined_tags(tags);
+  if (name.size() <= kShortNameBytesMax) return name;
+  Tags cut = tags;
+  for (auto& [tag, value] : cut)
+    if (value.size() > kShortNameBytesMax) value = one_line(value, kShortNameBytesMax);
+  if (cut == tags && name.size() <= kNameBytesMax) return name;
+  return one_line(joined_tags(cut), kNameBytesMax) + ",series_hash=" + key_of(name);
+}
+
+bool has_tags(std::string_view series, const Tags& tags) {
+  return tags.empty() || std::ranges::includes(tags_of(series), tags);
 }
 
 Tags tags_of(std::string_view series) {

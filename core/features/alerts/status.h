@@ -12,11 +12,20 @@ const char* name_of(State state);
 // The series of the alert that fires while its rule cannot be evaluated.
 inline constexpr std::string_view kFailureSeries = "(evaluation)";
 
+inline constexpr size_t kShortNameBytesMax = 200;
+
 // A series is named by its tags, with a backslash before each comma, equals sign and backslash within them.
-std::string series_name(const Tags& tags);
+std::string series_name(const Tags& tags);  // a very long value or list is cut, and the tag `series_hash` is added
+std::string short_series_name(const Tags& tags);  // as in release 0.3.0, which cut the list at 200 bytes
+bool has_tags(std::string_view series, const Tags& tags);
+std::string span_text(int64_t ms);
 Tags tags_of(std::string_view series);
 std::string one_line(std::string_view text, size_t bytes_max);  // printable, and cut to about that size
 std::string key_of(BytesView cause);                            // 16 hexadecimal digits
+
+// The texts of such changes end with these words.
+inline constexpr std::string_view kPastRemark = " (past event)",
+                                  kUnconfirmedRemark = " (unconfirmed, because the site was overdue)";
 
 // A change of one alert's state. An alert is a rule and one of its series.
 struct Change {
@@ -38,6 +47,7 @@ struct RuleStatus {
   int64_t evaluated_ms = 0;
   uint64_t series = 0, pending = 0, firing = 0;
   std::string error{};
+  uint64_t skipped_rows = 0;  // of its table, as too old, since this node began to evaluate the rule
 };
 
 struct Overview {

@@ -2,6 +2,7 @@
 #include "core/features/alerts/table_pass.h"
 
 #include <algorithm>
+#include <cmath>
 #include <list>
 #include <set>
 
@@ -9,6 +10,9 @@
 #include "core/catalog/catalog.h"
 #include "core/data/keys.h"
 #include "core/data/row.h"
+#include "core/features/alerts/write_times.h"
+#include "core/features/fleet/intake/delivery_records.h"
+#include "core/features/rollup/rollup_definition.h"
 #include "core/node/node.h"
 #include "core/replication/series/level_fallback.h"
 #include "core/replication/series/series_read.h"
@@ -22,11 +26,49 @@ constexpr size_t kPartitionsAtOnce = 256, kKeptPrefixBytesMax = 128;
 constexpr int64_t kLastMillis = 253'402'300'799'999;  // of the year 9999
 constexpr Duration kReadTimeout = seconds(60);
 
-// A timestamp is no reading, but a limit on its milliseconds is accepted.
-series::Columns limited_columns(const series::Description& description, const std::string& name) {
-  const series::Field* field = description.field(name);
+bool has_text_form(const Column* column) {
+  const TypeKind kind = column->type->kind;
+  return kind == TypeKind::text || kind == TypeKind::ascii || kind == TypeKind::boolean;
+}
+
+// Empty: the table has no column that suits the rule.
+series::Columns watched_columns(const series::Description& description, const Rule& rule) {
+  const series::Field* field = description.field(rule.column);
   if (field == nullptr) return {};
-  return field->column->type->kind == TypeKind::timestamp ? series::Columns{field->column} : field->numbers;
+  // A timestamp is no reading, but a limit on its milliseconds is accepted.
+  if (rule.has_number())
+    return field->column->type->kind == TypeKind::timestamp ? series::Columns{field->column} : field->numbers;
+  // A probe that sends "error" instead of a number is silent.
+  if (rule.kind == RuleKind::silent && series::holds_numbers(*field->column->type)) return field->numbers;
+  series::Columns all = field->others;
+  all.insert(all.end(), field->numbers.begin(), field->numbers.end());
+  const bool is_truth = rule.text == "true" || rule.text == "false";
+  const auto can_match = [is_truth](const Column* column) {
+    return has_text_form(column) && (is_truth || column->type->kind != TypeKind::boolean);
+  };
+  return rule.kind == RuleKind::silent || std::ranges::any_of(all, can_match) ? all : series::Columns{};
+}
+
+// NaN: the row has no value. For `equals`, 1 means that it has the rule's text.
+double watched_value(const Rule& rule, std::span<const series::ScannedColumn> columns, const series::Piece& piece,
+                     size_t row) {
+  if (rule.has_number()) return series::number_at(columns, piece, row);
+  for (const series::ScannedColumn& one : columns) {
+    if (!piece.columns[one.field].has(row)) continue;
+    const bool is_number = series::holds_numbers(*one.column->type);
+    const double number = is_number ? series::number_at({&one, 1}, piece, row) : 0;
+    if (rule.kind == RuleKind::silent) return number;
+    if (!has_text_form(one.column)) return 0;
+    if (is_number) return rule.text == (number != 0 ? "true" : "false") ? 1 : 0;
+    return piece.bytes[piece.columns[one.field].values[row]] == rule.text ? 1 : 0;
+  }
+  return NAN;
+}
+
+std::map<std::string, std::set<std::string>> wanted_tags(const Rule& rule) {
+  auto all = rule.tag_lists;
+  for (const auto& [tag, value] : rule.tags) all[tag] = {value};
+  return all;
 }
 
 class Reader {
@@ -57,8 +99,8 @@ class Reader {
  private:
   struct Watcher {
     Evaluation* evaluation;
-    std::vector<std::pair<size_t, BytesView>> tags{};  // each with its index in tags_
-    std::vector<series::ScannedColumn> numbers{};
+    std::vector<std::pair<size_t, std::set<std::string>>> tags{};  // each with its index in tags_
+    std::vector<series::ScannedColumn> columns{};
   };
   struct Partition {
     Bytes prefix{};  // empty if it is too long to keep: the partition is then read by its token
@@ -78,15 +120,16 @@ class Reader {
   void add_watcher(Evaluation& evaluation) {
     const Rule& rule = evaluation.rule;
     Watcher& watcher = watchers_.emplace_back(&evaluation);
-    scan_.times.first = std::min(scan_.times.first, pass_.now.ms - rule.late_ms);
-    for (const auto& [tag, value] : rule.tags) {
+    evaluation.describe_table(int64_t{1000} * rollup_seconds(*table_), pass_.sites);
+    scan_.times.first = std::min(scan_.times.first, evaluation.oldest_needed_ms());
+    for (const auto& [tag, values] : wanted_tags(rule)) {
       const Column* const column = description_.tag(tag)->column;
       scan_.ranges[0].static_row |= column->kind == ColumnKind::static_;
-      watcher.tags.emplace_back(index_in(tags_, column), value);
+      watcher.tags.emplace_back(index_in(tags_, column), values);
     }
-    if (!rule.has_limit()) return;
-    for (const Column* column : limited_columns(description_, rule.column))
-      watcher.numbers.push_back({column, index_in(fields_, column)});
+    if (rule.column.empty()) return;
+    for (const Column* column : watched_columns(description_, rule))
+      watcher.columns.push_back({column, index_in(fields_, column)});
   }
 
   Task<Status> run_scan() {
@@ -103,7 +146,7 @@ class Reader {
       if (!piece) status = fail(piece.error());
       if (!piece || *piece == nullptr) break;
       if (scan_.wants == series::Scan::Wants::points)
-        take_rows(**piece);
+        co_await take_rows(**piece);
       else
         status = take_newest(**piece);
       co_await pass_.pause();
@@ -112,9 +155,9 @@ class Reader {
     co_return status;
   }
 
-  std::string name_of(const std::vector<BytesView>& key) const {
+  Tags tags_in(const std::vector<BytesView>& key) const {
     const series::TagList tags = series::identifying_tags(description_, key);
-    return series_name({tags.begin(), tags.end()});
+    return {tags.begin(), tags.end()};
   }
 
   std::string tag_value(const Column& column, const std::vector<BytesView>& key) const {
@@ -133,13 +176,20 @@ class Reader {
                         .token = token_of_prefix(piece.prefix),
                         .prefix_hash = hash64(piece.prefix),
                         .newest_ms = piece.summaries[0].last.time};
-    std::string name;
+    std::string name, short_name;
+    const std::string site(description_.site != nullptr ? key.front() : "");
+    const uint64_t hash = series_hash(description_, prefix.partition_key);
     for (const Watcher& watcher : watchers_) {
       bool matches = true;
-      for (const auto& [index, wanted] : watcher.tags) matches = matches && values[index] == wanted;
+      for (const auto& [index, wanted] : watcher.tags)
+        matches = matches && (wanted.size() == 1 ? *wanted.begin() == values[index] : wanted.contains(values[index]));
       if (!matches) continue;
-      if (name.empty()) name = name_of(key);
-      if (auto* series = watcher.evaluation->see(name, partition.newest_ms))
+      if (name.empty()) {
+        name = series_name(tags_in(key));
+        if (name.size() > kShortNameBytesMax) short_name = short_series_name(tags_in(key));
+      }
+      const bool is_short = !short_name.empty() && watcher.evaluation->keeps_short_name(short_name);
+      if (auto* series = watcher.evaluation->see(is_short ? short_name : name, partition.newest_ms, hash, site))
         partition.readers.emplace_back(&watcher, series);
     }
     if (partition.readers.empty()) return {};
@@ -190,13 +240,33 @@ class Reader {
     return true;
   }
 
-  void take_rows(const series::Piece& piece) {
+  // Empty unless a site has sent the rows with marks.
+  Task<std::vector<int64_t>> write_times_of(const Watcher& watcher, Evaluation::Series& series,
+                                            const series::Piece& piece) {
+    auto* const records = pass_.node.find_service<DeliveryRecords>();
+    const Result<PartitionPrefix> prefix = read_partition_prefix(piece.prefix);
+    if (records == nullptr || !prefix) co_return std::vector<int64_t>();
+    const std::vector<BytesView> key = split_partition_key(*table_, prefix->partition_key);
+    const SiteDeliveries sites = co_await records->read(std::string(key.front()));
+    if (const auto site = sites.find(std::string(key.front())); site != sites.end())
+      watcher.evaluation->add_marks(series, site->first, site->second);
+    if (series.second.site == nullptr) co_return std::vector<int64_t>();
+    co_return co_await read_write_times(pass_.node, description_, key, watcher.columns, piece.times);
+  }
+
+  Task<void> take_rows(const series::Piece& piece) {
     while (current_ != batch_end_ && current_->second->token != token_of_prefix(piece.prefix)) ++current_;
-    if (current_ == batch_end_ || current_->second->prefix_hash != hash64(piece.prefix)) return;
+    if (current_ == batch_end_ || current_->second->prefix_hash != hash64(piece.prefix) || piece.times.empty())
+      co_return;
     for (const auto& [watcher, series] : current_->second->readers) {
       values_.resize(piece.times.size());
-      for (size_t row = 0; row < values_.size(); ++row) values_[row] = series::number_at(watcher->numbers, piece, row);
-      watcher->evaluation->add_rows(*series, piece.times, values_);
+      Evaluation& evaluation = *watcher->evaluation;
+      for (size_t row = 0; row < values_.size(); ++row)
+        values_[row] = watched_value(evaluation.rule, watcher->columns, piece, row);
+      std::vector<int64_t> written;
+      if (description_.site != nullptr && evaluation.needs_write_times(*series, values_))
+        written = co_await write_times_of(*watcher, *series, piece);
+      evaluation.add_rows(*series, piece.times, values_, written);
     }
   }
 
@@ -229,12 +299,30 @@ Status check_against(const Rule& rule, const Schema& schema) {
     return invalid(name +
                    " does not have one series in each partition: its first clustering column must be the time, and no "
                    "other may identify a series. The table option `series` says which columns do");
-  for (const auto& [tag, value] : rule.tags)
+  for (const auto& [tag, values] : wanted_tags(rule))
     if (const series::Tag* found = description.tag(tag);
         found == nullptr || found->column->kind == ColumnKind::clustering)
       return invalid(name + " has no tag " + one_line(tag, 64) + ": name a partition key column or a static column");
-  if (rule.has_limit() && limited_columns(description, rule.column).empty())
-    return invalid(name + " has no numeric or boolean column " + one_line(rule.column, 64));
+  if (rule.column.empty() || !watched_columns(description, rule).empty()) return {};
+  const std::string column = one_line(rule.column, 64);
+  if (rule.has_number()) return invalid(name + " has no numeric or boolean column " + column);
+  if (description.field(rule.column) == nullptr)
+    return invalid(name + " has no column " + column + " that holds readings");
+  return invalid(name + " has no text in the column " + column +
+                 ": use --above or --below for numbers, and --equals true or false for a boolean");
+}
+
+Status check_series_tags(const Rule& rule, const Tags& tags, const Schema& schema) {
+  const TableRef table = schema.table(rule.keyspace, rule.table);
+  if (!table) return {};
+  const series::Description description = series::describe(*table);
+  for (const auto& [name, value] : tags) {
+    const series::Tag* const tag = description.tag(name);
+    const bool is_in_tag_set = description.tag_set != nullptr && (tag != nullptr || table->statics.empty());
+    if (!is_in_tag_set && (tag == nullptr || !description.is_key(*tag->column)))
+      return invalid("the series of the rule " + rule.name + " have no tag " + one_line(name, 64) +
+                     " in their names: see `ringlet alert list`");
+  }
   return {};
 }
 

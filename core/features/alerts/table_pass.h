@@ -11,6 +11,8 @@ namespace ringlet::alerts {
 
 // Errc::invalid says why the rule does not fit its table.
 Status check_against(const Rule& rule, const Schema& schema);
+// The same for the tags of `mute` and `dismiss`, which can only be those in the names of series.
+Status check_series_tags(const Rule& rule, const Tags& tags, const Schema& schema);
 
 struct TablePass {
   Node& node;
@@ -18,6 +20,7 @@ struct TablePass {
   std::vector<Evaluation*> evaluations;  // of one table, after their begin()
   const std::atomic<bool>& is_stopping;
   std::function<Task<void>()> pause;  // awaited after each piece of rows
+  const SiteDeliveries& sites;        // read before the pass
 };
 Task<void> read_table(TablePass pass);  // errors go to the evaluations
 

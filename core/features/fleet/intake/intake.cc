@@ -4,6 +4,7 @@
 #include "core/base/limits.h"
 #include "core/base/utf8.h"
 #include "core/catalog/sites/site_access.h"
+#include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/fleet/intake/site_schema.h"
 #include "core/features/fleet/intake/write_block.h"
 #include "core/features/ingest/service/ingest.h"
@@ -43,19 +44,44 @@ Task<Result<Bytes>> acknowledge(Node& node, const Call& call, const BlockTable& 
       answers, {horizon_of(node.shards()[call.shard], call.client.identity, table), serial->first, serial->second});
 }
 
+Task<void> record_mark(Node& node, const Call& call, const BlockTable& name, std::optional<BlockMark> mark) {
+  const SchemaRef schema = node.shards()[call.shard].schema;
+  const Identity& who = call.client.identity;
+  const TableRef table = who.site && name ? schema->table(name->first, name->second) : nullptr;
+  if (!table || !check_may_write(*schema, who, *table)) co_return;
+  Executor& caller = *Executor::current();
+  co_await node.env().shards.front()->hop();
+  co_await node.service<DeliveryRecords>().add_block(who.site->name, table->keyspace + '.' + table->name, mark);
+  co_await caller.hop();
+}
+
+Task<Result<Bytes>> take_progress(Node& node, const Call& call) {
+  const auto site = call.client.identity.site;
+  if (!site) co_return fail(Errc::unauthorized, "only a site can send its progress");
+  CO_TRY(const SiteProgress progress, decode_site_progress(call.payload));
+  co_return encode_progress_request(co_await node.service<DeliveryRecords>().add_progress(site->name, progress));
+}
+
 class BlockRun {
  public:
   BlockRun(Node& node, const Call& call) : processor_(node.processor(call.shard)), call_(call) {}
 
-  static Task<Result<Bytes>> answer(Node& node, const Call& call, const StoreSerial& store_serial) {
+  static Task<Result<Bytes>> answer(Node& node, const Call& call, bool is_marked, const StoreSerial& store_serial,
+                                    const AdjustBlock& adjust) {
+    BytesView block = call.payload;
+    std::optional<BlockMark> mark;
+    if (is_marked) {
+      CO_TRY(mark, take_block_mark(block));
+    }
     MemoryBudget* const budget = call.context.memory;
     MemoryShare memory(budget);
-    while (budget != nullptr &&
-           !memory.grow_to(std::min(declared_cells(call.payload) * kBytesPerCell, budget->bytes() / 4)))
+    while (budget != nullptr && !memory.grow_to(std::min(declared_cells(block) * kBytesPerCell, budget->bytes() / 4)))
       if (!co_await budget->freed().wait_until(call.context.deadline) || !call.context.check())
         co_return fail(Errc::overloaded, "there is no request memory for the column block: try again later");
     BlockRun run(node, call);
-    CO_TRY_STATUS(decode_write_block(call.payload, run.block_));
+    CO_TRY_STATUS(decode_write_block(block, run.block_));
+    if (adjust) CO_TRY_STATUS(co_await adjust(call, run.block_));
+    co_await record_mark(node, call, run.block_.table, mark);
     run.answers_.resize(run.block_.batches.size());
     BlockGatherer readings(node.coordinator(call.shard), static_cast<Consistency>(run.block_.consistency),
                            call.context);
@@ -200,11 +226,16 @@ class ColumnLists {
 
 }  // namespace
 
-void serve_intake(Node& node, StoreSerial store_serial) {
-  node.calls().handle(
-      CallKind::blocks,
-      [&node, store = std::move(store_serial)](const Call& call) { return BlockRun::answer(node, call, store); },
-      Calls::RunsOn::callers_shard);
+void serve_intake(Node& node, StoreSerial store_serial, AdjustBlock adjust) {
+  node.add_service(std::make_unique<DeliveryRecords>(node));
+  for (const bool is_marked : {false, true})
+    node.calls().handle(
+        is_marked ? CallKind::marked_blocks : CallKind::blocks,
+        [&node, is_marked, store_serial, adjust](const Call& call) {
+          return BlockRun::answer(node, call, is_marked, store_serial, adjust);
+        },
+        Calls::RunsOn::callers_shard);
+  node.calls().handle(CallKind::progress, [&node](const Call& call) { return take_progress(node, call); });
   node.calls().handle(CallKind::columns,
                       [lists = std::make_shared<ColumnLists>(node)](const Call& call) { return lists->answer(call); });
 }

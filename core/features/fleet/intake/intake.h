@@ -1,4 +1,4 @@
-// The receiving end of uplinks from other Ringlets: it serves the calls `blocks` and `columns`.
+// The receiving end of uplinks from other Ringlets: it serves the calls `blocks`, `marked_blocks`, `progress` and `columns`.
 //
 // Always holds
 //   - a block's batches go to the query processor under the caller's role, like BATCH messages. There is no other way into a table
@@ -16,10 +16,15 @@
 namespace ringlet {
 
 class Node;
+struct Call;
+struct WriteBlock;
 
 // Called on shard 0 after a site's block is written, and before it is acknowledged.
 using StoreSerial = std::function<Task<Result<HubSerial>>()>;
-void serve_intake(Node& node, StoreSerial store_serial = {});  // before the node accepts clients
+// Called on the caller's shard, before a block is written.
+using AdjustBlock = std::function<Task<Status>(const Call&, WriteBlock&)>;
+void serve_intake(Node& node, StoreSerial store_serial = {},
+                  AdjustBlock adjust = {});  // before the node accepts clients
 
 inline constexpr const char* kSitesUnmerged = "sites_unmerged";
 std::optional<Finding> find_sites_unmerged(Node& node);

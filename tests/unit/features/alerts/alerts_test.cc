@@ -29,11 +29,18 @@ struct AlertBench {
         evaluation.add_rows(*series, times, values);
     evaluation.expire();
     evaluation.end();
-    while (auto request = courier.next({now, {&rule, 1}, "box"})) {
+    while (auto request = courier.next({now, {&rule, 1}, {"box", "box", "box"}})) {
       const bool fits = request->body.size() <= bytes_max;
       if (fits) sent.push_back(*request);
       courier.finish({.status = fits ? 200u : 413u, .error = fits ? "" : "too large"}, now.running);
     }
+  }
+  // Of a message, without the sender and the time that end each line.
+  std::string text(size_t message) const {
+    std::string body = sent.at(message).body;
+    for (size_t at = body.find(" (box, "); at != body.npos; at = body.find(" (box, "))
+      body.erase(at, body.find(')', at) + 1 - at);
+    return body;
   }
   void idle(int passes) {
     while (passes-- > 0) pass();
@@ -63,7 +70,7 @@ TEST_SUITE("alerts") {
     CHECK_EQ(b.evaluation.status().pending, 1);
     CHECK(b.sent.empty());
     b.pass({1, 91, 92, 93, 94, 95, 96, 97, 2, 1});
-    CHECK_EQ(b.sent.at(0).body, "[firing] hot s=a: v is 96, above 90 for 5m\n[resolved] hot s=a: v is 2");
+    CHECK_EQ(b.text(0), "[firing] hot s=a: v is 96, above 90 for 5m\n[resolved] hot s=a: v is 2");
   }
 
   TEST_CASE("the value of a sensor that reports only changes lasts") {
@@ -82,7 +89,7 @@ TEST_SUITE("alerts") {
     b.rule.for_ms = 30'000;
     b.pass({1, 99, 2});
     REQUIRE_EQ(b.sent.size(), 1);
-    CHECK_EQ(b.sent[0].body, "[firing] hot s=a: v is 99, above 90 for 30s\n[resolved] hot s=a: v is 2");
+    CHECK_EQ(b.text(0), "[firing] hot s=a: v is 99, above 90 for 30s\n[resolved] hot s=a: v is 2");
   }
 
   TEST_CASE("a flapping value sends few messages, loses no change and delays no other alert") {
@@ -109,7 +116,7 @@ TEST_SUITE("alerts") {
     b.pass({99}, "s=b");
     CHECK(b.sent.empty());
     b.idle(2);
-    CHECK_EQ(b.sent.at(0).body, "[firing] hot s=b: v is 99, above 90");
+    CHECK_EQ(b.text(0), "[firing] hot s=b: v is 99, above 90");
     CHECK_EQ(b.ledger.queue(kHistoryQueue).waiting.size(), 3);
   }
 
@@ -129,19 +136,52 @@ TEST_SUITE("alerts") {
     CHECK_EQ(b.room.bytes, 3000);
   }
 
-  TEST_CASE("Alertmanager hears of a firing alert until it ends, and of the end for five minutes") {
-    AlertBench b(Format::alertmanager);
-    b.pass({99}, "1 x=a,alertname=b");
-    CHECK_EQ(b.sent.at(0).to.url, "http://localhost/api/v2/alerts");
-    CHECK(b.sent.at(0).body.starts_with(R"([{"labels":{"alertname":"hot","tag_1_x":"a","tag_alertname":"b"},)"));
-    b.sent.clear();
-    b.idle(20);
-    CHECK_EQ(std::exchange(b.sent, {}).size(), 20);
-    b.pass({1}, "1 x=a,alertname=b");
-    b.idle(20);
-    CHECK_EQ(b.sent.size(), 10);
-    CHECK(
-        b.sent.back().body.ends_with(R"("startsAt":"2026-01-01T00:01:00.000Z","endsAt":"2026-01-01T00:11:30.000Z"}])"));
+  TEST_CASE("a band fires on both sides, and ends within its inner limits") {
+    AlertBench b(Format::text);
+    b.rule.kind = RuleKind::outside;
+    b.rule.lower = 2;
+    b.rule.lower_clear = 3;
+    b.pass({2, 1, 2.5, 3, 91});
+    CHECK_EQ(b.text(0),
+             "[firing] hot s=a: v is 1, below 2\n[resolved] hot s=a: v is 3\n[firing] hot s=a: v is 91, above 90");
+  }
+
+  TEST_CASE("a firing alert is repeated until it ends, but not while its tag is muted") {
+    AlertBench b(Format::text);
+    b.rule.remind_ms = 300'000;
+    b.rule.mutes = {{{{"s", "b"}}, 0, INT64_MAX}};
+    b.pass({99}, "s=b");
+    b.pass({99});
+    b.idle(25);
+    b.pass({1});
+    b.idle(25);
+    REQUIRE_EQ(b.sent.size(), 4);
+    CHECK_EQ(b.text(2), "[firing] hot s=a: v is 99, above 90 (reminder: still firing)");
+  }
+
+  TEST_CASE("many tags stay whole, and only the text is cut") {
+    const Tags tags{{"a", std::string(150, 'x')}, {"b", std::string(150, 'y')}, {"site", "north"}};
+    AlertBench b;
+    b.pass({99}, series_name(tags));
+    CHECK(b.sent.at(0).body.contains(R"("site":"north")"));
+    CHECK_LT(b.ledger.alerts(b.rule.id).begin()->second.last->text.size(), 250);
+  }
+
+  TEST_CASE("the formats of version 4 keep their bytes") {
+    AlertBench b;
+    b.ledger.extend();
+    b.rule.kind = RuleKind::equals;
+    b.rule.text = "on";
+    b.rule.tag_lists["s"] = {"a", "b"};
+    b.rule.mutes = {{{{"s", "b"}}, 1, 2}};
+    b.pass({1, 0, 1});
+    const Bytes page = b.ledger.page_after(0).bytes;
+    CHECK_EQ(to_hex(encode(b.rule)), "RULE");
+    CHECK_EQ(to_hex(page.substr(0, 1) + page.substr(page.size() - 32)), "PAGE");
+    Ledger copy(2);
+    copy.configure({*decode_rule(encode(b.rule))}, {b.to});
+    CHECK(copy.merge(page));
+    CHECK_EQ(copy.page_after(0).bytes, page);
   }
 
   TEST_CASE("names from devices stay short text, and distinct") {

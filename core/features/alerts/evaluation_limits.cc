@@ -1,0 +1,239 @@
+// The part of Evaluation for limits, bands and texts: it follows a series' values from row to row.
+//
+// Rows that were evaluated before, and those of a site's late backlog, are under review. An excursion among them is held until its end
+// is known: it is a past event if it ends there, and otherwise fires.
+#include <algorithm>
+#include <cmath>
+
+#include "core/data/text_value.h"
+#include "core/features/alerts/evaluation.h"
+
+namespace ringlet::alerts {
+namespace {
+
+std::string number_text(double number) {
+  std::string text = floating_text(number);
+  if (text.ends_with(".0")) text.resize(text.size() - 2);
+  return text;
+}
+
+// For `equals`, a value is 1 or 0.
+bool is_beyond(const Rule& rule, double value, double limit, double lower) {
+  if (rule.kind == RuleKind::equals) return value != 0;
+  if (rule.kind == RuleKind::below) return value < limit;
+  return value > limit || (rule.kind == RuleKind::outside && value < lower);
+}
+
+bool breaches(const Rule& rule, double value) { return is_beyond(rule, value, rule.limit, rule.lower); }
+
+bool clears(const Rule& rule, double value) {
+  return !is_beyond(rule, value, rule.clear.value_or(rule.limit), rule.lower_clear.value_or(rule.lower));
+}
+
+Change value_change(const Rule& rule, State state, int64_t time_ms, double value) {
+  Change change{.state = state, .time_ms = time_ms, .text = one_line(rule.column, 64) + " is "};
+  if (rule.kind == RuleKind::equals) {
+    change.text += (state == State::firing ? "\"" : "no longer \"") + one_line(rule.text, 64) + '"';
+  } else {
+    change.value = value;
+    change.text += number_text(value);
+    const double limit = rule.kind == RuleKind::outside && value < rule.lower ? rule.lower : rule.limit;
+    if (state == State::firing) change.text += (value < limit ? ", below " : ", above ") + number_text(limit);
+  }
+  if (state == State::firing && rule.for_ms > 0) change.text += " for " + span_text(rule.for_ms);
+  return change;
+}
+
+}  // namespace
+
+bool Evaluation::needs_write_times(const Series& series, std::span<const double> values) const {
+  if (!rule.has_limit()) return false;
+  const Track& track = series.second;
+  if (!track.review && alert_of(series).is_confirmed() &&
+      std::ranges::none_of(values, [this](double value) { return !std::isnan(value) && clears(rule, value); }))
+    return false;
+  return track.breach_ms != kNoTime ||
+         std::ranges::any_of(values, [this](double value) { return !std::isnan(value) && breaches(rule, value); });
+}
+
+// Before a site's breach is confirmed, its rows are read again, because some may have arrived behind later ones.
+void Evaluation::plan_review(Series& series, uint64_t hash) {
+  Track& track = series.second;
+  if (!ledger_.is_extended()) return;
+  int64_t from_ms = is_first_ ? kNoTime : rewinds_.of(hash);
+  if (const SiteView* site = track.site) {
+    from_ms = std::min(from_ms, site->rewind_ms);
+    const auto is_delivered = [&](int64_t breach_ms) {
+      return breach_ms != kNoTime && breach_ms + rule.for_ms + track.skew_ms <= site->through_ms;
+    };
+    if (is_delivered(track.doubt_ms) && track.doubt_ms + rule.for_ms <= track.evaluated_ms)
+      from_ms = std::min(from_ms, std::exchange(track.doubt_ms, kNoTime));
+    if (track.fires_at != kNever && is_delivered(track.breach_ms)) from_ms = std::min(from_ms, track.breach_ms);
+  }
+  from_ms = std::max({from_ms, floor_ms(track.site), is_first_ ? created_ms(track) : kNoTime});
+  if (from_ms > track.evaluated_ms) return;
+  if (!track.review) track.review = std::make_unique<Review>();
+  track.review->from_ms = std::min(track.review->from_ms, from_ms);
+}
+
+void Evaluation::end_review(Series& series) {
+  Track& track = series.second;
+  const std::unique_ptr<Review> review = std::move(track.review);
+  if (!review || alert_of(series).stamp != track.stamp) return;
+  if (review->breach_ms != kNoTime && !alert_of(series).is_confirmed()) {
+    if (alert_of(series).reported.overlaps(review->breach_ms, INT64_MAX))
+      track.breach_ms = kNoTime;
+    else
+      change(series, value_change(rule, State::firing, review->fired_ms, review->value), review->breach_ms);
+  }
+  if (!review->former) return;
+  if (review->former->is_from_future) {  // those rows are newer than all that were read again
+    track.breach_ms = review->former->breach_ms;
+    track.value = review->former->value;
+  }
+  if (track.breach_ms == review->former->breach_ms && review->former->fires_at != kNever)
+    track.fires_at = review->former->fires_at;
+}
+
+// A new rule starts from the present value of each series, however that has arrived.
+bool Evaluation::is_history(const Track& track, const Row& row) const {
+  if (track.site == nullptr || track.site->counts(row.time_ms, row.written_ms)) return false;
+  const bool is_new_rule = is_first_ && now_.ms - rule.created_ms < 10'000;
+  return !is_new_rule || row.time_ms < track.site->late_edge_ms || row.time_ms > created_ms(track);
+}
+
+void Evaluation::add_values(Series& series, const Rows& rows) {
+  Track& track = series.second;
+  const bool of_future = rows.times.front() > now_.ms;
+  const int64_t first_needed = first_needed_ms(series, of_future), first_new = first_new_ms(track, of_future);
+  const int64_t first_counted = first_counted_ms(track, of_future);
+  const Alert* alert = &alert_of(series);
+  for (size_t i = 0; i < rows.times.size(); ++i) {
+    const int64_t time = rows.times[i];
+    Row row{time, rows.written.empty() ? time : rows.written[i], first_counted, rows.values[i]};
+    if (time < first_needed) continue;
+    const bool was_in_future = track.previous_ms > now_.ms;
+    row.is_reread = time < first_new || !take_row(track, time, !std::isnan(row.value));
+    if (std::isnan(row.value) || (row.is_reread && (of_future || !track.is_rewound()))) continue;
+    if (is_history(track, row) && (row.is_reread || breaches(rule, row.value))) continue;
+    if (row.is_reread) {
+      row.first_counted_ms = track.review->from_ms;
+      if (!track.review->former)
+        track.review->former = {std::exchange(track.breach_ms, kNoTime), track.value, track.fires_at, was_in_future};
+    } else if (track.site == nullptr || time >= track.site->late_edge_ms) {
+      end_review(series);
+    } else if (!track.review && breaches(rule, row.value)) {
+      track.review = std::make_unique<Review>();
+    }
+    if (alert->stamp != track.stamp) alert = &alert_of(series);
+    // Most rows change nothing.
+    if (track.review || track.breach_ms != kNoTime || alert->is(State::firing) || breaches(rule, row.value))
+      follow_value(series, row);
+    if (!row.is_reread && track.site == nullptr) note_delay(track, now_.ms - time);
+  }
+}
+
+void Evaluation::note_delay(Track& track, int64_t age_ms) const {
+  const int64_t delay = age_ms - rule.every_ms;
+  track.delay_ms = std::max(track.delay_ms, is_first_ ? std::min(delay, kUsualBatchMillis) : delay);
+}
+
+void Evaluation::follow_value(Series& series, Row row) {
+  Track& track = series.second;
+  // A client can choose any write timestamp.
+  if (track.site != nullptr &&
+      (row.written_ms > track.site->now_ms + kClockSkewMillis || row.written_ms < track.site->floor_ms()))
+    row.written_ms = row.time_ms;
+  const auto is_firing = [&] {
+    const Alert& alert = alert_of(series);
+    return alert.is_confirmed() && (!row.is_reread || row.time_ms >= alert.reported.open_ms);
+  };
+  const auto is_held = [&track] { return track.review && track.review->breach_ms != kNoTime; };
+  if (is_held() && is_firing()) track.review->breach_ms = kNoTime;  // it is the start of the alert that fires
+  const bool is_breach = breaches(rule, row.value), counts = row.time_ms >= row.first_counted_ms;
+  if (is_breach) {
+    track.value = row.value;
+    track.skew_ms = row.written_ms - row.time_ms;
+    if (track.breach_ms == kNoTime) track.breach_ms = row.time_ms;
+    if (!row.is_reread) note_delay(track, track.site != nullptr ? track.skew_ms : now_.ms - row.time_ms);
+  }
+  // The previous value has held until this row. Its timer misses that if both rows come in one batch, or after a restart.
+  const int64_t due_ms = track.breach_ms + rule.for_ms;
+  const bool has_lasted = is_breach ? due_ms <= row.time_ms : row.first_counted_ms <= due_ms && due_ms < row.time_ms;
+  if (counts && has_lasted && !is_firing() && !is_held()) confirm(series, row, is_breach ? row.time_ms : due_ms);
+  const Instant former = std::exchange(track.fires_at, kNever);
+  if (!is_breach) {
+    track.breach_ms = kNoTime;
+    if (counts) end_excursion(series, row);
+  } else if (counts && !is_firing() && !is_held()) {
+    // A sensor may report only changes, but the next batch may also be on its way.
+    track.fires_at = now_.running + millis(track.site != nullptr ? track.site->patience_ms
+                                                                 : due_ms - row.time_ms + 2 * track.delay_ms);
+    // Times from the future may stand almost still.
+    if (row.time_ms > now_.ms || track.site != nullptr) track.fires_at = std::min(track.fires_at, former);
+  }
+}
+
+// The rows show that the breach has lasted. That is proof only if no row between them is still on its way.
+void Evaluation::confirm(Series& series, const Row& row, int64_t fired_ms) {
+  Track& track = series.second;
+  const int64_t due_ms = track.breach_ms + rule.for_ms;
+  if (track.site != nullptr && rule.for_ms > 0 &&
+      std::min(due_ms + track.skew_ms, row.written_ms) > track.site->through_ms) {
+    if (track.doubt_ms == kNoTime || track.breach_ms < track.doubt_ms) track.doubt_ms = track.breach_ms;
+    return;
+  }
+  const Alert& alert = alert_of(series);
+  if (!track.review || (alert.is_unconfirmed() && alert.last->since_ms == due_ms))
+    return change(series, value_change(rule, State::firing, fired_ms, track.value), track.breach_ms);
+  track.review->breach_ms = track.breach_ms;
+  track.review->fired_ms = fired_ms;
+  track.review->value = track.value;
+}
+
+void Evaluation::end_excursion(Series& series, const Row& row) {
+  Track& track = series.second;
+  if (const Alert& alert = alert_of(series); alert.is(State::firing)) {
+    const int64_t first_ms = alert.is_confirmed() ? alert.reported.open_ms : alert.last->since_ms - rule.for_ms;
+    if ((!row.is_reread || row.time_ms > first_ms) && (alert.is_unconfirmed() || clears(rule, row.value))) {
+      Change end = value_change(rule, State::resolved, row.time_ms, row.value);
+      if (row.time_ms >= first_ms) end.time_ms = std::max(end.time_ms, alert.last->since_ms);
+      end.is_unconfirmed = alert.is_unconfirmed();
+      change(series, std::move(end), row.time_ms);
+    }
+  }
+  if (!track.review || !clears(rule, row.value)) return;
+  Review& review = *track.review;
+  if (row.is_reread && ledger_.cut_reported(rule.id, series.first, row.time_ms, now_.ms))
+    track.stamp = alert_of(series).stamp;
+  const int64_t breach_ms = std::exchange(review.breach_ms, kNoTime);
+  if (breach_ms != kNoTime)
+    report_past(series, value_change(rule, State::firing, review.fired_ms, review.value),
+                value_change(rule, State::resolved, row.time_ms, row.value), breach_ms);
+}
+
+void Evaluation::expire_breach(Series& series) {
+  Track& track = series.second;
+  const Alert& alert = alert_of(series);
+  const int64_t due_ms = track.breach_ms + rule.for_ms;
+  if (track.breach_ms == kNoTime || alert.is_confirmed()) {
+    track.fires_at = kNever;
+    return;
+  }
+  bool is_confirmed = now_.running >= track.fires_at;
+  if (const SiteView* site = track.site) {
+    const int64_t needed_ms = due_ms + track.skew_ms + (site->is_idle ? 0 : 2 * track.delay_ms);
+    const bool is_overdue = now_.running >= track.fires_at && site->now_ms >= needed_ms && site->is_overdue();
+    is_confirmed = needed_ms <= site->through_ms;
+    if (!is_confirmed && (!is_overdue || alert.is(State::firing))) return;
+  } else if (!is_confirmed) {
+    return;
+  }
+  if (is_confirmed) track.fires_at = kNever;
+  if (alert.reported.overlaps(track.breach_ms, due_ms) && alert.is(State::dismissed)) return;
+  Change fired = value_change(rule, State::firing, due_ms, track.value);
+  fired.is_unconfirmed = !is_confirmed;
+  change(series, std::move(fired), track.breach_ms);
+}
+
+}  // namespace ringlet::alerts

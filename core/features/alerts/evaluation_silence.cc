@@ -1,0 +1,82 @@
+// The part of Evaluation for silence. It is measured in running time, so neither a jump of the clock nor the time without power counts.
+// The ledger gets its length in a few steps, and a series that reports well within the limit costs no write.
+#include <algorithm>
+#include <cmath>
+
+#include "core/features/alerts/evaluation.h"
+
+namespace ringlet::alerts {
+namespace {
+
+Change silence_change(const Rule& rule, State state, int64_t time_ms) {
+  const std::string column = one_line(rule.column, 64);
+  Change change{.state = state, .time_ms = time_ms};
+  if (state == State::firing)
+    change.text = (column.empty() ? "no rows" : "no value of " + column) + " for " + span_text(rule.for_ms);
+  else
+    change.text = (column.empty() ? "it" : column) + " reports again";
+  return change;
+}
+
+}  // namespace
+
+int64_t Evaluation::silence_step_ms() const { return std::clamp<int64_t>(rule.for_ms / 4, 1000, 3'600'000); }
+
+void Evaluation::add_signs_of_life(Series& series, const Rows& rows) {
+  Track& track = series.second;
+  const int64_t first_needed = first_needed_ms(series, rows.times.front() > now_.ms);
+  std::optional<int64_t> heard_ms;
+  for (size_t i = 0; i < rows.times.size(); ++i) {
+    const int64_t time = rows.times[i], previous = track.previous_ms;
+    if (time < first_needed || !take_row(track, time, rule.column.empty() || !std::isnan(rows.values[i]))) continue;
+    // The site's own rule would have noticed a gap between rows that have arrived together.
+    const SiteView* const site = track.site;
+    if (site != nullptr && time - previous > rule.for_ms + rule.every_ms &&
+        previous + rule.for_ms <= site->through_ms && previous >= std::max(created_ms(track), site->floor_ms()) &&
+        !site->marks.is_history(time) && !alert_of(series).is(State::firing))
+      report_past(series, silence_change(rule, State::firing, previous + rule.for_ms),
+                  silence_change(rule, State::resolved, time), previous);
+    if (!std::exchange(heard_ms, time)) hear(series, time);
+  }
+  if (heard_ms && track.site != nullptr) hear(series, *heard_ms);
+}
+
+void Evaluation::hear(Series& series, int64_t time_ms) {
+  Track& track = series.second;
+  track.fires_at = now_.running + millis(rule.for_ms);
+  // Whatever the sensor's clock says, the site wrote the row after what it had delivered before.
+  if (const SiteView* site = track.site)
+    track.skew_ms = std::min(std::max(time_ms, site->earlier_through_ms), site->now_ms) - time_ms;
+  if (alert_of(series).is(State::firing))
+    return change(series, silence_change(rule, State::resolved, now_.ms), time_ms);
+  ledger_.remember_series(rule.id, series.first, track.evaluated_ms, now_.ms);
+  track.stamp = alert_of(series).stamp;
+}
+
+void Evaluation::expire_silence(Series& series) {
+  Track& track = series.second;
+  const bool is_clock_catching_up = now_.ms < track.evaluated_ms && track.evaluated_ms <= now_.ms + kClockSkewMillis;
+  if (is_clock_catching_up) track.fires_at = now_.running + millis(rule.for_ms);
+  const int64_t silent_ms = rule.for_ms - std::max<int64_t>(0, (track.fires_at - now_.running).nanos / millis(1).nanos);
+  const Alert& alert = alert_of(series);
+  if (!alert.is(State::resolved)) {
+    track.fires_at = kNever;
+    return;
+  }
+  if (now_.running >= track.fires_at) {
+    const SiteView* const site = sites_.empty() ? nullptr : site_named(tags_of(series.first)[series::kSiteColumn]);
+    const int64_t heard_ms = track.previous_ms == kNoTime ? alert.row_ms : track.previous_ms + track.skew_ms;
+    Change fired = silence_change(rule, State::firing, now_.ms);
+    fired.is_unconfirmed = site != nullptr && site->through_ms < heard_ms + rule.for_ms;
+    if (!fired.is_unconfirmed || (site->is_overdue() && now_.running >= started_ + millis(site->patience_ms))) {
+      track.fires_at = kNever;
+      return change(series, std::move(fired), track.evaluated_ms);
+    }
+  }
+  if (!ledger_.is_extended() || silent_ms < alert.silent_ms + silence_step_ms()) return;
+  const int64_t row_ms = track.previous_ms == kNoTime ? alert.row_ms : std::min(track.previous_ms, track.evaluated_ms);
+  ledger_.remember_silence(rule.id, series.first, silent_ms, row_ms, track.future, now_.ms);
+  track.stamp = alert.stamp;
+}
+
+}  // namespace ringlet::alerts

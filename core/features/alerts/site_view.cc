@@ -1,0 +1,49 @@
+// A row of a backlog counts if the site's own rule would have counted it when it was written.
+#include "core/features/alerts/site_view.h"
+
+#include <algorithm>
+
+namespace ringlet::alerts {
+
+void SiteView::take_marks(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first) {
+  constexpr int64_t kBacklogMillisMax = 366 * kDayMillis;
+  marks = site.tables.at(rule.keyspace + '.' + rule.table);
+  is_current = true;
+  now_ms = hub_ms + site.ahead_ms;
+  const int64_t pause_ms = ProgressWait{{}, rule.for_ms, rule.every_ms}.pause_ms();
+  patience_ms = overdue_after_ms(std::max(pause_ms, int64_t{1000} * site.interval_seconds));
+  age_max_ms = rule.late_ms + int64_t{1000} * marks.window_seconds;
+  late_edge_ms = std::min(now_ms, hub_ms) - age_max_ms;
+  oldest_write_ms = now_ms;
+  for (size_t i = 0; i < marks.periods.size(); ++i) {
+    // The hub may have stopped before it evaluated what it had last received.
+    const bool is_recent = marks.periods[i].opened_ms + TableDelivery::kPeriodMillis + rule.late_ms >= hub_ms ||
+                           (is_first && i + 2 >= marks.periods.size());
+    if (is_recent) oldest_write_ms = std::min(oldest_write_ms, marks.periods[i].oldest_ms);
+  }
+  oldest_write_ms = std::max(oldest_write_ms, now_ms - kBacklogMillisMax);
+}
+
+void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first) {
+  take_marks(rule, site, hub_ms, is_first);
+  const auto slowest = site.slowest_node();
+  earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);
+  is_idle = slowest && slowest->again_seconds == 0;
+  rewind_ms = oldest_write_ms < std::exchange(planned_write_ms_, oldest_write_ms) ? oldest_write_ms : INT64_MAX;
+  // A copy can overtake the same rows on their way as new ones.
+  for (const TableDelivery::Period& period : marks.periods) {
+    const int64_t reclaimed = std::min(period.newest_ms, marks.history_ms);
+    if (reclaimed < period.oldest_ms || reclaimed <= reclaimed_ms_) continue;
+    rewind_ms = std::min(rewind_ms, std::max(std::exchange(reclaimed_ms_, reclaimed), period.oldest_ms));
+  }
+  if (rewind_ms != INT64_MAX) rewind_ms -= rule.every_ms + int64_t{1000} * marks.window_seconds;
+}
+
+bool SiteView::counts(int64_t time_ms, int64_t written_ms) const {
+  if (marks.is_history(written_ms)) return false;
+  return time_ms >= late_edge_ms || (written_ms >= oldest_write_ms && written_ms - time_ms <= age_max_ms);
+}
+
+int64_t SiteView::floor_ms() const { return std::min(late_edge_ms, oldest_write_ms - age_max_ms); }
+
+}  // namespace ringlet::alerts

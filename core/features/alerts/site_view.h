@@ -1,0 +1,36 @@
+// SiteView: what one rule concludes from a site's marks and progress. Times are milliseconds by the site's clock. Pure.
+//
+// Always holds
+//   - the progress is read before the rows of a pass, and the marks may be read after them
+#pragma once
+
+#include "core/features/alerts/reported.h"
+#include "core/features/alerts/settings.h"
+#include "core/features/fleet/intake/site_delivery.h"
+
+namespace ringlet::alerts {
+
+struct SiteView {
+  // Both take the hub's time. REQUIRES: the site has marks for the rule's table.
+  void begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first);
+  void take_marks(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first);
+
+  bool counts(int64_t time_ms, int64_t written_ms) const;  // false for an import, a copy or a resend
+  bool is_overdue() const { return now_ms >= through_ms + patience_ms; }
+  int64_t floor_ms() const;  // no older row counts
+
+  TableDelivery marks;
+  bool is_current = false;  // the site still sends marks
+  bool is_idle = false;     // it sends no progress until it has new rows
+  int64_t now_ms = 0, patience_ms = 0, age_max_ms = 0;
+  int64_t late_edge_ms = 0;              // an older row can only be part of a backlog
+  int64_t oldest_write_ms = INT64_MAX;   // of the new rows that have arrived lately
+  int64_t through_ms = kNoTime;          // all that was written before has arrived
+  int64_t earlier_through_ms = kNoTime;  // as the pass before saw it
+  int64_t rewind_ms = INT64_MAX;         // rows from then on may count although an earlier pass has passed over them
+
+ private:
+  int64_t planned_write_ms_ = INT64_MAX, reclaimed_ms_ = kNoTime;
+};
+
+}  // namespace ringlet::alerts

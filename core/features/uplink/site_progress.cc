@@ -1,0 +1,96 @@
+// Times are sent as differences from the clock, which keeps a message at about 15 bytes.
+#include "core/features/uplink/site_progress.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "core/base/fields.h"
+
+namespace ringlet {
+namespace {
+
+constexpr int64_t kSiteMillisMax = int64_t{1} << 55;  // above any write timestamp
+constexpr Duration kProgressRetry = seconds(15);
+
+void site_time_field(Fields& f, int64_t& time_ms, int64_t base_ms) {
+  int64_t difference = std::clamp(time_ms, -kSiteMillisMax, kSiteMillisMax) - base_ms;
+  f(difference);
+  f.require(difference >= -kSiteMillisMax - base_ms && difference <= kSiteMillisMax - base_ms);
+  if (f.is_reading() && f.is_valid()) time_ms = base_ms + difference;
+}
+
+void block_mark_fields(Fields& f, BlockMark& mark) {
+  f.version(1);
+  f.flags({&mark.is_history});
+  site_time_field(f, mark.clock_ms, 0);
+  site_time_field(f, mark.oldest_ms, mark.clock_ms);
+  site_time_field(f, mark.newest_ms, mark.clock_ms);
+  f(mark.interval_seconds, mark.window_seconds);
+}
+
+void site_progress_fields(Fields& f, SiteProgress& progress) {
+  f.version(1);
+  f(progress.node);
+  site_time_field(f, progress.clock_ms, 0);
+  site_time_field(f, progress.through_ms, progress.clock_ms);
+  site_time_field(f, progress.last_write_ms, progress.clock_ms);
+  f(progress.interval_seconds);
+}
+
+void progress_request_fields(Fields& f, ProgressRequest& request) {
+  f.version(1);
+  f(request.least_seconds, request.again_seconds);
+}
+
+}  // namespace
+
+Bytes encode_block_mark(const BlockMark& mark) { return encode_record(mark, block_mark_fields); }
+
+Result<BlockMark> take_block_mark(BytesView& payload) {
+  ByteReader in(payload);
+  BlockMark mark;
+  if (!decode_fields(in, block_mark_fields, mark))
+    return fail(Errc::protocol, "the mark of the column block is malformed or comes from a newer release");
+  payload = in.rest();
+  return mark;
+}
+
+Bytes encode_site_progress(const SiteProgress& progress) { return encode_record(progress, site_progress_fields); }
+
+Result<SiteProgress> decode_site_progress(BytesView bytes) {
+  return decode_record<SiteProgress>(bytes, site_progress_fields, "the progress of a site");
+}
+
+Bytes encode_progress_request(const ProgressRequest& request) {
+  return encode_record(request, progress_request_fields);
+}
+
+Result<ProgressRequest> decode_progress_request(BytesView bytes) {
+  return decode_record<ProgressRequest>(bytes, progress_request_fields, "the response to the progress of a site");
+}
+
+Instant ProgressPacer::due_at(const SiteProgress& present) const {
+  if (!acknowledged_) return earliest_;
+  const SiteProgress& known = *acknowledged_;
+  const auto has_backlog = [](const SiteProgress& of) {
+    return of.through_ms < std::min(of.last_write_ms, of.clock_ms);
+  };
+  // While rows are gathered or the link is slow, there is nothing new to say.
+  if (has_backlog(present) &&
+      std::abs(present.through_ms - known.through_ms) <= int64_t{500} * present.interval_seconds)
+    return kNever;
+  // After the clock was set back, the last write seems to be happening all the time.
+  const bool follows_clock = present.last_write_ms == present.clock_ms && known.last_write_ms == known.clock_ms;
+  return has_backlog(known) || (present.last_write_ms != known.last_write_ms && !follows_clock) ? earliest_ : again_;
+}
+
+void ProgressPacer::sent(const SiteProgress& progress, std::optional<ProgressRequest> request, Instant now) {
+  acknowledged_.reset();
+  earliest_ = now + kProgressRetry;
+  if (!request) return;
+  acknowledged_ = progress;
+  earliest_ = now + seconds(std::max<uint32_t>(request->least_seconds, 1));
+  again_ = request->again_seconds == 0 ? kNever : now + seconds(request->again_seconds);
+}
+
+}  // namespace ringlet

@@ -1,0 +1,87 @@
+"""Rules for real plants, at a node and at its hub. alerts_test.py runs these tests."""
+
+import json
+import time
+from pathlib import Path
+from typing import Any
+
+from answers import until
+from free_port import free_port
+from receivers import http, receiver
+from suite import Folder, Node, done, refused, ringlet, test
+
+
+class Plant:
+    def __init__(self, node: Any, *login: str | Path) -> None:
+        self.node, self.login = node, login
+
+    def ask(self, words: str) -> Any:
+        return ringlet(*words.split(), "--http-port", self.node.http_port, *self.login)
+
+    def watch(self, words: str, table: str = "f") -> None:
+        done(self.ask(f"alert add {words} --table p.{table} --every 1s"))
+
+    def write(self, *lines: str) -> None:
+        status, text = http(f"http://127.0.0.1:{self.node.http_port}/write?db=p&precision=ms", "\n".join(lines))
+        assert status == 204, text
+
+    def shown(self, action: str = "list") -> Any:
+        return json.loads(done(self.ask(f"alert {action} --json")).out)
+
+    def expect(self, *alerts: str) -> None:
+        until(f"{alerts} fire", lambda: {f"{one['rule']} {one['tags']['room']}" for one in self.shown()["firing"]} == set(alerts))
+
+
+@test
+def plant_rules() -> None:
+    """A band, a text and a dead probe fire for the listed rooms, and can be muted and dismissed by tag"""
+    with Folder() as folder, Node(folder / "node", "--peer-port", 0) as node, receiver() as hook:
+        plant = Plant(node)
+        plant.write('f,room=a t=1,door="open",probe=1', 'f,room=b t=3,door="shut"', "f,room=c t=9")
+        done(plant.ask(f"alert destination add ops --url {hook.url}"))
+        plant.watch("band --to ops --column t --below 2 --above 5 --tag room=a --tag room=b --remind 1s")
+        plant.watch("door --column door --equals open")
+        plant.watch("dead --column probe --silent 1s")
+        done(plant.ask("alert mute band --for 1h --tag room=b"))
+        plant.write("f,room=b t=9", 'f,room=a probe="error"')
+        plant.expect("band a", "band b", "door a", "dead a")
+        until("a reminder arrives", lambda: any(change.get("reminder") for change in hook.changes("band")))
+        assert {change["series"] for change in hook.changes("band")} == {"room=a"}
+        listed = done(plant.ask("alert set band --below 0")).out
+        assert "room=a|b t outside 0 to 5, reminds every 1s" in listed and "band is muted for room=b" in listed, listed
+        assert plant.shown("dismiss dead --tag room=a")["dismissed"] == 1
+        done(plant.ask("alert unmute band --tag room=b"))
+        plant.write('f,room=a t=1,door="shut"', "f,room=a t=99 1000")
+        plant.expect("band b")
+        until("the muted alert arrives", lambda: any(change["series"] == "room=b" for change in hook.changes("band")))
+        until("the old row is counted", lambda: "door has skipped 1 row" in plant.ask("alert list").out)
+        refused(plant.ask("alert set band --below 7"), "every value would fire")
+        refused(plant.ask("alert set door --column t"), "has no text")
+        refused(plant.ask("alert mute door --for 1h --tag rom=a"), "no tag rom")
+
+
+@test
+def site_and_hub() -> None:
+    """A site and its hub agree on a lasting value, a row out of order and a roll-up's window"""
+    with Folder() as folder:
+        password = folder / "password"
+        password.touch(0o600)
+        password.write_text("a-long-secret")
+        with Node(folder / "hub", "--peer-port", free_port(), "--admin-password-file", password) as there, Node(folder / "site", "--peer-port", 0) as here:
+            hub, site = Plant(there, "--user", "admin", "--password-file", password), Plant(here)
+            now = int(time.time() * 1000)
+            site.write(f"f,room=a t=0 {now}", f"f,room=a t=0 {now - 86_400_000}")
+            done(site.ask("rollup add p.f --every 1h"))
+            done(site.ask("hub join --every 1s " + done(hub.ask("site invite north --keyspace p")).out))
+            mean = "alert add mean --table p.f_1h --column t_max --above 500 --late 65m --every 1s"
+            until("the hub has the roll-up", lambda: hub.ask(mean).code == 0)
+            done(site.ask(mean))
+            for plant in (site, hub):
+                plant.watch("warm --column t --above 50 --for 2s --tag room=a --tag room=b")
+            until("both have seen the first row", lambda: all(plant.shown()["rules"][1]["series"] for plant in (site, hub)))
+            site.write(f"f,room=a t=99 {now - 60_000}", "f,room=b t=99", f"f,room=c t=999 {now - 3_600_000}")
+            for plant in (site, hub):
+                plant.expect("warm b", "mean c")
+            until("both have the past event", lambda: all(sum(one["past"] for one in plant.shown("history")["history"]) == 2 for plant in (site, hub)))
+            until("the hub has confirmed", lambda: not any(one["unconfirmed"] for one in hub.shown()["firing"]))
+            assert done(there.cql("SELECT site FROM ringlet_fleet.deliveries", "--json", *hub.login)).rows() == [{"site": "north"}]
