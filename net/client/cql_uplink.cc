@@ -398,10 +398,14 @@ const std::string* CqlUplink::first_unprepared(const UplinkBatch& batch) {
   return nullptr;
 }
 
-void CqlUplink::append_block(int16_t stream, const WriteBlockBuilder& block, const Table& table, Bytes& out) const {
+void CqlUplink::append_block(int16_t stream, const WriteBlockBuilder& block, std::span<UplinkBatch* const> batches,
+                             Bytes& out) const {
+  const Table& table = *batches.front()->table;
   const auto renamed = hub_names_.find(table.id);
   const std::pair name(table.keyspace, renamed == hub_names_.end() ? table.name : renamed->second);
-  append_call(stream, static_cast<uint8_t>(CallKind::blocks), block.finish(settings_.consistency, name), out);
+  const Bytes mark = takes_progress() ? mark_of(batches, settings_) : Bytes();
+  append_call(stream, static_cast<uint8_t>(mark.empty() ? CallKind::blocks : CallKind::marked_blocks),
+              mark + block.finish(settings_.consistency, name), out);
 }
 
 // A batch that is too large for a block travels as a BATCH message.
@@ -418,7 +422,7 @@ std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch
   };
   const auto end_block = [&] {
     if (in_block.empty()) return;
-    append_block(static_cast<int16_t>(requests.size()), std::exchange(block, {}), *in_block.front()->table, out);
+    append_block(static_cast<int16_t>(requests.size()), std::exchange(block, {}), in_block, out);
     end_request({std::exchange(in_block, {}), true});
   };
   for (UplinkBatch& batch : batches) {
@@ -431,7 +435,9 @@ std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch
     ids.reserve(batch.statements.size());
     for (const cassandra::Statement& statement : batch.statements)
       ids.emplace_back(prepared_[batch.table->id].at(statement.text));
-    if (!in_block.empty() && in_block.front()->table->id != batch.table->id) end_block();
+    if (!in_block.empty() && (in_block.front()->table->id != batch.table->id ||
+                              (takes_progress() && in_block.front()->is_history != batch.is_history)))
+      end_block();
     bool is_in_block = link_->offers_calls() && block.add(batch, ids);
     if (!is_in_block && !in_block.empty()) {
       end_block();
@@ -465,7 +471,7 @@ Task<Status> CqlUplink::send_prepared(std::vector<UplinkBatch>& batches, Instant
         continue;
       }
       bytes.clear();  // only a block's response says whether a Ringlet has kept the rows
-      append_block(0, {}, *batch.table, bytes);
+      append_block(0, {}, sent[i].batches, bytes);
       answers[i].reset();
       if (asked) asked = co_await link_->ask(bytes, {&answers[i], 1}, deadline);
     }

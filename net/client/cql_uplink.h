@@ -45,6 +45,7 @@ class CqlUplink final : public CqlTarget {
   uint64_t wire_bytes() const override { return past_bytes_ + (link_ ? link_->wire_bytes() : 0); }
   uint64_t connections() const override { return dials_; }
   bool takes_blocks() const override { return link_ && link_->offers_calls(); }
+  bool takes_progress() const override { return link_ && link_->offers_progress() && is_site_uplink(settings_); }
   void stop() override;
   std::optional<Uuid> host_id() const override { return target_id_; }
 
@@ -68,7 +69,8 @@ class CqlUplink final : public CqlTarget {
     bool is_block = false;
   };
   std::vector<Request> make_requests(std::vector<UplinkBatch>& batches, const Refusals& refusals, Bytes& out);
-  void append_block(int16_t stream, const WriteBlockBuilder& block, const Table& table, Bytes& out) const;
+  void append_block(int16_t stream, const WriteBlockBuilder& block, std::span<UplinkBatch* const> batches,
+                    Bytes& out) const;
   const std::string* first_unprepared(const UplinkBatch& batch);
 
   const Means means_;

@@ -3,6 +3,7 @@
 rounds       bytes a reading for 100 sensors in rounds of ten minutes, which are written at once
 plain        the same as ordinary CQL, to the older release that RINGLET_BASELINE names
 live         the same in real time over line protocol with --every 10m, for RINGLET_SECONDS (1800)
+gathered     the same after a `hub join` without options
 idle         bytes a month of a site without readings, from RINGLET_SECONDS (1800)
 connections  a node's memory for 1,000 held TLS connections
 """
@@ -43,12 +44,12 @@ def plain() -> None:
         print_rounds(site)
 
 
-def live() -> None:
+def live(every: str | None = "10m") -> None:
     """Each sensor has its own request, up to 100 ms late."""
     rng = random.Random(1)
     values = [rng.uniform(0, 80) for _ in range(SENSORS)]
     with site_and_hub() as (site, hub):
-        join(site, hub, "10m")
+        join(site, hub, every)
         start, counted, sent = time.time(), ip_bytes(), 0
         for tick in range(SECONDS * 10):
             time.sleep(max(0, start + (tick + rng.random()) / 10 - time.time()))
@@ -56,10 +57,14 @@ def live() -> None:
             values[sensor] += rng.gauss(0, 0.1)
             line = f"climate,sensor=boiler-{sensor} value={values[sensor]:.2f} {time.time_ns() // 10**6}"
             urllib.request.urlopen(f"http://127.0.0.1:{site.http_port}/write?db=plant&precision=ms", line.encode()).close()
-            if sensor == 0 and (rows := uplink(site)["sent_rows"] - sent):
+            if tick % 600 == 599 and (rows := uplink(site)["sent_rows"] - sent):
                 used = ip_bytes() - counted
                 print(f"after {tick // 10} s: {rows} readings in {used} bytes, {used / rows:.2f} each", flush=True)
                 counted, sent = counted + used, sent + rows
+
+
+def gathered() -> None:
+    live(None)
 
 
 def idle() -> None:
@@ -87,7 +92,7 @@ def connections() -> None:
         print(f"{(kib[1] - kib[0]) / 1024:.1f} MiB for 1,000 connections")
 
 
-MODES = {mode.__name__: mode for mode in (rounds, plain, live, idle, connections)}
+MODES = {mode.__name__: mode for mode in (rounds, plain, live, gathered, idle, connections)}
 if len(sys.argv) != 2 or sys.argv[1] not in MODES:
     sys.exit(__doc__)
 if not os.environ.get("RINGLET_OWN_NETWORK"):

@@ -18,6 +18,7 @@ class HubLink final : public CqlTarget {
     if (node == nullptr) co_return cut();
     if (std::exchange(boot_, node->env().clock.boot()) != node->env().clock.boot()) client_.reset();
     if (client_) co_return Status{};
+    takes_progress_ = node->calls().offers_progress() && is_site_uplink(settings_);
     door_.clients.enter();
     const auto client = co_await log_in_to(*node, settings_.user, settings_.password);
     door_.clients.leave();
@@ -36,12 +37,17 @@ class HubLink final : public CqlTarget {
     if (!answer && answer.error().code == Errc::bad_credentials) client_.reset();
     co_return answer;
   }
-  // Sends one block. Each batch must fit into one.
+  // Sends one block of history and one of other rows. Each batch must fit into one.
   Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override {
+    CO_TRY_STATUS(co_await send_block(batches, true, deadline));
+    co_return co_await send_block(batches, false, deadline);
+  }
+  Task<Status> send_block(std::vector<UplinkBatch>& batches, bool is_history, Instant deadline) {
     WriteBlockBuilder block;
     std::vector<UplinkBatch*> sent;
     Ids known;
     for (UplinkBatch& batch : batches) {
+      if (batch.is_history != is_history) continue;
       const auto ids = co_await prepare(batch, known);
       if (!client_) co_return cut();
       if (!ids) {
@@ -52,8 +58,9 @@ class HubLink final : public CqlTarget {
       sent.push_back(&batch);
     }
     if (sent.empty()) co_return Status{};
-    CO_TRY(const Bytes response,
-           co_await call(CallKind::blocks, block.finish(settings_.consistency, table_), deadline));
+    const Bytes mark = takes_progress_ ? mark_of(sent, settings_) : Bytes();
+    CO_TRY(const Bytes response, co_await call(takes_progress_ ? CallKind::marked_blocks : CallKind::blocks,
+                                               mark + block.finish(settings_.consistency, table_), deadline));
     co_return decode_block_answers(response, sent);
   }
   Task<Status> check(TableRef table) override {
@@ -70,6 +77,7 @@ class HubLink final : public CqlTarget {
   uint64_t wire_bytes() const override { return bytes_; }
   uint64_t connections() const override { return logins_; }
   bool takes_blocks() const override { return true; }
+  bool takes_progress() const override { return takes_progress_; }
   void stop() override { is_stopped_ = true; }
 
  private:
@@ -111,7 +119,7 @@ class HubLink final : public CqlTarget {
   BlockTable table_;
   uint64_t bytes_ = 0, logins_ = 0;
   uint64_t boot_ = 0;  // of the node, whose power cut ends the login
-  bool is_stopped_ = false;
+  bool is_stopped_ = false, takes_progress_ = false;
 };
 
 }  // namespace

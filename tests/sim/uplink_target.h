@@ -6,11 +6,13 @@
 //   cloud.weather.rejection = SimTarget::full_disk();
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "core/features/uplink/records.h"
+#include "core/features/uplink/site_progress.h"
 #include "core/features/uplink/target_schema.h"
 #include "core/features/uplink/targets/cql_target.h"
 #include "core/features/uplink/uplinks.h"
@@ -28,6 +30,7 @@ struct Weather {
   std::set<int> cut_off = {};  // callers that cannot reach the target, by their argument of dialer()
   bool denies_alter = false;   // the uplink's role may not change the schema
   bool rejects_login = false;
+  bool rejects_future = false;  // over an hour ahead, as a hub does
 };
 
 class SimTarget {
@@ -46,7 +49,8 @@ class SimTarget {
   Site site;
   Weather weather;
   uint64_t accepted_statements = 0;  // duplicates included
-  uint64_t batches = 0, dials = 0;
+  uint64_t batches = 0, history_batches = 0, exchanges = 0, dials = 0;
+  std::optional<SiteProgress> progress;  // if it is set, the target asks for the progress of sites every five seconds
 
  private:
   // Its batches are carried out by the target's own processor.
@@ -65,11 +69,13 @@ class SimTarget {
     uint64_t connections() const override { return dials_; }
     Task<Status> send(std::vector<UplinkBatch>& batches, Instant) override {
       MUST(is_connected_);
+      ++target_.exchanges;
       const Weather& weather = target_.weather;
       for (UplinkBatch& batch : batches) {
         co_await site_.sleep(micros(static_cast<int64_t>(roll(dice_, 2000))));
         wire_bytes_ += batch.bytes;
         ++target_.batches;
+        target_.history_batches += batch.is_history ? 1 : 0;
         if (!is_reachable() || roll(dice_, 100) < weather.cut_percent) co_return broken("the link is cut");
         if (weather.refusal_breaks_link && has_refused_value(batch))
           co_return broken("the target closed the connection");
@@ -108,6 +114,11 @@ class SimTarget {
         if (!co_await site_.run(statement)) co_return fail(Errc::invalid, "the target rejected " + statement);
       co_return Status{};
     }
+    bool takes_progress() const override { return is_connected_ && target_.progress; }
+    Task<Result<Bytes>> call(CallKind /*kind*/, Bytes payload, Instant /*deadline*/) override {
+      CO_TRY(target_.progress, decode_site_progress(payload));
+      co_return encode_progress_request({5, 5});
+    }
     uint64_t wire_bytes() const override { return wire_bytes_; }
     void stop() override { is_stopped_ = true; }
 
@@ -135,11 +146,19 @@ class SimTarget {
           if (!target_.weather.refused.empty() && value == target_.weather.refused) return true;
       return false;
     }
+    bool is_ahead(const UplinkBatch& batch) const {
+      return std::ranges::any_of(batch.statements, [this](const cassandra::Statement& statement) {
+        const Bytes& written = *statement.values[std::max<size_t>(statement.ttl, 1) - 1];
+        return ByteReader(written).big<int64_t>() > site_.world.clock.wall().raw + 3'600'000'000;
+      });
+    }
     Task<Status> carry_out(const UplinkBatch& batch) {
       if (!site_.up) co_return fail(Errc::io, "the target has no power");
       if (!has(*batch.table)) co_return fail(Errc::config, "table " + batch.table->name + " does not exist");
       if (const std::optional<Error>& rejection = target_.weather.rejection) co_return fail(*rejection);
       if (has_refused_value(batch)) co_return fail(target_.weather.refusal);
+      if (target_.weather.rejects_future && is_ahead(batch))
+        co_return fail(Errc::overloaded, "a timestamp is ahead of the clock");
       BatchRequest request;
       request.kind = BatchRequest::Kind::unlogged;
       for (const cassandra::Statement& statement : batch.statements) {

@@ -11,6 +11,7 @@
 //   Version 5 appends to each of these tables: the removal mark, vint seconds of grace.
 //   Version 6 appends to each of these tables the ranges that were sent (flag bit 3: doubted), and to the record: vint month, bytes,
 //   seconds, other month, other bytes and resend ID. It is written only if one of them is set.
+//   Flag bit 4 of a range says that it is history. Releases before 0.4.0 ignore it.
 //   Version 7 has the vint number of unsent deletions after the resend ID. It is written only if there are any.
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
@@ -48,7 +49,7 @@ static void fields_of(Fields& f, RowSpan& l) { f(l.rows, l.first, l.last); }
 static void fields_of(Fields& f, WriteRange& p) {
   f(p.table, p.rows, p.expires, p.deleted, p.waited_seconds);
   f.choice(p.state, WriteRange::State::awaits_columns);
-  f.flags({&p.is_copy, &p.is_for_columns, &p.spans_shards, &p.is_doubted});
+  f.flags({&p.is_copy, &p.is_for_columns, &p.spans_shards, &p.is_doubted, &p.is_history});
 }
 
 namespace {
@@ -207,6 +208,7 @@ void WriteRange::add(const WriteRange& more) {
   is_for_columns = is_for_columns || more.is_for_columns;
   spans_shards = spans_shards || more.spans_shards;
   is_doubted = is_doubted || more.is_doubted;
+  is_history = is_history && more.is_history;
 }
 
 bool UplinkSettings::has_fleet_options() const {

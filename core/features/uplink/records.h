@@ -73,6 +73,7 @@ struct UplinkSettings {
 
   bool has_fleet_options() const;  // rounds, a budget, a site or a wildcard
   bool has_url_options() const { return format != UplinkFormat::cql || gather_seconds > 0; }
+  uint32_t delay_seconds() const { return static_cast<uint32_t>(every_seconds > 0 ? every_seconds : gather_seconds); }
   bool has_default_keep_bytes() const { return keep_bytes == kUplinkKeepBytes && !is_keep_bytes_explicit; }
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;
 };
@@ -110,6 +111,7 @@ struct WriteRange {
   bool is_for_columns = false;  // its rows were sent without some columns
   bool spans_shards = false;    // other shards hold some of its rows
   bool is_doubted = false;      // of one that was sent: the table may have removed some of its rows since
+  bool is_history = false;      // its rows are sent again or are part of a copy, so they raise no alert at a hub
   void add(const WriteRange& more);
   friend bool operator==(const WriteRange&, const WriteRange&) = default;
 };

@@ -61,6 +61,7 @@ struct RowBatch {
   // An accepted batch may have left out what the target's format cannot express.
   bool has_unsent_deletion = false;
   bool is_omitted = false;  // nothing of it was sent
+  Timestamp sent_at{0};
 };
 
 struct TargetTraits {
@@ -105,7 +106,8 @@ class UplinkTarget {
   virtual Task<Result<Bytes>> call(CallKind kind, Bytes payload, Instant deadline);
   // All that its connections have sent and received, with handshakes and the headers of TLS and TCP/IP. It never decreases.
   virtual uint64_t wire_bytes() const { return 0; }
-  virtual uint64_t connections() const { return 0; }                    // changes with each new one
+  virtual bool takes_progress() const { return false; }  // and marks (site_progress.h), on the present connection
+  virtual uint64_t connections() const { return 0; }     // changes with each new one
   virtual std::optional<Uuid> host_id() const { return std::nullopt; }  // of the node that answered last
 };
 

@@ -54,6 +54,11 @@ enum class RowFate : uint8_t {
   rejected,       // set aside for an operator
 };
 
+// Clocks that differ by less are normal.
+inline bool is_from_future(const TargetRow& row, Seconds wall) {
+  return to_seconds(row.times.newest).raw > wall.raw + 600;
+}
+
 // How many more rows the scheduler can take.
 struct RowQuota {
   size_t rows = 0, bytes = 0;

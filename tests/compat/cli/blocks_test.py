@@ -70,9 +70,9 @@ def admin(site: Node, *words: object) -> str:
     return done(ringlet(*words, "--http-port", site.http_port)).out
 
 
-def join(site: Node, hub: FarHub, every: str) -> None:
+def join(site: Node, hub: FarHub, every: str | None) -> None:
     token = json.loads(done(hub.ringlet("site", "invite", "north", "--keyspace", "plant", "--json")).out)["token"]
-    admin(site, "hub", "join", token, "--every", every)
+    admin(site, "hub", "join", token, *(["--every", every] if every else []))
 
 
 def ip_bytes() -> int:

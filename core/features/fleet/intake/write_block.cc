@@ -6,6 +6,9 @@
 #include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/utf8.h"
+#include "core/features/rollup/rollup_definition.h"
+#include "core/features/uplink/records.h"
+#include "core/features/uplink/site_progress.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/columns/sequence.h"
 #include "core/storage/columns/value_coding.h"
@@ -352,6 +355,19 @@ Bytes WriteBlockBuilder::finish(uint16_t consistency, BlockTable table) const {
     }
   encoder.finish();
   return encode_record(frame, frame_fields);
+}
+
+Bytes mark_of(std::span<UplinkBatch* const> batches, const UplinkSettings& settings) {
+  const UplinkBatch& first = *batches.front();
+  RowSpan written;
+  for (const UplinkBatch* batch : batches) {
+    MUST(batch->is_history == first.is_history);
+    written.add({0, batch->oldest, batch->newest});
+  }
+  if (written.first > written.last) written = {0, first.sent_at, first.sent_at};
+  return encode_block_mark({first.is_history, first.sent_at.raw / 1000, written.first.raw / 1000,
+                            written.last.raw / 1000, settings.delay_seconds(),
+                            first.source ? rollup_seconds(*first.source) : 0});
 }
 
 size_t declared_cells(BytesView block) {

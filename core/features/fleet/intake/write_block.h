@@ -48,6 +48,9 @@ class WriteBlockBuilder {
   int64_t sent_at_ = 0;
 };
 
+// What precedes the block of these batches in a call of the kind `marked_blocks`. REQUIRES: all or none are history.
+Bytes mark_of(std::span<UplinkBatch* const> batches, const UplinkSettings& settings);
+
 struct WriteBlock {
   struct Statement {
     BytesView id;

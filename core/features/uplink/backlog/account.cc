@@ -44,6 +44,13 @@ void UplinkAccount::wake_sender() const {
   if (on_work) on_work();
 }
 
+void UplinkAccount::note_write(Instant arrived) const {
+  if (settings->site.empty()) return;
+  std::atomic<int64_t>& since = shared->undelivered_since[here.shard.id.raw].nanos;
+  if (arrived.nanos < since) since = arrived.nanos;
+  shared->last_write.store(here.env.clock.wall().raw, std::memory_order_relaxed);
+}
+
 void UplinkAccount::count(const UplinkRows& rows, const std::vector<RowFate>& fates) {
   MUST(rows.size() == fates.size());
   std::vector<const UplinkRow*> rejected;

@@ -14,6 +14,7 @@
 #include "core/features/uplink/backlog/segment_file.h"
 #include "core/features/uplink/receipts.h"
 #include "core/features/uplink/report.h"
+#include "core/features/uplink/site_progress.h"
 #include "core/features/uplink/uplink_row.h"
 #include "core/replication/rules/placement.h"
 #include "core/storage/shard/shard.h"
@@ -39,7 +40,9 @@ struct UplinkShared {
       : store(std::move(name)),
         receipts(env, uplink_folder(store) + "/receipts"),
         needed_from(env.shards.size()),
-        phase(env.rng.stream("uplink rounds " + store)->below(INT64_MAX)) {}
+        phase(env.rng.stream("uplink rounds " + store)->below(INT64_MAX)),
+        undelivered_since(env.shards.size()),
+        last_write(env.clock.wall().raw) {}
   const std::string store;  // UplinkMark::store
   UplinkReceipts receipts;
   std::atomic<uint64_t> keep_bytes{0}, file_bytes{0}, month_bytes{0};
@@ -49,6 +52,15 @@ struct UplinkShared {
   };
   std::vector<std::array<Needed, kUplinkTablesMax>> needed_from;  // by shard and entry: what max_age has to wait for
   const uint64_t phase;  // random; all shards end their intervals together, so that a modem wakes once
+
+  // For sender/progress_reporter.h.
+  struct Arrival {
+    std::atomic<int64_t> nanos{INT64_MIN};  // an Instant, which is unknown at first
+  };
+  std::vector<Arrival> undelivered_since;  // by shard
+  std::atomic<int64_t> last_write;         // by the wall clock
+  std::atomic<bool> is_pacer_taken{false};
+  ProgressPacer pacer;
 };
 
 using UplinkSettingsRef = std::shared_ptr<const UplinkSettings>;
@@ -65,6 +77,7 @@ class UplinkAccount {
   void wake_sender() const;
   void warn(const std::string& text) const { here.env.log.warning("uplink", settings->name + text); }
 
+  void note_write(Instant arrived) const;
   void count(const UplinkRows& rows, const std::vector<RowFate>& fates);
   void count_loss(const RowSpan& rows, const std::string& why);
   void forget_losses();
@@ -87,6 +100,7 @@ class UplinkAccount {
   std::vector<WaitingFile> discarded;  // to be unlinked after the next checkpoint
   PeriodicTask maintenance;
   std::function<void()> on_work;
+  Instant started_at = kNever;
 
  private:
   void advance_month();

@@ -286,6 +286,7 @@ RowSpan BackfillLedger::owe_again(uint64_t seconds) {
       range.rows.rows = 0;
     }
     range.waited_seconds = 0;
+    range.is_history = true;
     range.state = WriteRange::State::due;
     add(range);
   }

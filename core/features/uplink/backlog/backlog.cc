@@ -33,6 +33,7 @@ UplinkBacklog::UplinkBacklog(UplinkShard& here, std::shared_ptr<UplinkShared> sh
 }
 
 void UplinkBacklog::start() {
+  account_.started_at = account_.now();
   account_.checkpoint_by(account_.now());  // the start may have found losses, and moved files to other shards
   account_.maintenance.start(PeriodicTask::FirstRun::now);
 }

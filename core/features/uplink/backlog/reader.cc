@@ -19,6 +19,8 @@ using Tier = UplinkRow::Place::Tier;
 constexpr Duration kOthersEvery = millis(100);  // other replicas' rows are gathered, so that one question covers many
 constexpr Duration kSealIsFresh = seconds(30);
 
+bool has_new_writes(const WriteRange& range) { return !range.is_copy && !range.is_history; }
+
 }  // namespace
 
 void BacklogReader::rewind(std::vector<std::string> withheld) {
@@ -281,6 +283,12 @@ Task<Status> BacklogReader::read_table(RowPage& page) {
   CO_TRY(std::optional<TableCursor> next, co_await here.shards.run_on(ShardId{from.shard}, read));
   if (is_stopped_ || scan_.number != table_.backfill.scan_number()) co_return Status{};
   page = std::move(found);
+  for (UplinkRow& row : page.rows) {
+    const auto has_write = [&row](const WriteRange& range) {
+      return has_new_writes(range) && range.rows.first <= row.times.newest && row.times.oldest <= range.rows.last;
+    };
+    row.origin = std::ranges::any_of(ranges, has_write) ? RowOrigin::written : RowOrigin::resent;
+  }
   if (!next && spans_shards && from.shard + 1 < here.shard_count)
     next = TableCursor{static_cast<uint16_t>(from.shard + 1)};
   if (!place.is_early) scan_.pages[place.position] = scan_.next;
@@ -311,6 +319,32 @@ Task<std::optional<TargetRow>> BacklogReader::read_static_row(const TargetRow& o
 }
 
 // --- positions ----------------------------------------------------------------------------------------------------------
+
+Instant BacklogReader::unread_since(bool with_backfill) const {
+  Instant oldest = kNever;
+  for (const auto& [number, write] : table_.queue.buffer()) {
+    if (write.is_taken) continue;
+    oldest = std::min(oldest, table_.arrival_of(write.arrived, write.rows.first));
+    if (write.arrived > account_.started_at) break;
+  }
+  for (const auto& [number, segment] : table_.queue.segments())
+    if (segment.stage != ReadStage::sends_all)
+      oldest = std::min(oldest, table_.arrival_of(segment.spilled_at, segment.file.owed.rows.first));
+  for (const WriteRange& range : table_.backfill.stored().all) {
+    const bool is_unread = range.state == WriteRange::State::due ||
+                           (range.state == WriteRange::State::in_scan && scan_.stage != ReadStage::sends_all);
+    if (with_backfill && is_unread && has_new_writes(range))
+      oldest = std::min(oldest, table_.arrival_of({}, range.rows.first));
+  }
+  return oldest;
+}
+
+Instant BacklogReader::arrival_of(const UplinkRow& row) const {
+  Instant seen = row.place.tier == Tier::buffer ? row.place.arrived : Instant{};
+  if (row.place.tier == Tier::segment)
+    if (const WriteQueue::Segment* segment = table_.queue.segment(row.place.number)) seen = segment->spilled_at;
+  return table_.arrival_of(seen, row.times.newest);
+}
 
 bool BacklogReader::is_obsolete(const UplinkRow::Place& place) const {
   if (place.tier == Tier::buffer) return !table_.queue.buffer().contains(place.number);

@@ -41,6 +41,9 @@ class BacklogReader {
   bool has_sent_own_backfill() const { return scan_.stage >= ReadStage::awaits_peers; }
   Task<std::optional<TargetRow>> read_static_row(const TargetRow& of_partition);  // as the table has it now
 
+  Instant unread_since(bool with_backfill) const;  // the arrival of the oldest write that is still to be yielded
+  Instant arrival_of(const UplinkRow& row) const;
+
   // `in_flight`: all rows that were yielded and not settled. Returns those that the backlog has evicted or will yield again.
   RowIndexes advance(const UplinkRows& in_flight);
 

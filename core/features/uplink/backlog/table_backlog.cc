@@ -120,6 +120,7 @@ void TableBacklog::written(const TableRef& table, const Memtable* memtable, Byte
   const bool collects = account_.settings->every_seconds > 0;
   queue.written(
       {table, memtable, mutation, end, changes.token(), rows, now, collects ? memtable->newest() : Sequence{0}});
+  if (rows.rows > 0) account_.note_write(now);
   if (rows.rows > 0 && !collects) account_.wake_sender();
 }
 
@@ -141,6 +142,7 @@ void TableBacklog::add(WaitingFile file) {
 WriteRange TableBacklog::range_of(const UplinkRow& row, bool counts) const {
   WriteRange range = range_of_row(row.source->id, row.times, counts);
   range.spans_shards = here_.shards.owner_of(row.token) != here_.shard.id;
+  range.is_history = row.is_partial && row.origin != RowOrigin::written;
   return range;
 }
 
@@ -182,6 +184,20 @@ void TableBacklog::settle(const UplinkRows& rows, bool keeps_history) {
   if (std::ranges::any_of(queue.segments(), [](const auto& one) { return one.second.is_unneeded(); }))
     account_.maintenance.wake();
   account_.checkpoint_after_settling(bytes);
+}
+
+void TableBacklog::defer(UplinkRows rows) {
+  for (UplinkRow& row : rows) {
+    if (row.place.is_early) continue;
+    MUST(row.place.tier != UplinkRow::Place::Tier::table);
+    const RowSpan span{row.counts ? 1U : 0U, row.times.oldest, row.times.newest};
+    if (row.place.tier == UplinkRow::Place::Tier::buffer)
+      queue.defer_write(row.place.number, span);
+    else
+      queue.defer_spilled(row.place.number, span);
+    row.is_partial = false;  // all of it stays owed
+  }
+  settle(rows, false);
 }
 
 // The tables of a wildcard share it, so each only lowers it. The maintenance raises it.
@@ -389,6 +405,14 @@ bool TableBacklog::is_finished() const {
   const BackfillRecord& ranges = backfill.stored();
   return is_of_wildcard_ && queue.segments().empty() && ranges.all.empty() && !definition() &&
          (ranges.sent.empty() || ranges.sent.back().waited_seconds > kSentHistorySeconds);
+}
+
+// The rows of an earlier run were first seen during the start, and only their write timestamps say when they arrived.
+Instant TableBacklog::arrival_of(Instant seen, Timestamp written) const {
+  constexpr int64_t kAgeMicrosMax = int64_t{1} << 52;
+  if (seen == kNever || seen > account_.started_at) return seen;
+  const int64_t wall = here_.env.clock.wall().raw;
+  return account_.now() - micros(wall - std::clamp(written.raw, wall - kAgeMicrosMax, wall));
 }
 
 RowSpan TableBacklog::waiting() const {

@@ -50,6 +50,7 @@ class TableBacklog {
   void flushed(const Memtable* memtable, const WaitingFile& file);
   void add(WaitingFile file);
   void settle(const UplinkRows& rows, bool keeps_history);
+  void defer(UplinkRows rows);  // REQUIRES: they are in flight, and not from the second read of the table
   void set_missing_columns(std::vector<std::string> names, std::string refusal);
 
   // --- segments ---------------------------------------------------------------------------------------------------------
@@ -68,6 +69,7 @@ class TableBacklog {
   void note_progress() { progress_at_ = account_.now(); }
   Duration since_progress() const { return account_.now() - progress_at_; }
 
+  Instant arrival_of(Instant seen, Timestamp written) const;
   bool is_idle() const { return queue.is_empty() && !backfill.has_work(); }
   bool is_reading() const { return open && queue.segments().contains(open->number); }
   bool is_finished() const;  // its table was dropped, and nothing of it is needed

@@ -58,6 +58,7 @@ void WriteQueue::written(const Write& write) {
   }
   MUST(!segment.is_file() && !segment.is_sealed());  // a reader may be past the row
   if (!std::exchange(segment.has_spilled, true)) segment.before = before;
+  segment.spilled_at = std::min(segment.spilled_at, write.at);
   segment.file.owed.rows.add(write.rows);
   segment.file.bytes += write.mutation.size();
 }
@@ -82,6 +83,8 @@ void WriteQueue::merge_segments_of(const Memtable* memtable) {
   for (const auto& [number, segment] : segments_) {
     if (segment.memtable != memtable) continue;
     merged.file.owed.rows.add(segment.file.owed.rows);
+    merged.deferred.add(segment.deferred);
+    merged.spilled_at = std::min(merged.spilled_at, segment.spilled_at);
     merged.in_buffer += segment.in_buffer;
     merged.has_spilled |= segment.has_spilled;
     merged.held_since = std::min(merged.held_since, segment.held_since);
@@ -131,10 +134,12 @@ void WriteQueue::add(const WaitingFile& file, Instant now) {
   std::erase_if(segments_,
                 [&](const auto& one) { return one.second.is_file() && one.second.file.key() == file.key(); });
   const uint64_t position = file.owed.position;
-  segments_.emplace(
-      ++last_number_,
-      Segment{
-          .file = file, .has_spilled = true, .flushed_at = now, .own_position = position, .read_position = position});
+  segments_.emplace(++last_number_, Segment{.file = file,
+                                            .has_spilled = true,
+                                            .flushed_at = now,
+                                            .own_position = position,
+                                            .read_position = position,
+                                            .spilled_at = file.is_copy ? kNever : now});
 }
 
 std::map<WriteQueue::Number, WriteQueue::BufferedWrite>::iterator WriteQueue::erase(
@@ -144,7 +149,7 @@ std::map<WriteQueue::Number, WriteQueue::BufferedWrite>::iterator WriteQueue::er
   Segment& segment = segments_.at(write->second.segment);
   MUST(segment.in_buffer > 0);
   if (--segment.in_buffer == 0 && !segment.has_spilled && !segment.is_flushing && !segment.needs_link &&
-      !segment.is_file())
+      !segment.has_deferred() && !segment.is_file())
     segments_.erase(write->second.segment);
   return buffer_.erase(write);
 }
@@ -152,7 +157,8 @@ std::map<WriteQueue::Number, WriteQueue::BufferedWrite>::iterator WriteQueue::er
 // A static row may be all that is left.
 RowSpan WriteQueue::Segment::owed() const {
   RowSpan rows = file.owed.rows;
-  if (has_spilled && rows.first <= rows.last) rows.rows = std::max<uint64_t>(rows.rows, 1);
+  rows.add(deferred);
+  if ((has_spilled || has_deferred()) && rows.first <= rows.last) rows.rows = std::max<uint64_t>(rows.rows, 1);
   return rows;
 }
 
@@ -174,7 +180,8 @@ void WriteQueue::settle_segment(Number number) {
   MUST(segment.is_readable() && segment.kept_from == UINT64_MAX);
   segment.has_spilled = false;
   segment.file.owed = {.from = Timestamp{INT64_MAX}};
-  if (segment.is_sealed() && !segment.is_flushing) segments_.erase(number);
+  segment.spilled_at = kNever;
+  if (segment.is_sealed() && !segment.is_flushing && !segment.has_deferred()) segments_.erase(number);
 }
 
 void WriteQueue::rewind() {
@@ -206,7 +213,9 @@ RowSpan WriteQueue::evict(Number number) {
 
 RowSpan WriteQueue::forget_spilled(Number number) {
   Segment& segment = segments_.at(number);
-  const RowSpan lost = std::exchange(segment.file.owed.rows, {});
+  RowSpan lost = std::exchange(segment.file.owed.rows, {});
+  lost.add(std::exchange(segment.deferred, {}));
+  segment.spilled_at = kNever;
   segment.has_spilled = segment.is_flushing = false;
   segment.file.bytes = 0;
   if (segment.in_buffer == 0) segments_.erase(number);
@@ -225,11 +234,48 @@ std::vector<WaitingFile> WriteQueue::take_unneeded() {
   return taken;
 }
 
+static void defer_in(WriteQueue::Segment& segment, const RowSpan& row, LogPosition before) {
+  MUST(row.first <= row.last);
+  segment.deferred_before = segment.has_deferred() ? std::min(segment.deferred_before, before) : before;
+  segment.deferred.add(row);
+}
+
+void WriteQueue::defer_write(Number write, const RowSpan& row) {
+  defer_in(segments_.at(buffer_.at(write).segment), row, buffer_.at(write).before);
+}
+
+void WriteQueue::defer_spilled(Number segment, const RowSpan& row) {
+  defer_in(segments_.at(segment), row, segments_.at(segment).before);
+}
+
+bool WriteQueue::resume_deferred() {
+  bool has_resumed = false;
+  for (auto& [number, segment] : segments_) {
+    if (!segment.has_deferred() || segment.has_spilled) continue;
+    has_resumed = segment.has_spilled = true;
+    segment.before = segment.deferred_before;
+    segment.file.owed = {.rows = segment.deferred, .from = segment.deferred.first};
+    segment.deferred = {};
+    segment.stage = ReadStage::reads_own;
+    segment.own_cursor = segment.read_cursor = {};
+    segment.own_position = segment.read_position = 0;
+  }
+  return has_resumed;
+}
+
+RowSpan WriteQueue::deferred() const {
+  RowSpan rows;
+  for (const auto& [number, segment] : segments_) rows.add(segment.deferred);
+  return rows;
+}
+
 LogPosition WriteQueue::cursor() const {
   LogPosition cursor = newest_;
   if (PLANTED(uplink_cursor_ahead)) return cursor;
-  for (const auto& [number, segment] : segments_)
+  for (const auto& [number, segment] : segments_) {
     if (!segment.is_file() && segment.has_spilled) cursor = std::min(cursor, segment.before);
+    if (!segment.is_file() && segment.has_deferred()) cursor = std::min(cursor, segment.deferred_before);
+  }
   for (const auto& [number, write] : buffer_)
     if (!segments_.at(write.segment).is_file()) return std::min(cursor, write.before);
   return cursor;
@@ -239,8 +285,10 @@ UplinkFileProgress WriteQueue::progress_of(Number number) const {
   const Segment& segment = segments_.at(number);
   UplinkFileProgress owed = segment.file.owed;
   owed.rows = segment.owed();
-  owed.is_counted = owed.is_counted && segment.read_position == 0 && segment.in_buffer == 0;
-  if (segment.in_buffer == 0) return owed;
+  owed.is_counted = owed.is_counted && segment.read_position == 0;
+  if (segment.in_buffer == 0 && !segment.has_deferred()) return owed;
+  owed.is_counted = false;
+  owed.from = std::min(owed.from, segment.deferred.first);
   owed.position = 0;
   for (const auto& [each, write] : buffer_) {
     if (write.segment != number) continue;

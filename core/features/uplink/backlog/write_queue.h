@@ -9,7 +9,7 @@
 // order and without a flush. A flush merges the memtable's segments into one.
 //
 // Always holds
-//   - each write since the uplink was added is settled, evicted, in the buffer, or in a segment that has spilled
+//   - each write since the uplink was added is settled, evicted, in the buffer, or spilled or deferred in a segment
 //   - a segment with writes in the buffer keeps its file, which is all that a crash leaves of them
 //   - the cursor passes no write that is neither settled nor in a file
 #pragma once
@@ -83,13 +83,17 @@ class WriteQueue {
     Sequence first_collected{0};      // 0: its writes were not collected, or it is a file
     Instant held_since = kNever;
     TableCursor own_cursor{}, read_cursor{};  // of a sealed segment, for its two reads
+    Instant spilled_at = kNever;              // when the first spilled write arrived
+    RowSpan deferred{};                       // rows that were read, and have to be read again later
+    LogPosition deferred_before{};
+    bool has_deferred() const { return deferred.first <= deferred.last; }
     bool is_held() const { return held_since != kNever; }
     bool is_sealed() const { return first_collected.raw != 0 && !is_held(); }
     bool is_readable() const { return has_spilled && !is_held() && (is_file() || is_sealed()); }
     bool needs_flush() const { return has_spilled && !is_file() && first_collected.raw == 0; }
-    RowSpan owed() const;  // of the spilled writes
+    RowSpan owed() const;  // of the spilled and deferred writes
     bool is_file() const { return memtable == nullptr; }
-    bool is_unneeded() const { return is_file() && !has_spilled && in_buffer == 0; }
+    bool is_unneeded() const { return is_file() && !has_spilled && in_buffer == 0 && !has_deferred(); }
   };
 
   // `cursor`: of an earlier run; replayed writes up to there are skipped.
@@ -121,6 +125,12 @@ class WriteQueue {
   RowSpan evict(Number segment);             // returns its rows, those in the buffer included
   RowSpan forget_spilled(Number segment);    // its memtable was discarded
   std::vector<WaitingFile> take_unneeded();  // their links can be removed
+
+  // Call one of these before settling a row that stays owed. It then takes no memory, and causes no flush.
+  void defer_write(Number write, const RowSpan& row);
+  void defer_spilled(Number segment, const RowSpan& row);
+  bool resume_deferred();  // of the segments whose other spilled rows are settled; false if there are none
+  RowSpan deferred() const;
 
   LogPosition cursor() const;
   UplinkFileProgress progress_of(Number segment) const;  // what a later run has to send of the file

@@ -16,7 +16,7 @@ using State = UplinkRow::Attempts::State;
 constexpr size_t kBatchBytesMost = 256U << 10, kBatchWritesMost = 500;
 constexpr size_t kWindowBytesLeast = 64u << 10, kWindowBytesMost = 1u << 20;
 constexpr size_t kWindowRowsLeast = 128, kWindowRowsMost = 2048;
-constexpr size_t kFailedRowsMax = 256;
+constexpr size_t kFailedRowsMax = 256, kFutureRowsMax = 16;
 constexpr size_t kRetriedRowsMax = 32;  // while retries are in vain: the link may be metered
 constexpr size_t kBatchWritesLeast = 16;
 constexpr uint8_t kStrikesMax = 2;
@@ -122,7 +122,9 @@ RowIndexes UplinkScheduler::due(Instant now) const {
 UplinkScheduler::Exchange UplinkScheduler::prepare(const RowIndexes& selection, const TargetTraits& target,
                                                    Instant now) const {
   Exchange exchange;
-  const auto was_invalid = [this](size_t i) { return rows_[i].attempts.blame == Blame::row; };
+  const auto was_invalid = [this](size_t i) {
+    return rows_[i].attempts.blame == Blame::row || rows_[i].times.newest >= doubted_from_;
+  };
   if (evidence_ && now < evidence_at_ + kEvidenceAge && std::ranges::any_of(selection, was_invalid))
     exchange = {{RowBatch{{&*evidence_}}}, {RowIndexes{}}};
   struct OpenBatch {
@@ -261,6 +263,11 @@ UplinkScheduler::Outcome UplinkScheduler::settle(const Exchange& exchange, const
   tally.outcome.rows = remove(tally.leaving);
   for (UplinkRow& row : rows_)
     row.attempts.is_overtaken = is_overtaking_ && row.has_failed() && row.attempts.failed_among_accepted;
+  // The target has recovered, so new rows must not overtake those that wait for it.
+  const auto awaits_recovery = [](const UplinkRow& row) {
+    return row.has_failed() && row.attempts.blame == Blame::target && !row.attempts.failed_among_accepted;
+  };
+  if (tally.has_evidence && !tally.has_retried && std::ranges::any_of(rows_, awaits_recovery)) retry_at_ = facts.now;
   return std::move(tally.outcome);
 }
 
@@ -279,6 +286,41 @@ void UplinkScheduler::adapt(const Tally& tally, Instant now) {
     retry_at_ = now + backoff_;
     backoff_ = std::min(backoff_max_, Duration{backoff_.nanos * 2});
   }
+}
+
+// A scan cannot defer a row. It rejects it instead, and the table keeps it for `uplink copy`.
+UplinkScheduler::FutureRows UplinkScheduler::remove_future_rows(const FutureFacts& facts) {
+  if (to_seconds(doubted_from_) < facts.wall) doubted_from_ = Timestamp{INT64_MAX};
+  // Otherwise this node's clock may be behind, and the target may fail for another reason.
+  const auto is_confirmed = [](const UplinkRow::Attempts& attempts) {
+    return attempts.is_overtaken || attempts.why.contains("ahead of") || attempts.why.contains("in the future");
+  };
+  const auto is_rejected = [&facts](const UplinkRow& row) {
+    return facts.is_skipping || (row.place.tier == UplinkRow::Place::Tier::table && !row.place.is_early);
+  };
+  std::multimap<Timestamp, size_t> future;
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    const UplinkRow& row = rows_[i];
+    if (row.has_failed() && row.attempts.strikes == 0 && is_from_future(row, facts.wall) &&
+        (is_confirmed(row.attempts) || facts.is_skipping || (facts.is_clock_trusted && !is_rejected(row))))
+      future.emplace(row.times.newest, i);
+  }
+  RowIndexes leaving;
+  size_t kept = 0;
+  for (const auto& [timestamp, i] : future) {
+    if (kept == kFutureRowsMax || facts.is_skipping || (facts.is_scan_awaited && is_rejected(rows_[i])))
+      leaving.push_back(i);
+    else
+      ++kept;
+  }
+  FutureRows result{.are_failing = kept > 0};
+  for (UplinkRow& row : remove(leaving)) {
+    if (row.attempts.blame == Blame::row) doubted_from_ = std::min(doubted_from_, row.times.newest);
+    UplinkRows& rows = is_rejected(row) ? result.rejected.rows : result.deferred;
+    rows.push_back(std::move(row));
+  }
+  result.rejected.fates.assign(result.rejected.rows.size(), RowFate::rejected);
+  return result;
 }
 
 UplinkScheduler::Outcome UplinkScheduler::skip(bool is_requested) {

@@ -9,6 +9,7 @@
 //     same table in the same exchange. If no other row is due, the last accepted one is sent again for that purpose
 //   - a rejection that names the state of the target, such as its disk, never counts against a row
 //   - a row of a dropped table that does not fit the target's table fails by itself, because the rows of its successor may fit
+//   - only a few failed rows from the future stay, to show when the target takes such rows. The backlog defers the others
 //   - fresh and failed rows are each limited; when either limit is reached, the rest waits in the backlog
 #pragma once
 
@@ -57,6 +58,19 @@ class UplinkScheduler {
   // Rejects the failed rows if an operator asks for that, and from then on all orphans of the same tables.
   Outcome skip(bool is_requested);
 
+  struct FutureRows {
+    UplinkRows deferred;
+    Outcome rejected;
+    bool are_failing = false;  // some have stayed
+  };
+  struct FutureFacts {
+    Seconds wall;
+    bool is_clock_trusted = false;
+    bool is_skipping = false;      // an operator has given them up
+    bool is_scan_awaited = false;  // other ranges wait for the end of the present scan
+  };
+  FutureRows remove_future_rows(const FutureFacts& facts);
+
   const UplinkRows& rows() const { return rows_; }
   RowIndexes all() const;
   size_t failed_rows() const;
@@ -77,6 +91,7 @@ class UplinkScheduler {
   bool is_recovering_ = false, is_overtaking_ = false;
   std::optional<TargetRow> evidence_;
   Instant evidence_at_;
+  Timestamp doubted_from_{INT64_MAX};  // rows from here on were deferred as invalid, and come back as fresh ones
   std::set<TableId> skipped_tables_;
 };
 

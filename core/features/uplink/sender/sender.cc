@@ -69,7 +69,8 @@ Task<void> UplinkSender::run() {
       interval_end_ = next_interval_end();
       for (const auto& table : tables_) table->end_interval();
     }
-    const Instant due = co_await serve_all(), next = std::min(due, interval_end_);
+    const Instant due = co_await serve_all();
+    const Instant report_at = co_await report_progress(), next = std::min({due, report_at, interval_end_});
     connection_.count_wire_bytes();
     if (is_woken_ || next <= account_.now())
       co_await Executor::current()->yield();
@@ -105,6 +106,14 @@ Task<Instant> UplinkSender::serve(TableSender& table) {
   if (other != nullptr) other->table()->open.reset();
   reading_ = &table;
   co_return due;
+}
+
+Task<Instant> UplinkSender::report_progress() {
+  if (connection_.is_stopped() || account_.settings->site.empty()) co_return kNever;
+  if (tables_version_ != backlog_->tables_version()) co_return account_.now();  // a new table may have writes
+  Instant oldest = kNever;
+  for (const auto& table : tables_) oldest = std::min(oldest, table->undelivered_since());
+  co_return co_await progress_.report(oldest);
 }
 
 void UplinkSender::add_to(UplinkReport& report) const {

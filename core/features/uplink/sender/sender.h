@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/features/uplink/sender/progress_reporter.h"
 #include "core/features/uplink/sender/table_sender.h"
 
 namespace ringlet {
@@ -32,11 +33,13 @@ class UplinkSender {
   void follow_tables();
   Instant next_interval_end() const;
   Task<Instant> serve_all();
+  Task<Instant> report_progress();
   Task<Instant> serve(TableSender& table);
 
   const std::shared_ptr<UplinkBacklog> backlog_;
   UplinkAccount& account_;
   UplinkConnection connection_;
+  ProgressReporter progress_{account_, connection_};
   std::vector<std::unique_ptr<TableSender>> tables_;
   const TableSender* reading_ = nullptr;  // the last one that opened a segment
   uint64_t tables_version_ = 0;

@@ -20,6 +20,7 @@ constexpr Duration kAnswerWithin = seconds(20);
 constexpr uint64_t kBytesPerSecondLeast = 8U << 10;  // on the worst link that still counts as one
 constexpr Duration kPollLeast = millis(250), kPollMost = seconds(30);
 constexpr Duration kIdleIsFailing = seconds(120), kBackfillRetry = seconds(10);
+constexpr Duration kResumeEvery = seconds(600);  // all deferred rows are sent again each time
 constexpr size_t kPartitionTextMax = 200;
 
 std::string retried_every(Duration pause) {
@@ -60,7 +61,7 @@ TableSender::TableSender(UplinkBacklog& backlog, TableBacklogRef table, UplinkCo
       schema_(*table_, connection) {}
 
 void TableSender::retry_now() {
-  blocked_until_ = poll_at_ = segment_at_ = backfill_at_ = {};
+  blocked_until_ = poll_at_ = segment_at_ = backfill_at_ = resume_at_ = {};
   reader_.end_gathering();
   schema_.match_soon();
   schema_.check_soon();
@@ -70,22 +71,58 @@ void TableSender::retry_now() {
 Task<Instant> TableSender::take_turn(bool may_open_segment) {
   const Instant now = clock_.now();
   settle({});
-  if (auto skipped = scheduler_.skip(std::exchange(wants_skip_, false)); !skipped.rows.empty()) {
+  if (auto skipped = sort_out_rows(); !skipped.rows.empty()) {
     co_await finish(std::move(skipped));
     co_return now;
   }
   if (account_.settings->paused) co_return kNever;
   if (is_interval_over_ || account_.settings->every_seconds == 0) is_interval_over_ = !table_->queue.release(now);
-  const Instant schema_at = co_await sync_schema();
+  const Instant resume_at = resume_deferred_rows(), schema_at = co_await sync_schema();
   if (schema_at <= clock_.now()) co_return now;
   if (!table_->queue.has_due_rows() && !table_->backfill.has_work()) {
     MUST(scheduler_.rows().empty());  // the backlog owes every row that is in flight
     blocked_ = {};
     has_outdated_rows_ = false;
-    co_return schema_at;
+    co_return std::min(resume_at, schema_at);
   }
   const Instant send_at = co_await send(may_open_segment);
-  co_return std::min(send_at, schema_at);
+  co_return std::min({resume_at, schema_at, send_at});
+}
+
+// --- rows that would hold up others -------------------------------------------------------------------------------------
+
+void TableSender::skip_failing_rows() {
+  wants_skip_ = true;
+  skips_future_rows_ |= are_future_rows_failing_ || table_->queue.deferred() != RowSpan{};
+}
+
+// Defers rows from the future, and returns the rows that are to be set aside.
+UplinkScheduler::Outcome TableSender::sort_out_rows() {
+  if (auto skipped = scheduler_.skip(std::exchange(wants_skip_, false)); !skipped.rows.empty()) return skipped;
+  UplinkScheduler::FutureRows future =
+      scheduler_.remove_future_rows({to_seconds(clock_.wall()), account_.here.shard.timestamps.is_clock_trusted(),
+                                     skips_future_rows_, table_->backfill.has(WriteRange::State::due)});
+  are_future_rows_failing_ = future.are_failing;
+  if (!future.deferred.empty()) account_.wake_sender();  // the next turn advances their segments
+  table_->defer(std::move(future.deferred));
+  return std::move(future.rejected);
+}
+
+// Returns when to call again.
+Instant TableSender::resume_deferred_rows() {
+  const Instant now = clock_.now();
+  if (table_->queue.deferred() == RowSpan{}) {
+    const auto is_being_sent = [](const auto& one) { return one.second.has_spilled && !one.second.is_held(); };
+    skips_future_rows_ = skips_future_rows_ && std::ranges::any_of(table_->queue.segments(), is_being_sent);
+    return kNever;
+  }
+  if (are_future_rows_failing_) return kNever;
+  if ((skips_future_rows_ || now >= resume_at_) && table_->queue.resume_deferred()) {
+    resume_at_ = now + kResumeEvery;
+    table_->note_progress();
+    account_.maintenance.wake();  // it counts their files
+  }
+  return resume_at_ > now ? resume_at_ : kNever;
 }
 
 // --- the schema ---------------------------------------------------------------------------------------------------------
@@ -280,6 +317,7 @@ Task<void> TableSender::deliver(RowIndexes selection) {
   UplinkScheduler::Exchange exchange = scheduler_.prepare(selection, target.traits(), began);
   if (is_site_) co_await omit_known_tags(exchange);  // elsewhere, another writer's older value would win
   if (is_stopped()) co_return;
+  for (RowBatch& batch : exchange.batches) batch.sent_at = clock_.wall();
   const Duration transfer = seconds(static_cast<int64_t>(bytes_in(exchange.batches, false) / kBytesPerSecondLeast));
   Status link =
       co_await target.write(exchange.batches, to_seconds(clock_.wall()), clock_.now() + kAnswerWithin + transfer);
@@ -308,13 +346,15 @@ Task<void> TableSender::deliver(RowIndexes selection) {
   co_await connection_.limit_rate(began, answered_bytes);
 }
 
-// A partition that cannot be read is sent as it is, and its tags stay unknown.
+// A partition that cannot be read is sent as it is, and its tags stay unknown. So is one whose tags from the future may have made it fail.
 Task<void> TableSender::omit_known_tags(UplinkScheduler::Exchange& exchange) {
   const UplinkTarget& target = connection_.target();
   const KnownTags::Link link{target.connections(), target.traits().derives_tags, table_->placement() != nullptr};
   const auto changes = connection_.known_tags().omit(exchange, scheduler_.rows(), link, clock_.now());
   for (const KnownTags::Change& change : changes)
-    if (std::optional<TargetRow> current = co_await reader_.read_static_row(*change.oldest))
+    if (std::optional<TargetRow> current = co_await reader_.read_static_row(*change.oldest);
+        current && (change.oldest->attempts.state == UplinkRow::Attempts::State::fresh ||
+                    !is_from_future(*current, to_seconds(clock_.wall()))))
       connection_.known_tags().add_current(change, *std::move(current), exchange.batches[change.batch]);
 }
 
@@ -375,6 +415,21 @@ ReplicaStatus TableSender::replica_status() const {
   return status;
 }
 
+// Rows that wait for the target count. Those that fail by their own fault do not, because they may never arrive.
+Instant TableSender::undelivered_since() const {
+  if (blocked_) return kNever;
+  Instant oldest = reader_.unread_since(!unreadable_);
+  const Seconds wall = to_seconds(clock_.wall());
+  for (const UplinkRow& row : scheduler_.rows()) {
+    const Blame blame = row.attempts.blame;
+    const bool is_at_fault =
+        row.has_failed() && (blame == Blame::unknown ? row.attempts.is_overtaken : blame != Blame::target);
+    if (row.origin == RowOrigin::written && !is_at_fault && !is_from_future(row, wall))
+      oldest = std::min(oldest, reader_.arrival_of(row));
+  }
+  return oldest;
+}
+
 void TableSender::add_to(UplinkReport& report) const {
   const auto about = [this](const UplinkProblem& problem, const std::string& text, bool needs_operator) {
     return problem.report(table_->wanted().name() + ": " + text, needs_operator, clock_.now());
@@ -382,7 +437,8 @@ void TableSender::add_to(UplinkReport& report) const {
   std::vector<const UplinkRow*> failed;
   for (const UplinkRow& row : scheduler_.rows())
     if (row.has_failed()) failed.push_back(&row);
-  const auto failing_rows = static_cast<size_t>(std::ranges::count(counted_among(failed), true));
+  const auto failing_rows =
+      static_cast<size_t>(std::ranges::count(counted_among(failed), true)) + table_->queue.deferred().rows;
   report.failing_rows += failing_rows;
   for (const UplinkRow* row : failed) report.has_suspect_rows |= row->attempts.blame != Blame::target;
   report.is_checked = report.is_checked && schema_.is_checked();

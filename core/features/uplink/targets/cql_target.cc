@@ -37,11 +37,17 @@ Task<Status> CqlTarget::write(std::vector<RowBatch>& batches, Seconds now, Insta
   for (RowBatch& batch : batches) {
     MUST(!batch.rows.empty() && !batch.answer);
     // The last row has the newest definition of the table.
-    UplinkBatch one{.table = batch.rows.back()->table, .origin = batch.rows.front()->origin};
+    UplinkBatch one{.table = batch.rows.back()->table,
+                    .is_history = batch.rows.front()->origin != RowOrigin::written,
+                    .source = batch.rows.back()->source,
+                    .sent_at = batch.sent_at};
     Status status;
     for (const TargetRow* row : batch.rows) {
       if (status) status = encoder.append(*row, now, one.statements);
       one.bytes += row->bytes;
+      if (row->kind != RowChange::Kind::row) continue;
+      one.oldest = std::min(one.oldest, row->times.oldest);
+      one.newest = std::max(one.newest, row->times.newest);
     }
     if (status && !one.statements.empty())
       encoded.push_back(std::move(one));

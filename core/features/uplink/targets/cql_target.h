@@ -18,7 +18,10 @@ struct UplinkBatch {
   TableRef table;
   std::optional<Status> answer;
   Acceptance acceptance = {};
-  RowOrigin origin = RowOrigin::written;
+  // For the mark of its block (site_progress.h).
+  bool is_history = false;
+  TableRef source = nullptr;
+  Timestamp sent_at{0}, oldest{INT64_MAX}, newest{INT64_MIN};
 };
 
 class CqlEncoder {

@@ -67,6 +67,23 @@ TEST_SUITE("uplink queue") {
     CHECK_EQ(queue.cursor(), at(2));
   }
 
+  TEST_CASE("a deferred write takes no memory, and stays owed through a flush and a restart") {
+    WriteQueue queue(kRoom, {});
+    write(queue, 1), write(queue, 2), write(queue, 3);
+    settle_first(queue);
+    queue.defer_write(queue.buffer().begin()->first, {1, Timestamp{2}, Timestamp{2}});
+    settle_first(queue), settle_first(queue);
+    CHECK_FALSE(queue.has_due_rows());
+    CHECK_EQ(queue.cursor(), at(1));
+    REQUIRE(queue.begin_flush(memtable(0)));
+    queue.flushed(memtable(0), file(1), {});
+    CHECK(queue.take_unneeded().empty());
+    CHECK_EQ(queue.progress_of(queue.segments().begin()->first).from, Timestamp{2});
+    CHECK_EQ(WriteQueue(queue).evict(queue.segments().begin()->first).rows, 1);
+    CHECK(queue.resume_deferred());
+    CHECK(queue.has_due_rows());
+  }
+
   TEST_CASE("a file stays until memory has sent what is in it") {
     WriteQueue queue(kRoom, {});
     write(queue, 1), write(queue, 2);
