@@ -90,13 +90,6 @@ void add_spaces(const Shard& shard, std::map<std::string, SpaceUse>& uses) {
     }
 }
 
-// Old reports are better than none while the hub has no quorum.
-Task<Result<std::vector<Bytes>>> query(Node& node, std::string statement, std::vector<Bytes> values = {}) {
-  auto cells = co_await run_as_node(node, statement, values);
-  if (cells || cells.error().code != Errc::unavailable) co_return cells;
-  co_return co_await run_as_node(node, std::move(statement), std::move(values), Consistency::one);
-}
-
 }  // namespace
 
 Hub::Hub(Node& node)
@@ -225,7 +218,8 @@ Task<Status> Hub::remove(std::string site) {
   };
   CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
   heard_at_.erase(site);
-  (void)co_await query(node_, "DELETE FROM ringlet_fleet.reports WHERE name = ?", {site});  // list() ignores it anyway
+  (void)co_await run_as_node_on_any(node_, "DELETE FROM ringlet_fleet.reports WHERE name = ?",
+                                    {site});  // list() ignores it anyway
   co_await forget_diagnosis(node_, site);
   co_return Status{};
 }
@@ -314,7 +308,7 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
     for (std::vector<Bytes> after;;) {
       std::string select = "SELECT name, record FROM ringlet_fleet.reports";
       select += (after.empty() ? " LIMIT " : " WHERE token(name) > token(?) LIMIT ") + std::to_string(kPageRows);
-      CO_TRY(const std::vector<Bytes> cells, co_await query(node_, std::move(select), after));
+      CO_TRY(const std::vector<Bytes> cells, co_await run_as_node_on_any(node_, std::move(select), after));
       for (size_t i = 0; i < cells.size(); i += 2) {
         SiteRecord record = from_bytes<SiteRecord>(cells[i + 1]).value_or(SiteRecord{});
         if (const auto heard = heard_at_.find(cells[i]); heard != heard_at_.end() && !record.runs.empty()) {
@@ -344,7 +338,7 @@ const SiteFacts& Hub::facts() {
 // Each node of the hub writes only its own row.
 Task<Status> Hub::add_traffic(std::vector<SiteLine>& lines) {
   CO_TRY(const std::vector<Bytes> cells,
-         co_await query(node_, "SELECT name, record FROM ringlet_fleet.traffic LIMIT 100"));
+         co_await run_as_node_on_any(node_, "SELECT name, record FROM ringlet_fleet.traffic LIMIT 100"));
   const uint64_t month = month_of(node_.env().clock.wall());
   const auto add = [&lines](const MonthlyTraffic& traffic) {
     for (const auto& [site, bytes] : traffic.bytes)
@@ -392,7 +386,7 @@ Task<void> Hub::measure_spaces() {
 // Each node has a row with its ShareCounts, which are encoded like the traffic of month 0.
 Task<void> Hub::follow_shares() {
   co_await measure_spaces();
-  const auto cells = co_await query(node_, "SELECT name, record FROM ringlet_fleet.shares LIMIT 100");
+  const auto cells = co_await run_as_node_on_any(node_, "SELECT name, record FROM ringlet_fleet.shares LIMIT 100");
   if (!cells) co_return;
   ShareCounts own, others;
   for (size_t i = 0; i < cells->size(); i += 2) {
@@ -469,7 +463,7 @@ Task<Result<HubSerial>> Hub::store_serial() {
   Bytes number;
   ByteWriter(number).big(serial.second);
   std::vector<Bytes> row{std::to_string(serial.first), number, number};
-  CO_TRY_STATUS(co_await query(
+  CO_TRY_STATUS(co_await run_as_node_on_any(
       node_, "INSERT INTO ringlet_fleet.serials (name, record) VALUES (?, ?) USING TIMESTAMP ?", std::move(row)));
   co_return serial;
 }
@@ -477,8 +471,8 @@ Task<Result<HubSerial>> Hub::store_serial() {
 Task<Result<bool>> Hub::has_serials(const SiteReport& report) {
   for (const auto& [run, serial] : report.serials) {
     std::vector<Bytes> key{std::to_string(run)};
-    CO_TRY(const auto cells,
-           co_await query(node_, "SELECT record FROM ringlet_fleet.serials WHERE name = ?", std::move(key)));
+    CO_TRY(const auto cells, co_await run_as_node_on_any(
+                                 node_, "SELECT record FROM ringlet_fleet.serials WHERE name = ?", std::move(key)));
     if (cells.empty() || ByteReader(cells.front()).big<uint64_t>() < serial) co_return false;
   }
   co_return true;
