@@ -11,6 +11,7 @@
 #include "cli/words/table_name.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/base/utf8.h"
 #include "core/features/lake/lake_export.h"
 #include "core/legacy/legacy_view.h"
 #include "core/os/os_clock.h"

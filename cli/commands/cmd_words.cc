@@ -7,6 +7,7 @@
 #include "cli/serve/serve_settings.h"
 #include "cli/version.h"
 #include "cli/words/completion.h"
+#include "core/base/json.h"
 
 namespace ringlet::cli {
 namespace {

@@ -2,6 +2,7 @@
 #include "net/admin/compaction_report.h"
 
 #include "core/base/json.h"
+#include "core/catalog/catalog.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "net/admin/json_body.h"
 

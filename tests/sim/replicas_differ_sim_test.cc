@@ -3,6 +3,7 @@
 
 #include "core/membership/cleanups.h"
 #include "core/membership/ring_keeper.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/payloads.h"
