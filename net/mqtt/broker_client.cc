@@ -55,7 +55,7 @@ Task<void> keep_connected(Node& node, ingest::HeldSource& held, Dial dial) {
     if (was_stable || (held.status.stored != stored && early_closes < kContestedAfterCloses)) failures = 0;
     failures = std::min(failures, kQuickAttempts) + 1;
     // In a split ring, each side has a holder. The side with the majority should keep the session.
-    const bool yields = early_closes > 1 && !held.has_current_rules;
+    const bool yields = early_closes > 1 && !held.has_current_rules();
     const Instant again = clock.now() + (yields ? kYieldingPause : pause_after(failures));
     while (!held.is_ending && co_await held.changed.wait_until(again)) continue;
   }

@@ -16,16 +16,14 @@ class BrokerWindow {
  public:
   // Waiting messages count against the broker's queue if the connection breaks.
   static constexpr size_t kWaitingMax = 128;
-  static constexpr size_t kProbedMessages = 16;
-  static constexpr Duration kProbeFor = seconds(2), kProbeEvery = seconds(600);
-
   // Evenly spaced messages never reveal the window. A probe does, and stalls only a broker whose window is smaller.
-  explicit BrokerWindow(bool probes) : probes_(probes) {}
+  static constexpr size_t kProbedMessages = 16;
+  static constexpr Duration kProbeFor = seconds(2), kProbeEvery = seconds(120);
 
   // After each message. `waiting` of those `in_flight` are not being stored yet.
   bool may_wait(size_t waiting, size_t in_flight, Instant now) {
     seen_ = std::max(seen_, in_flight);
-    if (probes_ && now >= next_probe_) {
+    if (now >= next_probe_) {
       probe_end_ = now + kProbeFor;
       next_probe_ = now + kProbeEvery;
     }
@@ -33,7 +31,6 @@ class BrokerWindow {
   }
 
  private:
-  const bool probes_;
   size_t seen_ = 0;
   Instant probe_end_ = {}, next_probe_ = {};
 };

@@ -18,10 +18,10 @@ constexpr Duration kEndWithin = seconds(1), kFirstRetry = millis(50), kLongestRe
 
 Receiver::Receiver(Node& node, std::unique_ptr<Stream> stream, Peer peer, Bytes& read_buffer)
     : ingest_(node.service<ingest::Ingest>()),
+      messages_(node.service<ingest::MqttIngest>()),
       stream_(std::move(stream)),
       reader_(peer),
       clock_(node.env().clock),
-      messages_(node.service<ingest::MqttIngest>()),
       read_buffer_(read_buffer),
       queues_memory_(&ingest_.buffers()),
       packet_memory_(&ingest_.buffers()) {

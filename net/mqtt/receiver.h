@@ -54,6 +54,7 @@ class Receiver {
   Instant now() const;
 
   ingest::Ingest& ingest_;
+  ingest::MqttIngest& messages_;
   const std::unique_ptr<Stream> stream_;
   PacketReader reader_;
   Bytes output_;
@@ -84,7 +85,6 @@ class Receiver {
   void give_up(size_t acknowledged, const Error& error);
 
   const Clock& clock_;
-  ingest::MqttIngest& messages_;
   Bytes& read_buffer_;
   Queue queued_, taken_;
   MemoryShare queues_memory_, packet_memory_;

@@ -38,10 +38,7 @@ std::string explanation_of(Reason reason) {
 
 Subscriber::Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldSource& held, uint8_t version,
                        bool is_contested, Bytes& read_buffer)
-    : Receiver(node, std::move(stream), Peer::broker, read_buffer),
-      held_(held),
-      changes_(held.source.session.filters),
-      window_(ingest_.settings().shares_syncs) {
+    : Receiver(node, std::move(stream), Peer::broker, read_buffer), held_(held), changes_(held.source.session.filters) {
   version_ = version;
   publisher_.writer.identity = {kNodeItself, "ringlet"};
   publisher_.writer.address = held.source.settings.broker.host;
@@ -152,10 +149,10 @@ Status Subscriber::open_session(const Packet& packet) {
 Status Subscriber::receive(const Packet& packet) {
   TRY(const Publish publish, decode_publish(packet, version_));
   if (ending_ && publish.qos > 0) return {};  // the next connection gets it again
-  if (!held_.has_current_rules) {
+  if (!held_.has_current_rules()) {
     std::vector<ingest::Tag> tags;
     const auto matches = [&](const std::string& filter) { return ingest::match_topic(filter, publish.topic, tags); };
-    if (std::ranges::none_of(held_.source.session.filters, matches))
+    if (std::ranges::none_of(*messages_.rules(), matches, &ingest::MqttRule::filter))
       return fail(Errc::unavailable,
                   "a message may belong to a rule that this node has not received: bring the ring's other nodes back");
   }

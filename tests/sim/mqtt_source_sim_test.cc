@@ -211,7 +211,7 @@ TEST_SUITE("mqtt sources") {
       for (const size_t window : {1, 20}) {
         s.broker.window = window;
         s.publish(300);
-        co_await s.wait(3);
+        co_await s.wait(5);
         CHECK_EQ(s.broker.unacknowledged(), 0);
       }
       SimWorld& world = s.cluster.world(0);

@@ -21,9 +21,9 @@ struct HeldSource {
   MqttSource source;
   SourceStatus& status;
   std::function<void(bool was_lost)> on_session_change;
+  std::function<bool()> has_current_rules;  // false: the ring may have a rule that this node does not know
 
   Filters wanted = {};
-  bool has_current_rules = true;  // false: another node may have subscribed for a rule that this one does not know
   std::atomic<bool> is_ending = false;  // any thread may read it
   Event changed = {};
 };

@@ -137,6 +137,7 @@ bool MqttSources::can_hold() const {
   return self && members->node(*self).state == RingNode::State::normal;
 }
 
+// Only a majority can change the rules. This node doubts them before the others take its sessions.
 bool MqttSources::has_current_rules() const {
   const RingRef members = ring();
   if (!members) return true;
@@ -144,9 +145,12 @@ bool MqttSources::has_current_rules() const {
     if (peer.report.catalog_version > node_.catalog().schema()->version.raw) return false;
   const auto& health = node_.coordinator(ShardId{0}).replicas()->health();
   const auto is_missing = [&](const RingNode& node) {
-    return node.id != node_.info().host_id && (node.is_witness() ? health.is_down(node.id) : !peers_.contains(node.id));
+    if (node.id == node_.info().host_id) return false;
+    if (node.is_witness()) return health.is_down(node.id);
+    const auto peer = peers_.find(node.id);
+    return peer == peers_.end() || now() + kSourceStep > peer->second.heard_at + kPeerSilenceMax;
   };
-  return 2 * std::ranges::count_if(members->nodes(), is_missing) < std::ssize(members->nodes());
+  return 2 * std::ranges::count_if(members->nodes(), is_missing) <= std::ssize(members->nodes());
 }
 
 void MqttSources::decide(Slot& slot) {
@@ -177,7 +181,6 @@ void MqttSources::follow_claim(Slot& slot) {
   if (slot.is_removed || slot.source.is_paused || slot.view.claim.holder != node_.info().host_id || !can_hold())
     return end_client(slot.held.get());
   if (!slot.held) return clients_.spawn(hold(slot));
-  slot.held->has_current_rules = has_current_rules();
   if (slot.held->wanted == filters_) return;
   slot.held->wanted = filters_;
   slot.view.status.is_subscribed = false;
@@ -192,7 +195,8 @@ Task<void> MqttSources::hold(Slot& slot) {
     records_.wake();
   };
   slot.view.status.is_subscribed = false;
-  slot.held = std::make_unique<HeldSource>(slot.source, slot.view.status, on_change, filters_, has_current_rules());
+  slot.held = std::make_unique<HeldSource>(
+      slot.source, slot.view.status, on_change, [this] { return has_current_rules(); }, filters_);
   slot.held_since = now();
   co_await client_(node_, *slot.held);
   if (!slot.held->source.connects_like(slot.source)) forget_connection(slot.view.status);
