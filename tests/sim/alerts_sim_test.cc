@@ -288,6 +288,31 @@ Task<void> takeovers(AlertPlant& p) {
   CHECK_EQ(p.receiver.duplicates, 0);
 }
 
+Task<void> quiet_ring(AlertPlant& p) {
+  const auto messages_in_a_minute = [&p]() -> Task<uint64_t> {
+    co_await p.wait(20);
+    const SimNet::Totals& totals = p.cluster.world(0).net.totals();
+    const uint64_t before = totals.messages;
+    co_await p.wait(60);
+    co_return totals.messages - before;
+  };
+  const uint64_t with_alerts = co_await messages_in_a_minute();
+  co_await p.ask([](Alerts& service) { return service.remove_destination("ops"); });
+  const uint64_t without = co_await messages_in_a_minute();
+  CHECK_LE(with_alerts, without + 20);
+}
+
+Task<void> quick_restarts(AlertPlant& p) {
+  co_await p.add(hot_rule());
+  for (const int value : {99, 20, 99}) {
+    co_await p.cut_power(p.evaluator());
+    co_await p.wait(2);
+    co_await p.write("a", value);
+    co_await p.expect(value == 99 ? "hot s=a firing;" : "hot s=a resolved;", 15);
+  }
+  CHECK_EQ(p.receiver.duplicates, 0);
+}
+
 Task<void> one_route(AlertPlant& p) {
   co_await p.add(hot_rule());
   for (const size_t step : {1u, 2u}) {
@@ -477,6 +502,10 @@ TEST_SUITE("alerts_sim") {
   TEST_CASE("sim: a full disk stops the heartbeat but no message") { run_plant(1, 2, disk_fills); }
   TEST_CASE("sim: an outage ends in one summary that counts what was dropped") { run_plant(1, 1, long_outage); }
   TEST_CASE("sim: the last node of a ring delivers what the dead ones could not") { run_plant(3, 2, takeovers); }
+  TEST_CASE("sim: alerts add no heartbeat of their own to an idle ring") { run_plant(3, 1, quiet_ring); }
+  TEST_CASE("sim: evaluation goes on after a restart that the ring's status has missed") {
+    run_plant(3, 1, quick_restarts);
+  }
   TEST_CASE("sim: a destination that only one node reaches gets each change once") { run_plant(3, 1, one_route); }
   TEST_CASE("sim: a rule's new destination gets its firing alerts, and removing the rule ends them") {
     run_plant(3, 1, edited_rules);

@@ -44,6 +44,8 @@ class AlertsFeature final : public Feature {
       for (int tries = 0; tries < 15 && !model_.unaccounted(receiver_).empty(); ++tries)
         co_await scene_.skip(seconds(60));
       check("every change of an alert is delivered or counted", model_.unaccounted(receiver_));
+      for (int tries = 0; tries < 3 && people_lack_news(); ++tries) co_await scene_.skip(seconds(60));
+      if (people_lack_news()) check("every kind of destination gets messages", "none arrived");
     }
     co_await freezers_->audit(is_last);
     check("no alert changes without a cause", model_.without_cause(receiver_, has_all_rows));
@@ -60,6 +62,23 @@ class AlertsFeature final : public Feature {
     if (!example.empty()) scene_.violate(rule, example);
   }
 
+  bool people_lack_news() {
+    return receiver_.requests["people"] == 0 && std::ranges::count(receiver_.changes, "hot", &ReceivedChange::rule) > 0;
+  }
+
+  Task<void> add_people() {
+    using enum alerts::Format;
+    constexpr std::array kFormats{email, templated, slack, discord, teams, google_chat, telegram, alertmanager};
+    alerts::Destination to{.name = "people", .format = kFormats[scene_.below(kFormats.size())]};
+    to.url = to.format == email ? "smtp://localhost" : "http://localhost";
+    if (to.format == email) to.addressing = {"box@localhost", "", {"ops@localhost"}};
+    if (to.format == telegram) to.addressing.chat_id = "1";
+    if (to.format == templated) to.body_template = "[{{series}}, {{value}}]";
+    if (to.format == alertmanager) to.hold_ms = 5000;
+    co_await scene_.insist("people are added",
+                           [&](Node& node) { return node.service<Alerts>().add_destination(to, true); });
+  }
+
   Task<void> set_up() {
     co_await scene_.execute(
         "CREATE KEYSPACE IF NOT EXISTS alarm WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
@@ -71,6 +90,8 @@ class AlertsFeature final : public Feature {
       return node.service<Alerts>().add_destination({.name = "ops", .url = "http://localhost"}, true);
     });
     alerts::Rule hot = LimitModel::rule("alarm");
+    co_await add_people();
+    hot.to.emplace_back("people");
     hot.late_ms = 86'400'000;
     alerts::Rule quiet{.name = "quiet",
                        .kind = alerts::RuleKind::silent,

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 import delivery_cases  # noqa: F401 (it registers its tests)
+import rule_cases  # noqa: F401 (likewise)
 from answers import until
 from members import CAN_CUT, Member, Ring, replicated, rule
 from receivers import RESPONSE_TEXT, Receiver, active_sensors, alertmanager, cut_off, http, port_of, receiver, self_signed, tinyproxy
