@@ -108,11 +108,21 @@ function clusterFields(uplink) {
 
 /** @param {Uplink} [uplink] */
 function urlFields(uplink) {
-  const url = textField("URL", { type: "url", required: !uplink, placeholder: uplink?.url ?? "http://nas.local:8086/write?db=plant" },
-      uplink ? "Leave it empty to keep it." : "It may begin with USER:PASSWORD@ after the scheme."),
-    authorization = textField("Authorization header", { type: "password", autocomplete: "new-password", placeholder: uplink && "Unchanged" },
-      "For InfluxDB 2, the word Token, a space and the token."),
-    authority = textField("CA certificate", { type: "file" }, "Not needed if a public CA signed the target's certificate.");
+  const url = textField(
+      "URL",
+      { type: "url", required: !uplink, placeholder: uplink?.url ?? "http://nas.local:8086/write?db=plant" },
+      uplink ? "Leave it empty to keep it." : "It may begin with USER:PASSWORD@ after the scheme.",
+    ),
+    authorization = textField(
+      "Authorization header",
+      { type: "password", autocomplete: "new-password", placeholder: uplink && "Unchanged" },
+      "For InfluxDB 2, the word Token, a space and the token.",
+    ),
+    authority = textField(
+      "CA certificate",
+      { type: "file" },
+      "Not needed if a public CA signed the target's certificate.",
+    );
   return {
     parts: [url, authorization, authority],
     settings: async () => ({
@@ -124,7 +134,11 @@ function urlFields(uplink) {
 }
 
 /** @type {[NonNullable<PostUplinks["format"]>, string][]} */
-const FORMATS = [["cql", "Ringlet, Cassandra or ScyllaDB"], ["line-protocol", "InfluxDB or VictoriaMetrics"], ["json", "Any receiver of JSON lines"]];
+const FORMATS = [
+  ["cql", "Ringlet, Cassandra or ScyllaDB"],
+  ["line-protocol", "InfluxDB or VictoriaMetrics"],
+  ["json", "Any receiver of JSON lines"],
+];
 
 /**
  * @param {Uplink | undefined} uplink it cannot change between CQL and a URL
@@ -136,7 +150,8 @@ function connectionFields(uplink, onlyForCql) {
     cluster = clusterFields(uplink),
     url = urlFields(uplink),
     isCql = () => kind.value() === "cql";
-  const elementsOf = (/** @type {typeof cluster | typeof url} */ { parts }) => parts.map((part) => ("element" in part ? part.element : part));
+  const elementsOf = (/** @type {typeof cluster | typeof url} */ { parts }) =>
+    parts.map((part) => ("element" in part ? part.element : part));
   onlyForCql.hidden = !isCql();
   kind.control.addEventListener("change", () => {
     for (const element of elementsOf(isCql() ? url : cluster)) element.remove();
@@ -146,7 +161,10 @@ function connectionFields(uplink, onlyForCql) {
   return {
     isCql,
     parts: [formats.length > 1 && kind, ...(isCql() ? cluster : url).parts],
-    settings: async () => ({ format: formats[kind.control.selectedIndex][0], ...(await (isCql() ? cluster : url).settings()) }),
+    settings: async () => ({
+      format: formats[kind.control.selectedIndex][0],
+      ...(await (isCql() ? cluster : url).settings()),
+    }),
   };
 }
 

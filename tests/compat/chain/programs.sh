@@ -1,6 +1,6 @@
 # Puts the programs of the chain into the current folder, for this suite and for its benchmark. Source it after lib.sh.
 # shellcheck shell=bash
-source "$root/tests/compat/ingest/programs.sh"
+source "${root:?}/tests/compat/ingest/programs.sh"
 
 need_chain() {
   need_mosquitto
