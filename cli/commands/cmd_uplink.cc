@@ -402,8 +402,8 @@ void add_uplink(CommandLine& line) {
   Verb* command = line.add_verb("uplink", "forward writes to another cluster, to InfluxDB or to any URL");
   auto work = std::make_shared<UplinkWork>();
   command->add_option("name", &work->name, "name of the uplink")->type_name("NAME");
-  command->add_option("--to", &work->to, "comma-separated nodes of the target cluster, or a URL")
-      ->type_name("HOST:PORT|URL");
+  command->add_option("--to", &work->to, "comma-separated nodes of the target cluster as HOST:PORT, or a URL")
+      ->type_name("TARGET");
   command
       ->add_option("--table", &work->tables,
                    "comma-separated tables, or 'KS.*' for all present and future ones; use "
