@@ -297,7 +297,10 @@ RingKeeper::Sight RingKeeper::sight_of(const NodeId& node) const {
   const auto found = sights_.find(node);
   Sight sight = found == sights_.end() ? Sight{} : found->second;
   // Requests may have found out since the last look.
-  if (replicas_ != nullptr) sight.answers &= !replicas_->health().is_down(node);
+  if (sight.answers && replicas_ != nullptr && replicas_->health().is_down(node)) {
+    sight.answers = false;
+    sight.changed_at = env_.clock.now();
+  }
   return sight;
 }
 

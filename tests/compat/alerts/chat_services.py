@@ -14,7 +14,7 @@ def within(text: str, limit: int) -> str:
 def slack(body: Any) -> str:
     assert set(body) <= {"text", "blocks", "attachments", "mrkdwn", "unfurl_links", "unfurl_media"}
     assert body["mrkdwn"] is False and not re.search("[<>]|&(?!amp;|lt;|gt;)", body["text"]), "markup"
-    return html.unescape(within(body["text"], 4000))
+    return html.unescape(within(body["text"], 4000)).replace("<", "<\u200b")  # an escaped bracket mentions nobody
 
 
 def discord(body: Any) -> str:

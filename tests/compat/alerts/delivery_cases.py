@@ -163,12 +163,14 @@ def kept_heartbeat() -> None:
 
 @test
 def joining_node() -> None:
-    """a node that joins is not reported as down"""
-    with Ring(1) as ring, receiver() as hook:
+    """a node that joins is never the finding "A node is down", which health rules would send"""
+    with Ring(1) as ring:
         node = ring.members[0]
-        done(destination(node, f"add ops --url {hook.url}"))
-        done(node.ask("alert", *"add health --to ops --health warn --every 1s".split()))
-        for _ in range(2):
-            ring.join(ring.member(), node)
-            until("it has joined", lambda: all_up(*ring.members))
-        assert not [change["text"] for change in hook.changes("health") if "nodes_silent" in change["series"]], hook.changes("health")
+
+        def has_joined() -> bool:
+            assert "nodes_silent" not in http(f"http://{node.address}:8080/api/v1/health")[1], len(ring.members)
+            return bool(all_up(*ring.members))
+
+        for _ in range(3):
+            ring.member().launch("--join", node.address, "--token", done(node.ask("invite")).out.strip())
+            until("it has joined", has_joined)
