@@ -1,5 +1,5 @@
 // The ring watches its freezers, and so may a hub whose table has another type for the value. The hub loses its link, its power and its
-// free space. A ring has one hub, so a plan with an uplink has none here.
+// free space. A ring has one hub, so a plan whose uplink goes to one has none here.
 #include "tests/sim/combined_freezers.h"
 
 #include <array>
@@ -21,13 +21,18 @@ class FreezersFeature final : public Feature {
   FreezersFeature(Scene& scene, const AlertReceiver& at_site) : scene_(scene), at_site_(at_site) {}
 
   Task<void> prepare() override {
-    if (!scene_.plan.has("alerts at a hub") || scene_.plan.has("uplink")) co_return;
+    if (!scene_.plan.has("alerts at a hub") || (scene_.plan.has("uplink") && scene_.plan.has("uplink to a hub")))
+      co_return;
     hub_.emplace(scene_.dice.below(UINT32_MAX), scene_.cluster.scheduler, scene_.cluster.network, "hub");
     at_hub_.connect(hub_->node, hub_->world);
     co_await hub_->start();
     const HubDoor door{[this] { return hub_->up && !is_cut_ ? &hub_->node.node() : nullptr; }, hub_->clients};
-    for (size_t m = 0; m < scene_.cluster.size(); ++m)
-      scene_.cluster.node(m).enable_services().dial_uplink = hub_dialer(door);
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) {
+      UplinkDialer& dial = scene_.cluster.node(m).enable_services().dial_uplink;
+      dial = [to_hub = hub_dialer(door), other = dial](const UplinkSettings& settings, ShardId shard) {
+        return (settings.name == fleet::kHubUplink ? to_hub : other)(settings, shard);
+      };
+    }
   }
   Task<void> finish() override {
     if (hub_) co_await hub_->stop();

@@ -310,7 +310,7 @@ class AlertService final : public Alerts {
     if (ledger_.revision() != released_) co_await await_stored();
     released_ = ledger_.revision();
     release_at_ = clock_.now() + kReleaseEvery;
-    delivering_.wake();
+    if (!delivering_.is_stopping()) dispatcher_.step(rules_, released_);  // before the pass overfills a queue
   }
 
   // Lets clients go first, and the history and the destinations keep up with a long pass.

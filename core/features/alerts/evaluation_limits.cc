@@ -30,6 +30,10 @@ bool clears(const Rule& rule, double value) {
   return !is_beyond(rule, value, rule.clear.value_or(rule.limit), rule.lower_clear.value_or(rule.lower));
 }
 
+bool was_firing_at(const Alert& alert, int64_t time_ms) {
+  return alert.reported.overlaps(time_ms, time_ms) || (alert.is_confirmed() && time_ms >= alert.reported.open_ms);
+}
+
 Change value_change(const Rule& rule, State state, int64_t time_ms, double value) {
   Change change{.state = state, .time_ms = time_ms, .text = one_line(rule.column, 64) + " is "};
   if (rule.kind == RuleKind::equals) {
@@ -115,7 +119,10 @@ void Evaluation::add_values(Series& series, const Rows& rows) {
     const bool was_in_future = track.previous_ms > now_.ms;
     row.is_reread = time < first_new || !take_row(track, time, !std::isnan(row.value));
     if (std::isnan(row.value) || (row.is_reread && (of_future || !track.is_rewound()))) continue;
-    if (is_history(track, row) && (row.is_reread || breaches(rule, row.value))) continue;
+    // History can end an excursion, but neither begins one nor splits one that was reported.
+    if (is_history(track, row) &&
+        (breaches(rule, row.value) || (row.is_reread && was_firing_at(alert_of(series), time))))
+      continue;
     if (row.is_reread) {
       row.first_counted_ms = track.review->from_ms;
       if (!track.review->former)

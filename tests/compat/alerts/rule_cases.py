@@ -43,7 +43,7 @@ def plant_rules() -> None:
         plant.watch("door --column door --equals open")
         plant.watch("dead --column probe --silent 1s")
         done(plant.ask("alert mute band --for 1h --tag room=b"))
-        plant.write("f,room=b t=9", 'f,room=a probe="error"')
+        plant.write("f,room=b t=9", "f,room=a rssi=-60")
         plant.expect("band a", "band b", "door a", "dead a")
         until("a reminder arrives", lambda: any(change.get("reminder") for change in hook.changes("band")))
         assert {change["series"] for change in hook.changes("band")} == {"room=a"}
@@ -70,16 +70,16 @@ def site_and_hub() -> None:
         with Node(folder / "hub", "--peer-port", free_port(), "--admin-password-file", password) as there, Node(folder / "site", "--peer-port", 0) as here:
             hub, site = Plant(there, "--user", "admin", "--password-file", password), Plant(here)
             now = int(time.time() * 1000)
-            site.write(f"f,room=a t=0 {now}", f"f,room=a t=0 {now - 86_400_000}")
+            site.write(f"f,room=a t=0 {now}", f"f,room=c t=999 {now - 3_610_000}")
             done(site.ask("rollup add p.f --every 1h"))
             done(site.ask("hub join --every 1s " + done(hub.ask("site invite north --keyspace p")).out))
-            mean = "alert add mean --table p.f_1h --column t_max --above 500 --late 65m --every 1s"
-            until("the hub has the roll-up", lambda: hub.ask(mean).code == 0)
-            done(site.ask(mean))
+            until("the hub has the window", lambda: "999" in there.cql("SELECT t_max FROM p.f_3600s", *hub.login).out, 120)
+            until("the hub has the table", lambda: there.cql("SELECT t FROM p.f", *hub.login).code == 0)
             for plant in (site, hub):
+                plant.watch("mean --column t_max --above 500 --late 65m", "f_3600s")
                 plant.watch("warm --column t --above 50 --for 2s --tag room=a --tag room=b")
             until("both have seen the first row", lambda: all(plant.shown()["rules"][1]["series"] for plant in (site, hub)))
-            site.write(f"f,room=a t=99 {now - 60_000}", "f,room=b t=99", f"f,room=c t=999 {now - 3_600_000}")
+            site.write(f"f,room=a t=99 {now - 60_000}", "f,room=b t=99")
             for plant in (site, hub):
                 plant.expect("warm b", "mean c")
             until("both have the past event", lambda: all(sum(one["past"] for one in plant.shown("history")["history"]) == 2 for plant in (site, hub)))

@@ -176,8 +176,11 @@ TEST_SUITE("alerts") {
     b.rule.mutes = {{{{"s", "b"}}, 1, 2}};
     b.pass({1, 0, 1});
     const Bytes page = b.ledger.page_after(0).bytes;
-    CHECK_EQ(to_hex(encode(b.rule)), "RULE");
-    CHECK_EQ(to_hex(page.substr(0, 1) + page.substr(page.size() - 32)), "PAGE");
+    CHECK_EQ(to_hex(encode(b.rule)),
+             "02050503686f7401036f7073016b0174000176047761726e0140568000000000000000c0ea60e06ddd00000000"
+             "01000000000000000000026f6e0101730201610162000101017301620204");
+    CHECK_EQ(to_hex(page.substr(0, 1) + page.substr(page.size() - 32)),
+             "022200010000fb36edb724c001fb36edb37b40fb36edb550000000fb36edb724c0");
     Ledger copy(2);
     copy.configure({*decode_rule(encode(b.rule))}, {b.to});
     CHECK(copy.merge(page));
