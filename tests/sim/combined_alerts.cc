@@ -70,7 +70,7 @@ class AlertsFeature final : public Feature {
     using enum alerts::Format;
     constexpr std::array kFormats{email, templated, slack, discord, teams, google_chat, telegram, alertmanager};
     alerts::Destination to{.name = "people", .format = kFormats[scene_.below(kFormats.size())]};
-    to.url = to.format == email ? "smtp://localhost" : "http://localhost";
+    to.url = to.format == email ? "smtp://localhost" : "http://localhost/";
     if (to.format == email) to.addressing = {"box@localhost", "", {"ops@localhost"}};
     if (to.format == telegram) to.addressing.chat_id = "1";
     if (to.format == templated) to.body_template = "[{{series}}, {{value}}]";
@@ -87,7 +87,7 @@ class AlertsFeature final : public Feature {
         "CREATE TABLE IF NOT EXISTS alarm.t (s text, part bigint, at timestamp, v double, \"v::bigint\" bigint, "
         "PRIMARY KEY ((s, part), at)) WITH series = {'key': 's'}");
     co_await scene_.insist("a destination is added", [](Node& node) {
-      return node.service<Alerts>().add_destination({.name = "ops", .url = "http://localhost"}, true);
+      return node.service<Alerts>().add_destination({.name = "ops", .url = "http://localhost/"}, true);
     });
     alerts::Rule hot = LimitModel::rule("alarm");
     co_await add_people();

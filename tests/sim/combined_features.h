@@ -23,7 +23,7 @@ FeatureRef meter_feature(Scene& scene, Writers& writers);
 
 std::string rollup_table(const Plan& plan);  // its name in the keyspace k
 
-// Returns the first rule that was broken, with an example and the plan, or "". `catalog` becomes the last one of its nodes.
+// Returns the first rule that was broken, with an example and the plan, or "". `catalog` becomes that of the last audit.
 std::string run_seed(uint64_t seed, const ReadSettings& read_settings, CatalogState& catalog);
 
 }  // namespace ringlet::sim::combined

@@ -34,7 +34,7 @@ Task<void> change_topology(Scene& scene, Writers& writers, const std::vector<Fea
     if (!scene.has_failed()) co_await feature->after_exchange(nodes >= factor);
 }
 
-Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureRef>& features) {
+Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureRef>& features, CatalogState& catalog) {
   for (int round = 0; round < kRounds && !scene.has_failed(); ++round) {
     if (round > 0) co_await scene.draw_trouble();
     if (round > 0) co_await scene.skip(seconds(kIdleSeconds[scene.below(std::size(kIdleSeconds))]));
@@ -46,6 +46,10 @@ Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureR
   }
   co_await audit_all(scene, features, true);
   co_await scene.heal();
+  if (!scene.has_failed()) {
+    const Catalog& last = scene.cluster.node(0).node().catalog();
+    catalog = {last.schema(), nullptr, last.format(), last.entries()};
+  }
   if (scene.cluster.size() > 1 && !scene.has_failed()) co_await change_topology(scene, writers, features);
 }
 
@@ -59,13 +63,8 @@ Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_set
   for (const FeatureRef& feature : features) co_await feature->prepare();
   co_await scene.start_machines();
   TaskGroup story;
-  story.spawn(tell_story(scene, writers, features));
+  story.spawn(tell_story(scene, writers, features, catalog));
   co_await scene.keep_watch(story);
-  for (size_t m = 0; m < cluster.size(); ++m) {
-    if (!cluster.is_up(m)) continue;
-    const Catalog& last = cluster.node(m).node().catalog();
-    catalog = {last.schema(), nullptr, last.format(), last.entries()};
-  }
   co_await cluster.stop();
   for (const FeatureRef& feature : features) co_await feature->finish();
   if (writers.unacknowledged > writers.acknowledged)

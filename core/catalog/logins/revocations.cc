@@ -1,7 +1,7 @@
 // Revocations are found by comparing two states, so a dropped role takes its grants and tokens along.
 #include "core/catalog/logins/revocations.h"
 
-#include <set>
+#include <algorithm>
 #include <utility>
 
 #include "core/base/checksum.h"
@@ -16,8 +16,24 @@ void revocation_fields(Fields& f, Revocations& all) {
   f.list(all, [&f](Revocation& one) {
     f.big_endian(one.fact);
     f.choice(one.author, SetupAuthor::hub);
-    f(one.revision);
+    f(one.revision, one.is_grant);
   });
+}
+
+// One dropped role may have thousands of grants, which must not push out the tokens and passwords.
+void trim_revocations(Revocations& all, size_t most) {
+  if (all.size() <= most) return;
+  const auto grants = static_cast<size_t>(std::ranges::count_if(all, &Revocation::is_grant));
+  size_t extra_grants = std::min(all.size() - most, grants - std::min(grants, most / 2));
+  size_t extra_others = all.size() - most - extra_grants;
+  Revocations kept;
+  for (const Revocation& one : all) {
+    if (size_t& extra = one.is_grant ? extra_grants : extra_others; extra > 0)
+      --extra;
+    else
+      kept.push_back(one);
+  }
+  all = std::move(kept);
 }
 
 }  // namespace
@@ -48,7 +64,8 @@ std::map<Fact, std::string> access_facts(const CatalogState& state) {
   for (const auto& [resource, granted] : access->grants)
     for (const auto& [role, permissions] : granted)
       for (size_t i = 0; i < kPermissionCount; ++i)
-        if (permissions.has(static_cast<Permission>(i))) add({"grant", names[role], resource, kPermissionNames[i]});
+        if (permissions.has(static_cast<Permission>(i)))
+          facts[fact_of({"grant", names[role], resource, kPermissionNames[i]})] = "grant";
   return facts;
 }
 
@@ -66,12 +83,13 @@ Result<Revocations> revocations_in(const CatalogEntries& entries) {
 bool add_revocations(Revocations& revocations, const CatalogState& before, const CatalogState& after,
                      SetupAuthor author, uint64_t revision) {
   const auto left = access_facts(after);
-  std::set<Fact> gone;
+  std::map<Fact, bool> gone;
   for (const auto& [fact, value] : access_facts(before))
-    if (const auto found = left.find(fact); found == left.end() || found->second != value) gone.insert(fact);
+    if (const auto found = left.find(fact); found == left.end() || found->second != value)
+      gone[fact] = value == "grant";
   std::erase_if(revocations, [&gone](const Revocation& one) { return gone.contains(one.fact); });
-  for (const Fact fact : gone) revocations.push_back({fact, author, revision});
-  if (revocations.size() > kRevocationsMax) revocations.erase(revocations.begin(), revocations.end() - kRevocationsMax);
+  for (const auto& [fact, is_grant] : gone) revocations.push_back({fact, author, revision, is_grant});
+  trim_revocations(revocations, kRevocationsMax);
   return !gone.empty();
 }
 
@@ -81,8 +99,7 @@ void record_revocations(const CatalogState& before, std::vector<CatalogChange>& 
   auto revocations = revocations_in(*before.entries);
   if (!after || !revocations || !add_revocations(*revocations, before, *after, SetupAuthor::person, 0)) return;
   // In a full catalog, the oldest ones make room.
-  for (; !revocations->empty();
-       revocations->erase(revocations->begin(), revocations->begin() + 1 + std::ssize(*revocations) / 8)) {
+  for (; !revocations->empty(); trim_revocations(*revocations, revocations->size() * 7 / 8)) {
     SetEntry record{kRevocationsEntry, encode_revocations(*revocations)};
     if (!with_entry(*after->entries, record)) continue;
     changes.emplace_back(std::move(record));

@@ -1,7 +1,7 @@
 // Revocations: the access that has been taken away, so that an old setup file cannot give it back. Pure.
 //
 // The catalog entry "setup/revoked", from format version 4 on. Version 1: u8 version, vint n, and n times, oldest first: the fact in 8 bytes,
-// vint author, vint revision.
+// vint author, vint revision, u8 whether it is a grant.
 //
 // Always holds
 //   - a revocation is recorded in the command that makes it, and never fails because of the record
@@ -22,13 +22,13 @@ namespace ringlet {
 
 inline constexpr FormatVersion kSetupFormat{4};
 inline constexpr const char* kRevocationsEntry = "setup/revoked";
-inline constexpr size_t kRevocationsMax = 4096;  // older ones are forgotten
+inline constexpr size_t kRevocationsMax = 4096;  // older ones are forgotten, but grants and the rest each keep half
 
 // The hash of some words. The words for access are frozen:
 //   role NAME, login NAME, superuser NAME, password NAME, member NAME ROLE, identity NAME IDENTITY, grant NAME RESOURCE PERMISSION, token HASH
 using Fact = uint64_t;
 Fact fact_of(std::initializer_list<std::string_view> words);
-// All that hold. The value is the stored password for that fact, and otherwise empty.
+// All that hold. The value is the stored password for that fact, "grant" for a grant, and otherwise empty.
 std::map<Fact, std::string> access_facts(const CatalogState& state);
 
 enum class SetupAuthor : uint8_t { person = 0, file = 1, hub = 2 };  // frozen values
@@ -37,6 +37,7 @@ struct Revocation {
   Fact fact = 0;
   SetupAuthor author = SetupAuthor::person;
   uint64_t revision = 0;  // of the author's file
+  bool is_grant = false;
 };
 using Revocations = std::vector<Revocation>;
 

@@ -22,7 +22,7 @@
 namespace ringlet::http {
 namespace {
 
-constexpr int kSetupDepthMax = 8, kKeyDotsMax = 64;
+constexpr int kSetupDepthMax = 8;
 constexpr size_t kSetupHubAddressesMax = 16;
 
 constexpr Field kSetupHubMembers[] = {{"addresses", field::string.list().required()}};
@@ -37,17 +37,29 @@ std::unexpected<Error> error_in_line(uint64_t line, const std::string& message) 
   return invalid("line " + std::to_string(line) + ": " + printable(message));
 }
 
+uint64_t line_at(std::string_view text, size_t offset) {
+  return 1 + static_cast<uint64_t>(std::ranges::count(text.substr(0, offset), '\n'));
+}
+
+// The offset of the last quote of the string that begins at `at`.
+size_t end_of_toml_string(std::string_view text, size_t at) {
+  const char quote = text[at];
+  const std::string closing(text.substr(at, 3) == std::string(3, quote) ? 3 : 1, quote);
+  for (at += closing.size(); at < text.size() && !text.substr(at).starts_with(closing); ++at)
+    if (quote == '"' && text[at] == '\\') ++at;
+  return closing.size() == 1 ? at : std::min(text.size(), text.find_first_not_of(quote, at)) - 1;
+}
+
 // The TOML library follows the parts of a dotted key with its stack.
 Status check_key_depth(std::string_view text) {
-  uint64_t number = 0;
-  for (const auto part : std::views::split(text, '\n')) {
-    ++number;
-    std::string_view line(part);
-    line.remove_prefix(std::min(line.size(), line.find_first_not_of(" \t\xEF\xBB\xBF")));
-    if (line.starts_with('#')) continue;
-    if (!line.starts_with('[')) line = line.substr(0, line.rfind('=') + 1);
-    if (std::ranges::count(line, '.') > kKeyDotsMax)
-      return error_in_line(number, "this line has too many dots: split it");
+  int dots = 0;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"' || c == '\'') at = end_of_toml_string(text, at);
+    if (c == '#') at = std::min(text.size(), text.find('\n', at)) - 1;
+    if (c == '\n' || c == ',' || c == '=') dots = 0;
+    if (c == '.' && ++dots > kSetupDepthMax)
+      return error_in_line(line_at(text, at), "this line has too many dots: put a text in quotes");
   }
   return {};
 }
@@ -198,8 +210,7 @@ std::set<std::string> SetupFile::secret_files() const {
 Result<SetupFile> read_setup_file(std::string_view utf8) {
   if (utf8.size() > setup::kFileBytesMax) return error_in_line(1, "a setup file can have at most 512 KiB: split it");
   if (const size_t valid = valid_utf8_prefix(utf8); valid < utf8.size())
-    return error_in_line(1 + static_cast<uint64_t>(std::ranges::count(utf8.substr(0, valid), '\n')),
-                         "this is not valid text: save the file as UTF-8");
+    return error_in_line(line_at(utf8, valid), "this is not valid text: save the file as UTF-8");
   TRY_STATUS(check_key_depth(utf8));
   const toml::parse_result parsed = toml::parse(utf8);
   if (parsed.failed())

@@ -95,14 +95,14 @@ std::string SetupService::exported() const { return export_setup(settings_in(nod
 
 Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const CatalogState& state) {
   Env& env = node_.env();
-  if (!dice_) dice_ = env.rng.stream("setup files");
+  if (!rng_) rng_ = env.rng.stream("setup files");
   DataCenters centers;
   if (const RingRef ring = co_await node_.catalog().ring())
     for (const RingNode& member : ring->nodes())
       if (!member.is_witness()) ++centers[member.data_center];
   if (centers.empty()) centers[node_.info().data_center] = 1;
   Stamps stamps(env.clock, ShardId{0}, 1);  // only for the IDs of new tables
-  const SchemaPlanning planning{"", std::move(centers), stamps, *dice_};
+  const SchemaPlanning planning{"", std::move(centers), stamps, *rng_};
   const auto work = [&]() -> Result<SetupPlan> {
     TRY(const DiskSpace disk, env.disk.space());
     return plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes});

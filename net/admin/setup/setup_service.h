@@ -55,7 +55,7 @@ class SetupService final : public PeriodicService, public setup::Applier {
 
   Node& node_;
   const SetupSources sources_;
-  std::unique_ptr<Rng> dice_;
+  std::unique_ptr<Rng> rng_;
   Semaphore turn_{1};
   size_t waiting_ = 0;  // for the turn, or holding it
 

@@ -137,7 +137,7 @@ create_tables = true
         box.cql("INSERT INTO plant.readings (room, time, value) VALUES ('a', toTimestamp(now()), 9.5)")
         until("the row is forwarded", lambda: "9.5" in target.cql("SELECT * FROM plant.readings"))
         until("the alert fires", lambda: json.loads(box.run("alert", "list", "--json").out)["firing"])
-        until("the backup is taken", lambda: json.loads(box.run("backup", "status", "--json").out)["schedules"][0]["last_backup"])
+        until("the backup is taken", lambda: json.loads(box.run("backup", "schedule", "list", "--json").out)["schedules"][0]["last_backup"])
         before = box.export()
         changed = text.replace("limit = 8", "limit = 10").replace('["avg"]', '["max"]').replace("hall int", "hall int, bay int")
         expected = ["change type plant.place: new field bay int", 'change rollup plant readings 60: keep ["avg"] -> ["max"]',

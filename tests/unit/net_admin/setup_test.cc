@@ -40,7 +40,7 @@ TEST_SUITE("setup_file") {
     CHECK(setup::encode_setup_record(*setup::decode_setup_record(record)) == record);
     CHECK(to_hex(setup::encode_content({2, {3}})) == "01020103");
     const Bytes revoked = encode_revocations({{fact_of({"role", "ann"}), SetupAuthor::hub, 9}});
-    CHECK(to_hex(revoked) == "0101f2fa0950e3bc4ecc0209");
+    CHECK(to_hex(revoked) == "0101f2fa0950e3bc4ecc020900");
     CHECK(encode_revocations(*decode_revocations(revoked)) == revoked);
     CHECK(!decode_revocations(revoked.substr(0, 5)));
   }
@@ -56,6 +56,21 @@ TEST_SUITE("setup_file") {
     const auto after = ringlet::apply(state, command);
     REQUIRE(after);
     CHECK(std::ranges::count(*revocations_in(*after->entries), fact_of({"role", "ann"}), &Revocation::fact) == 1);
+  }
+
+  TEST_CASE("the grants of a dropped role do not push an older revocation out") {
+    CatalogCommand command{{}, {PutRole{{RoleId{1}, "ann"}}}};
+    for (int i = 0; i < 500; ++i)
+      command.changes.emplace_back(SetPermissions{"data/k" + std::to_string(i), RoleId{1}, kAllPermissions});
+    Revocations all{{.fact = 7}};
+    add_revocations(all, *ringlet::apply(CatalogState{}, command), {}, SetupAuthor::person, 0);
+    CHECK((all.size() == kRevocationsMax && all.front().fact == 7));
+  }
+
+  TEST_CASE("dots in strings and comments are no parts of a key") {
+    const std::string dots = std::string(99, '.') + "=";
+    for (const std::string quote : {"'", "\"", "'''", R"(""")"})
+      CHECK(read_setup_file("# it's " + dots + "\n[[role]]\nname = " + quote + "\\\"" + dots + quote));
   }
 
   TEST_CASE("a changed secret file is new content, and a removed one is not") {
