@@ -9,7 +9,7 @@ test("Three sites are invited, join the hub and appear on one chart, and one is 
     const password = "four words are good",
       names = ["east", "north", "south"];
     writeFileSync(join(folder, "password"), password, { mode: 0o600 });
-    const [hub, ...sites] = await Promise.all([start("127.0.0.1", ["--admin-password-file", join(folder, "password")]), ...names.map((_, i) => start(`127.0.0.${i + 2}`))]);
+    const [hub, ...sites] = await Promise.all([start("127.0.0.1", ["--admin-password-file", join(folder, "password")]), ...names.map((_, i) => start(`127.0.0.${i + 2}`, ["--hub-diagnose"]))]);
     const page = await open(`${hub.url}/#/sites`),
       atSite = await open(`${sites[0].url}/#/sites`);
     await page.getByLabel("Name").fill("admin");
@@ -45,6 +45,15 @@ test("Three sites are invited, join the hub and appear on one chart, and one is 
     for (const [i, name] of names.entries()) await page.getByRole("button", { name: `${name} 7${i}` }).waitFor();
     await page.getByRole("link", { name: "Sites", exact: true }).click();
     await page.getByRole("row", { name: /^north.*just now/ }).getByRole("button").click();
+    await press(page, "Diagnosis…");
+    await press(page, "Request a new one");
+    await page.getByText("A request is open.").waitFor();
+    await page.keyboard.press("Escape");
+    await call(sites[1].url, "/api/v1/hub", { action: "report" });
+    await press(page, "Diagnosis…");
+    const [saved] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+    same(saved.suggestedFilename(), "north-diagnosis.txt");
+    await page.keyboard.press("Escape");
     await submit(page, "Revoke…");
     await submit(page, "Revoke");
     await page.getByRole("row", { name: "north revoked" }).waitFor();

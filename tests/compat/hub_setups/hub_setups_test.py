@@ -39,6 +39,14 @@ to = ["ops"]
 """
 
 
+class Site(Server):
+    def is_ready(self) -> bool:
+        """One that rejects writes counts too."""
+        with contextlib.suppress(OSError):
+            return super().is_ready() or b"guardrail" in self.request("GET", "/readyz")[1]
+        return False
+
+
 class Fleet:
     def __init__(self, stack: contextlib.ExitStack, folder: Path) -> None:
         self.stack, self.folder, self.hub = stack, folder, start_hub(stack, folder)
@@ -55,7 +63,7 @@ class Fleet:
         return ringlet("cql", "--port", self.hub.port, "--json", "-e", statement, *self.login)
 
     def join(self, name: str, *flags: object) -> Server:
-        site = Server(self.stack, self.folder / f"{name}-{free_port()}", "--memory", "64M", "--shards", 1, *flags)
+        site = Site(self.stack, self.folder / f"{name}-{free_port()}", "--memory", "64M", "--shards", 1, *flags)
         site.api("hub", action="join", token=self.hub.invite(name, replace=True), report_seconds=1, every_seconds=0)
         return site
 
@@ -190,11 +198,11 @@ def replaced_box() -> None:
             site.write("".join(f"boiler temp={value} {start_ms + 1000 * at}\n" for at in seconds))
             done(ringlet(*rollup, "--http-port", site.http_port))
             until(f"the hub has {window}", lambda: window in [
-                tuple(row.values()) for row in fleet.cql("SELECT samples, temp_avg, temp_min, temp_max FROM plant.boiler_1h").rows()])
+                tuple(row.values()) for row in fleet.cql("SELECT samples, temp_avg, temp_min, temp_max FROM plant.boiler_3600s").rows()])
 
         old = fleet.join("north")
         fill(old, range(30), 1, 30, 1, 1, 1)
-        refused(fleet.ask(*rollup), "sites fill plant.boiler_1h")
+        refused(fleet.ask(*rollup), "sites fill plant.boiler_3600s")
         until("nothing waits", lambda: old.api("uplinks")["uplinks"][0]["waiting_rows"] == 0)
         done(ringlet("uplink", "pause", "hub", "--http-port", old.http_port))
         old.write("".join(f"door open=1 {start_ms + at}\n" for at in range(50)))

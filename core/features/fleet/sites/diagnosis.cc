@@ -45,7 +45,7 @@ void shorten_urls(std::string& text) {
     const size_t path = std::min(rest.find_first_of("/?#"), rest.size()), login = rest.rfind('@');
     const size_t host = login == std::string::npos ? 0 : login + 1;
     text.replace(at, rest.size(),
-                 host > path ? "[...]" : rest.substr(host, path - host) + (path < rest.size() ? "/[...]" : ""));
+                 host > path ? "[...]" : rest.substr(host, path - host) + (path + 1 < rest.size() ? "/[...]" : ""));
   }
 }
 
