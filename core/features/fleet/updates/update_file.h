@@ -10,7 +10,7 @@
 //   part OFFSET BYTES SHA256          where in a slot; one line for each part
 // The signature is ECDSA over P-256 and the SHA-256 of those 4,096 bytes. firmware/update.py writes what this reads.
 //
-// A setup has the same layout, and its only part is the setup file. Its first line keeps it from passing for firmware:
+// A setup, in version 1, has the same layout, and its only part is the setup file. Its first line keeps it from passing for firmware:
 //   ringlet-setup 1
 //   revision 7
 //   sites north store-*               the intended sites; a final * matches any rest of a name

@@ -149,8 +149,8 @@ TEST_CASE("sites: a backlog is lost when another box takes over, but not when th
 }
 
 TEST_CASE("sites: a diagnosis is bounded and printable, and has no values or secrets") {
-  CHECK_EQ(without_values("the node's key 'it's \"x' is 0xBEEF at https://u:p@host:1/hook?t=1 now"),
-           "the node's key [...] is [...] at https://host:1/[...] now");
+  CHECK_EQ(without_values("the node's key 'it's \"x' is 0xBEEF at smtps://u:p@example.com:1/hook?t=1 now"),
+           "the node's key [...] is [...] at smtps://example.com:1/[...] now");
   CHECK_EQ(without_values("cut at 'a', 'secr"), "cut at [...]");
   std::vector<LogLine> lines(1000, {.component = "ring", .text = std::string(4000, '\x1b')});
   lines.front() = {.component = "node", .text = "the previous run crashed: addresses 0x12"};
