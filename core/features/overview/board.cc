@@ -35,7 +35,7 @@ class AlarmFinder {
   AlarmFinder(TileView& view, const TilePlan& plan) : view_(&view) {
     if (!plan.tile.series.empty())
       for (const Equalities& series : plan.chosen)
-        chosen_.emplace_back(member_hash(plan, series), subject_name(series));
+        for (const uint64_t hash : member_hashes(plan, series)) chosen_.emplace_back(hash, subject_name(series));
   }
 
   void take(const alerts::RuleStatus& status, const alerts::Change& alert, uint64_t hash) {

@@ -112,7 +112,7 @@ class TileReader {
     Equalities stretch;
     for (const Column* column : plan_.stretch_columns)
       stretch.emplace_back(column, row[1 + stretch.size()].value_or(""));
-    if (subject.members.size() <= kMembersMax) subject.members.insert(member_hash(plan_, stretch));
+    if (subject.members.size() <= kMembersMax) subject.members.merge(member_hashes(plan_, stretch));
     subject.stretches.emplace(*time_in(row), std::move(stretch));
     if (subject.stretches.size() > kStretchesMax) subject.stretches.erase(std::prev(subject.stretches.end()));
   }
@@ -274,12 +274,13 @@ std::string subject_name(const Equalities& which) {
   return alerts::one_line(name, 4 * kTextBytesMax);
 }
 
-uint64_t member_hash(const TilePlan& plan, const Equalities& series) {
+std::set<uint64_t> member_hashes(const TilePlan& plan, const Equalities& series) {
   std::vector<BytesView> key(plan.table->partition_key.size());
   for (const auto& [column, value] : series)
     if (column->kind == ColumnKind::partition_key) key[column->position] = value;
   const series::TagList tags = series::identifying_tags(plan.description, key);
-  return hash64(alerts::series_name({tags.begin(), tags.end()}));
+  const alerts::Tags named(tags.begin(), tags.end());
+  return {hash64(alerts::series_name(named)), hash64(alerts::short_series_name(named))};
 }
 
 }  // namespace ringlet::overview

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,7 +50,7 @@ enum class Part : uint8_t { latest, windows };
 Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping);
 
 std::string subject_name(const Equalities& which);
-// The hash of a chosen series' name in alerts.
-uint64_t member_hash(const TilePlan& plan, const Equalities& series);
+// The hashes of a series' names in alerts. A long one has two, because an alert from release 0.3.0 keeps its shorter name.
+std::set<uint64_t> member_hashes(const TilePlan& plan, const Equalities& series);
 
 }  // namespace ringlet::overview

@@ -209,18 +209,12 @@ const readOverview = (url, isReady = () => true) =>
     const { tiles } = await call(url, "/api/v1/overview");
     return tiles.every(({ error, read_ms, chart }) => error || (read_ms && !chart?.loading)) && isReady(tiles) && tiles;
   });
-const createKeyspace = (url, name, factor) =>
-  query(
-    `CREATE KEYSPACE ${name} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': ${factor}}`,
-    {},
-    url,
-  );
 
 test("Tiles read every shape of table, and pass over nulls and readings from the future", () =>
   withNodes(async ({ start }) => {
     const { url } = await start(),
       from = Math.floor(Date.now() / hour) * hour - 2 * hour;
-    await createKeyspace(url, "k", 1);
+    await query("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", {}, url);
     for (const [table, type, key, options = ""] of [
       ["plain", "timestamp", "s, at", "WITH CLUSTERING ORDER BY (at DESC)"],
       ["buckets", "timeuuid", "(s, bucket), at"],
@@ -287,19 +281,26 @@ test("Tiles and display links return with a take-over, reach a new member, and w
       ).trim();
     const old = await start();
     await call(old.url, tilesPath, { name: "meter", keyspace: "plant", ...meter });
-    await createKeyspace(old.url, "plant", 2);
-    await fetch(`${old.url}/write?db=plant&consistency=one`, { method: "POST", body: "meter kwh=5" });
+    await fetch(`${old.url}/write?db=plant`, { method: "POST", body: "meter kwh=5" });
     const { token } = await call(old.url, "/api/v1/overview/links", { name: "hall" });
     ringlet(old, "backup", "now", "--name", "b", "--to", join(folder, "usb"));
     await old.kill();
     const first = await start("127.0.0.2");
     ringlet(first, "restore", "b", "--from", join(folder, "usb"), "--take-over");
+    await query(
+      "ALTER KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}",
+      {},
+      first.url,
+    );
     const second = await start("127.0.0.3", [
       "--join",
       `127.0.0.2:${first.peerPort}`,
       "--token",
       ringlet(first, "invite"),
     ]);
+    await until("the member has joined", async () =>
+      (await call(second.url, "/api/v1/ring")).nodes.every(({ state }) => state === "up"),
+    );
     await first.kill();
     await readOverview(second.url, ([tile]) => /too few replicas/.test(tile.warnings));
     same((await call(second.url, "/api/v1/overview/display", { token })).tiles[0].lines[0].value, 5);
