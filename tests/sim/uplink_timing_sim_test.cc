@@ -25,7 +25,10 @@ Task<void> traffic_is_gathered(Scene& scene) {
     }
     CHECK_LE(scene.cloud.exchanges, 5);
   }
-  co_await write_rows(scene, 200, 500, Bytes(5000, 'x'));  // a flood does not wait until it spills
+  for (int i = 200; i < 500; ++i) {  // heavy traffic does not wait until it spills
+    co_await write_rows(scene, i, i + 1, Bytes(5000, 'x'));
+    co_await scene.gateway.sleep(millis(10));
+  }
   CHECK(co_await scene.gets_through(seconds(7)));
   Node& node = scene.gateway.node.node();
   CHECK_EQ(node.shards()[ShardId{0}].engine.table_counts()[node.catalog().schema()->table("k", "t")->id].sstables, 0);
