@@ -43,7 +43,7 @@ Result<std::string> send_setup_file(const SetupWork& work) {
 }
 
 int fail_in_setup_file(const SetupWork& work, Error error) {
-  if (error.detail.starts_with("line ")) error.detail.insert(0, work.file + ", ");
+  error.detail = http::with_file_name(error.detail, work.file);
   return fail_with(error);
 }
 

@@ -70,7 +70,7 @@ class AlertsFeature final : public Feature {
     using enum alerts::Format;
     constexpr std::array kFormats{email, templated, slack, discord, teams, google_chat, telegram, alertmanager};
     alerts::Destination to{.name = "people", .format = kFormats[scene_.below(kFormats.size())]};
-    to.url = to.format == email ? "smtp://localhost" : "http://localhost/";
+    to.url = to.format == email ? "smtp://localhost:587" : "http://localhost/";
     if (to.format == email) to.addressing = {"box@localhost", "", {"ops@localhost"}};
     if (to.format == telegram) to.addressing.chat_id = "1";
     if (to.format == templated) to.body_template = "[{{series}}, {{value}}]";

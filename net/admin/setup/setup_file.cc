@@ -3,12 +3,12 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <cmath>
 #include <ranges>
 #include <span>
 #include <utility>
 
+#include "core/base/error_payload.h"
 #include "core/base/json.h"
 #include "core/base/nearest.h"
 #include "core/base/utf8.h"
@@ -23,7 +23,7 @@ namespace ringlet::http {
 namespace {
 
 constexpr int kSetupDepthMax = 8;
-constexpr size_t kSetupHubAddressesMax = 16;
+constexpr size_t kSetupHubAddressesMax = 16, kHiddenSecretBytesMin = 6;
 
 constexpr Field kSetupHubMembers[] = {{"addresses", field::string.list().required()}};
 constexpr Shape kSetupHubShape{"SetupHub", kSetupHubMembers};
@@ -125,10 +125,10 @@ Status check_statement(const toml::node& node, const SetupItem& item) {
   const auto subject = setup::subject_of(definition);
   if (subject) return {};
   std::string message = subject.error().detail;
-  int64_t line = node.source().begin.line, within = 1;
-  if (constexpr std::string_view kLine = "line "; message.starts_with(kLine)) {
-    std::from_chars(message.data() + kLine.size(), message.data() + message.size(), within);
-    message.erase(0, message.find(' ', kLine.size()) + 1);
+  int64_t line = node.source().begin.line;
+  if (const auto* position = subject.error().payload.get<SyntaxPosition>()) {
+    const auto within = static_cast<int64_t>(position->line);
+    message.erase(0, message.find(' ', message.find(':')) + 1);
     line = std::max<int64_t>(line,
                              int64_t{node.source().end.line} - std::ranges::count(definition.cql, '\n') + within - 1);
   }
@@ -253,6 +253,19 @@ bool is_secret_file_name(std::string_view name) {
 setup::Definition definition_of(const SetupItem& item) {
   const JsonBody& body = *item.body;
   return {item.kind->section, string_of(body, "cql"), {string_of(body, "database"), string_of(body, "measurement")}};
+}
+
+std::string hide_secrets(std::string message, const SetupSecrets& secrets) {
+  for (const auto& [name, secret] : secrets) {
+    if (secret.size() < kHiddenSecretBytesMin) continue;  // hiding a common word would show what the secret is
+    for (size_t at = message.find(secret); at != std::string::npos; at = message.find(secret, at + 1))
+      message.replace(at, secret.size(), "***");
+  }
+  return message;
+}
+
+std::string with_file_name(const std::string& message, const std::string& name) {
+  return message.starts_with("line ") ? name + ", " + message : message;
 }
 
 const JsonBody& member_at(const JsonBody& json, std::string_view path) {

@@ -51,6 +51,9 @@ Result<SetupFile> read_setup_file(std::string_view utf8);
 bool is_secret_file_name(std::string_view name);
 setup::Definition definition_of(const SetupItem& item);  // REQUIRES: its section has the field `cql`
 
+std::string hide_secrets(std::string message, const SetupSecrets& secrets);
+std::string with_file_name(const std::string& message, const std::string& name);  // before its line, if it has one
+
 // A member by its path, such as "store.password".
 const JsonBody& member_at(const JsonBody& json, std::string_view path);  // null if it is absent
 JsonBody& place_at(JsonBody& json, std::string_view path);

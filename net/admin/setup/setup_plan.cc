@@ -17,7 +17,7 @@
 namespace ringlet::http {
 namespace {
 
-constexpr size_t kShownValueBytesMax = 300, kHiddenSecretBytesMin = 6, kSetupCommandBytesMax = size_t{4} << 20;
+constexpr size_t kShownValueBytesMax = 300, kSetupCommandBytesMax = size_t{4} << 20;
 
 Status plan_statement(SetupPlanner& planner, const SetupItem& item, std::vector<const SetupItem*>* postponed) {
   const setup::Definition definition = definition_of(item);
@@ -192,6 +192,9 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
                              const setup::Surroundings& surroundings) {
   TRY_STATUS(require_format(state.format, kSetupFormat, "a setup file"));
   const SetupFile& file = order.file;
+  if (file.prunes && file.items.empty() && file.consents.empty() && file.revision == 0)  // as a failed export leaves it
+    return SetupItem{.line = 1}.error(
+        "the file is empty, so nothing was pruned: to remove all its rules, give it a revision");
   SetupPlanner planner{order, setup::Draft(state, surroundings)};
   TRY(planner.record, setup::record_in(*state.entries));
   TRY(planner.revocations, revocations_in(*state.entries));
@@ -223,15 +226,6 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
   if (encoded.size() > kSetupCommandBytesMax)
     return invalid("the file's changes take more than 4 MiB: apply it in parts");
   return std::move(planner.plan);
-}
-
-std::string hide_secrets(std::string message, const SetupSecrets& secrets) {
-  for (const auto& [name, secret] : secrets) {
-    if (secret.size() < kHiddenSecretBytesMin) continue;  // hiding a common word would show what the secret is
-    for (size_t at = message.find(secret); at != std::string::npos; at = message.find(secret, at + 1))
-      message.replace(at, secret.size(), "***");
-  }
-  return message;
 }
 
 }  // namespace ringlet::http

@@ -42,6 +42,4 @@ struct SetupPlan {
 Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
                              const setup::Surroundings& surroundings);
 
-std::string hide_secrets(std::string message, const SetupSecrets& secrets);
-
 }  // namespace ringlet::http

@@ -194,8 +194,7 @@ Task<void> SetupService::run() {
   if (auto* const telemetry = node_.find_service<Telemetry>(); telemetry != nullptr && !has_attempted_)
     co_await telemetry->wait_for_first_reading();  // the file may refer to its tables
   if (const Status done = co_await apply_own_file(); !done && !task().is_stopping()) {
-    const std::string& detail = done.error().detail;
-    const std::string problem = printable(detail.starts_with("line ") ? sources_.name + ", " + detail : detail);
+    const std::string problem = printable(with_file_name(done.error().detail, sources_.name));
     if (std::exchange(problem_, problem) != problem)
       node_.env().log.warning("setup", "the setup file was not applied: " + problem);
   }

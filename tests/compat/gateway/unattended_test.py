@@ -31,7 +31,7 @@ device = true
 secret = { file = "freezer" }
 [[alert_destination]]
 name = "ops"
-url = "http://10.0.2.4:PORT"
+url = "http://HOST"
 [[alert]]
 name = "thawing"
 kind = "above"
@@ -70,7 +70,7 @@ def flashed_to_alert() -> None:
     token = done(ringlet("setup", "token")).out.strip()
     with http.server.HTTPServer(("127.0.0.1", 0), Receiver) as receiver:
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
-        setup = SETUP.replace("PORT", str(receiver.server_port)).replace("\n", "\r\n").encode("utf-16")
+        setup = SETUP.replace("HOST", f"10.0.2.4:{receiver.server_port}").replace("\n", "\r\n").encode("utf-16")
         with Gateway({"admin-password.txt": PASSWORD, "ringlet.toml": "mqtt-port = 1883\r\n", "setup.toml.txt": setup}) as gateway:
             boot = ["-i", f"{gateway.card}@@{BOOT_AT}"]
             subprocess.run(["mmd", *boot, "::secrets"], check=True)

@@ -202,7 +202,8 @@ def pruning() -> None:
         done(box.run("alert", "remove", "warm"))
         done(box.run("alert", "add", "warm", "--health", "warn"))
         assert box.changes(box.export()) == [] and box.changes("") == []
-        refused(box.apply("", "--prune"), "discard-backlog")
+        refused(box.apply("", "--prune"), "empty")
+        refused(box.apply("revision = 1", "--prune"), "discard-backlog")
         done(box.apply('allow = ["discard-backlog"]', "--prune"))
         left = {name: len(items) for name, items in tomllib.loads(box.export()).items()}
         assert left == {"keyspace": 1, "type": 1, "table": 3, "index": 1, "mqtt_rule": 1, "alert": 1}, left

@@ -15,6 +15,7 @@ ALLOWED = {
     "core/storage/metadata/sqlite_database.cc": "it avoids naming a path twice, and decides nothing else",
     "core/query/read_limits.cc": "it inserts a clause into a message, and decides nothing else",
     "core/features/backup/remote_backups_work.cc": "it rewords a snapshot's name, and decides nothing else",
+    "net/admin/setup/setup_file.cc": "it adds a file and a line to a message and hides its secrets, and decides nothing else",
 }
 
 
