@@ -151,7 +151,8 @@ RouteSpec alert_add_spec() {
 
 JsonBody list_alert_rules(const CatalogState& state) {
   JsonBody all = JsonBody::array();
-  for (const alerts::Rule& rule : alerts::rules_in(*state.entries)) all.push_back(alert_rule_json(rule));
+  for (const alerts::Rule& rule : alerts::rules_in(*state.entries))
+    all.emplace_back(alert_rule_json(rule))["id"] = rule.id;
   return all;
 }
 

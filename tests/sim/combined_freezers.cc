@@ -101,7 +101,7 @@ class FreezersFeature final : public Feature {
     CO_TRY_STATUS(co_await run_as_node(
         node, "CREATE TABLE cold.f (site text, s text, at timestamp, v double, PRIMARY KEY ((site, s), at))"));
     auto& service = node.service<alerts::Alerts>();
-    CO_TRY_STATUS(co_await service.add_destination({.name = "ops", .url = "http://localhost"}, true));
+    CO_TRY_STATUS(co_await service.add_destination({.name = "ops", .url = "http://localhost/"}, true));
     for (const ExcursionModel& model : models_)
       CO_TRY_STATUS(co_await service.add_rule(model.rule("cold", 300'000), true));
     co_return co_await node.service<fleet::Hub>().invite({.token = {"north", "", {{"hub"}}, {"cold"}, {}}});

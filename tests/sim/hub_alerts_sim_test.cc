@@ -94,6 +94,17 @@ Task<void> overdue_site(HubAlerts& h) {
   co_await h.expect("brief unconfirmed resolved;long firing;", 90);
 }
 
+Task<void> hours_overdue(HubAlerts& h) {
+  co_await h.watch(15'000);
+  co_await h.join();
+  co_await h.write("a", h.kWarm, 5);
+  h.box.is_cut_off = true;
+  co_await h.expect("a unconfirmed firing;", 4000);
+  co_await h.write("a", h.kCold);
+  h.box.is_cut_off = false;
+  co_await h.expect("a firing;a resolved;", 100);
+}
+
 Task<void> backlog_and_history(HubAlerts& h) {
   co_await h.watch(0);
   co_await h.write("copied", h.kWarm);
@@ -173,6 +184,7 @@ TEST_SUITE("hub_alerts_sim") {
   }
   TEST_CASE("sim: the breach of an overdue site fires as unconfirmed, and is settled when the site returns") {
     run_hub_alerts(1, 1, overdue_site);
+    run_hub_alerts(1, 1, hours_overdue);
   }
   TEST_CASE("sim: a hub reports the excursions of a backlog once, and none of a copy or an import") {
     run_hub_alerts(1, 1, backlog_and_history);

@@ -65,8 +65,9 @@ void Evaluation::plan_review(Series& series, uint64_t hash) {
   Track& track = series.second;
   if (!ledger_.is_extended()) return;
   int64_t from_ms = is_first_ ? kNoTime : rewinds_.of(hash);
-  if (const SiteView* site = track.site) {
-    from_ms = std::min(from_ms, site->rewind_ms);
+  if (track.site != nullptr) from_ms = std::min(from_ms, track.site->rewind_ms);
+  from_ms = std::max({from_ms, floor_ms(track.site), is_first_ ? created_ms(track) : kNoTime});
+  if (const SiteView* site = track.site) {  // a breach that has counted waits for the site, however long that takes
     const auto is_delivered = [&](int64_t breach_ms) {
       return breach_ms != kNoTime && breach_ms + rule.for_ms + track.skew_ms <= site->through_ms;
     };
@@ -74,7 +75,6 @@ void Evaluation::plan_review(Series& series, uint64_t hash) {
       from_ms = std::min(from_ms, std::exchange(track.doubt_ms, kNoTime));
     if (track.fires_at != kNever && is_delivered(track.breach_ms)) from_ms = std::min(from_ms, track.breach_ms);
   }
-  from_ms = std::max({from_ms, floor_ms(track.site), is_first_ ? created_ms(track) : kNoTime});
   if (from_ms > track.evaluated_ms) return;
   if (!track.review) track.review = std::make_unique<Review>();
   track.review->from_ms = std::min(track.review->from_ms, from_ms);
@@ -166,7 +166,8 @@ void Evaluation::follow_value(Series& series, Row row) {
   }
   // The previous value has held until this row. Its timer misses that if both rows come in one batch, or after a restart.
   const int64_t due_ms = track.breach_ms + rule.for_ms;
-  const bool has_lasted = is_breach ? due_ms <= row.time_ms : row.first_counted_ms <= due_ms && due_ms < row.time_ms;
+  const bool has_counted = row.first_counted_ms <= due_ms || (track.breach_ms != kNoTime && track.fires_at != kNever);
+  const bool has_lasted = is_breach ? due_ms <= row.time_ms : has_counted && due_ms < row.time_ms;
   if (counts && has_lasted && !is_firing() && !is_held()) confirm(series, row, is_breach ? row.time_ms : due_ms);
   const Instant former = std::exchange(track.fires_at, kNever);
   if (!is_breach) {

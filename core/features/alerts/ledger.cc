@@ -170,7 +170,10 @@ void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t r
   if (!rules_.contains(rule.id)) return;
   Alert next = alert(rule.id, change.series);
   // Rows within one millisecond, and a clock that stands behind, can give several changes the same cause.
-  const bool repeats = next.last && (cause_ms <= next.row_ms || next.future.ends_at(cause_ms));
+  // Otherwise a breach has one key, whether it fires at once, is confirmed later, or is a past event.
+  const bool is_breach = rule.has_limit() && change.state == State::firing && !change.is_unconfirmed;
+  const bool repeats = next.last && (cause_ms <= next.row_ms || next.future.ends_at(cause_ms)) &&
+                       (!is_breach || !is_extended_ || next.reported.overlaps(cause_ms, cause_ms));
   const bool confirms = next.is_unconfirmed() && change.state == State::firing;
   if (confirms) change.text += " (now confirmed)";
   change.since_ms = next.is(State::firing) ? next.last->since_ms : change.time_ms;

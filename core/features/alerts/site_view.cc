@@ -41,7 +41,7 @@ void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hu
 
 bool SiteView::counts(int64_t time_ms, int64_t written_ms) const {
   if (marks.is_history(written_ms)) return false;
-  return time_ms >= late_edge_ms || (written_ms >= oldest_write_ms && written_ms - time_ms <= age_max_ms);
+  return time_ms >= late_edge_ms || written_ms - time_ms <= age_max_ms;
 }
 
 int64_t SiteView::floor_ms() const { return std::min(late_edge_ms, oldest_write_ms - age_max_ms); }
