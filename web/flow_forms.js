@@ -110,7 +110,7 @@ function clusterFields(uplink) {
 function urlFields(uplink) {
   const url = textField(
       "URL",
-      { type: "url", required: !uplink, placeholder: uplink?.url ?? "http://nas.local:8086/write?db=plant" },
+      { type: "url", required: !uplink, placeholder: uplink?.url ?? "http://localhost:8086/write?db=plant" },
       uplink ? "Leave it empty to keep it." : "It may begin with USER:PASSWORD@ after the scheme.",
     ),
     authorization = textField(

@@ -483,7 +483,7 @@ void add_uplink(CommandLine& line) {
       {{"ringlet uplink add cloud --to db.example.com --to-tls --to-user gateway7 --to-password-file pw --table "
         "telemetry.readings",
         "forward every reading to the cluster whenever the network is up"},
-       {"ringlet uplink add influx --to 'http://nas.local:8086/write?db=plant' --format line-protocol --table "
+       {"ringlet uplink add influx --to 'http://localhost:8086/write?db=plant' --format line-protocol --table "
         "'plant.*'",
         "forward a keyspace to InfluxDB"},
        {"ringlet uplink set cloud --to-ca cloud-ca.pem", "correct a setting without losing the backlog"},

@@ -60,8 +60,9 @@ class UrlUplinkFeature final : public Feature {
     receiver_.weather = {};
     co_await drain();
     for (const std::string& line : std::exchange(receiver_.lines, {})) is_json() ? read_change(line) : read_point(line);
-    // A periodic log can lose a write that the target already has.
-    const bool is_ordered = !is_json() && scene_.cluster.size() == 1 && !scene_.may_have_lost_unsynced;
+    // After a restore, or a loss from a periodic log, the target may rightly have a newer value than the table.
+    const bool is_ordered = !is_json() && scene_.cluster.size() == 1 && !scene_.may_have_lost_unsynced &&
+                            !(scene_.plan.has("backup") && scene_.plan.has("mistake"));
     const Records records = co_await scene_.select({"SELECT * FROM k.t"});
     const TableRef table = scene_.table("t");
     for (const auto& record : records)
@@ -87,10 +88,10 @@ class UrlUplinkFeature final : public Feature {
 
   Task<Status> add(Node& node) const {
     const UplinkSettings settings{.name = kUrlUplinkName,
-                                  .to = {{"receiver", 80}},
+                                  .to = {{"localhost", 80}},
                                   .tables = {{"k", "*", {"k", "*", {}}}},
                                   .format = is_json() ? UplinkFormat::json : UplinkFormat::line_protocol,
-                                  .url = "http://receiver/write",
+                                  .url = "http://localhost/write",
                                   .gather_seconds = 1};
     CO_TRY_STATUS(co_await node.service<Uplinks>().add(settings));
     co_return co_await node.service<Uplinks>().copy(kUrlUplinkName);

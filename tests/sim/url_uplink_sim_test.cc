@@ -56,10 +56,10 @@ Task<void> act(UrlScene& scene, UplinkFormat format, UrlPlot plot) {
       "PRIMARY KEY (s, time))"};
   co_await scene.site.cql.make(tables);
   const UplinkSettings settings{.name = "web",
-                                .to = {{"receiver", 80}},
+                                .to = {{"localhost", 80}},
                                 .tables = {{"k", "*", {"k", "*", {}}}},
                                 .format = format,
-                                .url = "http://receiver/write"};
+                                .url = "http://localhost/write"};
   const auto added = co_await scene.uplinks().add(settings);
   require_ok(added ? Status{} : fail(added.error()));
   co_await scene.dial();
