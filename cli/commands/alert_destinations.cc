@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "cli/commands/alert_text.h"
+#include "core/base/json.h"
 
 namespace ringlet::cli {
 namespace {

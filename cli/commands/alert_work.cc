@@ -7,6 +7,7 @@
 
 #include "cli/client/text_input.h"
 #include "cli/sizes.h"
+#include "core/base/json.h"
 #include "core/base/utf8.h"
 
 namespace ringlet::cli {
@@ -34,6 +35,8 @@ Status take_alert_flag(AlertWork& work, const AlertFlag& flag, const std::string
 }
 
 }  // namespace
+
+AlertWork::AlertWork() : storage(std::make_shared<Json>(Json::object())) {}
 
 void AlertWork::add_flags(Verb& to_verb, std::span<const AlertFlag> more) {
   for (const AlertFlag& flag : more) {
@@ -64,6 +67,10 @@ Result<std::string> send(const AlertWork& work, const char* method, const std::s
   body.update(work.body);
   return ask_admin(work.admin.address, method, "/api/v1/alerts" + path,
                    body.dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
+Result<std::string> send(const AlertWork& work, const char* method, const std::string& path) {
+  return send(work, method, path, Json::object());
 }
 
 int show(const AlertWork& work, const Result<std::string>& response, std::string (*text)(const Json&)) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -9,7 +10,6 @@
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
-#include "core/base/json.h"
 
 namespace ringlet::cli {
 
@@ -20,6 +20,7 @@ struct AlertFlag {
 };
 
 struct AlertWork {
+  AlertWork();
   bool has(std::string_view flag) const { return verb->find(flag)->is_given(); }
   void add_flags(Verb& to_verb, std::span<const AlertFlag> more);
 
@@ -31,15 +32,16 @@ struct AlertWork {
   std::map<std::string, std::string> values;  // by flag
   uint32_t limit = 100;
   bool replaces = false;
-  Json body = Json::object();
+  const std::shared_ptr<Json> storage;  // keeps the JSON library out of this header
+  Json& body = *storage;
 };
 
 Status take_alert_flags(AlertWork& work);  // copies those that were given, with --to and --mail-to, into the body
 
 // Paths are relative to /api/v1/alerts.
 Result<std::string> get(const AlertWork& work, const std::string& path = "");
-Result<std::string> send(const AlertWork& work, const char* method, const std::string& path,
-                         Json body = Json::object());
+Result<std::string> send(const AlertWork& work, const char* method, const std::string& path, Json body);
+Result<std::string> send(const AlertWork& work, const char* method, const std::string& path);
 int show(const AlertWork& work, const Result<std::string>& response, std::string (*text)(const Json&));
 
 }  // namespace ringlet::cli

@@ -296,6 +296,7 @@ Task<void> quiet_ring(AlertPlant& p) {
     co_await p.wait(60);
     co_return totals.messages - before;
   };
+  co_await p.wait(60);  // for the ring's first repair
   const uint64_t with_alerts = co_await messages_in_a_minute();
   co_await p.ask([](Alerts& service) { return service.remove_destination("ops"); });
   const uint64_t without = co_await messages_in_a_minute();
