@@ -25,7 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto progress = decode_site_progress(bytes))
     site.add(*progress, progress_request(*progress, {&wait, 1}), 5);
   if (const auto request = decode_progress_request(bytes)) ProgressPacer().sent({}, *request, {});
-  MUST(site.slowest_node().has_value() != site.nodes.empty() && decode_site_delivery(encode_site_delivery(site)));
+  MUST(site.slowest_node(5).has_value() != site.nodes.empty() && decode_site_delivery(encode_site_delivery(site)));
 
   Ledger ledger(1);
   ledger.configure({{.id = 5}}, {{.name = "ops", .id = 3}});

@@ -26,7 +26,7 @@ void SiteView::take_marks(const Rule& rule, const SiteDelivery& site, int64_t hu
 
 void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first) {
   take_marks(rule, site, hub_ms, is_first);
-  const auto slowest = site.slowest_node();
+  const auto slowest = site.slowest_node(hub_ms);
   earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);
   is_idle = slowest && slowest->again_seconds == 0;
   rewind_ms = oldest_write_ms < std::exchange(planned_write_ms_, oldest_write_ms) ? oldest_write_ms : INT64_MAX;

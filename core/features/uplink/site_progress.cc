@@ -75,10 +75,10 @@ Instant ProgressPacer::due_at(const SiteProgress& present) const {
   const auto has_backlog = [](const SiteProgress& of) {
     return of.through_ms < std::min(of.last_write_ms, of.clock_ms);
   };
-  // While rows are gathered or the link is slow, there is nothing new to say.
+  // While rows are gathered or the link is slow, the hub only needs to know that this node is alive.
   if (has_backlog(present) &&
       std::abs(present.through_ms - known.through_ms) <= int64_t{500} * present.interval_seconds)
-    return kNever;
+    return again_;
   // After the clock was set back, the last write seems to be happening all the time.
   const bool follows_clock = present.last_write_ms == present.clock_ms && known.last_write_ms == known.clock_ms;
   return has_backlog(known) || (present.last_write_ms != known.last_write_ms && !follows_clock) ? earliest_ : again_;

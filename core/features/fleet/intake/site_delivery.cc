@@ -25,7 +25,7 @@ void site_delivery_fields(Fields& f, SiteDelivery& site) {
   delivery_times(f, {&site.heard_ms, &site.ahead_ms});
   f.list(site.nodes, [&f](std::pair<uint32_t, SiteDelivery::OfNode>& node) {
     f(node.first, node.second.again_seconds);
-    delivery_times(f, {&node.second.heard_ms, &node.second.through_ms});
+    delivery_times(f, {&node.second.heard_ms, &node.second.through_ms, &node.second.returned_ms});
   });
   f.list(site.tables, [&f](std::pair<std::string, TableDelivery>& table) {
     f(table.first, table.second.history_ms, table.second.window_seconds);
@@ -43,6 +43,8 @@ void add_delivery_period(TableDelivery& table, const TableDelivery::Period& peri
   place->newest_ms = std::max(place->newest_ms, period.newest_ms);
   if (all.size() > kDeliveryPeriodsMax) all.erase(all.begin());
 }
+
+int64_t patience_with(const SiteDelivery::OfNode& node) { return overdue_after_ms(int64_t{1000} * node.again_seconds); }
 
 // Returns whether anything has changed that matters.
 bool note_contact(SiteDelivery& site, int64_t clock_ms, uint32_t interval_seconds, int64_t now_ms) {
@@ -85,7 +87,11 @@ void SiteDelivery::add(const SiteProgress& progress, const ProgressRequest& requ
   note_contact(*this, progress.clock_ms, progress.interval_seconds, now_ms);
   if (nodes.size() >= kDeliveryNodesMax && !nodes.contains(progress.node))
     nodes.erase(std::ranges::min_element(nodes, {}, [](const auto& node) { return node.second.heard_ms; }));
-  nodes[progress.node] = {now_ms, std::min(progress.through_ms, progress.clock_ms), request.again_seconds};
+  const auto [entry, is_new] = nodes.try_emplace(progress.node);
+  OfNode& node = entry->second;
+  const bool returns = is_new || (node.again_seconds != 0 && now_ms > node.heard_ms + patience_with(node));
+  node = {now_ms, std::min(progress.through_ms, progress.clock_ms), request.again_seconds,
+          returns ? now_ms : node.returned_ms};
 }
 
 void SiteDelivery::merge(const SiteDelivery& other) {
@@ -107,13 +113,17 @@ void SiteDelivery::merge(const SiteDelivery& other) {
 }
 
 // A node that was not asked again has no row that a rule waits on. The other replicas send the rows of one that has fallen silent.
-std::optional<SiteDelivery::OfNode> SiteDelivery::slowest_node() const {
+// The first node that returns after an outage may lack rows, so the others get time to dial again.
+std::optional<SiteDelivery::OfNode> SiteDelivery::slowest_node(int64_t now_ms) const {
+  constexpr int64_t kRedialMillis = 60'000;
   std::optional<OfNode> latest, slowest;
   for (const auto& [id, node] : nodes)
     if (!latest || node.heard_ms > latest->heard_ms) latest = node;
   for (const auto& [id, node] : nodes) {
-    const bool is_awaited = node.again_seconds != 0 &&
-                            latest->heard_ms <= node.heard_ms + overdue_after_ms(int64_t{1000} * node.again_seconds);
+    const int64_t reachable_ms = latest->again_seconds == 0 ? now_ms : latest->heard_ms;
+    const bool is_awaited =
+        node.again_seconds != 0 &&
+        reachable_ms <= std::max(node.heard_ms, latest->returned_ms + kRedialMillis) + patience_with(node);
     if (is_awaited && (!slowest || node.through_ms < slowest->through_ms)) slowest = node;
   }
   return slowest ? slowest : latest;

@@ -1,7 +1,7 @@
 // SiteDelivery: what a hub knows from one site's marks and progress (uplink/site_progress.h). Version 1 (core/base/fields.h). Pure.
 //
 // Always holds
-//   - times are milliseconds. Those of writing are by the site's clock, and `opened_ms` and `heard_ms` are by the hub's
+//   - times are milliseconds. Those of writing are by the site's clock, and all others are by the hub's
 //   - records can be merged in any order, and have a limited size whatever a site sends
 //   - a row that has arrived as a new one is no history, even if it is copied again
 #pragma once
@@ -34,6 +34,7 @@ struct SiteDelivery {
   struct OfNode {
     int64_t heard_ms = 0, through_ms = 0;
     uint32_t again_seconds = 0;
+    int64_t returned_ms = 0;  // when it was first heard, or heard again after it was overdue
   };
 
   // Returns whether the change must be stored before the block's rows. Periods from before `started_ms` are not extended.
@@ -41,7 +42,7 @@ struct SiteDelivery {
   void add(const SiteProgress& progress, const ProgressRequest& request, int64_t now_ms);
   void merge(const SiteDelivery& other);
   // The node that decides through which time the whole site has delivered. None: there has been no progress yet.
-  std::optional<OfNode> slowest_node() const;
+  std::optional<OfNode> slowest_node(int64_t now_ms) const;
 
   bool sends_marks = false;  // its last block had one
   int64_t heard_ms = 0;

@@ -28,9 +28,11 @@ TEST_SUITE("site_progress") {
     site.add({.node = 1, .clock_ms = 1000, .through_ms = 1000}, {1, 0}, 1000);
     site.add({.node = 2, .clock_ms = 5000, .through_ms = 2000}, {1, 10}, 5000);
     site.add({.node = 3, .clock_ms = 6000, .through_ms = 6000}, {1, 10}, 6000);
-    CHECK_EQ(site.slowest_node()->through_ms, 2000);
-    site.add({.node = 3, .clock_ms = 90'000, .through_ms = 90'000}, {1, 10}, 90'000);
-    CHECK_EQ(site.slowest_node()->through_ms, 90'000);
+    CHECK_EQ(site.slowest_node(6000)->through_ms, 2000);
+    for (int64_t now = 900'000; now < 1'100'000; now += 10'000) {  // only one node returns after an outage
+      site.add({.node = 3, .clock_ms = now, .through_ms = now}, {1, 10}, now);
+      CHECK_EQ(site.slowest_node(now)->through_ms, now <= 1'000'000 ? 2000 : now);
+    }
   }
 
   TEST_CASE("what a restored hub gets again is history, and the backlog beside it is not") {
@@ -59,7 +61,7 @@ TEST_SUITE("site_progress") {
     SiteDelivery site;
     site.add("t", mark, 10, 0);
     site.add(progress, {2, 3}, 10);
-    CHECK_EQ(to_hex(encode_site_delivery(site)), "01010514010107031410010174ffffffffffffffffff3c01140c10");
+    CHECK_EQ(to_hex(encode_site_delivery(site)), "0101051401010703141014010174ffffffffffffffffff3c01140c10");
     CHECK_EQ(encode_site_delivery(*decode_site_delivery(encode_site_delivery(site))), encode_site_delivery(site));
     CHECK_EQ(to_hex(alerts::encode_late_rows({{TableId{}, {{{{1, 2}}, 3}, {{4, 5}}}}})),
              "0101" + std::string(32, '0') + "01010406010805");
