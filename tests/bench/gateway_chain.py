@@ -7,7 +7,9 @@ queue has no limit. Its window is 1,000, because Telegraf acknowledges only afte
 
 import argparse
 import functools
+import os
 import pathlib
+import signal
 import subprocess
 import tempfile
 import time
@@ -17,7 +19,9 @@ import mqtt_publisher
 import rounds
 from ingest import live
 
-WORKLOADS = {"backlog": (100_000, 0), "1000-a-second": (20_000, 1000), "100-a-second": (3000, 100), "10-a-second": (300, 10)}  # messages, rate
+# The number of messages, and their rate. The gateway is suspended while a backlog is published.
+WORKLOADS = {"backlog": (100_000, 0), "full-speed": (100_000, 0), "1000-a-second": (20_000, 1000),
+             "100-a-second": (3000, 100), "10-a-second": (300, 10)}
 
 
 def start_telegraf(chain: servers.InfluxDb, _: list[str]) -> subprocess.Popen[bytes]:
@@ -67,7 +71,8 @@ def has_arrived(chain: servers.InfluxDb, count: int) -> bool:
         return False
 
 
-def measure(gateway: str, count: int, rate: int, uplink_flags: list[str]) -> dict[str, float]:
+def measure(gateway: str, workload: str, uplink_flags: list[str]) -> dict[str, float]:
+    count, rate = WORKLOADS[workload]
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         chain = servers.InfluxDb(pathlib.Path(folder))
         try:
@@ -83,7 +88,10 @@ def measure(gateway: str, count: int, rate: int, uplink_flags: list[str]) -> dic
             servers.until(f"{gateway} has subscribed", lambda: "1 plant/#" in chain.log())
             time.sleep(1)  # the work of the start does not count
             cpu, written = rounds.cpu_seconds(pid), kernel_figure(pid, "io", "write_bytes")
+            if workload == "backlog":
+                os.kill(pid, signal.SIGSTOP)
             mqtt_publisher.publish(chain.mqtt_port, messages, rate)
+            os.kill(pid, signal.SIGCONT)
             servers.until("InfluxDB has every reading", lambda: has_arrived(chain, count), 0.5)
             return {"cpu": (rounds.cpu_seconds(pid) - cpu) * 1e6 / count, "memory": kernel_figure(pid, "status", "VmHWM") / 1024,
                     "written": (kernel_figure(pid, "io", "write_bytes") - written) / count}
@@ -99,7 +107,7 @@ def main() -> None:
     options = parser.parse_args()
     flags = ["--every", options.every] if options.every else []
     for workload in options.only:
-        samples = rounds.alternate({name: functools.partial(measure, name, *WORKLOADS[workload], flags) for name in GATEWAYS}, options.rounds)
+        samples = rounds.alternate({name: functools.partial(measure, name, workload, flags) for name in GATEWAYS}, options.rounds)
         print(rounds.line(f"{workload}: CPU microseconds per message", rounds.field(samples, "cpu"), ".1f"))
         print(rounds.line(f"{workload}: peak MiB", rounds.field(samples, "memory")))
         print(rounds.line(f"{workload}: bytes written per message", {"Ringlet": rounds.field(samples, "written")["Ringlet"]}), flush=True)
