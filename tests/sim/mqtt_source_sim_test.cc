@@ -8,6 +8,7 @@
 #include "core/features/health/health_monitor.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
+#include "tests/sim/ring_scene.h"
 #include "tests/sim/row_help.h"
 #include "tests/sim/sim_broker.h"
 
@@ -20,7 +21,9 @@ class SourceScene {
 
   Task<void> start() {
     broker.serve(cluster);
-    co_await cluster.start({});
+    co_await cluster.found({});
+    for (size_t m = 1; m < cluster.size(); ++m) co_await cluster.join(m);
+    if (cluster.size() > 1) co_await settle(cluster, cluster.size());
     co_await add_rule("d/{id}");
     co_await add_source("plant", "broker");
     co_await wait(8);
