@@ -59,6 +59,11 @@ export interface RetentionRule {
   type?: unknown;
 }
 
+export interface Mute {
+  tags: Record<string, string>;
+  until_ms: number;
+}
+
 export interface Rule {
   name: string;
   kind: string;
@@ -69,6 +74,13 @@ export interface Rule {
   column?: string;
   limit?: number;
   clear?: number | null;
+  lower?: number;
+  lower_clear?: number | null;
+  text?: string;
+  tag_lists?: Record<string, unknown>;
+  remind_seconds: number;
+  skipped_rows: number;
+  mutes: Mute[];
   level?: string;
   for_seconds: number;
   every_seconds: number;
@@ -90,6 +102,8 @@ export interface Change {
   since_ms: number | null;
   text: string;
   muted: boolean;
+  past: boolean;
+  unconfirmed: boolean;
 }
 
 export interface Attempt {
@@ -105,6 +119,11 @@ export interface Destination {
   name: string;
   url: string;
   format: string;
+  mail_from?: string;
+  mail_to?: string[];
+  mail_user?: string;
+  chat_id?: string;
+  hold_seconds?: number;
   every_seconds?: number;
   paused: boolean;
   waiting: number;
@@ -121,6 +140,84 @@ export interface Alerts {
 
 export interface AlertHistory {
   history: Change[];
+}
+
+export interface TileSeries {
+  key: Record<string, string>;
+}
+
+export interface Tile {
+  name: string;
+  label: string;
+  unit: string;
+  position: number;
+  kind: string;
+  keyspace: string;
+  table: string;
+  columns: string[];
+  series: TileSeries[];
+  range_seconds?: number;
+  aggregate?: string;
+  window_seconds?: number;
+  time_zone?: string;
+  group_by?: string;
+  groups?: string[];
+  error: string;
+}
+
+export interface Tiles {
+  tiles: Tile[];
+}
+
+export interface TileAlarm {
+  rule: string;
+  since_ms: number;
+  series: string[];
+  muted: boolean;
+}
+
+export interface TileChart {
+  range_ms: number;
+  window_ms: number;
+  aggregate: string;
+  loading: boolean;
+}
+
+export interface TileLine {
+  series: string;
+  column: string;
+  time_ms: number | null;
+  value: number | null;
+  text: string | null;
+  pace_ms: number;
+  points: unknown[];
+}
+
+export interface TileView {
+  name: string;
+  label: string;
+  unit: string;
+  read_ms: number | null;
+  error: string;
+  warnings: string[];
+  alarms: TileAlarm[];
+  chart?: TileChart;
+  lines: TileLine[];
+}
+
+export interface Overview {
+  now_ms: number;
+  tiles: TileView[];
+}
+
+export interface DisplayLink {
+  name: string;
+  created_ms: number;
+}
+
+export interface DisplayLinks {
+  links: DisplayLink[];
+  token?: string;
 }
 
 export interface Scope {
@@ -176,6 +273,8 @@ export interface Uplink {
   name: string;
   to: Host[];
   tables: TableName[];
+  url: string;
+  format: string;
   tls: boolean;
   adds_columns: boolean;
   append_only: boolean;
@@ -207,6 +306,7 @@ export interface SiteFinding {
   code: string;
   level: string;
   title: string;
+  cause?: string;
 }
 
 export interface Site {
@@ -219,6 +319,9 @@ export interface Site {
   backlog_rows: number;
   lost_rows: number;
   findings: SiteFinding[];
+  setup_revision?: number | null;
+  setup_error?: string;
+  allows_diagnosis?: boolean;
   disk_free_bytes: number;
   disk_total_bytes: number;
   version: string;
@@ -230,6 +333,7 @@ export interface Site {
 export interface Sites {
   sites: Site[];
   states: Record<string, number>;
+  unknown?: string[];
   needs_review?: boolean;
   restored_to_ms?: number | null;
 }
@@ -321,6 +425,35 @@ export interface PostMqttChange {
   consistency?: string;
 }
 
+export interface PostMqttSources {
+  name: string;
+  url: string;
+  user?: string;
+  password?: string;
+  ca?: string;
+  cert?: string;
+  cert_key?: string;
+  client_id?: string;
+  protocol?: string;
+}
+
+export interface DeleteMqttSources {
+  name: string;
+}
+
+export interface PostMqttSourcesChange {
+  name: string;
+  url?: string;
+  user?: string;
+  password?: string;
+  ca?: string;
+  cert?: string;
+  cert_key?: string;
+  client_id?: string;
+  protocol?: string;
+  paused?: boolean;
+}
+
 export interface PostHealthDismiss {
   code: string;
 }
@@ -332,9 +465,14 @@ export interface PostAlerts {
   keyspace?: string;
   table?: string;
   tags?: Record<string, string> | null;
+  tag_lists?: Record<string, unknown> | null;
   column?: string;
   limit?: number | null;
   clear?: number | null;
+  lower?: number | null;
+  lower_clear?: number | null;
+  text?: string;
+  remind_seconds?: number;
   level?: string;
   for_seconds?: number;
   every_seconds?: number;
@@ -350,17 +488,26 @@ export interface DeleteAlerts {
 export interface PostAlertsMute {
   name: string;
   seconds: number;
+  tags?: Record<string, string> | null;
 }
 
 export interface PostAlertsDismiss {
   name: string;
   series?: string;
+  tags?: Record<string, string> | null;
 }
 
 export interface PostAlertsDestinations {
   name: string;
   url?: string;
   format?: string;
+  mail_from?: string;
+  mail_to?: string[];
+  mail_user?: string;
+  password?: string;
+  chat_id?: string;
+  template?: string;
+  hold_seconds?: number;
   authorization?: string;
   ca?: string;
   every_seconds?: number;
@@ -379,6 +526,49 @@ export interface PostAlertsDestinationsPause {
 
 export interface PostAlertsDestinationsTest {
   name: string;
+}
+
+export interface PostOverviewTiles {
+  name: string;
+  label?: string;
+  unit?: string;
+  position?: number;
+  kind?: string;
+  keyspace?: string;
+  table?: string;
+  columns?: string[];
+  series?: TileSeries[];
+  range_seconds?: number;
+  aggregate?: string;
+  window_seconds?: number;
+  time_zone?: string;
+  group_by?: string;
+  groups?: string[];
+  change?: boolean;
+  replace?: boolean;
+}
+
+export interface DeleteOverviewTiles {
+  name: string;
+}
+
+export interface PostOverviewLinks {
+  name: string;
+}
+
+export interface DeleteOverviewLinks {
+  name: string;
+}
+
+export interface PostOverviewDisplay {
+  token: string;
+}
+
+export interface PostSetup {
+  file: string;
+  secrets?: Record<string, string>;
+  dry_run?: boolean;
+  prune?: boolean;
 }
 
 export interface PostFlush {
@@ -576,6 +766,9 @@ export interface PostRestart {
 export interface PostUplinks {
   name: string;
   to?: UplinkTarget[];
+  url?: string;
+  format?: string;
+  authorization?: string;
   tables?: UplinkTable[];
   user?: string;
   password?: string;
@@ -592,6 +785,7 @@ export interface PostUplinks {
   keep_seconds?: number;
   bytes_per_second?: number;
   every_seconds?: number;
+  gather_seconds?: number;
   bytes_per_month?: number;
   site?: string;
   paused?: boolean;
@@ -731,6 +925,8 @@ export interface Bodies {
   "/api/v1/mqtt/preview": PostMqttPreview;
   "/api/v1/mqtt": PostMqtt | DeleteMqtt;
   "/api/v1/mqtt/change": PostMqttChange;
+  "/api/v1/mqtt/sources": PostMqttSources | DeleteMqttSources;
+  "/api/v1/mqtt/sources/change": PostMqttSourcesChange;
   "/api/v1/health/dismiss": PostHealthDismiss;
   "/api/v1/alerts": PostAlerts | DeleteAlerts;
   "/api/v1/alerts/mute": PostAlertsMute;
@@ -738,6 +934,10 @@ export interface Bodies {
   "/api/v1/alerts/destinations": PostAlertsDestinations | DeleteAlertsDestinations;
   "/api/v1/alerts/destinations/pause": PostAlertsDestinationsPause;
   "/api/v1/alerts/destinations/test": PostAlertsDestinationsTest;
+  "/api/v1/overview/tiles": PostOverviewTiles | DeleteOverviewTiles;
+  "/api/v1/overview/links": PostOverviewLinks | DeleteOverviewLinks;
+  "/api/v1/overview/display": PostOverviewDisplay;
+  "/api/v1/setup": PostSetup;
   "/api/v1/flush": PostFlush;
   "/api/v1/compact": PostCompact;
   "/api/v1/cleanup": PostCleanup;

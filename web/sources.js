@@ -6,7 +6,8 @@ import { ask, mayManage } from "./node.js";
 import { number, sentence } from "./words.js";
 
 /**
- * @typedef {Record<"name" | "url" | "user" | "password" | "ca" | "cert" | "cert_key" | "client_id" | "protocol", string>} Settings
+ * @typedef {Record<"name" | "url" | "user" | "password" | "ca" | "cert" | "cert_key" | "client_id", string>
+ *   & { protocol: "auto" | "5" | "3.1.1" }} Settings
  * @typedef {Settings & Record<"state" | "error" | "warning" | "node" | "client_id_in_use", string>
  *   & Record<"stored" | "rejected", number>} Source
  */
@@ -43,7 +44,7 @@ function sourceForm(source) {
   };
   const names = /** @type {(keyof Settings)[]} */ (Object.keys(fields));
   if (source) for (const name of names) fields[name].control.value = source[name];
-  const body = () => Object.fromEntries(names.map((name) => [name, fields[name].value()]));
+  const body = () => /** @type {Settings} */ (Object.fromEntries(names.map((name) => [name, fields[name].value()])));
   form(
     source ? ["Edit ", say(source.name)] : "Subscribe to a broker",
     [
