@@ -1,7 +1,7 @@
 // The messages for a feature or a node that does not match the active version.
 //
 // tests/tidy compares this checksum with the versions in core/FORMATS.md, so that no format changes without a look at kNewestFormat.
-// stored formats: ba3c0d82
+// stored formats: a7d3de1d
 #include "core/catalog/format_version.h"
 
 namespace ringlet {
