@@ -36,6 +36,26 @@ Result<std::string> read_secret_text(const std::string& path) {
   return text;
 }
 
+std::string secret_path(const std::string& directory, const std::string& name) {
+  const std::string path = directory + '/' + name;
+  return is_absent_file(path) ? path + ".txt" : path;
+}
+
+// Links within the directory are fine: Kubernetes mounts secrets that way.
+Result<http::SetupSecrets> read_confined_secrets(const http::SetupFile& file, const std::string& directory) {
+  http::SetupSecrets secrets;
+  for (const std::string& name : file.secret_files()) {
+    const std::string path = secret_path(directory, name);
+    if (is_absent_file(path)) continue;
+    TRY(const std::string root, whole_path(directory));
+    TRY(const std::string target, whole_path(path));
+    if (!target.starts_with(root + '/'))
+      return invalid(path + " is a link out of the directory of secrets: put the file itself there");
+    TRY(secrets[name], read_secret_text(target));
+  }
+  return secrets;
+}
+
 }  // namespace
 
 Result<std::string> decode_setup_text(BytesView bytes, const std::string& name) {
@@ -58,8 +78,7 @@ Result<std::string> read_setup_text(const std::string& path) {
 Result<http::SetupSecrets> read_setup_secrets(const http::SetupFile& file, const std::string& directory) {
   http::SetupSecrets secrets;
   for (const std::string& name : file.secret_files()) {
-    std::string path = directory + '/' + name;
-    if (is_absent_file(path)) path += ".txt";
+    const std::string path = secret_path(directory, name);
     if (is_absent_file(path)) continue;
     TRY(secrets[name], read_secret_text(path));
   }
@@ -68,14 +87,17 @@ Result<http::SetupSecrets> read_setup_secrets(const http::SetupFile& file, const
 
 std::string secrets_beside(const std::string& path) { return path.substr(0, path.rfind('/') + 1) + "secrets"; }
 
-http::SetupSources setup_sources(const std::string& path, const std::string& secrets_directory) {
-  const auto reader = [](std::string directory) {
-    return [from = std::move(directory)](const http::SetupFile& file) { return read_setup_secrets(file, from); };
+http::SetupSources setup_sources(const std::string& path, const std::string& secrets_directory, bool is_hub_admin) {
+  http::SetupSources sources{.name = path, .is_hub_admin = is_hub_admin};
+  sources.read_hub_secrets = [secrets_directory](const http::SetupFile& file) -> Result<http::SetupSecrets> {
+    if (secrets_directory.empty()) return {};
+    auto secrets = read_confined_secrets(file, secrets_directory);
+    if (!secrets) secrets.error().code = Errc::invalid;  // or an unreadable file would hold up the rollout
+    return secrets;
   };
-  http::SetupSources sources{.name = path};
-  if (!secrets_directory.empty()) sources.read_hub_secrets = reader(secrets_directory);
   if (path.empty()) return sources;
-  sources.read_secrets = reader(secrets_directory.empty() ? secrets_beside(path) : secrets_directory);
+  const std::string own = secrets_directory.empty() ? secrets_beside(path) : secrets_directory;
+  sources.read_secrets = [own](const http::SetupFile& file) { return read_setup_secrets(file, own); };
   sources.read_file = [path]() -> Result<std::string> {
     TRY_STATUS(check_not_special(path));
     return read_setup_text(path);

@@ -16,6 +16,7 @@ Result<std::string> read_setup_text(const std::string& path);
 Result<http::SetupSecrets> read_setup_secrets(const http::SetupFile& file, const std::string& directory);
 std::string secrets_beside(const std::string& path);  // the default directory
 
-http::SetupSources setup_sources(const std::string& path, const std::string& secrets_directory);  // either may be empty
+// Either path may be empty. A hub's setup follows no link out of the directory.
+http::SetupSources setup_sources(const std::string& path, const std::string& secrets_directory, bool is_hub_admin);
 
 }  // namespace ringlet::cli

@@ -60,7 +60,7 @@ struct ServeConfig {
   std::string setup, setup_secrets;
   std::string proxy, proxy_password_file, proxy_bypass;
   std::string hub_setup_key;  // empty: the site takes no setup from its hub
-  bool hub_diagnose = false;
+  bool hub_setup_admin = false, hub_diagnose = false;
 };
 inline constexpr const char* kAcceptRisk = "i-accept-the-risk";
 

@@ -132,7 +132,8 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};
   if (!node_->info().is_witness && !config_.export_only)
-    http::add_setup(*node_, setup_sources(absolute_path(config_.setup), absolute_path(config_.setup_secrets)));
+    http::add_setup(*node_, setup_sources(absolute_path(config_.setup), absolute_path(config_.setup_secrets),
+                                          config_.hub_setup_admin));
   if (waiting != nullptr) co_await waiting->close();
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation

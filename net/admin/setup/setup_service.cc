@@ -18,6 +18,7 @@
 #include "core/query/ddl/schema_statements.h"
 #include "core/snapshot/auto_snapshots.h"
 #include "net/admin/json_body.h"
+#include "net/admin/setup/hub_limits.h"
 #include "net/admin/setup/setup_export.h"
 
 namespace ringlet::http {
@@ -105,7 +106,10 @@ Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const Catalo
   const SchemaPlanning planning{"", std::move(centers), stamps, *rng_};
   const auto work = [&]() -> Result<SetupPlan> {
     TRY(const DiskSpace disk, env.disk.space());
-    return plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes});
+    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes}));
+    if (order.author == SetupAuthor::hub && !sources_.is_hub_admin)
+      TRY_STATUS(check_hub_limits(order.file, state, planned.after));
+    return planned;
   };
   co_return co_await run_on(env.asked, work);
 }

@@ -26,6 +26,7 @@ struct SetupSources {
   std::string name;  // of the node's own file
   std::function<Result<std::string>()> read_file;
   ReadSecrets read_secrets, read_hub_secrets;
+  bool is_hub_admin = false;  // the owner has lifted the limits of hub_limits.h
 };
 
 struct SetupReport {
