@@ -113,6 +113,10 @@ Result<CatalogCommand> edited_entries(const Schema& schema, const std::vector<Li
   size_t setups = 0;
   for (const ListedRollout& other : all) {
     const bool is_superseded = other.entry < after.entry && supersedes(after, other);
+    if (is_superseded && is_new_setup && other.stopped.empty() && other.update.built_s == after.update.built_s &&
+        other.update.parts.front().sha256 != after.update.parts.front().sha256)
+      return invalid("the hub offers another file as revision " + other.update.version +
+                     ", and sites that have applied it would reject this one; sign it with a higher revision");
     if (is_superseded && other.update.built_s <= after.update.built_s)
       command.changes.emplace_back(SetEntry{kRolloutPrefix + other.entry, std::nullopt});
     else if (is_superseded && is_new_setup)
