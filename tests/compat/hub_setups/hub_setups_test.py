@@ -1,8 +1,10 @@
 """A hub sets up, diagnoses and watches real sites."""
 
 import contextlib
+import itertools
 import json
 import os
+import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -114,6 +116,7 @@ def three_changes() -> None:
 
         refused(fleet.offer(fleet.folder / "setup.toml"), "rollout sign")
         refused(fleet.offer(first), "older than revision 2")
+        refused(fleet.offer(fleet.sign(SETUP.replace("NUMBER", "22") + "# edited", 2)), "another file as revision 2")
         done(fleet.ask("rollout", "remove", "setup"))
         done(fleet.offer(first))
         fleet.wait_for_error("not newer than this site's revision 2")
@@ -139,6 +142,10 @@ def secrets_and_addresses() -> None:
         done(fleet.offer(fleet.sign(SETUP.replace("NUMBER", "11").replace("hook", "later") + f'[hub]\naddresses = ["127.0.0.1:{new_port}"]', 1)))
         fleet.wait_for_error("later")
         assert "STOPPED" in done(fleet.ask("rollout")).out and not site.api("alerts")["rules"]
+        kill(site)
+        site.start()
+        site.api("hub", action="report")
+        assert "later" in fleet.column("setup_error")[0], "a restart must not hide the error"
         (fleet.folder / "secrets/hook").rename(fleet.folder / "secrets/later")
         done(fleet.ask("rollout", "resume"))
         fleet.wait_for_revision(1, 1)
@@ -217,5 +224,79 @@ def replaced_box() -> None:
         assert fleet.column("lost_rows") == [0]
 
 
+def taken_over_box() -> None:
+    """After a take-over from a backup too, the dead box's backlog counts as lost and its part of a window stays"""
+    with new_fleet() as fleet:
+        start_ms = (int(time.time()) // 3600 - 2) * 3_600_000
+
+        def fill(site: Server, seconds: range) -> None:
+            site.write("".join(f"boiler temp=1 {start_ms + 1000 * at}\n" for at in seconds))
+            done(ringlet("rollup", "add", "plant.boiler", "--every", "1h", "--http-port", site.http_port))  # or late rows wait a minute
+            until("the window is whole", lambda: {"samples": seconds.stop} in fleet.cql("SELECT samples FROM plant.boiler_3600s").rows())
+
+        old = fleet.join("north")
+        old.write(f"boiler temp=1 {start_ms - 1}")
+        done(ringlet("rollup", "add", "plant.boiler", "--every", "1h", "--http-port", old.http_port))
+        done(ringlet("backup", "now", "--name", "last", "--to", fleet.folder / "usb", "--http-port", old.http_port))
+        fill(old, range(30))
+        until("nothing waits", lambda: old.api("uplinks")["uplinks"][0]["waiting_rows"] == 0)
+        done(ringlet("uplink", "pause", "hub", "--http-port", old.http_port))
+        old.write("".join(f"door open=1 {start_ms + at}\n" for at in range(50)))
+        until("the backlog is reported", lambda: fleet.column("backlog_rows") == [50])
+        kill(old)
+        new = Site(fleet.stack, fleet.folder / "new", "--memory", "64M", "--shards", 1)
+        done(ringlet("restore", "last", "--from", fleet.folder / "usb", "--take-over", "--http-port", new.http_port))
+        new.api("hub", action="report")
+        assert fleet.column("lost_rows") == [50]
+        fill(new, range(30, 35))
+
+
+def owner_keeps_control() -> None:
+    """Without the owner's consent a setup touches no administrator and picks no backup destination, and it follows no link out of the secrets"""
+    with new_fleet() as fleet:
+        secrets, usb = fleet.folder / "secrets", fleet.folder / "usb"
+        (secrets / "outside").symlink_to("../password")
+        (secrets / "inside").symlink_to("hook")
+        (secrets / "loop").symlink_to("loop")
+        (secrets / "token").write_text("rl_" + "a" * 48)
+        site = fleet.join("site", *fleet.consent)
+        revisions = itertools.count(1)
+
+        def expect(text: str, error: str = "") -> None:
+            revision = next(revisions)
+            done(fleet.offer(fleet.sign(text, revision)))
+
+            def has_ended() -> bool:
+                ringlet("hub", "report", "--http-port", site.http_port, "--user", "owner", "--password-file", secrets / "hook")
+                return fleet.column("setup_revision") == [revision] or f"revision {revision}:" in fleet.column("setup_error")[0]
+
+            until("the site has tried it", has_ended)
+            [shown] = fleet.column("setup_error")
+            assert error in shown if error else not shown, (text, shown)
+
+        def restart(*flags: str) -> None:
+            kill(site)
+            site.flags = [flag for flag in site.flags if flag != "--hub-setup-admin"] + list(flags)
+            site.start()
+
+        owner = '[[role]]\nname = "owner"\nsuperuser = true\nlogin = true\npassword = { file = "inside" }\n'
+        backup = f'[[backup_schedule]]\ndestination = "{usb}"\nevery_seconds = 3600\nkeep = 1\n'
+        guest = '[[role]]\nname = "guest"\n'
+        expect(backup, "line 2: the site must run with --hub-setup-admin")
+        assert not usb.exists()
+        restart("--hub-setup-admin")
+        expect(owner.replace("inside", "outside"), "a link out of")
+        expect(owner.replace("inside", "loop"), "cannot read")
+        expect(owner + backup)
+        restart()
+        for text in (owner.replace("inside", "token"), guest + 'member_of = ["owner"]', guest + 'grants = ["ALTER ON ALL ROLES"]',
+                     '[[token]]\nname = "t"\nrole = "owner"\nsecret = { file = "token" }'):
+            expect(text, "an administrator")
+        expect(owner + backup.replace("keep = 1", "keep = 2") + guest + 'grants = ["SELECT ON ALL KEYSPACES"]')
+
+
 if __name__ == "__main__":
+    if sys.argv[1:]:  # the group fleet names these slow ones
+        test(taken_over_box)
+        test(owner_keeps_control)
     run_all()

@@ -191,7 +191,7 @@ Task<Result<std::string>> Hub::invite(Invitation invitation) {
                   "the site " + role.name + " has joined already: --replace lets another box take its name over");
     role.keyspaces = token.keyspaces;
     role.invitation_hash = site_secret_hash(token.secret);
-    role.record = to_bytes(SiteTimes{expires, times_of(role).joined, times_of(role).has_joined_before});
+    role.record = to_bytes(SiteTimes{expires, times_of(role).joined, times_of(role).replaced});
     return apply_limits(invitation.limits, role);
   };
   CO_TRY_STATUS(co_await ensure_tables());
@@ -442,9 +442,8 @@ Task<Result<Bytes>> Hub::enrol(const Call& call) {
       return fail(Errc::unauthorized, "the invitation has expired or was used");
     role.secret_hash = call.payload;
     role.invitation_hash.clear();
-    role.record = to_bytes(SiteTimes{
-        .joined = now,
-        .has_joined_before = times_of(role).joined.raw != 0 && node_.catalog().format() >= kManagedSitesFormat});
+    const bool replaces = times_of(role).joined.raw != 0 && node_.catalog().format() >= kManagedSitesFormat;
+    role.record = to_bytes(SiteTimes{.joined = now, .replaced = replaces ? now : Timestamp{0}});
     return {};
   };
   ++enrolling_;
@@ -502,6 +501,16 @@ Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAn
         "fleet", "the hub lacks what it has acknowledged to the site " + role.name +
                      ", which will send its rows again. If the hub runs on an older copy, repeat later revocations");
     CO_TRY_STATUS(co_await set_review(true));  // first, because storing the report removes the evidence
+  }
+  constexpr int64_t kTakeOverPauseMicros = 3'600'000'000;  // so that a site cannot keep the catalog busy
+  if (has_quorum && node_.catalog().format() >= kManagedSitesFormat &&
+      is_take_over(record, short_hash(role.secret_hash), report) &&
+      now.raw > times_of(role).replaced.raw + kTakeOverPauseMicros) {
+    Edit mark = [now](SiteRole& site) {
+      site.record = to_bytes(SiteTimes{times_of(site).invitation_expires, times_of(site).joined, now});
+      return Status{};
+    };
+    CO_TRY_STATUS(co_await change(role.name, false, std::move(mark)));
   }
   const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
   if (node_.catalog().format() < kManagedSitesFormat) record.rows_left_behind = 0;

@@ -196,9 +196,9 @@ void fields_of(Fields& f, SiteRecord& record) {
 }
 
 void fields_of(Fields& f, SiteTimes& times) {
-  const uint8_t version = f.version(times.has_joined_before ? 2 : 1, 1, 2);
+  const uint8_t version = f.version(times.replaced.raw != 0 ? 2 : 1, 1, 2);
   f(times.invitation_expires, times.joined);
-  if (version == 2) f(times.has_joined_before);
+  if (version == 2) f(times.replaced);
 }
 
 void fields_of(Fields& f, MonthlyTraffic& traffic) {

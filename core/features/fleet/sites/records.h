@@ -128,7 +128,7 @@ struct SiteRecord {
 // In SiteRole::record.
 struct SiteTimes {
   Timestamp invitation_expires{0}, joined{0};
-  bool has_joined_before = false;  // version 2
+  Timestamp replaced{0};  // version 2: when it last joined again, or another box took over from its backup
 };
 
 // The bytes that one node of the hub has exchanged with each site.

@@ -48,7 +48,7 @@ Bytes sum_of_cells(const TypedValue& a, const TypedValue& b) {
   return sum ? TypedValue::of(*sum).as(*a.type).value_or("") : "";
 }
 
-// One block of a site whose name has joined before. On shard 0.
+// One block of a site whose box was replaced. On shard 0.
 class WindowMerge {
  public:
   WindowMerge(Node& node, const Call& call, TableRef table, Timestamp joined)
@@ -191,8 +191,8 @@ Task<Status> merge_shared_windows(Node& node, const Call& call, WriteBlock& bloc
       !authorize_site(*schema, *login, {.action = SiteRequest::Action::write_table, .table = table.get()}))
     co_return Status{};
   const SiteTimes times = times_of(*site_of(*schema, *login));
-  if (!times.has_joined_before) co_return Status{};
-  WindowMerge merge(node, call, table, times.joined);
+  if (times.replaced.raw == 0) co_return Status{};
+  WindowMerge merge(node, call, table, times.replaced);
   Executor& caller = *Executor::current();
   co_await node.env().shards.front()->hop();
   const Status merged = co_await merge.run(block);

@@ -26,7 +26,7 @@ void fields_of(Fields& f, WindowPart& part);
 // Pure. Returns the cells of `later` for both parts, or nothing unless `earlier` precedes it. An empty cell is a sum that does not fit.
 std::optional<WindowPart> add_window_parts(const Table& table, const WindowPart& earlier, WindowPart later);
 
-// On the caller's shard. It changes only the blocks of a site whose name has joined more than once.
+// On the caller's shard. It changes only the blocks of a site whose box was replaced.
 Task<Status> merge_shared_windows(Node& node, const Call& call, WriteBlock& block);
 
 }  // namespace ringlet::fleet

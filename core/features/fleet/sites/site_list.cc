@@ -89,6 +89,15 @@ uint64_t rows_left_behind(const std::vector<SiteRun>& runs, const SiteReport& su
   return total.backlog_rows + total.lost_rows;
 }
 
+// A node forgets a setup's error when it restarts, and a stopped rollout does not make it try again.
+void keep_setup_error(const std::vector<SiteRun>& runs, SiteReport& report) {
+  if (!report.setup || !report.setup->id.empty()) return;
+  SiteReport known;
+  add_nodes(runs, known);
+  if (known.setup && known.setup->state == UpdateState::failed && known.setup->boards == report.setup->boards)
+    report.setup = known.setup;
+}
+
 void add_causes(const SiteLine& line, std::vector<FindingCause>& bad, std::vector<FindingCause>& others) {
   const std::string& site = line.role->name;
   std::set<std::string> codes;
@@ -129,16 +138,25 @@ bool may_see_sites(const Schema& schema, const Identity& who) {
 
 SiteTimes times_of(const SiteRole& role) { return from_bytes<SiteTimes>(role.record).value_or(SiteTimes{}); }
 
+bool is_take_over(const SiteRecord& record, uint32_t login, const SiteReport& report) {
+  return record.login == login && !record.runs.empty() &&
+         std::ranges::none_of(record.runs, [&report](const SiteRun& run) {
+           return run.report.node == report.node || are_peers(run.report, report);
+         });
+}
+
 Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Timestamp now) {
   std::vector<SiteRun>& runs = record.runs;
   const bool was_set_back = !runs.empty() && runs.back().last_contact.raw > now.raw + 5 * kSecondMicros;
-  if (record.login != login) record.rows_left_behind += rows_left_behind(runs, report);
+  if (record.login != login || is_take_over(record, login, report))
+    record.rows_left_behind += rows_left_behind(runs, report);
   if (std::exchange(record.login, login) != login || was_set_back) {
     runs.clear();
     record.forked_at = Timestamp{0};
   }
   const Timestamp at = runs.empty() ? now : std::max(now, Timestamp{runs.back().last_contact.raw + 1});
   if (report.last_answer >= at) report.last_answer = Timestamp{0};
+  keep_setup_error(runs, report);
   const auto known = std::ranges::find(runs, report.run, [](const SiteRun& run) { return run.report.run; });
   const Timestamp first = known == runs.end() ? at : known->first_contact;
   const Timestamp origin = known == runs.end() ? report.last_stored : known->origin;

@@ -35,6 +35,8 @@ std::span<const SiteRoleRef> sites_in(const AccessRef& access);
 bool may_see_sites(const Schema& schema, const Identity& who);
 SiteTimes times_of(const SiteRole& role);
 
+// Whether an unknown box reports with the login of the known ones, as after `restore --take-over`.
+bool is_take_over(const SiteRecord& record, uint32_t login, const SiteReport& report);
 // Returns the time of the contact, which is later than the record's others unless the hub's clock was set back.
 Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Timestamp now);
 // `newest_ca` is the short_hash() of the prepared CA, or else of the current one.

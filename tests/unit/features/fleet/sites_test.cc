@@ -53,7 +53,7 @@ TEST_CASE("sites: the records keep their bytes") {
            "020000000000000000000000000001016301740201770000000000010302640a010000000000");
   CHECK_EQ(hex_of_record(ReportAnswer{.setup = {"t", "s"}, .diagnosis_request = 3}), "020000000000000174017303");
   CHECK_EQ(hex_of_record(SiteRecord{.rows_left_behind = 5}), "0200000100000005");
-  CHECK_EQ(hex_of_record(SiteTimes{.has_joined_before = true}), "02000001");
+  CHECK_EQ(hex_of_record(SiteTimes{.replaced = Timestamp{1}}), "02000002");
   CHECK_EQ(hex_of_record(HubMove{{{"a", 1}}, {{"b", 2}}}), "010101610101016202");
   CHECK_EQ(hex_of_record(WindowPart{{{"v", "x"}}}), "010101760178");
   CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "010204");
