@@ -63,6 +63,9 @@ Result<AdminResponse> AdminResponse::open(const AdminAddress& address, const std
   if (status == 404 && error == "there is nothing at this path")
     return fail(Errc::not_found, "the node at " + where + " runs an older release that does not support " + method +
                                      " " + path + ": upgrade it to use this command");
+  if (status == 404 && error == "no such path")  // from release 0.2.0 on
+    return fail(Errc::not_found, "the node at " + where + " does not support " + method + " " + path +
+                                     ": if it runs an older release, upgrade it");
   return fail(status == 404   ? Errc::not_found
               : status == 503 ? Errc::overloaded
                               : Errc::io,

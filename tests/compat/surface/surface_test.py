@@ -42,14 +42,15 @@ def older_nodes():
     for release, _ in map(str.split, lines_of(HERE.parent / "releases/releases.txt")):
         headline = "without health checks" if release == "49c4b78" else "The node is healthy."
         responses = json.loads((HERE / f"{release}.responses.json").read_text())
+        unknown = "there is nothing at this path" if release in ("49c4b78", "c8fff28") else "no such path"
 
         class OldNode(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
-            def do_GET(self, responses=responses):
+            def do_GET(self, responses=responses, unknown=unknown):
                 self.send_response_only(200 if self.path in responses else 404)
                 self.end_headers()
-                self.wfile.write(json.dumps(responses.get(self.path, {"error": "there is nothing at this path"})).encode())
+                self.wfile.write(json.dumps(responses.get(self.path, {"error": unknown})).encode())
 
         with http.server.HTTPServer(("127.0.0.1", 0), OldNode) as server:
             threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
