@@ -134,6 +134,7 @@ SetupKind rollup_kind() {
           .list = listed_rollups,
           .put = put_rollup,
           .remove = undefine_rollup,
+          .discards = [](const JsonBody& /*before*/, const JsonBody& after) { return after.is_null(); },
           .follow_up = begin_rollup};
 }
 

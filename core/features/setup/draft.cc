@@ -5,6 +5,7 @@
 
 #include "core/cql/syntax/parser.h"
 #include "core/query/ddl/schema_statements.h"
+#include "core/query/retention_rules.h"
 
 namespace ringlet::setup {
 
@@ -36,7 +37,14 @@ Status Draft::set(Result<SetEntry> planned) {
 Status Draft::execute(std::string_view statement) {
   TRY(const cql::ParsedStatement parsed, cql::parse_statement(statement));
   TRY(auto planned, plan_for_format(parsed.statement, schema(), surroundings_->planning, format()));
-  return planned ? change_all(std::move(planned->command.changes)) : Status{};
+  if (!planned) return {};
+  // Only minutes are spelled out, because '6m' may have been meant as months.
+  if (const auto limits = retention_change(planned->command, schema());
+      limits && limits->after.max_age_seconds % 3600 != 0)
+    if (std::string age = spelled_max_age(*limits); !age.empty()) planned->warnings.push_back(std::move(age));
+  TRY_STATUS(change_all(std::move(planned->command.changes)));
+  warnings_.insert(warnings_.end(), planned->warnings.begin(), planned->warnings.end());
+  return {};
 }
 
 }  // namespace ringlet::setup

@@ -48,11 +48,13 @@ class Draft {
   Status execute(std::string_view statement);  // of the schema
 
   const std::vector<CatalogChange>& changes() const { return changes_; }
+  const std::vector<std::string>& warnings() const { return warnings_; }  // of its statements
 
  private:
   CatalogState state_;
   const Surroundings* surroundings_;
   std::vector<CatalogChange> changes_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace ringlet::setup

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "core/base/ascii.h"
+#include "core/base/ring_limits.h"
 #include "core/cql/syntax/parser.h"
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
@@ -28,6 +29,13 @@ void add_option_differences(OptionTexts before, const OptionTexts& after, Match&
     if (before[name] != value) match.differences.push_back(name + " " + before[name] + " -> " + value);
 }
 
+Status alter_options(Draft& draft, const std::string& object, OptionTexts present, const OptionTexts& wanted) {
+  std::string changed;
+  for (const auto& [name, value] : wanted)
+    if (present[name] != value) changed += (changed.empty() ? " WITH " : " AND ") + name + " = " + value;
+  return changed.empty() ? Status{} : draft.execute("ALTER " + object + changed);
+}
+
 Result<Match> create(Draft& draft, const Definition& definition) {
   TRY_STATUS(draft.execute(definition.cql));
   return Match{.is_new = !draft.changes().empty()};
@@ -44,7 +52,7 @@ Result<Match> match_keyspace(Draft& draft, const Definition& definition, const S
   if (wanted.options.policy.empty()) wanted.options.policy = before->options.policy;
   Match match;
   add_option_differences(options_of(*before), options_of(wanted), match);
-  TRY_STATUS(draft.change(PutKeyspace{wanted.name, wanted.replication, wanted.durable_writes, wanted.options}));
+  TRY_STATUS(alter_options(draft, "KEYSPACE " + quote_if_needed(wanted.name), options_of(*before), options_of(wanted)));
   return match;
 }
 
@@ -111,7 +119,7 @@ Status alter_to_match(Draft& draft, const Definition& definition, const Subject&
   TRY_STATUS(scratch.execute(definition.cql));
   const TableRef wanted = scratch.schema().table(subject.keyspace, subject.name);
   TRY_STATUS(add_missing_columns(draft, subject, before, *wanted, match));
-  OptionTexts present = options_of(before), options = options_of(*wanted);
+  OptionTexts options = options_of(*wanted);
   TRY(const cql::ParsedStatement parsed, cql::parse_statement(definition.cql));
   if (std::ranges::count(std::get<cql::CreateTable>(parsed.statement).properties, "cdc", &cql::Property::name) == 0)
     options.erase("cdc");
@@ -122,10 +130,7 @@ Status alter_to_match(Draft& draft, const Definition& definition, const Subject&
     TRY_STATUS(draft.change(PutTable{std::move(table)}));
     options.erase("tombstone_gc");
   }
-  std::string changed;
-  for (const auto& [name, value] : options)
-    if (present[name] != value) changed += (changed.empty() ? " WITH " : " AND ") + name + " = " + value;
-  return changed.empty() ? Status{} : draft.execute("ALTER TABLE " + cql_name(subject) + changed);
+  return alter_options(draft, "TABLE " + cql_name(subject), options_of(before), options);
 }
 
 Result<Match> match_table(Draft& draft, const Definition& definition, const Subject& subject) {
@@ -184,6 +189,8 @@ void add_table_risks(const Table& before, const Table& after, std::vector<Risk>&
   if (before.options.cdc && (!after.options.cdc || is_lower_limit(log_now.max_bytes, log_was.max_bytes) ||
                              is_lower_limit(log_now.ttl_seconds, log_was.ttl_seconds)))
     add(kDiscardBacklog, "shorten the change log of ");
+  if (after.options.gc_grace_seconds < std::min<int64_t>(before.options.gc_grace_seconds, kHintSecondsMax))
+    add(kDiscardBacklog, "discard hints older than the new gc_grace_seconds of ");
 }
 
 Result<Subject> subject_in(std::string_view section, const cql::Statement& statement) {
@@ -226,7 +233,9 @@ Result<Match> match_definition(Draft& draft, const Definition& definition) {
   if (definition.section == "index") matcher = match_index;
   Draft trial = scratch_of(draft);
   TRY(Match match, matcher(trial, definition, subject));
-  if (match.is_new || !match.differences.empty()) TRY_STATUS(draft.change_all(trial.changes()));
+  if (!match.is_new && match.differences.empty()) return match;
+  TRY_STATUS(draft.change_all(trial.changes()));
+  match.warnings = trial.warnings();
   return match;
 }
 

@@ -28,7 +28,7 @@ Result<Subject> subject_of(const Definition& definition);  // fails if the state
 
 struct Match {
   bool is_new = false;
-  std::vector<std::string> differences;
+  std::vector<std::string> differences, warnings;
 };
 Result<Match> match_definition(Draft& draft, const Definition& definition);
 

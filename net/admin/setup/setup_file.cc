@@ -214,9 +214,9 @@ Result<SetupFile> read_setup_file(std::string_view utf8) {
   TRY_STATUS(check_key_depth(utf8));
   const toml::parse_result parsed = toml::parse(utf8);
   if (parsed.failed())
-    return error_in_line(
-        parsed.error().source().begin.line,
-        "this is not valid TOML, in which texts need straight quotes. " + std::string(parsed.error().description()));
+    return error_in_line(parsed.error().source().begin.line,
+                         "this is not valid TOML, which needs straight quotes and ordinary spaces. " +
+                             std::string(parsed.error().description()));
   SetupFile file;
   SetupItem head{.line = 1};
   JsonBody given = JsonBody::object();

@@ -36,6 +36,29 @@ Status plan_statement(SetupPlanner& planner, const SetupItem& item, std::vector<
   if (!match) return item.error(title + ": " + match.error().detail);
   if (match->is_new || !match->differences.empty())
     planner.report(match->is_new ? "add" : "change", title, match->differences);
+  for (const std::string& warning : match->warnings) planner.plan.notes.push_back(item.error(warning).error().detail);
+  return {};
+}
+
+// DESCRIBE prints cdc = false. With it, each run would discard the change log that a roll-up has enabled.
+Status check_rollup_sources(const SetupPlanner& planner, const Schema& before) {
+  std::set<std::string> sources;
+  for (const JsonBody& rollup : rollup_kind().list(planner.draft.state()))
+    sources.insert(string_of(rollup, "keyspace") + '.' + string_of(rollup, "table"));
+  for (const SetupItem* item : planner.order.file.section("table")) {
+    const setup::Definition definition = definition_of(*item);
+    TRY(const setup::Subject subject, setup::subject_of(definition));
+    if (!sources.contains(subject.full_name())) continue;
+    const auto has_log = [&subject](const Schema& schema) {
+      const TableRef table = schema.table(subject.keyspace, subject.table);
+      return table && table->options.cdc;
+    };
+    setup::Draft repeated(planner.draft.state(), planner.draft.surroundings());
+    TRY_STATUS(setup::match_definition(repeated, definition));
+    if (!has_log(repeated.schema()) && (has_log(before) || has_log(planner.draft.schema())))
+      return item->error("a roll-up needs the change log of " + subject.full_name() +
+                         ": remove the option cdc from this statement");
+  }
   return {};
 }
 
@@ -84,6 +107,19 @@ void need_rule_consent(SetupPlanner& planner, const SetupKind& kind, uint32_t li
       (kind.keeps_copies ? "delete older copies of " : "put at risk the backlog of ") + title_of(kind, before));
 }
 
+// An unchanged rule gets back the table or change log that it would create on a new node.
+Status restore_rule_tables(SetupPlanner& planner, const std::string& title, const setup::Draft& trial) {
+  std::vector<std::string> added;
+  for (const auto& [name, keyspace] : trial.schema().keyspaces) {
+    if (keyspace == planner.draft.schema().keyspace(name)) continue;
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (!planner.draft.schema().table(name, table_name)) added.push_back("new table " + name + '.' + table_name);
+  }
+  if (added.empty()) return {};
+  planner.report("change", title, added);
+  return planner.draft.change_all(trial.changes());
+}
+
 // `rules` is the kind's list, which it keeps up to date.
 Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::string& title, JsonBody& rules) {
   const SetupKind& kind = *item.kind;
@@ -92,15 +128,17 @@ Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::st
   TRY(const std::string kept, fill_secrets(planner, item, stored, *body));
   planner.plan.rules.push_back({&item, body});
   planner.stated.insert(rule_fact(kind, before));
-  if (!before.is_null() && *body == stored) return {};  // even if its table has been dropped
 
   setup::Draft trial(planner.draft.state(), planner.draft.surroundings());
-  TRY_STATUS(kind.put(trial, *body));
+  const Status put = kind.put(trial, *body);
+  if (!before.is_null() && *body == stored)  // it stays even if it can no longer be added
+    return put ? restore_rule_tables(planner, title, trial) : Status{};
+  if (!put) return fail(put.error());
   JsonBody listed = kind.list(trial.state());
   const JsonBody after = rule_titled(kind, listed, title), wanted = settings_of(kind, after);
   if (after.is_null())
     return invalid("the node would store it under another name: write it as `ringlet setup export` does");
-  if (wanted == stored) return {};
+  if (wanted == stored) return restore_rule_tables(planner, title, trial);
   for (const std::string_view path : kind.addresses)
     if (!kept.empty() && member_at(stored, path) != member_at(wanted, path))
       return invalid('"' + std::string(path) + "\" changes, so the stored secret is not reused: put the file " + kept +
@@ -215,6 +253,7 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
   TRY_STATUS(plan_access(planner));
   for (const SetupKind& kind : std::views::reverse(setup_kinds()))
     if (kind.remove != nullptr) TRY_STATUS(prune_rules_of(planner, kind));
+  TRY_STATUS(check_rollup_sources(planner, *state.schema));
   need_schema_consents(planner, *state.schema);
   TRY_STATUS(plan_records(planner, state));
 

@@ -181,6 +181,7 @@ def consents() -> None:
         for text, consent in [(table("(k int PRIMARY KEY) WITH default_time_to_live = 9999"), "shorter-retention"),
                               (table("(k int PRIMARY KEY) WITH retention = {'max_bytes': '1G'}"), "shorter-retention"),
                               (table("(k int PRIMARY KEY) WITH cdc = false"), "discard-backlog"),
+                              (table("(k int PRIMARY KEY) WITH gc_grace_seconds = 60"), "discard-backlog"),
                               (KEYSPACE.replace(": 2", ": 1"), "lower-replication"), (box.plant.replace("400d", "40d"), "shorter-retention"),
                               (box.plant.replace("keep = 7", "keep = 2"), "shorter-retention"),
                               (box.plant.replace(', { keyspace = "plant", table = "rooms" }', ""), "discard-backlog")]:
@@ -191,6 +192,37 @@ def consents() -> None:
         box.cql("INSERT INTO plant.rooms (room) VALUES ('old') USING TIMESTAMP 1700000000000000")
         shorter = '''allow = ["shorter-retention"]\n[[table]]\ncql = "ALTER TABLE plant.rooms WITH retention = {'max_age': '1d'}"'''
         assert "expired-" in done(box.apply(shorter)).out
+
+
+@test
+def tables_of_rules() -> None:
+    """A file never leaves a roll-up without its change log, or an MQTT rule without its table"""
+    with new_box() as box:
+        columns = "(k int, time timestamp, v double, PRIMARY KEY (k, time))"
+        rollup = "[[rollup]]\nkeyspace = 'k'\ntable = 't'\nevery_seconds = 60\nkeep = ['max']\n"
+        text = table(columns) + rollup + "[[mqtt_rule]]\nfilter = 'm/{room}'\nkeyspace = 'k'\ntable = 'm'\n"
+        without_log = 'allow = ["discard-backlog"]\n' + table(columns + " WITH cdc = false")
+        refused(box.apply(without_log + rollup), "line 4: a roll-up needs")
+        done(box.apply(text))
+        whole = box.export()
+        refused(box.apply(without_log), "line 4: a roll-up needs")
+        box.cql("DROP TABLE k.t; DROP TABLE k.m")
+        assert len(box.changes(text)) == 3 and box.changes(text) == [] and box.export() == whole
+        refused(box.apply(table(columns), "--prune"), "backlog of rollup")
+        done(box.apply(without_log, "--prune"))
+
+
+@test
+def warnings() -> None:
+    """The warnings of a file's statements are notes, as long as the statements change something"""
+    with new_box() as box:
+        text = table("(k int PRIMARY KEY) WITH retention = {'max_age': '6m'}")
+        assert "note: line 3: k.t now keeps rows for 6 minutes" in done(box.apply(text)).out
+        risky = text.replace(": 2}", ": 2} AND durable_writes = false AND retention = {'max_age': '9d'}")
+        notes = done(box.apply(risky)).out
+        assert "power cut loses" in notes and "applies to 0 of its 1 table" in notes, notes
+        assert done(box.apply(risky)).out == "nothing to change\n"
+        assert len(box.changes(text)) == 1 and box.changes(text) == []
 
 
 @test
