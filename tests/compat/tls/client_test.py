@@ -147,7 +147,7 @@ def client_resumes():
             with receiver(issue(folder / "server", P256, ca, SERVER), version) as server:
                 done(node.cql("CREATE KEYSPACE p WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; CREATE TABLE p.t (k int PRIMARY KEY)"))
                 done(ringlet("uplink", "add", "feed", "--to", f"https://127.0.0.1:{server.server_port}/", "--format", "json", "--to-ca", ca,
-                             "--tables", "p.t", "--http-port", node.http_port))
+                             "--table", "p.t", "--http-port", node.http_port))
                 for _ in range(3):
                     server.resumed.clear()
                     done(node.cql("INSERT INTO p.t (k) VALUES (1)"))
