@@ -389,6 +389,25 @@ TEST_SUITE("rollups") {
       });
   }
 
+  TEST_CASE("deleting a value of a window's only row after its expiry removes that value and nothing else") {
+    const std::vector<std::string> setup = {kReadings,
+                                            "ALTER TABLE r ADD room text STATIC",
+                                            "INSERT INTO r (d, room) VALUES (1, 'a')",
+                                            insert(1, 10, "USING TTL 200"),
+                                            insert(60'000, 20, "USING TTL 200"),
+                                            set_vib(60'000, 7, 200),
+                                            insert(120'000, 30, "USING TTL 200")};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      co_await plant.settle();
+      co_await plant.run("DELETE temp FROM r WHERE d = 1 AND ts IN (1, 60000)");
+      co_await plant.run("DELETE FROM r WHERE d = 1 AND ts = 120000");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT room, samples, temp_max, vib_max FROM r_60s"),
+               "'a' 1 null null; 'a' 1 null 7");
+    });
+  }
+
   TEST_CASE("a deletion need not name the nanoseconds, and expired tags come from the tag set") {
     std::vector<std::string> setup = {
         "CREATE TABLE r (series text, time timestamp, nanos int, room text STATIC, v int, PRIMARY KEY (series, time, "

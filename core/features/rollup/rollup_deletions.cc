@@ -29,7 +29,8 @@ DeletedItems SingleDeletions::of_column(uint64_t column, const Counted& before) 
   DeletedItems items;
   for (const auto& [row, deleted] : rows_) {
     if (before.span != 0 && deleted.at < before.oldest()) continue;
-    const bool is_named = column == 0 ? deleted.may_be_gone : (deleted.columns & column) != 0;
+    const bool is_of_rows = column == 0 || column == kAllColumns;
+    const bool is_named = (deleted.columns & column) == column && (deleted.may_be_gone || !is_of_rows);
     if (is_named) items.key_hashes.push_back(row);
     if (is_named || deleted.is_instant) ++items.count;
     items.has_unknown_keys |= deleted.is_instant;

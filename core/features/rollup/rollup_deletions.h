@@ -25,7 +25,10 @@ class SingleDeletions {
   void note_values(uint64_t row, uint64_t columns, int64_t at = INT64_MAX);
 
   // Those that may have removed something that `before` counts.
-  DeletedItems of_rows(const Counted& before) const { return of_column(0, before); }
+  // Once rows may have expired, the deletion of a cell does not explain why its row is gone.
+  DeletedItems of_rows(const Counted& before, bool may_have_expired) const {
+    return of_column(may_have_expired ? kAllColumns : 0, before);
+  }
   DeletedItems of_column(uint64_t column, const Counted& before) const;
 
   size_t size() const { return rows_.size(); }

@@ -63,10 +63,10 @@ class Recount {
   // cannot be proven, and then it counts as lost if its TTL or the source's retention horizon has reached it.
   bool has_lost(Timestamp horizon = kNoTimestamp) const;
   bool has_lost_more_than(const DeletedItems& deleted, Timestamp horizon) const;
+  bool may_have_been_removed(Timestamp horizon) const;  // a TTL or retention has reached an earlier item
 
  private:
   void note_limits(const Item& item);
-  bool may_have_been_removed(Timestamp horizon) const;
 
   Counted before_, now_;
   std::optional<Seconds> time_;

@@ -170,10 +170,13 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) c
   constexpr const char* kNotAdded = "late values were not added to a window whose earlier values are gone";
   const Counted& rows = rows_.counted();
   const bool is_stored = !stored_.empty();
-  const bool lost_rows = tally_ && rows_.has_lost_more_than(deletions_.of_rows(tally_->rows), horizon);
+  const bool lost_rows = tally_ && rows_.has_lost_more_than(
+                                       deletions_.of_rows(tally_->rows, rows_.may_have_been_removed(horizon)), horizon);
   const std::vector<bool> lost = lost_fields(lost_rows, horizon);
   Outcome outcome{.has_lost = lost_rows || std::ranges::count(lost, true) > 0};
-  if (rows.count == 0) {
+  // The window of a single row that has expired keeps its sample, and loses only the deleted values.
+  const bool corrects_lost_row = lost_rows && tally_->rows.count == 1 && deletions_.size() != 0;
+  if (rows.count == 0 && !corrects_lost_row) {
     // Deleting all of several readings is housekeeping. The rows of a source that is a roll-up have passed this test already.
     const bool is_emptied = tally_ && !outcome.has_lost && (tally_->rows.count == 1 || rollup_.source_samples);
     return {.is_emptied = is_emptied, .has_lost = is_stored && !is_emptied};

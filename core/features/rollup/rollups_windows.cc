@@ -297,6 +297,7 @@ Task<Status> Rollups::finish_window(const Rollup& rollup, Work& work, Computatio
     for (size_t& cell : change.erased) cell += values.size();
     values.insert(values.end(), outcome.row->begin(), outcome.row->end());
     // The tags go with every window, so that they last as long as it does.
+    computed.tags.resize(rollup.tags.size());  // the source may have no row left
     rollup.complete_tags(computed.key, computed.tags);
     values.insert(values.end(), computed.tags.begin(), computed.tags.end());
     values.emplace_back(number_bytes(computed.stamp));
