@@ -2,15 +2,35 @@
 #include "core/features/alerts/batcher.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
+#include <utility>
 
 #include "core/features/alerts/message_text.h"
 
 namespace ringlet::alerts {
+namespace {
+
+// The first change of the alert that fired last and has not ended, or else the oldest change.
+Batcher::Batch::const_iterator newest_alarm(const Batcher::Batch& changes) {
+  std::set<uint64_t> seen;
+  for (const auto& [place, change] : std::views::reverse(changes)) {
+    const uint64_t alert = alert_hash(*change);
+    if (seen.insert(alert).second && change->state == State::firing && !change->is_reminder)
+      return std::ranges::find_if(changes, [alert](const auto& one) { return alert_hash(*one.second) == alert; });
+  }
+  return changes.begin();
+}
+
+}  // namespace
 
 Batcher::Batch Batcher::candidates(const Queue& queue, uint64_t released) {
   std::erase_if(rejected_, [&queue](const auto& one) { return !queue.waiting.contains(one.first); });
-  if (queue.waiting.empty()) last_turns_.clear();
+  if (queue.waiting.empty()) {
+    last_turns_.clear();
+    oldest_first_.clear();
+    is_behind_ = false;
+  }
   Batch ready, retry;
   uint64_t oldest_turn = UINT64_MAX;
   std::set<uint64_t> held_back;
@@ -36,9 +56,11 @@ Batcher::Batch Batcher::choose(const Batch& candidates, size_t rules_max, size_t
   std::erase_if(last_turns_, [&by_rule](const auto& one) { return !by_rule.contains({one.second, one.first}); });
   while (by_rule.size() > rules_max) by_rule.erase(std::prev(by_rule.end()));
   Batch batch;
+  const size_t rule_count = by_rule.size();
   for (auto rule = by_rule.begin(); !by_rule.empty() && batch.size() < std::min(size_max_, changes_max);) {
     last_turns_[rule->first.second] = ++turn_;
-    batch.insert(rule->second.extract(rule->second.begin()));
+    const bool overtakes = is_behind_ && batch.size() < rule_count && !oldest_first_.contains(rule->first.second);
+    batch.insert(rule->second.extract(overtakes ? newest_alarm(rule->second) : rule->second.cbegin()));
     rule = rule->second.empty() ? by_rule.erase(rule) : std::next(rule);
     if (rule == by_rule.end()) rule = by_rule.begin();
   }
@@ -46,22 +68,33 @@ Batcher::Batch Batcher::choose(const Batch& candidates, size_t rules_max, size_t
   return batch;
 }
 
-bool Batcher::note_rejected_alone(Queue::Place place, const Change& change) {
-  if (!std::exchange(rejected_[place], {alert_hash(change), ++turn_}).was_passed) return false;
+bool Batcher::note_rejected_alone(Queue::Place place, const Change& change, uint32_t passes_max) {
+  Rejected& rejected = rejected_[place];
+  const bool was_passed = rejected.was_passed;
+  rejected = {.alert = alert_hash(change), .turn = ++turn_, .passes = rejected.passes + (was_passed ? 1 : 0)};
+  if (!was_passed || rejected.passes < passes_max) return false;
   rejected_.erase(place);
   return true;
 }
 
 std::vector<Queue::Place> Batcher::note_accepted(const Batch& batch) {
   std::map<uint64_t, Queue::Place> newest;
+  std::set<std::string> rules;
+  bool has_recovered = false;
   for (const auto& [place, change] : batch) {
-    rejected_.erase(place);
+    has_recovered |= rejected_.erase(place) > 0;
+    if (is_behind_ && rules.insert(change->rule).second && oldest_first_.erase(change->rule) == 0)
+      oldest_first_.insert(change->rule);
     newest[alert_hash(*change)] = place;
   }
   std::vector<Queue::Place> overtaken;
   for (auto& [place, rejected] : rejected_) {
     rejected.was_passed = true;
     if (place < newest[rejected.alert]) overtaken.push_back(place);
+  }
+  if (has_recovered) {
+    rejected_.clear();
+    size_max_ = kWaitingMax;
   }
   return overtaken;
 }

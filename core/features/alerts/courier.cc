@@ -22,6 +22,10 @@ constexpr Rate kDestinationRate{60, 60}, kRuleRate{45, 80}, kAlertRate{10, 600};
 constexpr Duration kRepeatEvery = seconds(30), kDeferFor = seconds(300);
 constexpr size_t kAttemptsKept = 20, kRatedAlertsMax = 4 * kWaitingMax, kFiringListedMax = 15, kDeferredMax = 16;
 constexpr uint32_t kFailuresTolerated = 2, kQuickRetriesMax = 60, kRetrySecondsMax = 60, kDeferralsMax = 12;
+constexpr uint32_t kDoubtfulPassesMax = 3;
+
+// A firewall's filter or a receiver's bug gives these for one message, but a revoked token or an outage for all.
+bool is_ambiguous_status(uint32_t status) { return status == 403 || status == 406 || status == 500; }
 
 std::vector<ChangeRef> changes_in(const Batcher::Batch& batch) {
   std::vector<ChangeRef> changes;
@@ -78,11 +82,13 @@ void Courier::take_changes(const Situation& situation) {
   const Batcher::Batch candidates = batcher_.candidates(queue, situation.released);
   has_gaps_ = has_gaps_ && !queue.waiting.empty();
   due_ = allowed_at(candidates);
-  if (due_ > situation.now.running) return;
+  if (candidates.empty()) return;
+  if (due_ > situation.now.running) return batcher_.note_rate_limited();
   const bool is_alertmanager = destination_.format == Format::alertmanager;
   batch_ = batcher_.choose(candidates, is_alertmanager ? kWaitingMax : kRulesPerMessage,
                            describes_one_change(destination_.body_template) ? 1 : kWaitingMax);
   message_.changes = changes_in(batch_);
+  message_.is_summary = batcher_.is_behind() && batch_.size() < candidates.size();
   reported_drops_ = queue.total().dropped;
   message_.dropped = reported_drops_ - std::min(reported_drops_, queue.reported_drops);
   if (is_alertmanager)
@@ -94,7 +100,7 @@ void Courier::take_changes(const Situation& situation) {
 void Courier::summarize(std::span<const Rule> rules) {
   has_gaps_ = has_gaps_ || message_.dropped > 0;
   if (batch_.size() == 1 && batcher_.was_rejected(batch_.begin()->first)) return;  // it is sent as short as it can be
-  message_.is_summary =
+  message_.is_summary |=
       has_gaps_ || batcher_.has_rejected() || failures_ > (batch_.size() > 1 ? 0 : kFailuresTolerated);
   if (!message_.is_summary && batch_.size() == 1) return;
   // After a rejection, a firing alert's line may be its cause.
@@ -205,7 +211,13 @@ void Courier::back_off(Instant now) {
   if (destination_.format == Format::heartbeat) retry_at_ = repeat_at_ = std::min(retry_at_, repeat_at_);
 }
 
-void Courier::on_rejected(Instant now) {
+bool Courier::suspects_content(uint32_t status, const Reply& reply) const {
+  if (rejects_content(status, destination_.format)) return true;
+  const bool persists = failures_ > kFailuresTolerated || batcher_.size_max() < kWaitingMax;
+  return is_ambiguous_status(status) && reply.retry_after_s == 0 && persists;
+}
+
+void Courier::on_rejected(uint32_t status, Instant now) {
   const size_t size = std::max(batch_.size(), message_.changes.size());
   batcher_.shrink(size);
   if (size > 1) return;
@@ -215,7 +227,10 @@ void Courier::on_rejected(Instant now) {
   }
   const auto& [place, change] = *batch_.begin();
   const bool is_first_time = !batcher_.was_rejected(place);
-  if (batcher_.note_rejected_alone(place, *change)) return ledger_.mark_dropped(destination_.id, place);
+  // A mail server has the same codes for spam and for an exhausted quota.
+  const bool is_doubtful = is_ambiguous_status(status) || destination_.format == Format::email;
+  if (batcher_.note_rejected_alone(place, *change, is_doubtful ? kDoubtfulPassesMax : 1))
+    return ledger_.mark_dropped(destination_.id, place);
   back_off(now);
   if (is_first_time && failures_ <= kQuickRetriesMax) retry_at_ = now + seconds(1);
 }
@@ -236,8 +251,8 @@ void Courier::finish(Attempt attempt, Instant now, const Reply& reply) {
   if (is_accepted) {
     on_accepted(now);
   } else if (!was_deferred && !is_outdated_) {
-    if (rejects_content(attempt.status, destination_.format) && !may_blame_clock)
-      on_rejected(now);
+    if (suspects_content(attempt.status, reply) && !may_blame_clock)
+      on_rejected(attempt.status, now);
     else
       back_off(now);
     retry_at_ = std::max(retry_at_, now + seconds(reply.retry_after_s));

@@ -57,7 +57,8 @@ class Courier {
   std::optional<Request> take_deferred(Instant now);
   void charge(Instant now);
   void on_accepted(Instant now);
-  void on_rejected(Instant now);
+  bool suspects_content(uint32_t status, const Reply& reply) const;
+  void on_rejected(uint32_t status, Instant now);
   void back_off(Instant now);
   void pass_repeats(Instant now);
   void defer(Recipients recipients, Instant now);

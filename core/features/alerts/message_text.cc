@@ -130,9 +130,14 @@ std::string text_of(const Message& message, Format format) {
 
 std::string title_of(const Message& message) {
   const size_t others = message.changes.size() - 1;
-  const std::string first = by_importance({.changes = message.changes}).front()->text;
-  return message.origin.sender + ": " + without_middle(first, kTitleBytesMax) +
-         (others == 0 ? "" : " (and " + grouped(others) + " more)");
+  const ChangeRef first = by_importance({.changes = message.changes}).front();
+  std::string title = message.origin.sender + ": " + without_middle(first->text, kTitleBytesMax);
+  const auto firing = message.firing_by_rule.find(first->rule);
+  if (others > 0)
+    title += " (and " + grouped(others) + " more)";
+  else if (firing != message.firing_by_rule.end() && firing->second > 1)
+    title += " (" + grouped(firing->second) + " firing)";
+  return title;
 }
 
 }  // namespace ringlet::alerts

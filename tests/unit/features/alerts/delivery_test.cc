@@ -141,6 +141,49 @@ TEST_SUITE("delivery") {
       CHECK_LT(all.find("[firing] r0 s=" + sensor), all.find("[resolved] r0 s=" + sensor));
   }
 
+  TEST_CASE("a change that a firewall blocks or that crashes the receiver holds back no other") {
+    for (const uint32_t status : {403U, 406U, 500U}) {
+      DeliveryBench b;
+      b.respond = [&](const Request& request) { return Reply{request.body.contains("poison") ? status : 200U}; };
+      b.change(0, "poison");
+      for (const char* sensor : {"freezer", "fridge", "dairy"}) {
+        CHECK_EQ(b.courier.status().dropped, 0);
+        b.change(0, sensor);
+        b.run(61);
+        CHECK(b.got(sensor));
+      }
+      CHECK_EQ(b.courier.status().dropped, 1);
+      CHECK_EQ(b.courier.status().waiting, 0);
+    }
+  }
+
+  TEST_CASE("a receiver whose quota admits a message now and then loses nothing") {
+    for (const auto& [format, status] : {std::pair{Format::email, 550U}, {Format::json, 400U}, {Format::json, 500U}}) {
+      DeliveryBench b(format);
+      bool has_quota = false;
+      b.respond = [&](const Request&) { return Reply{std::exchange(has_quota, false) ? 250U : status}; };
+      for (int i = 0; i < 6; ++i) b.change(0, std::to_string(i));
+      for (int i = 0; i < 7; ++i, has_quota = true) b.run(300);
+      CHECK_EQ(b.courier.status().delivered, 6);
+    }
+  }
+
+  TEST_CASE("a new alarm overtakes its own rule's flood at a destination that takes one change at a time") {
+    DeliveryBench b(Format::templated);
+    b.to.body_template = "[{{title}}, {{state}}]";
+    b.courier.configure(b.to);
+    for (int i = 0; i < 100; ++i) b.change(0, std::to_string(i));
+    b.run(81);
+    CHECK(b.got("(100 firing)"));
+    b.change(0, "freezer");
+    for (int i = 0; i < 100; ++i) b.change(0, std::to_string(i), State::resolved);
+    b.run(160);
+    CHECK(b.got("freezer"));
+    for (int i = 0; i < 160; ++i, b.now.running = b.now.running + seconds(80)) b.run(1);
+    CHECK_EQ(b.courier.status().delivered, 201);
+    CHECK_EQ(b.accepted.size(), 201);
+  }
+
   TEST_CASE("Retry-After is honoured, on the receiver's clock and for at most an hour") {
     for (const Format format : {Format::json, Format::heartbeat}) {
       DeliveryBench b(format);
