@@ -13,6 +13,12 @@
 namespace ringlet::cli {
 namespace {
 
+std::string without_outer(std::string text, const char* characters) {
+  text.erase(text.find_last_not_of(characters) + 1);
+  text.erase(0, text.find_first_not_of(characters));
+  return text;
+}
+
 Status take_alert_flag(AlertWork& work, const AlertFlag& flag, const std::string& text) {
   Json& member = work.body[work.action == "mute" ? "seconds" : flag.member];
   if (flag.value == "DURATION") {
@@ -25,9 +31,9 @@ Status take_alert_flag(AlertWork& work, const AlertFlag& flag, const std::string
     member = number;
   } else if (flag.value == "FILE") {
     TRY(std::string content, read_text_file(text));
-    content.erase(content.find_last_not_of(" \t\r\n") + 1);
+    content = without_outer(content, std::string_view(flag.member) == "password" ? "\r\n" : " \t\r\n");
     if (content.empty()) return fail(Errc::config, text + " is empty");
-    member = content.substr(content.find_first_not_of(" \t\r\n"));
+    member = content;
   } else {
     member = text;
   }
@@ -55,7 +61,8 @@ Status take_alert_flags(AlertWork& work) {
   for (const std::string& names : work.to)
     for (const std::string& name : split_list(names)) work.body["to"].push_back(name);
   for (const std::string& addresses : work.mail_to)
-    for (const std::string& address : split_list(addresses)) work.body["mail_to"].push_back(address);
+    for (const std::string& address : split_list(addresses))
+      work.body["mail_to"].push_back(without_outer(address, " "));
   return {};
 }
 

@@ -32,7 +32,10 @@ class SmtpSession {
 
   Result<alerts::Reply> run() {
     TRY(const SecretUrl server, parse_mail_url(request_.to.url));
-    TRY(socket_, dialer_.connect(server.url));
+    auto connected = dialer_.connect(server.url);
+    if (!connected && server.url.tls && (server.url.port == 25 || server.url.port == 587))
+      connected.error().detail += " (this port usually has STARTTLS, which needs smtp://)";
+    TRY(socket_, std::move(connected));
     auto greeting = receive();
     if (!greeting && !server.url.tls) greeting.error().detail += " (a port that begins with TLS needs smtps://)";
     TRY_STATUS(expect(std::move(greeting), 2, "the connection", "check its log"));

@@ -16,7 +16,7 @@ from receivers import active_sensors, alertmanager, http, receiver, self_signed,
 from servers import web_server
 from suite import Skip, done, refused, test
 
-PASSWORD = "hush 4711/ü"
+PASSWORD = "hush 4711/ü "
 HOSTILE = '"},"x":"<!channel> @everyone <users/all> <at>a</at> [a](b) *_`| & {{key}} ü'
 FROM_TO = "--mail-from box@example.com --mail-to ops@example.com"
 
@@ -55,7 +55,7 @@ def mail() -> None:
                 assert "test message" in server.mails.get_nowait()[1]["Subject"] and server.mails.empty()
             refused(destination(node, f"set ops --url smtps://127.0.0.1:{direct.port}"), "another server")
             refused(node.ask("alert", "destination", "set", "ops", "--mail-to", "a@example.com>\r\nDATA"), "--mail-to")
-            done(destination(node, "set ops --mail-to gone@example.com,ops@example.com"))
+            done(node.ask("alert", "destination", "set", "ops", "--mail-to", "gone@example.com, ops@example.com"))
             add_limit(node, "warm", "ops")
             readings(node, 99, warm=["poison"])
             until("the mail is rejected", lambda: "code 554" in destination(node, "attempts ops").out)
