@@ -31,10 +31,14 @@ function summaryOf({ tiles }) {
 function fitToScreen(element) {
   element.style.zoom = "";
   if (innerWidth < wallWidthLeast) return;
-  for (let zoom = innerWidth / 800; zoom > 0.5; zoom *= 0.96) {
+  let [low, high] = [0.2, innerWidth / 800];
+  while (high > low * 1.04) {
+    const zoom = Math.sqrt(low * high);
     element.style.zoom = String(zoom);
-    if (document.documentElement.scrollHeight <= innerHeight) return;
+    if (document.documentElement.scrollHeight <= innerHeight) low = zoom;
+    else high = zoom;
   }
+  element.style.zoom = String(low);
 }
 
 /**

@@ -30,21 +30,27 @@ bool watches(const alerts::Rule& rule, const TilePlan& plan) {
 }
 
 // Adds one rule's alerts to a tile. A chosen series needs no read for that, so its alarm shows even if its rows cannot be read.
+// A chart of the whole table also has the alarms of series that it draws no line for.
 class AlarmFinder {
  public:
-  AlarmFinder(TileView& view, const TilePlan& plan) : view_(&view) {
+  AlarmFinder(TileView& view, const TilePlan& plan) : view_(&view), covers_table_(plan.chosen.empty()) {
     if (!plan.tile.series.empty())
       for (const Equalities& series : plan.chosen)
         for (const uint64_t hash : member_hashes(plan, series)) chosen_.emplace_back(hash, subject_name(series));
   }
 
   void take(const alerts::RuleStatus& status, const alerts::Change& alert, uint64_t hash) {
-    if (alert.series == alerts::kFailureSeries) view_->failing_rules.push_back(status.rule.name);
+    if (alert.series == alerts::kFailureSeries) return view_->failing_rules.push_back(status.rule.name);
     for (const auto& [member, subject] : chosen_)
       if (member == hash) add(status, alert, subject);
-    if (!view_->latest) return;
-    for (const Line& line : view_->latest->all)
-      if (std::ranges::binary_search(line.members, hash)) add(status, alert, line.subject);
+    bool is_drawn = false;
+    if (view_->latest)
+      for (const Line& line : view_->latest->all) {
+        if (!std::ranges::binary_search(line.members, hash)) continue;
+        add(status, alert, line.subject);
+        is_drawn = true;
+      }
+    if (covers_table_ && !is_drawn) add(status, alert, "series not shown");
   }
 
  private:
@@ -57,6 +63,7 @@ class AlarmFinder {
   }
 
   TileView* view_;
+  bool covers_table_;
   std::vector<std::pair<uint64_t, std::string>> chosen_;
   bool has_found_ = false;
 };

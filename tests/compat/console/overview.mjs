@@ -269,6 +269,23 @@ test("Tiles read every shape of table, and pass over nulls and readings from the
     }
   }));
 
+test("A chart of all rooms has the alarm of a ninth room, for which it has no line", () =>
+  withNodes(async ({ start }) => {
+    const { url } = await start(),
+      table = { keyspace: "plant", table: "rooms" },
+      chart = { ...table, kind: "chart", columns: ["temp"], group_by: "room" },
+      body = Array.from({ length: 9 }, (_, n) => `rooms,room=${n} temp=${n}`).join("\n");
+    await fetch(`${url}/write?db=plant`, { method: "POST", body });
+    await call(url, "/api/v1/alerts", { name: "warm", ...table, column: "temp", kind: "above", limit: 7.5 });
+    await call(url, tilesPath, { name: "all", ...chart });
+    await call(url, tilesPath, { name: "chosen", ...chart, groups: ["0"] });
+    await until("it fires", async () => (await call(url, "/api/v1/alerts")).firing.length);
+    same(
+      (await readOverview(url)).map(({ alarms }) => alarms.flatMap(({ series }) => series)),
+      [["series not shown"], []],
+    );
+  }));
+
 test("Tiles and display links return with a take-over, reach a new member, and work there without a quorum", () =>
   withNodes(async ({ folder, start }) => {
     const ringlet = ({ url }, ...words) =>
