@@ -16,7 +16,10 @@ export async function flowsView(path) {
   const parts = await Promise.all(
     (only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart, alertRulesPart]).map((make) => make()),
   );
-  const steps = path === "mqtt" ? "Add a rule, then subscribe to your broker or turn the listener on, and publish." : "Send a point to this node.";
+  const steps =
+    path === "mqtt"
+      ? "Add a rule, then subscribe to your broker or turn the listener on, and publish."
+      : "Send a point to this node.";
   const toRejected = mayManage() && link("flows/rejected", { class: "button" }, "Rejected points");
   const top = only
     ? [

@@ -300,7 +300,7 @@ def page_and_metrics():
     page, headers = unpacked("/")
     assert "default-src 'none'" in headers["Content-Security-Policy"]
     files = re.findall(r'(?:src|href)="([^"]+[.](?:js|css))"', page)
-    assert len(files) == 3, page
+    assert len(files) == 4, page
     for text in (page, *(unpacked("/" + path)[0] for path in files)):
         assert "http://" not in text and "https://" not in text, text
     code, body, _ = http_request("GET", "/metrics")

@@ -38,7 +38,7 @@ def grammar_help() -> None:
     assert "--above" in text and "--host" in text and "--url" not in text, text
     script = done(ringlet("completion", "bash")).out
     for typed, offered in (("token ''", "list add remove"), ("alert destination re", "remove resume"), ("token add x --r", "--role"),
-                           ("token list --r", ""), ("alert --host add destination add x --format t", "text")):
+                           ("token list --r", ""), ("alert --host add destination add x --format t", "text template teams telegram")):
         asked = f'COMP_WORDS=(ringlet {typed}); COMP_CWORD={len(typed.split())}; _ringlet; echo "${{COMPREPLY[@]}}"'
         assert subprocess.check_output(["bash"], input=script + asked, text=True) == offered + "\n", typed
 

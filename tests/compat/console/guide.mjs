@@ -59,7 +59,8 @@ test("The guide leads from an empty node to a chart and to the alert that it quo
     try {
       for (const beginning of ["ringlet alert destination add", "ringlet alert add", "mosquitto_pub"]) run(beginning);
       await until("the phone gets a message", async () => message);
-      must(guide.includes(`\`${message}\``), `the guide does not quote: ${message}`);
+      const example = message.replace(/\(\S+, [-\d]{10} [:\d]{8} UTC\)$/, "(gateway, 2027-01-02 15:59:10 UTC)");
+      must(guide.includes(`\`${example}\``), `the guide does not quote: ${message}`);
     } finally {
       phone.close();
     }
