@@ -100,7 +100,10 @@ ingest::Message& Receiver::enqueue(const Publish& publish) {
       publish.qos == 2 && !session_->receive(publish.id, checksum32(publish.payload, hash64(publish.topic)));
   queued_.receipts.push_back({publish.qos, publish.id});
   queued_.bytes += 2 * sizeof message + message.topic.size() + message.payload.size();
-  if (publish.qos > 0) ++queued_.acks;
+  if (publish.qos > 0) {
+    ++queued_.acks.messages;
+    queued_.acks.payload_bytes += message.payload_bytes;
+  }
   return message;
 }
 
@@ -153,7 +156,8 @@ Task<void> Receiver::store_taken(size_t& acknowledged) {
       if (qos == 0) continue;
       encode_ack(qos == 1 ? PacketType::puback : PacketType::pubrec, version_, id, reason, output_);
       answered_at_ = answered;
-      --taken_.acks;
+      --taken_.acks.messages;
+      taken_.acks.payload_bytes -= taken_.messages[acknowledged].payload_bytes;
       if (qos == 2 && version_ == 5 && reason != Reason::success) session_->release(id);  // no PUBREL follows
     }
     if (last_store_ || ending_ || now() > deadline) co_return;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/features/ingest/service/mqtt_ingest.h"
+#include "net/mqtt/broker_window.h"
 #include "net/mqtt/packet.h"
 #include "net/mqtt/sessions.h"
 #include "net/transport/stream.h"
@@ -49,8 +50,10 @@ class Receiver {
   bool is_overdue() const;  // the peer has missed a deadline
   bool has_given_up() const { return has_given_up_; }
   const Status& last_store() const { return last_store_; }
-  size_t acks_queued() const { return queued_.acks; }
-  size_t acks_owed() const { return queued_.acks + taken_.acks; }
+  Unacknowledged acks_queued() const { return queued_.acks; }
+  Unacknowledged acks_owed() const {
+    return {queued_.acks.messages + taken_.acks.messages, queued_.acks.payload_bytes + taken_.acks.payload_bytes};
+  }
   Instant now() const;
 
   ingest::Ingest& ingest_;
@@ -76,7 +79,7 @@ class Receiver {
     std::vector<ingest::Message> messages;
     std::vector<Receipt> receipts;  // one for each message
     size_t bytes = 0;
-    size_t acks = 0;         // that its messages still wait for
+    Unacknowledged acks;     // that its messages still wait for
     bool is_urgent = false;  // it must not wait for a shared sync
   };
 

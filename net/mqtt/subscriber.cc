@@ -156,10 +156,11 @@ Status Subscriber::receive(const Packet& packet) {
       return fail(Errc::unavailable,
                   "a message may belong to a rule that this node has not received: bring the ring's other nodes back");
   }
+  if (publish.qos > 0) window_.note_arrival(acks_owed(), now());
   ingest::Message& message = enqueue(publish);
   message.is_from_source = true;
   message.may_repeat = publish.is_retained;  // a broker sets that flag only on what it sends because of a SUBSCRIBE
-  if (!window_.may_wait(acks_queued(), acks_owed(), now())) hurry();
+  if (!window_.may_wait(acks_queued(), now())) hurry();
   return {};
 }
 

@@ -227,6 +227,27 @@ TEST_SUITE("mqtt sources") {
     });
   }
 
+  TEST_CASE("large messages after small ones do not stall a broker that limits the bytes in flight") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.broker.window_bytes = 1000;
+      s.publish(100);
+      for (size_t i = 0; i < 200; ++i) s.broker.publish("d/a", "1" + std::string(i * 37 % 600, ' '));
+      co_await s.wait(5);
+      CHECK_EQ(s.broker.unacknowledged(), 0);
+    });
+  }
+
+  TEST_CASE("heavy traffic does not pile up at a broker with a small window") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.broker.window = 10;
+      for (int i = 0; i < 80; ++i) {
+        s.publish(5);
+        co_await Executor::current()->sleep_until(s.cluster.world(0).clock.now() + millis(10));
+      }
+      CHECK_LT(s.broker.unacknowledged(), 100);
+    });
+  }
+
   TEST_CASE("one node of a ring holds the session, and another takes over if it dies or cannot reach the broker") {
     with_source(3, [](SourceScene& s) -> Task<void> {
       CHECK_EQ(s.broker.connections, 1);

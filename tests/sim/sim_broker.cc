@@ -149,8 +149,12 @@ void SimBroker::change_subscription(Link& link, const mqtt::Packet& packet) {
 }
 
 void SimBroker::deliver(Session& session) const {
-  while (session.link != nullptr && session.in_flight < std::min(window, session.queue.size())) {
+  size_t bytes = 0;
+  for (size_t i = 0; i < session.in_flight; ++i) bytes += session.queue[i].payload.size();
+  while (session.link != nullptr && session.in_flight < std::min(window, session.queue.size()) &&
+         bytes < window_bytes) {
     Queued& message = session.queue[session.in_flight++];
+    bytes += message.payload.size();
     const unsigned first = 0x32U | (message.id != 0 ? 8U : 0U) | (message.is_retained ? 1U : 0U);
     if (message.id == 0) message.id = session.last_id = static_cast<uint16_t>(session.last_id % UINT16_MAX + 1);
     Bytes body;

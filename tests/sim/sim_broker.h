@@ -6,6 +6,7 @@
 //   - nothing arrives from a machine that has lost its power
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
@@ -33,6 +34,7 @@ class SimBroker {
 
   uint8_t newest_version = 5;
   size_t window = 20;
+  size_t window_bytes = SIZE_MAX;     // of payloads; the last message may exceed it
   std::set<size_t> unreachable_from;  // machines
   std::set<std::string> refused_filters;
   size_t connections = 0;  // that were accepted
