@@ -128,9 +128,11 @@ Status CertificateKeeper::read_own(bool renew, Found& found) const {
                  found.state.authority.fingerprint + "); ";
   auto node = files.read_node();
   std::string why = renew ? "renewal was requested" : "";
+  // Verifying the same signature at every look would take a third of an idle node's CPU time.
+  const bool is_verified = node && *node == in_use_.own && found.texts.authorities == in_use_.authorities;
   if (!node)
     why = node.error().code == Errc::not_found ? kNone : node.error().detail;
-  else if (options_.is_signer && !signed_by(node->certificate, authority.certificate))
+  else if (options_.is_signer && !is_verified && !signed_by(node->certificate, authority.certificate))
     why = "a different CA signed the old one";
   else if (why.empty())
     why = why_renew(read_certificate(node->certificate).value_or(CertificateFacts{}), wanted);
