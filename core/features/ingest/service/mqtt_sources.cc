@@ -198,6 +198,8 @@ Task<void> MqttSources::hold(Slot& slot) {
   slot.held = std::make_unique<HeldSource>(
       slot.source, slot.view.status, on_change, [this] { return has_current_rules(); }, filters_);
   slot.held_since = now();
+  if (!peers_.empty() && slot.view.status.error.empty())  // a failing source moves on every 20 seconds
+    node_.env().log.info("mqtt", "this node now holds the session of the source " + slot.source.name);
   co_await client_(node_, *slot.held);
   if (!slot.held->source.connects_like(slot.source)) forget_connection(slot.view.status);
   slot.held.reset();
