@@ -87,9 +87,11 @@ MessageSource::MessageSource(std::span<Message> messages, std::span<const MqttRu
     message.rule = rule == rules_.end() ? SIZE_MAX : static_cast<size_t>(rule - rules_.begin());
     message.rejection.reset();
     message.skipped_members = 0;
-    if (message.is_from_source && rule == rules_.end())
+    if (message.is_from_source && rule == rules_.end()) {
       message.is_skipped = true;
-    else if (message.payload_bytes > message.payload.size())
+      continue;
+    }
+    if (message.payload_bytes > message.payload.size())
       message.rejection = Error(Errc::invalid, "the packet is larger than " + byte_size(kPacketBytesMax));
     else if (message.topic.size() > kTopicBytesMax)
       message.rejection = Error(Errc::invalid, "the topic is longer than " + counted(kTopicBytesMax, "byte"));
