@@ -15,6 +15,7 @@
 #include "core/node/unused_directory.h"
 #include "core/node/upkeep/file_guardrails.h"
 #include "core/node/upkeep/usable_space.h"
+#include "core/query/groups/kept_scans.h"
 #include "core/snapshot/snapshot_folder.h"
 
 namespace ringlet {
@@ -267,6 +268,7 @@ Task<Status> open_log(NodeParts& node, const ManifestState& manifest) {
 }
 
 Task<Status> stop_engines(NodeParts& node) {
+  for (const auto& processor : node.processors) stop_kept_scans(*processor);
   co_await node.tasks.join();
   node.processors.clear();
   auto stop = [&node](Shard& shard) { return shard.engine.stop(node.stop_deadline); };

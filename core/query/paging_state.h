@@ -7,6 +7,7 @@
 //   u8 flags         bit 0 begun: rows after `position` are still to come; bit 1 a row of this partition was live;
 //                    bit 2 of groups: the prefix is empty, and `position` is the last result row's key (groups/grouped_select.cc)
 //   vint remaining, vint remaining in the partition      of LIMIT and PER PARTITION LIMIT; 0 is "no limit"
+// Groups have no limit in a partition. There that number may name the execution (groups/kept_scans.h), which release 0.3.0 ignores.
 // Of partitions that a statement names (IN), those that it puts before the one in `prefix` are done: they come in the order
 // of their keys' values.
 #pragma once

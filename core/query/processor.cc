@@ -273,6 +273,8 @@ static Result<TableRef> table_to_read(const TableRef& planned, std::optional<Byt
   return fail(Errc::invalid, "the data set that this query started on was removed: run the query again");
 }
 
+void stop_kept_scans(QueryProcessor& processor) { static_cast<Processor&>(processor).kept_scans().stop(); }
+
 static RequestContext with_timeout(const RequestContext& context, std::optional<int64_t> timeout_ns) {
   RequestContext own = context;
   if (timeout_ns) own.deadline = std::min(own.deadline, context.clock.now() + Duration{*timeout_ns});
@@ -300,7 +302,8 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
                               statement.text,
                               {&services_.coordinator,
                                table,
-                               {statement.replication_factor, options.consistency, services_.node.tombstones.fail}}};
+                               {statement.replication_factor, options.consistency, services_.node.tombstones.fail}},
+                              &kept_scans_};
   ReadSize size;
   QueryResult result;
   result.warnings = statement.warnings;

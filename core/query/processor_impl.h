@@ -3,6 +3,7 @@
 
 #include "core/cql/syntax/parser.h"
 #include "core/query/ddl/schema_statements.h"
+#include "core/query/groups/kept_scans.h"
 #include "core/query/prepared.h"
 #include "core/query/processor.h"
 #include "core/query/select.h"
@@ -55,6 +56,7 @@ class Processor final : public QueryProcessor {
                                   const RequestContext& context) override;
   std::unique_ptr<Trace> begin_trace(const ClientState& client) override;
   void end_trace(std::unique_ptr<Trace> trace) override;
+  KeptScans& kept_scans() { return kept_scans_; }
 
  private:
   Shard& home() { return services_.shards[services_.shard]; }
@@ -109,6 +111,7 @@ class Processor final : public QueryProcessor {
 
   QueryServices services_;
   std::unique_ptr<Rng> dice_;
+  KeptScans kept_scans_{services_, *dice_};
   uint64_t node_bits_;
   SchemaRef catalog_schema_, schema_;
   PlanCache plans_;

@@ -28,6 +28,8 @@ struct SeriesSource {                  // the arguments of read_series()
   SeriesReadOptions options;
 };
 
+class KeptScans;
+
 struct SelectRequest {
   const cql::SelectPlan& plan;
   const cql::BoundSelect& bound;
@@ -39,6 +41,7 @@ struct SelectRequest {
   TombstoneBounds tombstones = {};
   std::string_view text = {};  // of the statement, for what is said about tombstones
   SeriesSource series = {};
+  KeptScans* kept_scans = nullptr;  // null: groups are never sorted on disk
 };
 
 struct ReadSize {

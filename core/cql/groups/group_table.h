@@ -55,7 +55,8 @@ class GroupTable final : private TrackSink {
   size_t bytes() const { return bytes_ + series_bytes_; }
   void shrink();  // leaves the last group to the next pass. REQUIRES: size() > 1
   const std::optional<Bytes>& ceiling() const { return ceiling_; }
-  Result<bool> take_first(FinishedGroup& out);  // false: it is not shown. REQUIRES: size() > 0
+  void drop_first() { erase(groups_.begin()); }  // REQUIRES: size() > 0
+  Result<bool> take_first(FinishedGroup& out);   // false: it is not shown. REQUIRES: size() > 0
 
  private:
   static constexpr size_t kEntryBytes = 160;  // of a map, with the allocator's share

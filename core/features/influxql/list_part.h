@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,6 +12,8 @@
 namespace ringlet::influxql {
 
 using GroupKey = std::span<const std::string>;  // the measurement and the values of Plan::tags
+
+struct SortedSeries;
 
 struct ListPart {
   enum class Cut : uint8_t { never, by_group, by_token };
@@ -29,7 +32,9 @@ struct ListPart {
   bool is_descending = false;
   std::vector<std::string> after = {}, last = {};  // groups; empty: no bound
   GroupKey only = {};                              // one group; empty: all
-  Bytes next_prefix = {};                          // by token: the first partition that was not listed yet
+  Bytes next_prefix = {};                     // by token: the first partition or sorted record that was not listed yet
+  std::shared_ptr<SortedSeries> sorted = {};  // of the table that has more series than a part holds
+  bool may_sort = true;                       // false: each part reads the table's keys again
 };
 
 }  // namespace ringlet::influxql

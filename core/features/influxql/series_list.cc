@@ -5,6 +5,7 @@
 #include "core/data/keys.h"
 #include "core/data/row.h"
 #include "core/data/text_value.h"
+#include "core/features/influxql/sorted_series.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/influxql/operators/evaluate.h"
 #include "core/series/tags.h"
@@ -187,6 +188,10 @@ void SeriesList::sort(std::vector<Series>& found) const {
 
 // Leaves the last groups to the next part. A group that fills the part alone is folded, unless its series have to be merged.
 Status SeriesList::shorten(std::vector<Series>& found) {
+  if (should_sort(found.size())) {
+    restart_ = Restart::sorted;
+    return {};
+  }
   sort(found);
   const auto group = [&](size_t index) { return group_of(found[index]); };
   const size_t middle = found.size() * 3 / 4;
@@ -201,7 +206,7 @@ Status SeriesList::shorten(std::vector<Series>& found) {
     end = 1;
   } else if (is_one_group) {
     bytes_max_ += bytes_max_ / 4;
-    starts_over_ = !table_.scan.checks_rows && !splits_partitions;
+    if (is_sorted() || (!table_.scan.checks_rows && !splits_partitions)) restart_ = Restart::with_rows;
   }
   size_t freed = 0;
   for (; found.size() > end; found.pop_back()) freed += series_bytes(found.back());
@@ -212,14 +217,18 @@ Status SeriesList::add_current(std::vector<Series>& found) {
   const Expr rest = enter(current_);
   if (rest.is_false()) return {};
   has_match_ = true;
-  if (!part_->contains(current_.key)) return {};
+  if (restart_ != Restart::none || (sorting_ == nullptr && !part_->contains(current_.key))) return {};
   current_.meets_condition = rest.is_true();
-  is_decided &= rest.is_true();
+  is_decided &= rest.is_true() || sorting_ != nullptr;
   if (std::ranges::count_if(folded_, [&](GroupKey key) { return std::ranges::equal(key, group_of(current_)); }) != 0)
     return {};
-  TRY_STATUS(memory_.add(series_bytes(current_)));
-  found.push_back(current_);
-  if (splits_partitions) {
+  if (sorting_ != nullptr) {
+    sorting_->add(current_);
+  } else {
+    TRY_STATUS(memory_.add(series_bytes(current_)));
+    found.push_back(current_);
+  }
+  if (splits_partitions && !is_sorted()) {
     TRY_STATUS(seen_memory_.add(series_bytes(current_)));
     seen_.insert(current_.key);
   }
@@ -245,7 +254,11 @@ Status SeriesList::add_rows(const series::Piece& piece, std::vector<Series>& fou
 Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found) {
   for (;;) {
     CO_TRY(const series::Piece* piece, co_await table_.next());
-    if (piece == nullptr || starts_over_) co_return Status{};
+    if (piece == nullptr || restart_ != Restart::none) co_return Status{};
+    if (sorting_ != nullptr && sorting_->records.is_full() && !co_await sorting_->records.spill()) {
+      part_->may_sort = false;
+      co_return Status{};
+    }
     if (piece->begins_partition && part_->cut == ListPart::Cut::by_token && memory_.bytes() > bytes_max_ &&
         !table_.scan.ranges[0].one_partition) {
       part_->next_prefix = piece->prefix;
@@ -262,30 +275,93 @@ Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found
   }
 }
 
+Task<Status> SeriesList::scan_table(std::vector<Series>& found) {
+  series::Scan& scan = table_.scan;
+  has_match_ = false;
+  scan.ranges = named_partitions();
+  Status status;
+  if (!scan.ranges.empty()) status = co_await scan_ranges(scan.checks_rows, found);
+  // CQL may have filled a table of the standard layout with other keys than the sorted tags.
+  if (status && (scan.ranges.empty() || (!has_match_ && measurement_.description.is_standard))) {
+    scan.ranges = {ReadRange{.first_prefix = std::exchange(part_->next_prefix, {})}};
+    status = co_await scan_ranges(scan.checks_rows, found);
+  }
+  co_await table_.close();
+  scan.ranges = {};
+  seen_.clear();
+  co_return status ? seen_memory_.set(0) : status;
+}
+
+bool SeriesList::is_sorted() const { return part_->sorted && &part_->sorted->measurement == &measurement_; }
+
+// One group, or the few of a small SLIMIT, need only one part. If other tables have filled the part, the next one may hold this table.
+bool SeriesList::should_sort(size_t listed) const {
+  return part_->may_sort && !part_->sorted && !plan_.tags.empty() && plan_.series.end() > listed / 2 &&
+         bytes_max_ > execution_.bytes_max() / 3;
+}
+
+// The statement continues without the sorted list if the disk or the memory has no room for it.
+Task<Status> SeriesList::sort_table(std::vector<Series>& found) {
+  auto sorted = std::make_shared<SortedSeries>(execution_, measurement_, plan_.is_descending);
+  sorting_ = sorted.get();
+  Status status = sorted->memory.set(sorted->bytes_max);
+  if (status) status = co_await scan_table(found);
+  sorting_ = nullptr;
+  if (!status && status.error().code != Errc::invalid && status.error().code != Errc::overloaded) co_return status;
+  part_->may_sort = status && part_->may_sort && co_await sorted->records.finish();
+  seen_.clear();
+  if (part_->may_sort) {
+    CO_TRY_STATUS(sorted->memory.set(sorted->records.bytes()));
+    part_->sorted = sorted;
+  }
+  sorted.reset();
+  co_return seen_memory_.set(0);
+}
+
+Task<Status> SeriesList::read_sorted(std::vector<Series>& found) {
+  SortedSeries& sorted = *part_->sorted;
+  const bool is_one_group = part_->cut == ListPart::Cut::by_token;
+  Bytes from = std::exchange(part_->next_prefix, {});
+  if (from.empty()) from = sorted.start_of(is_one_group ? part_->only : GroupKey(part_->after));
+  CO_TRY_STATUS(execution_.context.check());
+  CO_TRY_STATUS(co_await sorted.records.seek(std::move(from)));
+  current_.key.assign(labels.size(), measurement_.name);
+  while (!sorted.records.record().empty() && restart_ == Restart::none) {
+    sorted.read(current_);
+    if (is_one_group ? !part_->contains(current_.key) : part_->precedes(part_->last, current_.key)) break;
+    if (is_one_group && memory_.bytes() > bytes_max_) {
+      part_->next_prefix = sorted.records.record();
+      break;
+    }
+    CO_TRY_STATUS(add_current(found));
+    CO_TRY_STATUS(co_await sorted.records.next());
+  }
+  co_return Status{};
+}
+
 Task<Status> SeriesList::find(Window times, bool needs_rows, ListPart& part, std::vector<Series>& found) {
   found.clear();
   CO_TRY_STATUS(memory_.set(0));
+  if (part.sorted && part.precedes({&part.sorted->measurement.name, 1}, part.after)) part.sorted.reset();
   const size_t shared = execution_.bytes_max() / (part.cut == ListPart::Cut::by_token ? 8 : 2);  // by all lists
   bytes_max_ = std::max(shared - std::min(shared, execution_.bytes), execution_.bytes_max() / 32);
   part_ = &part;
-  has_match_ = false;
   series::Scan& scan = table_.scan;
   scan.wants = splits_partitions ? series::Scan::Wants::points : series::Scan::Wants::partitions;
   scan.times = times;
   scan.checks_rows = needs_rows;
-  scan.ranges = named_partitions();
-  Status status;
-  if (!scan.ranges.empty()) status = co_await scan_ranges(needs_rows, found);
-  // CQL may have filled a table of the standard layout with other keys than the sorted tags.
-  if (status && (scan.ranges.empty() || (!has_match_ && measurement_.description.is_standard))) {
-    scan.ranges = {ReadRange{.first_prefix = std::exchange(part.next_prefix, {})}};
-    status = co_await scan_ranges(needs_rows, found);
-  }
-  co_await table_.close();
-  scan.ranges = {};
-  if (status && std::exchange(starts_over_, false)) {
+  const Status status = co_await (is_sorted() ? read_sorted(found) : scan_table(found));
+  if (const Restart restart = std::exchange(restart_, Restart::none); status && restart != Restart::none) {
     folded_.clear();
-    co_return co_await find(times, true, part, found);
+    found = std::vector<Series>();
+    CO_TRY_STATUS(memory_.set(0));
+    if (restart == Restart::sorted) {
+      CO_TRY_STATUS(co_await sort_table(found));
+    } else if (is_sorted()) {  // the merge needs its memory
+      part.sorted.reset();
+      part.may_sort = false;
+    }
+    co_return co_await find(times, needs_rows || restart == Restart::with_rows, part, found);
   }
   if (!folded_.empty()) found.shrink_to_fit();
   if (part.cut != ListPart::Cut::by_token) sort(found);

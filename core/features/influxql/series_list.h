@@ -39,16 +39,24 @@ class SeriesList {
   Status shorten(std::vector<Series>& found);
   GroupKey group_of(const Series& series) const { return GroupKey(series.key).first(plan_.tags.size() + 1); }
   Task<Status> scan_ranges(bool needs_rows, std::vector<Series>& found);
+  Task<Status> scan_table(std::vector<Series>& found);
+  bool is_sorted() const;
+  bool should_sort(size_t listed) const;
+  Task<Status> sort_table(std::vector<Series>& found);
+  Task<Status> read_sorted(std::vector<Series>& found);
 
-  const Execution& execution_;
+  Execution& execution_;
   const Plan& plan_;
   const Measurement& measurement_;
   TableScan table_;
   Charge memory_, seen_memory_;
   ListPart* part_ = nullptr;
-  size_t bytes_max_ = 0;                          // of the part
-  bool has_match_ = false;                        // in any part
-  bool starts_over_ = false;                      // too many series to merge: list only those with rows in the times
+  size_t bytes_max_ = 0;    // of the part
+  bool has_match_ = false;  // in any part
+  // Why the listing starts over: the series need several parts, or they are too many to merge unless only those with rows are listed.
+  enum class Restart : uint8_t { none, sorted, with_rows };
+  Restart restart_ = Restart::none;
+  SortedSeries* sorting_ = nullptr;               // takes the series instead of the part
   std::vector<std::vector<std::string>> folded_;  // the groups whose series are no longer collected
   std::vector<size_t> label_of_slot_;             // 0: none
   std::vector<uint8_t> is_of_partition_;

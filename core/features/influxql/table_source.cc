@@ -55,6 +55,7 @@ class TableSource final : public Source {
     else
       CO_TRY_STATUS(co_await list_.find(plan_.series.is_all() || needs_rows_ ? times : Window{},
                                         needs_rows_ || !plan_.series.is_all(), part, series));
+    sorted_ = part.sorted;
     series::Scan& scan = table_.scan;
     scan.wants = can_summarize_ && list_.is_decided ? Wants::summaries : Wants::points;
     if (scan.wants == Wants::points) co_return Status{};
@@ -189,7 +190,8 @@ class TableSource final : public Source {
   Task<Status> read_folded(RowConsumer& consumer) {
     co_await close();
     ListPart part{.cut = ListPart::Cut::by_token,
-                  .only = GroupKey(series[read_.begin].key).first(plan_.tags.size() + 1)};
+                  .only = GroupKey(series[read_.begin].key).first(plan_.tags.size() + 1),
+                  .sorted = sorted_.lock()};
     SourceRead all = read_;
     all.begin = 0;
     Status status;
@@ -373,6 +375,7 @@ class TableSource final : public Source {
   bool can_summarize_ = false;
 
   Window listed_times_;
+  std::weak_ptr<SortedSeries> sorted_;
   SourceRead read_;
   size_t current_ = 0, scan_end_ = 0, piece_series_ = 0;  // indexes of series
   Piece* piece_ = nullptr;

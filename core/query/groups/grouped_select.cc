@@ -1,4 +1,5 @@
 // One page of a SELECT with a GroupPlan: passes over the data fill the table of groups, which then go through FILL, HAVING and ORDER BY.
+// Where groups of tags need many passes or pages, those read the sorted pieces of one scan instead.
 //
 // Always holds
 //   - result rows have distinct keys: the values of ORDER BY and then the group's key. A page has the lowest keys above its paging state's
@@ -11,6 +12,7 @@
 #include "core/cql/groups/time_range.h"
 #include "core/data/keys.h"
 #include "core/query/groups/edge_reader.h"
+#include "core/query/groups/kept_scans.h"
 #include "core/query/groups/select_reader.h"
 #include "core/query/read_limits.h"
 
@@ -31,13 +33,22 @@ class GroupedSelect final : public SelectReader {
     if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
     ranks_parts_ = can_rank_parts();
     if (groups_.interleaves_series) warn_of_undecided_column();
-    while (from && rows_wanted() != 0) {
+    may_sort_ = can_sort_pieces() && rows_wanted() != 0;
+    if (may_sort_ && resumed_ && resumed_->remaining_in_partition != kUnnamed)
+      CO_TRY_STATUS(co_await resume_execution());
+    while (from && rows_wanted() != 0 && !pieces_) {
       table_.begin_pass(*from, groups_wanted());
       CO_TRY_STATUS(co_await read_pass(*from));
+      if (stops_ && needs_many_passes()) {
+        while (table_.size() != 0) table_.drop_first();
+        CO_TRY_STATUS(co_await sort_pieces());
+        continue;
+      }
       if (!plan_.selection().groups()) CO_TRY_STATUS(table_.add_empty_group());
       from = table_.ceiling();
       CO_TRY_STATUS(co_await drain());
     }
+    if (pieces_) CO_TRY_STATUS(co_await group_sorted_pieces(*from));
     memory_.set(0);
     for (; !sorted_.empty() && rows_wanted() != 0; sorted_.erase(sorted_.begin())) {
       state_.position = sorted_.begin()->first;
@@ -45,6 +56,7 @@ class GroupedSelect final : public SelectReader {
       CO_TRY_STATUS(count_result_row());
     }
     if (sorted_ceiling_) rows_left_in_page_ = 0;
+    if (rows_left_in_page_ == 0 && state_.remaining != 0) co_await prepare_next_page();
     co_return take_page();
   }
 
@@ -143,7 +155,7 @@ class GroupedSelect final : public SelectReader {
     if (!has_edges_ && !groups_.spans_partitions) table_.finish_series();
     stops_ = table_.is_complete_before(counts_.prefix);
     is_batch_full_ = !stops_ && !groups_.spans_partitions && table_.series_bytes() > request_bytes_ / kBatchShare;
-    stops_ |= is_batch_full_;
+    stops_ |= is_batch_full_ || needs_many_passes();
     return stops_ ? Status{} : after(table_.begin_partition(counts_.prefix, input_));
   }
   Status take_piece(const series::Piece& piece) override { return after(table_.add_piece(*scan_, piece, input_)); }
@@ -259,6 +271,76 @@ class GroupedSelect final : public SelectReader {
     return {};
   }
 
+  // --- sorted pieces ---
+
+  static constexpr uint64_t kUnnamed = UINT64_MAX;
+  uint64_t& execution() { return state_.remaining_in_partition; }
+
+  // Each partition must be one piece, and belong to one group.
+  bool can_sort_pieces() const {
+    return request_.kept_scans != nullptr && scan_ != nullptr && scan_->scan.wants == series::Scan::Wants::summaries &&
+           groups_.has_only_tags && !groups_.keys.empty() && !groups_.window && !groups_.is_per_partition &&
+           !ranks_parts_;
+  }
+
+  bool needs_many_passes() const { return may_sort_ && table_.ceiling() && groups_wanted() / 2 > table_.size(); }
+
+  // Leaves `pieces_` null if the memory or the disk has no room.
+  Task<Status> sort_pieces() {
+    may_sort_ = false;
+    memory_.set(0);
+    const size_t bytes_max = request_bytes_ / 3;
+    if (!pieces_memory_.grow_to(bytes_max)) co_return Status{};
+    watch_.emplace(request_.series.coordinator->shards(), request_.series.table);
+    auto pieces = std::make_unique<SortedPieces>(request_.kept_scans->env(), bytes_max, request_.now);
+    CO_TRY(const bool is_whole, co_await sort(ranges_from({}, {}), *pieces));
+    if (is_whole && co_await pieces->records.finish()) pieces_ = std::move(pieces);
+    pieces_memory_.set(pieces_ ? pieces_->records.bytes() : 0);
+    if (!pieces_) execution() = kUnnamed;
+    co_return Status{};
+  }
+
+  Task<Status> resume_execution() {
+    execution() = resumed_->remaining_in_partition;
+    watch_.emplace(request_.series.coordinator->shards(), request_.series.table);
+    pieces_ = request_.kept_scans->take(request_, execution());
+    if (pieces_) pieces_memory_.set(pieces_->records.bytes());
+    if (pieces_ || !request_.kept_scans->has_room()) co_return Status{};
+    co_return co_await sort_pieces();
+  }
+
+  // Many clients take only the first page, so that one does not sort for the sake of the others.
+  Task<void> prepare_next_page() {
+    constexpr uint64_t kPartitionsMin = 4096, kPagesMin = 3;
+    const bool is_long = counts_.partitions > std::max(kPartitionsMin, kPagesMin * page_rows());
+    if (!resumed_ && is_long && (may_sort_ || pieces_)) execution() = request_.kept_scans->name_execution();
+    if (!pieces_ || execution() == kUnnamed || !request_.kept_scans->has_room()) co_return;
+    if (co_await pieces_->records.release_memory() && watch_->check())
+      request_.kept_scans->keep(request_, execution(), std::move(pieces_));
+    else
+      execution() = kUnnamed;
+  }
+
+  // A group is complete when the next one begins, so the table holds only one.
+  Task<Status> group_sorted_pieces(Bytes key) {
+    RecordSorter& records = pieces_->records;
+    table_.begin_pass({}, groups_wanted());
+    CO_TRY_STATUS(co_await records.seek(key));
+    series::Piece piece;
+    for (WorkPace pace; !records.record().empty() && rows_wanted() != 0;) {
+      key = pieces_->read(piece);
+      CO_TRY_STATUS(take_sorted(piece, pieces_->now));
+      CO_TRY_STATUS(co_await records.next());
+      if (!records.record().starts_with(key)) {
+        CO_TRY(std::ignore, drain_one());
+      }
+      if (!pace.is_time_to_look(request_.evaluation.context.worked())) continue;
+      CO_TRY_STATUS(context_.check());
+      co_await Executor::current()->yield_if_due();
+    }
+    co_return Status{};
+  }
+
   const cql::GroupPlan& groups_ = *plan_.group_plan();
   const bool fills_ = groups_.fill != cql::Fill::Kind::none;
   const bool has_edges_ = has_edges(request_.bound);
@@ -266,9 +348,11 @@ class GroupedSelect final : public SelectReader {
   const size_t request_bytes_ = context_.memory != nullptr ? context_.memory->bytes() : kUnpagedResultBytesMax;
   cql::GroupTable table_{plan_, run_.state()};
   cql::GroupFiller filler_{plan_, table_.floor()};
-  MemoryShare memory_{context_.memory}, sorted_memory_{context_.memory};
+  MemoryShare memory_{context_.memory}, sorted_memory_{context_.memory}, pieces_memory_{context_.memory};
+  std::unique_ptr<SortedPieces> pieces_;
+  std::optional<TableWatch> watch_;  // since before they were read or taken
   Bytes key_;
-  bool ranks_parts_ = false, is_batch_full_ = false;
+  bool ranks_parts_ = false, is_batch_full_ = false, may_sort_ = false;
   std::map<Bytes, SortedRow> sorted_;    // by their keys
   std::optional<Bytes> sorted_ceiling_;  // rows from this key on are left to later pages
   size_t sorted_bytes_ = 0;

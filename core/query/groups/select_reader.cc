@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/answer_too_large.h"
+#include "core/cql/groups/group_plan.h"
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
 #include "core/data/row_position.h"
@@ -74,6 +75,28 @@ Task<Status> SelectReader::read(std::vector<ReadRange> ranges) {
   co_return Status{};
 }
 
+Task<Result<bool>> SelectReader::sort(std::vector<ReadRange> ranges, SortedPieces& sorted) {
+  sorting_ = &sorted;
+  const Status status = co_await read(std::move(ranges));
+  sorting_ = nullptr;
+  CO_TRY_STATUS(status);
+  co_return !std::exchange(stops_, false);
+}
+
+Status SelectReader::add_to_sort(const series::Piece& piece) {
+  if (!request_.bound.where.filter.matches_tags(input_)) return {};
+  Bytes key;
+  TRY_STATUS(plan_.group_plan()->append_line(input_, run_.state(), key));
+  sorting_->add(key, piece);
+  return {};
+}
+
+Status SelectReader::take_sorted(const series::Piece& piece, Seconds now) {
+  tags_time_ = now;
+  TRY_STATUS(take(piece, nullptr));
+  return end_partition();
+}
+
 Task<Status> SelectReader::read_matching(ReadRange range) {
   constexpr size_t kSlicesInBatch = 512;
   const size_t batch_max = kSlicesInBatch / std::max<size_t>(range.slices.size(), 1) + 1;
@@ -109,6 +132,7 @@ Task<Status> SelectReader::read_pieces(const series::Scan& scan, std::vector<Byt
     if (piece && *piece == nullptr) break;
     status = piece ? take(**piece, matching) : fail(piece.error());
     if (status && skips_partition_) read->skip_partition();
+    if (status && sorting_ != nullptr && sorting_->records.is_full()) stops_ = !co_await sorting_->records.spill();
   }
   if (const SeriesReadCounts counts = read->counts(); matching == nullptr) {
     counts_.rows += counts.rows;
@@ -137,6 +161,7 @@ Status SelectReader::take(const series::Piece& piece, std::vector<Bytes>* matchi
       stops_ = matching->size() >= matching_max_ || matching->size() * piece.prefix.size() > kScanBytesCharged / 4;
       return {};
     }
+    if (sorting_ != nullptr) return add_to_sort(piece);
     TRY_STATUS(open_partition());
   }
   if (skips_partition_ || stops_) return {};
@@ -153,7 +178,7 @@ Status SelectReader::set_tags(BytesView prefix, BytesView static_row) {
   skips_partition_ = had_row_ = false;
   input_.partition(key_parts_);
   input_.no_row();
-  return input_.static_row(static_row_, request_.now);
+  return input_.static_row(static_row_, tags_time_);
 }
 
 Status SelectReader::open_partition() {
@@ -164,7 +189,7 @@ Status SelectReader::open_partition() {
 
 Status SelectReader::end_partition() {
   if (!std::exchange(is_open_, false) || stops_ || skips_partition_ || had_row_ || !plan_.static_only_rows()) return {};
-  if (static_row_.empty() || !row_is_live(static_row_, request_.now)) return {};
+  if (static_row_.empty() || !row_is_live(static_row_, tags_time_)) return {};
   return request_.bound.where.filter.tests_only_tags() ? take_row({}) : Status{};
 }
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "core/cql/groups/scan_plan.h"
+#include "core/query/groups/sorted_pieces.h"
 #include "core/query/live_rows.h"
 #include "core/query/select_steps.h"
 
@@ -30,6 +31,10 @@ class SelectReader {
 
   Status resume();
   Task<Status> read(std::vector<ReadRange> ranges);
+  // Puts the matching pieces into `sorted` instead of handing them over. False: it has no room for them.
+  Task<Result<bool>> sort(std::vector<ReadRange> ranges, SortedPieces& sorted);
+  Status take_sorted(const series::Piece& piece, Seconds now);
+  uint32_t page_rows() const { return page_rows_; }
   uint64_t rows_wanted() const { return std::min(state_.remaining, rows_left_in_page_); }
   Status count_result_row();  // that was appended to `cells_`
   RowsResult take_page();
@@ -59,10 +64,13 @@ class SelectReader {
   Status take(const series::Piece& piece, std::vector<Bytes>* matching);
   Status take(const LiveItem& item, LiveRows& rows);
   Status set_tags(BytesView prefix, BytesView static_row);
+  Status add_to_sort(const series::Piece& piece);
   Status open_partition();
   Status end_partition();
 
   MemoryShare answer_;
+  SortedPieces* sorting_ = nullptr;
+  Seconds tags_time_ = request_.now;
   uint32_t page_rows_ = 0;
   size_t matching_max_ = 0;
   bool is_open_ = false;
