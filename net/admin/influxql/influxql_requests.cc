@@ -6,7 +6,6 @@
 #include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/base/utf8.h"
-#include "core/env/task_group.h"
 #include "core/features/influxql/influxql_spec.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/names.h"
@@ -22,6 +21,7 @@
 #include "net/admin/influx_startup_requests.h"
 #include "net/admin/influxql/query_places.h"
 #include "net/admin/influxql/read_pace.h"
+#include "net/admin/influxql/response_pipe.h"
 #include "net/admin/influxql/result_encoder.h"
 #include "net/admin/influxql/value_text.h"
 #include "net/http/limits.h"
@@ -36,7 +36,7 @@ using influxql::Statement;
 using Kind = Statement::Kind;
 
 constexpr size_t kChunkRows = 10'000, kErrorHeaderBytesMax = 1024, kAuditedBytesMax = 1000;
-// How long a query may wait for its client in one turn before it is parked, or ended if there is no room and new queries wait.
+// How long a query may wait for its client before it is parked or spools its response, or is ended if it can do neither and new queries wait.
 constexpr Duration kParkAfter = millis(20), kEndAfter = seconds(1);
 // For a statement whose table was replaced before any of its rows were sent.
 constexpr int kRetriesMax = 20;
@@ -112,14 +112,18 @@ class QueryRequest final : influxql::ResultSink {
                  .policy = input(request, "rp"),
                  .address = host_of(request.peer)},
         memory_(queue.places.place_bytes()),
-        context_{.clock = clock_, .deadline = clock_.now() + seconds(kInfluxqlSecondsMax), .memory = &memory_} {
-    MUST(request.responder != nullptr);
+        context_{.clock = clock_, .deadline = clock_.now() + seconds(kInfluxqlSecondsMax), .memory = &memory_},
+        pipe_(node.env(), *request.responder) {
     if (style_.is_csv) response_.content_type = "text/csv";
     if (style_.is_csv) fallback_.lowest = Consistency::quorum;
   }
 
   Task<Response> respond() {
-    if (startup_statement(request_)) co_return co_await run_all();
+    if (startup_statement(request_)) {
+      Response response = co_await run_all();
+      co_await pipe_.drain();
+      co_return response;
+    }
     const size_t bytes = request_.query.size() + request_.body.size();
     if (queue_.requests == kInfluxqlQueuedMax || queue_.bytes + bytes > kInfluxqlQueuedBytesMax)
       co_return reject({Errc::overloaded, "the queue of InfluxQL queries is full: refresh fewer panels at once"});
@@ -129,12 +133,14 @@ class QueryRequest final : influxql::ResultSink {
     ++queue_.not_started;
     co_await queue_.places.acquire();
     --queue_.not_started;
+    has_place_ = true;
     co_await pause_for_writes();
     if (waits) request_.responder->check_client();
     Response response = co_await run_all();
     queue_.pace->charge(working_since_, clock_.now());
     co_await Executor::current()->yield_if_due();
     queue_.places.release();
+    co_await pipe_.drain();
     --queue_.requests;
     queue_.bytes -= bytes;
     co_return response;
@@ -265,39 +271,31 @@ class QueryRequest final : influxql::ResultSink {
     constexpr size_t kSteps = 256, kTreeBytesPerByte = 32;
     size_t taken = 0;
     while (taken < memory_.bytes() && memory_.short_of(memory_.bytes() - taken)) taken += memory_.bytes() / kSteps;
-    return taken + kTreeBytesPerByte * text_.size() + 3 * response_.body.size();
+    return taken + kTreeBytesPerByte * text_.size() + 4 * response_.body.size();
   }
 
-  Task<void> transmit(std::optional<Status>& sent, Event& ended) {
-    sent = co_await request_.responder->send(response_);
-    ended.notify_all();
-  }
-
-  // Other queries run while the client is slow.
+  // Other queries run while the client is slow. Parking comes first, because it writes nothing.
   Task<Status> send_piece() {
-    std::optional<Status> sent;
-    Event ended;
-    TaskGroup sending;
-    sending.spawn(transmit(sent, ended));
-    size_t parked_bytes = 0;
-    while (!sent && parked_bytes == 0) {
-      const Instant since = clock_.now();
-      if (const size_t bytes = held_bytes(); waited_.nanos >= kParkAfter.nanos && queue_.places.park(bytes)) {
-        parked_bytes = bytes;
+    if (!has_place_) co_await pipe_.drain();
+    while (pipe_.is_busy()) {
+      is_slow_ |= waited_.nanos >= kParkAfter.nanos;
+      if (const size_t bytes = held_bytes(); is_slow_ && !pipe_.is_spooling() && queue_.places.park(bytes)) {
+        co_await pipe_.drain();
+        co_await queue_.places.resume(bytes);
+        waited_ = {};
+      } else if (is_slow_ && co_await pipe_.spool(response_.body)) {
+        co_return pipe_.status();
       } else if (waited_.nanos >= kEndAfter.nanos && queue_.not_started != 0) {
         request_.responder->cancel();
-        break;
+        co_await pipe_.drain();
       } else {
-        co_await ended.wait_until(since + kParkAfter);
+        const Instant since = clock_.now();
+        co_await pipe_.became_idle().wait_until(since + kParkAfter);
         waited_.nanos += (clock_.now() - since).nanos;
       }
     }
-    co_await sending.join();
-    if (parked_bytes != 0) {
-      co_await queue_.places.resume(parked_bytes);
-      waited_ = {};
-    }
-    co_return sent.value_or(Status{});
+    pipe_.send(response_);
+    co_return pipe_.status();
   }
 
   Task<Status> write(const influxql::SeriesHead& head, bool begins_series, ResultEncoder::Rows rows) override {
@@ -344,15 +342,17 @@ class QueryRequest final : influxql::ResultSink {
   influxql::RunOptions options_;
   MemoryBudget memory_;
   RequestContext context_;
+  ResponsePipe pipe_;
   std::string text_, warning_;
   LevelFallback fallback_;  // unless the client asks for a level
   Duration waited_{};       // for the client, in this turn
   Response response_;
   Instant working_since_ = clock_.now();
-  bool has_sent_ = false, is_audited_ = false;
+  bool has_sent_ = false, is_audited_ = false, has_place_ = false, is_slow_ = false;
 };
 
 Task<Response> query(Node& node, Queue& queue, const Request& request, const Identity& who) {
+  MUST(request.responder != nullptr);
   QueryRequest running(node, queue, request, who);
   co_return co_await running.respond();
 }

@@ -51,3 +51,15 @@ def stalled_readers_are_dropped() -> None:
                 raise AssertionError("the transfer succeeded")
             except (http.client.IncompleteRead, ConnectionResetError):
                 pass
+
+
+@test
+def slow_readers_hold_up_nobody() -> None:
+    """More clients pause than the query memory has room for. Another query runs, and then each gets its whole answer."""
+    with Server() as node:
+        write_megabyte(node)
+        statements = MEGABYTE * 8 + " " * 60_000  # a long text counts as much memory
+        whole = send(node, statements).getresponse().read()
+        paused = [send(node, statements).getresponse() for _ in range(5)]
+        assert values(ask(node, "SELECT count(text) FROM big", epoch="s")) == [[0, 100]]
+        assert all(response.read() == whole for response in paused)
