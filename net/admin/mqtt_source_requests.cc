@@ -200,7 +200,8 @@ SetupKind mqtt_source_kind() {
                  .addresses = {"url"}};
   kind.list = [](const CatalogState& state) {
     JsonBody list = JsonBody::array();
-    for (const ingest::MqttSource& source : ingest::sources_in(*state.entries)) list.push_back(source_json(source));
+    for (const ingest::MqttSource& source : ingest::sources_in(*state.entries))
+      list.emplace_back(source_json(source))["id"] = source.generated_id;
     return list;
   };
   kind.put = [](setup::Draft& draft, const JsonBody& body) -> Status {

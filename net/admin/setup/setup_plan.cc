@@ -63,7 +63,7 @@ Status check_rollup_sources(const SetupPlanner& planner, const Schema& before) {
 }
 
 Fact rule_fact(const SetupKind& kind, const JsonBody& listed) {
-  return fact_of({title_of(kind, listed), toml_value(member_of(listed, "id"))});
+  return fact_of({title_of(kind, listed), member_of(listed, "id").dump()});
 }
 
 JsonBody rule_titled(const SetupKind& kind, const JsonBody& rules, const std::string& title) {

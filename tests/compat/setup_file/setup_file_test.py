@@ -229,16 +229,20 @@ def warnings() -> None:
 def pruning() -> None:
     """Pruning removes only the rules that a file has created"""
     with new_box() as box:
-        done(box.apply(box.plant))
+        names = [f"health{n}" for n in range(20)]  # their IDs are random, and some have the highest bit set
+        done(box.apply(box.plant + "".join(f"[[alert]]\nname = '{name}'\nkind = 'health'\n" for name in names)))
+        done(box.run("mqtt", "source", "remove", "broker"))
+        done(box.run("mqtt", "source", "add", "broker", "--url", tomllib.loads(box.plant)["mqtt_source"][0]["url"]))
         done(box.run("mqtt", "add", "mine/{room}", "--table", "plant.readings"))
-        done(box.run("alert", "remove", "warm"))
-        done(box.run("alert", "add", "warm", "--health", "warn"))
+        for name in names:
+            done(box.run("alert", "remove", name))
+            done(box.run("alert", "add", name, "--health", "warn"))
         assert box.changes(box.export()) == [] and box.changes("") == []
         refused(box.apply("", "--prune"), "empty")
         refused(box.apply("revision = 1", "--prune"), "discard-backlog")
         done(box.apply('allow = ["discard-backlog"]', "--prune"))
         left = {name: len(items) for name, items in tomllib.loads(box.export()).items()}
-        assert left == {"keyspace": 1, "type": 1, "table": 3, "index": 1, "mqtt_rule": 1, "alert": 1}, left
+        assert left == {"keyspace": 1, "type": 1, "table": 3, "index": 1, "mqtt_rule": 1, "mqtt_source": 1, "alert": len(names)}, left
 
 
 @test
