@@ -110,7 +110,8 @@ Status take_references(JsonBody& given, SetupItem& item) {
     const std::string name(path);
     if (value.size() != 1 || !member_of(value, "file").is_string())
       return item.error('"' + name + R"(" is a secret: put it into a file, and write { file = "NAME" })");
-    if (!is_secret_file_name(item.secret_files[name] = string_of(value, "file")))
+    item.secret_files[name] = string_of(value, "file");
+    if (!is_secret_file_name(item.secret_files[name]))
       return item.error("the file of \"" + name +
                         "\" must have a plain name of letters, digits, dots, hyphens and underscores: put it into the "
                         "directory of secrets");
