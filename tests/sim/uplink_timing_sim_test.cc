@@ -86,6 +86,41 @@ Task<void> future_rows_are_skipped(Scene& scene) {
   co_await scene.end();
 }
 
+// The seed's bits choose an interval, a flush, an eviction and a power cut.
+Task<void> failing_rows_are_passed(Scene& scene, uint64_t seed) {
+  scene.gateway.shards = 1;
+  UplinkSettings settings = timed_site((seed & 1) * 2);
+  settings.keep_bytes = 1;
+  co_await scene.begin(settings);
+  for (const int round : {0, 1}) {
+    scene.weather.is_down = true;
+    const int first = round * 400;
+    co_await write_rows(scene, first, first + 300, "bad");
+    if ((seed & 6) != 0) co_await flush(scene.gateway);
+    co_await write_rows(scene, first + 300, first + 310);
+    if ((seed & 4) != 0) {
+      co_await flush(scene.gateway);
+      co_await compact(scene.gateway);
+      co_await scene.gateway.sleep(seconds(90));
+    }
+    scene.weather = {.refused = "bad", .refusal = {Errc::io, "WriteFailure"}};
+    co_await scene.gateway.sleep(seconds(100));
+    co_await write_rows(scene, first + 310, first + 320);
+    co_await scene.gateway.sleep(seconds((seed & 4) != 0 ? 700 : 310));
+    CHECK_EQ(co_await scene.cloud.rows("hub.t"), 20 * (round + 1));
+  }
+  if ((seed & 8) != 0) {
+    co_await scene.gateway.lose_power(seed);
+    co_await scene.dial();
+  }
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await scene.cloud.rows("hub.t"), 640);
+  const UplinkReport report = (co_await scene.uplink()).report;
+  CHECK_EQ(report.losses.rows + report.refused_rows, 0);
+  co_await scene.end();
+}
+
 Task<void> progress_follows_rows(Scene& scene) {
   scene.gateway.shards = 1;
   scene.cloud.progress.emplace();
@@ -150,6 +185,13 @@ TEST_CASE("sim: correct rows pass an uplink's rows from the future, which arrive
     INFO(seed);
     Scene scene(seed + 1);
     scene.gateway.world.run(future_rows_arrive(scene, seed));
+  }
+}
+TEST_CASE("sim: correct rows pass hundreds of an uplink's failing rows, which arrive later") {
+  for (const uint64_t seed : {0, 1, 4, 8, 11, 12}) {
+    INFO(seed);
+    Scene scene(seed + 1);
+    scene.gateway.world.run(failing_rows_are_passed(scene, seed));
   }
 }
 TEST_CASE("sim: one skip sets all of an uplink's rows from the future aside") { play(1, future_rows_are_skipped); }

@@ -32,6 +32,7 @@ struct UplinkRow : TargetRow {
     bool failed_among_accepted = false;
     bool is_overtaken =
         false;  // it fails while the target takes others, and does not merely wait for its retry after an outage
+    bool is_sample = false;  // it stayed when others were deferred, to show when the target takes such rows
     uint32_t failures = 0;
     uint8_t strikes = 0, unanswered = 0;
   } attempts;

@@ -61,10 +61,11 @@ Status BacklogReader::choose_mapper(const TableRef& written) {
   return {};
 }
 
-// Of those with writes, not copies.
+// Of those with new writes, not copies or retries.
 WriteQueue::Number BacklogReader::first_unread_segment() const {
   for (const auto& [number, segment] : table_.queue.segments())
-    if (segment.has_spilled && !segment.is_held() && !segment.file.is_copy && segment.stage != ReadStage::sends_all)
+    if (segment.has_spilled && !segment.is_held() && !segment.file.is_copy && !segment.is_retry &&
+        segment.stage != ReadStage::sends_all)
       return number;
   return UINT64_MAX;
 }
@@ -120,21 +121,22 @@ Status BacklogReader::read_write(RowPage& page, WriteQueue::Number number) {
 
 // --- segments -----------------------------------------------------------------------------------------------------------
 
-// Finishing a file frees its space, so that comes before starting another. Copies come last.
+// Finishing a file frees its space, so that comes before starting another. Copies and retries come last.
 std::optional<BacklogReader::OpenSegment> BacklogReader::next_segment(const RowPage& page) const {
   WriteQueue::Number last = page.is_ordered ? first_unread_segment() : UINT64_MAX;
   if (last != UINT64_MAX)
     for (const auto& [number, write] : table_.queue.buffer())
       if (!write.is_taken) last = std::min(last, write.segment - 1);
-  for (const bool is_copy : {false, true}) {
+  for (const bool is_late : {false, true}) {
     std::optional<OpenSegment> early;
     for (const auto& [number, segment] : table_.queue.segments()) {
       if (!segment.is_readable() || (segment.is_file() && !segment.file.owed.is_counted) ||
-          segment.file.is_copy != is_copy || segment.stage == ReadStage::sends_all || number > last)
+          (segment.file.is_copy || segment.is_retry) != is_late || segment.stage == ReadStage::sends_all ||
+          number > last)
         continue;
-      if (!page.placement ||
-          (segment.stage == ReadStage::awaits_peers &&
-           replicas_.have_all_passed(page.placement->ring(), segment.file.owed.rows, segment.flushed_at, is_copy)))
+      if (!page.placement || (segment.stage == ReadStage::awaits_peers &&
+                              replicas_.have_all_passed(page.placement->ring(), segment.file.owed.rows,
+                                                        segment.flushed_at, segment.file.is_copy)))
         return OpenSegment{number};
       if (!early && segment.stage == ReadStage::reads_own) early = {number, true};
     }
@@ -318,7 +320,43 @@ Task<std::optional<TargetRow>> BacklogReader::read_static_row(const TargetRow& o
   co_return found;
 }
 
+// --- deferred rows ------------------------------------------------------------------------------------------------------
+
+// A scan keeps its stored cursor before them, and does not end.
+void BacklogReader::defer(UplinkRows rows) {
+  const auto is_scanned = [](const UplinkRow& row) { return row.place.tier == Tier::table; };
+  for (const UplinkRow& row : rows) {
+    if (!is_scanned(row) || row.place.is_early) continue;
+    scan_.deferred_page = std::min(scan_.deferred_page.value_or(UINT64_MAX), row.place.position);
+    scan_.deferred_rows += row.counts ? 1 : 0;
+  }
+  std::erase_if(rows, is_scanned);
+  table_.defer(std::move(rows));
+}
+
+bool BacklogReader::is_scan_awaited() const {
+  return scan_.stage == ReadStage::sends_all && !scan_.pages.empty() && table_.backfill.has(WriteRange::State::due);
+}
+
+bool BacklogReader::is_midway() const {
+  return table_.is_reading() || (scan_.deferred_page && scan_.stage != ReadStage::sends_all);
+}
+
+void BacklogReader::resume_deferred(Instant since) {
+  table_.queue.resume_deferred(since);
+  if (scan_.deferred_page || is_scan_awaited()) table_.backfill.begin_scan();
+}
+
 // --- positions ----------------------------------------------------------------------------------------------------------
+
+bool BacklogReader::has_unread_rows() const {
+  const auto is_unread = [](const auto& one) {
+    return one.second.has_spilled && one.second.stage != ReadStage::sends_all;
+  };
+  return (table_.backfill.has_work() && scan_.stage != ReadStage::sends_all) ||
+         std::ranges::any_of(table_.queue.segments(), is_unread) ||
+         std::ranges::any_of(table_.queue.buffer(), [](const auto& one) { return !one.second.is_taken; });
+}
 
 Instant BacklogReader::unread_since(bool with_backfill) const {
   Instant oldest = kNever;
@@ -365,6 +403,7 @@ RowIndexes BacklogReader::advance(const UplinkRows& in_flight) {
   std::map<WriteQueue::Number, Pending> of_segments;
   Pending of_scan;
   std::set<uint64_t> open_pages;
+  if (scan_.deferred_page) open_pages.insert(*scan_.deferred_page);
   RowIndexes obsolete;
   for (size_t i = 0; i < in_flight.size(); ++i) {
     const UplinkRow::Place& place = in_flight[i].place;

@@ -41,6 +41,14 @@ class BacklogReader {
   bool has_sent_own_backfill() const { return scan_.stage >= ReadStage::awaits_peers; }
   Task<std::optional<TargetRow>> read_static_row(const TargetRow& of_partition);  // as the table has it now
 
+  void defer(UplinkRows rows);  // REQUIRES: they are in flight
+  uint64_t deferred_rows() const { return table_.queue.deferred().rows + scan_.deferred_rows; }
+  bool has_deferred() const { return table_.queue.deferred() != RowSpan{} || scan_.deferred_page.has_value(); }
+  bool is_scan_awaited() const;         // it has yielded all its rows, and other ranges wait for its end
+  bool is_midway() const;               // through a segment or a scan
+  void resume_deferred(Instant since);  // then rewind()
+
+  bool has_unread_rows() const;
   Instant unread_since(bool with_backfill) const;  // the arrival of the oldest write that is still to be yielded
   Instant arrival_of(const UplinkRow& row) const;
 
@@ -56,6 +64,8 @@ class BacklogReader {
     TableCursor next{};
     uint64_t last_page = 0;
     std::map<uint64_t, TableCursor> pages{};  // where those of the second read begin that have rows in flight
+    std::optional<uint64_t> deferred_page{};  // the first with deferred rows, which stays in `pages`
+    uint64_t deferred_rows = 0;
   };
 
   bool yield(RowPage& page, const RowMapper& mapper, const OwedChange& owed, UplinkRow::Place place,

@@ -50,7 +50,7 @@ class TableBacklog {
   void flushed(const Memtable* memtable, const WaitingFile& file);
   void add(WaitingFile file);
   void settle(const UplinkRows& rows, bool keeps_history);
-  void defer(UplinkRows rows);  // REQUIRES: they are in flight, and not from the second read of the table
+  void defer(UplinkRows rows);  // REQUIRES: they are in flight, and not from a scan of the table
   void set_missing_columns(std::vector<std::string> names, std::string refusal);
 
   // --- segments ---------------------------------------------------------------------------------------------------------

@@ -248,17 +248,42 @@ void WriteQueue::defer_spilled(Number segment, const RowSpan& row) {
   defer_in(segments_.at(segment), row, segments_.at(segment).before);
 }
 
-bool WriteQueue::resume_deferred() {
+// Otherwise both the buffer and the file would yield their rows.
+void WriteQueue::spill_taken_writes(Number number) {
+  Segment& segment = segments_.at(number);
+  MUST(segment.has_spilled);
+  for (auto at = buffer_.begin(); at != buffer_.end();) {
+    const BufferedWrite& write = at->second;
+    if (write.segment != number || !write.is_taken) {
+      ++at;
+      continue;
+    }
+    segment.file.owed.rows.add(write.owed());
+    segment.file.owed.from = std::min(segment.file.owed.from, write.rows.first);
+    segment.before = std::min(segment.before, write.before);
+    at = erase(at);
+  }
+}
+
+bool WriteQueue::resume_deferred(Instant since) {
   bool has_resumed = false;
   for (auto& [number, segment] : segments_) {
-    if (!segment.has_deferred() || segment.has_spilled) continue;
+    if (!segment.has_deferred()) continue;
+    UplinkFileProgress owed{.rows = segment.deferred, .from = segment.deferred.first};
+    if (segment.has_spilled) {
+      owed.rows.add(segment.file.owed.rows);
+      owed.from = std::min(owed.from, segment.file.owed.from);
+    }
+    segment.file.owed = owed;
+    segment.before = segment.has_spilled ? std::min(segment.before, segment.deferred_before) : segment.deferred_before;
+    segment.is_retry = segment.is_file() && (!segment.has_spilled || segment.stage == ReadStage::sends_all);
+    segment.spilled_at = std::min(segment.is_retry ? kNever : segment.spilled_at, since);
     has_resumed = segment.has_spilled = true;
-    segment.before = segment.deferred_before;
-    segment.file.owed = {.rows = segment.deferred, .from = segment.deferred.first};
     segment.deferred = {};
     segment.stage = ReadStage::reads_own;
     segment.own_cursor = segment.read_cursor = {};
     segment.own_position = segment.read_position = 0;
+    spill_taken_writes(number);
   }
   return has_resumed;
 }

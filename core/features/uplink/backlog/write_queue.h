@@ -86,6 +86,7 @@ class WriteQueue {
     Instant spilled_at = kNever;              // when the first spilled write arrived
     RowSpan deferred{};                       // rows that were read, and have to be read again later
     LogPosition deferred_before{};
+    bool is_retry = false;  // a file whose rows have all been tried, so later writes need not wait for it
     bool has_deferred() const { return deferred.first <= deferred.last; }
     bool is_held() const { return held_since != kNever; }
     bool is_sealed() const { return first_collected.raw != 0 && !is_held(); }
@@ -129,7 +130,8 @@ class WriteQueue {
   // Call one of these before settling a row that stays owed. It then takes no memory, and causes no flush.
   void defer_write(Number write, const RowSpan& row);
   void defer_spilled(Number segment, const RowSpan& row);
-  bool resume_deferred();  // of the segments whose other spilled rows are settled; false if there are none
+  // The reader must start again. `since`: when the oldest of them arrived that the target can expect. False if there are none.
+  bool resume_deferred(Instant since = kNever);
   RowSpan deferred() const;
 
   LogPosition cursor() const;
@@ -143,6 +145,7 @@ class WriteQueue {
  private:
   std::map<Number, Segment>::iterator segment_of(const Memtable* memtable);
   std::map<Number, BufferedWrite>::iterator erase(std::map<Number, BufferedWrite>::iterator write);
+  void spill_taken_writes(Number number);
   void merge_segments_of(const Memtable* memtable);
 
   size_t buffer_bytes_max_, buffer_bytes_ = 0;

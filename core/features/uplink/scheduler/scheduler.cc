@@ -24,9 +24,13 @@ constexpr uint8_t kUnansweredMax = 3;  // connections that broke with only this 
 constexpr size_t kEvidenceBytesMax = 64u << 10;
 constexpr Duration kEvidenceAge =
     seconds(3600);  // an older row may have been deleted on the target, and its tombstone purged
-constexpr Duration kBackoffLeast = seconds(1);
+constexpr Duration kBackoffLeast = seconds(1), kBackoffWhenStuck = seconds(8);
+constexpr Duration kResumeAfterLeast = seconds(600), kResumeAfterMost = seconds(int64_t{2} * 86400);
+constexpr size_t kRejectedHashesMax = 2048;
 
 bool breaks_connections(const UplinkRow& row) { return row.attempts.unanswered >= kUnansweredMax; }
+
+bool may_be_at_fault(const UplinkRow& row) { return row.has_failed() && row.attempts.blame != Blame::target; }
 
 // The backfill ledger counts the rows that expire in their table.
 RowFate fate_of_accepted(const UplinkRow& row, const RowBatch& batch, Seconds wall) {
@@ -54,12 +58,20 @@ void UplinkScheduler::share_among(size_t tables) {
   if (is_unrestrained) rows_at_once_ = rows_max_;
 }
 
-RowQuota UplinkScheduler::room() const {
-  RowQuota fresh{rows_max_, window_bytes_}, failed{kFailedRowsMax, bytes_max_};
-  for (const UplinkRow& row : rows_) (row.has_failed() ? failed : fresh).use(row);
+bool UplinkScheduler::is_full_of_failures() const {
+  RowQuota failed{kFailedRowsMax, bytes_max_};
+  for (const UplinkRow& row : rows_)
+    if (row.has_failed()) failed.use(row);
   // A few rows that are larger than the whole window must not stop their table.
   constexpr size_t kAlwaysPassed = 2;
-  return failed.any() || failed.rows + kAlwaysPassed >= kFailedRowsMax ? fresh : RowQuota{};
+  return !failed.any() && failed.rows + kAlwaysPassed < kFailedRowsMax;
+}
+
+RowQuota UplinkScheduler::room() const {
+  RowQuota fresh{rows_max_, window_bytes_};
+  for (const UplinkRow& row : rows_)
+    if (!row.has_failed()) fresh.use(row);
+  return is_full_of_failures() ? RowQuota{} : fresh;
 }
 
 void UplinkScheduler::add(UplinkRow row) {
@@ -113,6 +125,11 @@ RowIndexes UplinkScheduler::due(Instant now) const {
     const size_t most = is_recovering_ ? rows_at_once_ : std::min(rows_at_once_, kRetriedRowsMax);
     for (const auto& [failures, i] : failed)
       if (selection.size() < most && !breaks_connections(rows_[i])) selection.push_back(i);
+  } else if (is_overtaking_ && (deferral_.is_skipped || is_full_of_failures())) {
+    // Before a row is deferred or skipped, it gets an attempt while the target works.
+    for (size_t i = 0; i < rows_.size() && selection.size() < rows_at_once_; ++i)
+      if (may_be_at_fault(rows_[i]) && !rows_[i].attempts.is_overtaken && !breaks_connections(rows_[i]))
+        selection.push_back(i);
   }
   for (size_t i = 0; i < rows_.size() && selection.size() < rows_at_once_; ++i)
     if (!rows_[i].has_failed()) selection.push_back(i);
@@ -122,10 +139,13 @@ RowIndexes UplinkScheduler::due(Instant now) const {
 UplinkScheduler::Exchange UplinkScheduler::prepare(const RowIndexes& selection, const TargetTraits& target,
                                                    Instant now) const {
   Exchange exchange;
-  const auto was_invalid = [this](size_t i) {
-    return rows_[i].attempts.blame == Blame::row || rows_[i].times.newest >= doubted_from_;
+  const bool is_sorting = deferral_.is_skipped || is_full_of_failures();
+  const auto needs_evidence = [&](size_t i) {
+    const UplinkRow& row = rows_[i];
+    return row.attempts.blame == Blame::row || row.times.newest >= doubted_from_ ||
+           (is_sorting && may_be_at_fault(row) && !breaks_connections(row));
   };
-  if (evidence_ && now < evidence_at_ + kEvidenceAge && std::ranges::any_of(selection, was_invalid))
+  if (evidence_ && now < evidence_at_ + kEvidenceAge && std::ranges::any_of(selection, needs_evidence))
     exchange = {{RowBatch{{&*evidence_}}}, {RowIndexes{}}};
   struct OpenBatch {
     const UplinkRow* first = nullptr;
@@ -175,6 +195,7 @@ void UplinkScheduler::note_accepted(const Exchange& exchange, const Facts& facts
       tally.outcome.unsent_deletions += batch.has_unsent_deletion ? 1 : 0;
       tally.outcome.has_accepted |= !batch.is_omitted;
       tally.has_advanced |= row.has_failed();
+      deferral_.has_accepted_sample |= row.attempts.is_sample && row.times.has_values && !batch.is_omitted;
       if (!row.times.has_values || batch.is_omitted) continue;  // a full target still accepts deletions
       tally.has_evidence = true;
       if (row.bytes <= kEvidenceBytesMax) evidence = &row;
@@ -257,10 +278,14 @@ UplinkScheduler::Outcome UplinkScheduler::settle(const Exchange& exchange, const
   }
   if (!facts.link) note_unanswered(exchange, facts.link.error(), tally);
   adapt(tally, facts.now);
+  const bool was_overtaking = is_overtaking_;
   is_overtaking_ = tally.has_evidence || (is_overtaking_ && tally.had_failed_rows && !tally.has_new_failure);
-  for (const RowIndexes& rows : exchange.rows)
-    for (const size_t i : rows) rows_[i].attempts.failed_among_accepted = is_overtaking_;
+  is_stuck_ = tally.has_retried && !tally.has_evidence && backoff_ >= kBackoffWhenStuck;
+  for (size_t b = 0; b < exchange.batches.size(); ++b)
+    if (exchange.batches[b].answer || tally.outcome.has_row_broken_link)
+      for (const size_t i : exchange.rows[b]) rows_[i].attempts.failed_among_accepted = is_overtaking_;
   tally.outcome.rows = remove(tally.leaving);
+  remember_rejected(tally.outcome);
   for (UplinkRow& row : rows_)
     row.attempts.is_overtaken = is_overtaking_ && row.has_failed() && row.attempts.failed_among_accepted;
   // The target has recovered, so new rows must not overtake those that wait for it.
@@ -268,6 +293,9 @@ UplinkScheduler::Outcome UplinkScheduler::settle(const Exchange& exchange, const
     return row.has_failed() && row.attempts.blame == Blame::target && !row.attempts.failed_among_accepted;
   };
   if (tally.has_evidence && !tally.has_retried && std::ranges::any_of(rows_, awaits_recovery)) retry_at_ = facts.now;
+  // A retry shows at once whether the target still takes other rows.
+  if (was_overtaking && !is_overtaking_ && is_full_of_failures() && std::ranges::any_of(rows_, may_be_at_fault))
+    retry_at_ = facts.now;
   return std::move(tally.outcome);
 }
 
@@ -288,51 +316,98 @@ void UplinkScheduler::adapt(const Tally& tally, Instant now) {
   }
 }
 
-// A scan cannot defer a row. It rejects it instead, and the table keeps it for `uplink copy`.
-UplinkScheduler::FutureRows UplinkScheduler::remove_future_rows(const FutureFacts& facts) {
+// --- rows that would hold up others -------------------------------------------------------------------------------------
+
+// The earliest stay, because the target will take them first.
+RowIndexes UplinkScheduler::surplus_future_rows(const DeferralFacts& facts) {
   if (to_seconds(doubted_from_) < facts.wall) doubted_from_ = Timestamp{INT64_MAX};
   // Otherwise this node's clock may be behind, and the target may fail for another reason.
   const auto is_confirmed = [](const UplinkRow::Attempts& attempts) {
     return attempts.is_overtaken || attempts.why.contains("ahead of") || attempts.why.contains("in the future");
   };
-  const auto is_rejected = [&facts](const UplinkRow& row) {
-    return facts.is_skipping || (row.place.tier == UplinkRow::Place::Tier::table && !row.place.is_early);
-  };
   std::multimap<Timestamp, size_t> future;
   for (size_t i = 0; i < rows_.size(); ++i) {
     const UplinkRow& row = rows_[i];
     if (row.has_failed() && row.attempts.strikes == 0 && is_from_future(row, facts.wall) &&
-        (is_confirmed(row.attempts) || facts.is_skipping || (facts.is_clock_trusted && !is_rejected(row))))
+        (is_confirmed(row.attempts) || facts.is_clock_trusted))
       future.emplace(row.times.newest, i);
   }
-  RowIndexes leaving;
-  size_t kept = 0;
-  for (const auto& [timestamp, i] : future) {
-    if (kept == kFutureRowsMax || facts.is_skipping || (facts.is_scan_awaited && is_rejected(rows_[i])))
-      leaving.push_back(i);
-    else
-      ++kept;
+  RowIndexes surplus;
+  if (future.size() <= kFutureRowsMax) return surplus;
+  for (size_t seen = 0; const auto& [timestamp, i] : future) {
+    rows_[i].attempts.is_sample = ++seen <= kFutureRowsMax;
+    if (rows_[i].attempts.is_sample) continue;
+    surplus.push_back(i);
+    if (rows_[i].attempts.blame == Blame::row) doubted_from_ = std::min(doubted_from_, timestamp);
   }
-  FutureRows result{.are_failing = kept > 0};
-  for (UplinkRow& row : remove(leaving)) {
-    if (row.attempts.blame == Blame::row) doubted_from_ = std::min(doubted_from_, row.times.newest);
-    UplinkRows& rows = is_rejected(row) ? result.rejected.rows : result.deferred;
-    rows.push_back(std::move(row));
-  }
-  result.rejected.fates.assign(result.rejected.rows.size(), RowFate::rejected);
-  return result;
+  return surplus;
 }
 
-UplinkScheduler::Outcome UplinkScheduler::skip(bool is_requested) {
-  if (!is_requested && skipped_tables_.empty()) return {};
+// The latest stay, so that a row with a passing fault has some retries. One with a strike is about to be rejected.
+RowIndexes UplinkScheduler::surplus_failed_rows() {
+  RowQuota samples = RowQuota{kFailedRowsMax, bytes_max_}.half();
+  RowIndexes surplus;
+  for (size_t i = rows_.size(); i-- > 0;) {
+    UplinkRow& row = rows_[i];
+    if (!may_be_at_fault(row) || row.attempts.strikes > 0 || !(row.attempts.is_overtaken || is_stuck_)) continue;
+    const bool is_first = samples.rows == kFailedRowsMax / 2;
+    samples.use(row);
+    row.attempts.is_sample = is_first || samples.any();
+    if (row.attempts.is_sample) continue;
+    surplus.push_back(i);
+    deferral_.has_unproven_rows |= !row.attempts.is_overtaken;
+  }
+  is_stuck_ = false;
+  return surplus;
+}
+
+UplinkRows UplinkScheduler::defer(const DeferralFacts& facts) {
+  RowIndexes surplus = surplus_future_rows(facts);
+  if (surplus.empty() && facts.is_room_awaited && is_full_of_failures()) surplus = surplus_failed_rows();
+  if (surplus.empty()) return {};
+  deferral_.is_skipped = false;  // the target accepts nothing, so the skip cannot tell which rows it covers
+  if (!std::exchange(deferral_.is_active, true)) deferral_.retry_at = facts.now + kResumeAfterLeast;
+  return remove(surplus);
+}
+
+Instant UplinkScheduler::resume_at(bool is_awaited) const {
+  const auto is_sample = [](const UplinkRow& row) { return row.attempts.is_sample; };
+  const bool is_promising = is_awaited || deferral_.has_accepted_sample ||
+                            (deferral_.has_unproven_rows && is_overtaking_) || std::ranges::none_of(rows_, is_sample);
+  return is_promising ? std::min(deferral_.earliest, deferral_.retry_at) : deferral_.retry_at;
+}
+
+void UplinkScheduler::note_resumed(Instant now) {
+  deferral_.has_accepted_sample = deferral_.has_unproven_rows = false;
+  deferral_.backoff = std::min(Duration{std::max(deferral_.backoff, kResumeAfterLeast).nanos * 2}, kResumeAfterMost);
+  deferral_.earliest = now + kResumeAfterLeast;
+  deferral_.retry_at = now + deferral_.backoff;
+}
+
+void UplinkScheduler::remember_rejected(const Outcome& outcome) {
+  if (!deferral_.is_active) return;
+  for (size_t i = 0; i < outcome.rows.size() && deferral_.rejected.size() < kRejectedHashesMax; ++i)
+    if (outcome.fates[i] == RowFate::rejected) deferral_.rejected.insert(outcome.rows[i].hash);
+}
+
+UplinkScheduler::Outcome UplinkScheduler::skip(bool is_requested, Seconds wall) {
+  if (is_requested && deferral_.is_active) {
+    deferral_.is_skipped = true;
+    resume_soon();
+  }
+  if (!is_requested && !deferral_.is_skipped && skipped_tables_.empty()) return {};
   RowIndexes skipped;
   for (size_t i = 0; i < rows_.size(); ++i) {
     const UplinkRow& row = rows_[i];
+    if (!row.has_failed()) continue;
     if (is_requested && row.is_orphan()) skipped_tables_.insert(row.source->id);
-    if (row.is_orphan() ? skipped_tables_.contains(row.source->id) : is_requested && row.has_failed())
-      skipped.push_back(i);
+    const bool fails_again =
+        deferral_.is_skipped && (is_from_future(row, wall) || (may_be_at_fault(row) && row.attempts.is_overtaken));
+    if (row.is_orphan() ? skipped_tables_.contains(row.source->id) : is_requested || fails_again) skipped.push_back(i);
   }
-  return {remove(skipped), std::vector(skipped.size(), RowFate::rejected)};
+  Outcome outcome{remove(skipped), std::vector(skipped.size(), RowFate::rejected)};
+  remember_rejected(outcome);
+  return outcome;
 }
 
 }  // namespace ringlet

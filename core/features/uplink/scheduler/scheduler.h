@@ -9,8 +9,8 @@
 //     same table in the same exchange. If no other row is due, the last accepted one is sent again for that purpose
 //   - a rejection that names the state of the target, such as its disk, never counts against a row
 //   - a row of a dropped table that does not fit the target's table fails by itself, because the rows of its successor may fit
-//   - only a few failed rows from the future stay, to show when the target takes such rows. The backlog defers the others
-//   - fresh and failed rows are each limited; when either limit is reached, the rest waits in the backlog
+//   - fresh and failed rows are each limited. Failed rows that would hold up others are deferred to the backlog, except for some samples
+//   - while the target accepts nothing, at most one window of rows is deferred for each retry, and none if the target blames itself
 #pragma once
 
 #include <optional>
@@ -55,21 +55,23 @@ class UplinkScheduler {
   void retry_now();
   Exchange prepare(const RowIndexes& selection, const TargetTraits& target, Instant now) const;
   Outcome settle(const Exchange& exchange, const Facts& facts);
-  // Rejects the failed rows if an operator asks for that, and from then on all orphans of the same tables.
-  Outcome skip(bool is_requested);
+  // Rejects the failed rows if an operator asks for that. From then on it rejects all orphans of the same tables, and the deferred rows
+  // that fail again.
+  Outcome skip(bool is_requested, Seconds wall);
 
-  struct FutureRows {
-    UplinkRows deferred;
-    Outcome rejected;
-    bool are_failing = false;  // some have stayed
-  };
-  struct FutureFacts {
-    Seconds wall;
+  struct DeferralFacts {
+    Instant now;
+    Seconds wall{0};
     bool is_clock_trusted = false;
-    bool is_skipping = false;      // an operator has given them up
-    bool is_scan_awaited = false;  // other ranges wait for the end of the present scan
+    bool is_room_awaited = false;  // by rows in the backlog
   };
-  FutureRows remove_future_rows(const FutureFacts& facts);
+  UplinkRows defer(const DeferralFacts& facts);
+  // When the backlog should yield the deferred rows again. That repeats their accepted neighbors too, so it is rare while it is in vain.
+  Instant resume_at(bool is_awaited) const;
+  void resume_soon() { deferral_.retry_at = {}; }
+  void note_resumed(Instant now);
+  void end_deferral() { deferral_ = {}; }  // no deferred or resumed row is left
+  bool has_rejected(const UplinkRow& row) const { return deferral_.rejected.contains(row.hash); }
 
   const UplinkRows& rows() const { return rows_; }
   RowIndexes all() const;
@@ -79,6 +81,19 @@ class UplinkScheduler {
 
  private:
   struct Tally;
+  struct Deferral {
+    bool is_active = false, is_skipped = false;
+    bool has_unproven_rows = false;  // they failed while the target accepted no others
+    bool has_accepted_sample = false;
+    Instant earliest = {}, retry_at = {};
+    Duration backoff = {};
+    std::set<uint64_t> rejected = {};  // hashes of rows that may be yielded again, and must not count twice
+  };
+
+  bool is_full_of_failures() const;
+  RowIndexes surplus_future_rows(const DeferralFacts& facts);
+  RowIndexes surplus_failed_rows();
+  void remember_rejected(const Outcome& outcome);
   void note_accepted(const Exchange& exchange, const Facts& facts, Tally& tally);
   void note_rejected(const RowIndexes& rows, const RowBatch& batch, Tally& tally);
   void note_unanswered(const Exchange& exchange, const Error& error, Tally& tally);
@@ -89,6 +104,8 @@ class UplinkScheduler {
   Instant retry_at_;
   Duration backoff_, backoff_max_;
   bool is_recovering_ = false, is_overtaking_ = false;
+  bool is_stuck_ = false;  // the last exchange was one of several retries in vain
+  Deferral deferral_;
   std::optional<TargetRow> evidence_;
   Instant evidence_at_;
   Timestamp doubted_from_{INT64_MAX};  // rows from here on were deferred as invalid, and come back as fresh ones

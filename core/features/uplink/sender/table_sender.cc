@@ -20,7 +20,6 @@ constexpr Duration kAnswerWithin = seconds(20);
 constexpr uint64_t kBytesPerSecondLeast = 8U << 10;  // on the worst link that still counts as one
 constexpr Duration kPollLeast = millis(250), kPollMost = seconds(30);
 constexpr Duration kIdleIsFailing = seconds(120), kBackfillRetry = seconds(10);
-constexpr Duration kResumeEvery = seconds(600);  // all deferred rows are sent again each time
 constexpr size_t kPartitionTextMax = 200;
 
 std::string retried_every(Duration pause) {
@@ -61,7 +60,8 @@ TableSender::TableSender(UplinkBacklog& backlog, TableBacklogRef table, UplinkCo
       schema_(*table_, connection) {}
 
 void TableSender::retry_now() {
-  blocked_until_ = poll_at_ = segment_at_ = backfill_at_ = resume_at_ = {};
+  blocked_until_ = poll_at_ = segment_at_ = backfill_at_ = {};
+  scheduler_.resume_soon();
   reader_.end_gathering();
   schema_.match_soon();
   schema_.check_soon();
@@ -71,11 +71,13 @@ void TableSender::retry_now() {
 Task<Instant> TableSender::take_turn(bool may_open_segment) {
   const Instant now = clock_.now();
   settle({});
-  if (auto skipped = sort_out_rows(); !skipped.rows.empty()) {
+  if (auto skipped = scheduler_.skip(std::exchange(wants_skip_, false), to_seconds(clock_.wall()));
+      !skipped.rows.empty()) {
     co_await finish(std::move(skipped));
     co_return now;
   }
   if (account_.settings->paused) co_return kNever;
+  defer_rows();
   if (is_interval_over_ || account_.settings->every_seconds == 0) is_interval_over_ = !table_->queue.release(now);
   const Instant resume_at = resume_deferred_rows(), schema_at = co_await sync_schema();
   if (schema_at <= clock_.now()) co_return now;
@@ -91,38 +93,37 @@ Task<Instant> TableSender::take_turn(bool may_open_segment) {
 
 // --- rows that would hold up others -------------------------------------------------------------------------------------
 
-void TableSender::skip_failing_rows() {
-  wants_skip_ = true;
-  skips_future_rows_ |= are_future_rows_failing_ || table_->queue.deferred() != RowSpan{};
+void TableSender::defer_rows() {
+  if (!failing_) return;
+  UplinkRows rows = scheduler_.defer({clock_.now(), to_seconds(clock_.wall()),
+                                      account_.here.shard.timestamps.is_clock_trusted(), reader_.has_unread_rows()});
+  if (rows.empty()) return;
+  deferred_since_ = std::min(deferred_since_, expected_since(rows));
+  reader_.defer(std::move(rows));
+  settle({});
 }
 
-// Defers rows from the future, and returns the rows that are to be set aside.
-UplinkScheduler::Outcome TableSender::sort_out_rows() {
-  if (auto skipped = scheduler_.skip(std::exchange(wants_skip_, false)); !skipped.rows.empty()) return skipped;
-  UplinkScheduler::FutureRows future =
-      scheduler_.remove_future_rows({to_seconds(clock_.wall()), account_.here.shard.timestamps.is_clock_trusted(),
-                                     skips_future_rows_, table_->backfill.has(WriteRange::State::due)});
-  are_future_rows_failing_ = future.are_failing;
-  if (!future.deferred.empty()) account_.wake_sender();  // the next turn advances their segments
-  table_->defer(std::move(future.deferred));
-  return std::move(future.rejected);
-}
-
-// Returns when to call again.
+// A scan that only waits for failing rows starts again in the same way, together with the ranges behind it. Returns when to call again.
 Instant TableSender::resume_deferred_rows() {
   const Instant now = clock_.now();
-  if (table_->queue.deferred() == RowSpan{}) {
-    const auto is_being_sent = [](const auto& one) { return one.second.has_spilled && !one.second.is_held(); };
-    skips_future_rows_ = skips_future_rows_ && std::ranges::any_of(table_->queue.segments(), is_being_sent);
+  const UplinkRows& rows = scheduler_.rows();
+  const auto holds_scan = [](const UplinkRow& row) {
+    return row.place.tier == UplinkRow::Place::Tier::table && row.attempts.is_overtaken;
+  };
+  if (!reader_.has_deferred() && !(reader_.is_scan_awaited() && std::ranges::any_of(rows, holds_scan))) {
+    deferred_since_ = kNever;
+    const auto is_due = [](const auto& one) { return one.second.has_spilled && !one.second.is_held(); };
+    if (!table_->backfill.has_work() && std::ranges::none_of(table_->queue.segments(), is_due))
+      scheduler_.end_deferral();
     return kNever;
   }
-  if (are_future_rows_failing_) return kNever;
-  if ((skips_future_rows_ || now >= resume_at_) && table_->queue.resume_deferred()) {
-    resume_at_ = now + kResumeEvery;
-    table_->note_progress();
-    account_.maintenance.wake();  // it counts their files
-  }
-  return resume_at_ > now ? resume_at_ : kNever;
+  if (reader_.is_midway() || connection_.is_failing() || blocked_) return kNever;
+  if (const Instant at = scheduler_.resume_at(reader_.is_scan_awaited()); at > now) return at;
+  scheduler_.note_resumed(now);
+  if (table_->is_idle()) table_->note_progress();
+  reader_.resume_deferred(std::min(std::exchange(deferred_since_, kNever), expected_since(rows)));
+  rewind(reader_.withheld());
+  return now;
 }
 
 // --- the schema ---------------------------------------------------------------------------------------------------------
@@ -242,7 +243,7 @@ bool TableSender::admit(RowPage& page) {
     if (page.rows.empty()) table_->note_progress();
     UplinkRows empty;
     for (UplinkRow& row : std::exchange(page.rows, {})) {
-      if (row.writes == 0)
+      if (row.writes == 0 || scheduler_.has_rejected(row))
         empty.push_back(std::move(row));
       else
         scheduler_.add(std::move(row));
@@ -416,11 +417,10 @@ ReplicaStatus TableSender::replica_status() const {
 }
 
 // Rows that wait for the target count. Those that fail by their own fault do not, because they may never arrive.
-Instant TableSender::undelivered_since() const {
-  if (blocked_) return kNever;
-  Instant oldest = reader_.unread_since(!unreadable_);
+Instant TableSender::expected_since(const UplinkRows& rows) const {
+  Instant oldest = kNever;
   const Seconds wall = to_seconds(clock_.wall());
-  for (const UplinkRow& row : scheduler_.rows()) {
+  for (const UplinkRow& row : rows) {
     const Blame blame = row.attempts.blame;
     const bool is_at_fault =
         row.has_failed() && (blame == Blame::unknown ? row.attempts.is_overtaken : blame != Blame::target);
@@ -428,6 +428,11 @@ Instant TableSender::undelivered_since() const {
       oldest = std::min(oldest, reader_.arrival_of(row));
   }
   return oldest;
+}
+
+Instant TableSender::undelivered_since() const {
+  if (blocked_) return kNever;
+  return std::min({reader_.unread_since(!unreadable_), expected_since(scheduler_.rows()), deferred_since_});
 }
 
 void TableSender::add_to(UplinkReport& report) const {
@@ -438,7 +443,7 @@ void TableSender::add_to(UplinkReport& report) const {
   for (const UplinkRow& row : scheduler_.rows())
     if (row.has_failed()) failed.push_back(&row);
   const auto failing_rows =
-      static_cast<size_t>(std::ranges::count(counted_among(failed), true)) + table_->queue.deferred().rows;
+      static_cast<size_t>(std::ranges::count(counted_among(failed), true)) + reader_.deferred_rows();
   report.failing_rows += failing_rows;
   for (const UplinkRow* row : failed) report.has_suspect_rows |= row->attempts.blame != Blame::target;
   report.is_checked = report.is_checked && schema_.is_checked();

@@ -25,7 +25,7 @@ class TableSender {
 
   Task<Instant> take_turn(bool may_open_segment);  // returns when there is more to do
   void end_interval() { is_interval_over_ = true; }
-  void skip_failing_rows();
+  void skip_failing_rows() { wants_skip_ = true; }
   void retry_now();
 
   ReplicaStatus replica_status() const;
@@ -36,7 +36,8 @@ class TableSender {
  private:
   bool is_stopped() const { return connection_.is_stopped(); }
   bool is_failing() const;
-  UplinkScheduler::Outcome sort_out_rows();
+  Instant expected_since(const UplinkRows& rows) const;
+  void defer_rows();
   Instant resume_deferred_rows();
   Task<Instant> sync_schema();
   void follow_missing_columns();
@@ -62,10 +63,10 @@ class TableSender {
   UplinkScheduler scheduler_;
   SchemaSync schema_;
   UplinkProblem blocked_, failing_, unreadable_;
-  Instant blocked_until_, poll_at_, segment_at_, backfill_at_, resume_at_;
+  Instant blocked_until_, poll_at_, segment_at_, backfill_at_;
+  Instant deferred_since_ = kNever;   // expected_since() of the deferred rows
   Instant finishing_since_ = kNever;  // arrival of the oldest row that has left the scheduler and has no receipt yet
   bool is_interval_over_ = false, wants_skip_ = false;
-  bool skips_future_rows_ = false, are_future_rows_failing_ = false;
   bool has_outdated_rows_ = false;  // they were read before the last change of the schema
 };
 
