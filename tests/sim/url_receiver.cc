@@ -47,7 +47,10 @@ Result<UrlResponse> UrlReceiver::receive(const std::string& body, Instant now) {
   apply_late_requests(now);
   if (weather.answer) return *weather.answer;
   if (body.size() > weather.body_bytes_max) return UrlResponse{413};
-  if (!weather.poison.empty() && body.contains(weather.poison)) return UrlResponse{weather.poison_status};
+  if (!weather.poison.empty() && body.contains(weather.poison)) {
+    if (weather.poison_status == 0) return fail(Errc::unavailable, "the connection was closed");
+    return UrlResponse{weather.poison_status};
+  }
   if (roll(dice_, 100) < weather.cut_percent) return fail(Errc::unavailable, "the connection was reset");
   if (!body.empty() && roll(dice_, 100) < weather.late_percent) {
     late_.emplace(now + seconds(25), body);

@@ -20,7 +20,7 @@ struct UrlWeather {
   unsigned cut_percent = 0, deaf_percent = 0, late_percent = 0;  // lost, answer lost, applied after the sender gave up
   std::optional<UrlResponse> answer = {};                        // to every request
   size_t body_bytes_max = SIZE_MAX;
-  std::string poison = {};  // a body with this text gets `poison_status`
+  std::string poison = {};  // a body with this text gets `poison_status`, or with 0 no response
   int poison_status = 400;
 };
 

@@ -226,6 +226,60 @@ TEST_CASE("url uplink: a row that is too large or always rejected blocks no othe
         format);
 }
 
+TEST_CASE("url uplink: hundreds of rejected rows block no other, and each arrives later or is counted once") {
+  static int status = 0;
+  for (const int each : {400, 403, 502, 0}) {
+    INFO(each);
+    status = each;
+    play_url([](UrlScene& scene) -> Task<void> {
+      scene.receiver.weather = {.poison = "poison", .poison_status = status};
+      for (uint64_t time = 0; time < 300; ++time) co_await scene.write(time, "'poison'", "note");
+      co_await scene.site.sleep(seconds(30));
+      co_await scene.write(300, "1");
+      co_await scene.site.sleep(seconds(150));
+      CHECK(scene.value_at(300) == "1");
+      const UplinkReport before = co_await scene.report();
+      CHECK(before.waiting_rows + before.refused_rows == 300);
+      const bool recovers = status / 100 != 4;
+      if (status == 403) require_ok(co_await scene.uplinks().skip("web"));
+      if (recovers) scene.receiver.weather = {};
+      const UplinkReport report = co_await scene.drain();
+      CHECK(report.refused_rows == (recovers ? 0 : 300));
+      CHECK(report.refused_rows + scene.receiver.fields.size() == 301);
+    });
+  }
+}
+
+TEST_CASE("url uplink: rows that differ only in a timeuuid or a supposed bucket stay apart") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    for (const std::string order : {"asc", "desc"}) {
+      const std::string table = "u" + order, uuid = "13814001-1dd2-11b2-8000-00000000000";
+      co_await scene.run("CREATE TABLE k." + table +
+                         " (p int, at timeuuid, v int, PRIMARY KEY (p, at)) WITH CLUSTERING ORDER BY (at " + order +
+                         ")");
+      const std::string insert = "INSERT INTO k." + table + " (p, v, at) VALUES (1, 1, ";
+      co_await expect_lines(scene, insert + uuid + "1)", table + ",p=1 v=1i 100");
+      co_await expect_lines(scene, insert + uuid + "2)", table + ",at=" + uuid + "2,p=1 v=1i 100");
+      co_await expect_lines(scene, insert + "13814002-1dd2-11b2-8000-000000000001)", table + ",p=1 v=1i 200");
+    }
+    co_await scene.run(
+        "CREATE TABLE k.f (p int, issued date, at timestamp, v int, g set<int> STATIC, PRIMARY KEY ((p, issued), at))");
+    const std::string forecast = "INSERT INTO k.f (p, issued, at, v, g) VALUES (1, '1969-12-30', 0, 1, {2})";
+    co_await expect_lines(scene, forecast, R"(f,issued=1969-12-30,p=1 v=1i,g="[2]" 0)");
+    co_await scene.run("ALTER TABLE k.f WITH series = {'key': 'p'}");
+    co_await expect_lines(scene, forecast, R"(f,p=1 v=1i,g="[2]" 0)");
+  });
+}
+
+TEST_CASE("url uplink: a partial write with the status 500 counts as rejected") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    scene.receiver.weather.answer = UrlResponse{500, "partial write: points beyond retention policy dropped=1"};
+    co_await scene.write(1, "1");
+    const UplinkReport report = co_await scene.drain();
+    CHECK(report.refused_rows == 1);
+  });
+}
+
 TEST_CASE("url uplink: a target that rejects everything loses no row, and Retry-After is kept") {
   play_url([](UrlScene& scene) -> Task<void> {
     uint64_t time = 0;

@@ -3,11 +3,14 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <map>
 #include <tuple>
 #include <utility>
 
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
+#include "core/series/description.h"
 
 namespace ringlet {
 namespace {
@@ -59,27 +62,76 @@ class CurrentRowMerger {
   Deletion of_partition_, of_range_;
 };
 
-Task<Status> feed_merger(Shard& shard, const Clock& clock, const CurrentPartition& partition,
-                         CurrentRowMerger& merger) {
-  const TargetRow& any = *partition.queued;
-  ReadRange range{.one_partition = true, .slices = {}};
+// `take` returns whether it wants more.
+Task<Status> read_slices_of(Shard& shard, const Clock& clock, const TargetRow& any, ReadRange range,
+                            const std::function<bool(const Fragment&)>& take) {
+  range.one_partition = true;
   append_partition_prefix(any.token, any.source_key, range.first_prefix);
-  range.slices.reserve(partition.rows.size());
-  for (const CurrentRow& row : partition.rows)
-    range.slices.push_back({row.queued->position, row.queued->position + Bytes(kPositionEnd)});
   const RequestContext context{
       .clock = clock, .deadline = clock.now() + kCurrentRowsWithin, .priority = Priority::background};
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(any.source->id, range, context));
-  while (!merger.is_done()) {
+  for (bool wants_more = true; wants_more;) {
     Fragment fragment;
     CO_TRY(const Step step, read->stream().next(fragment));
     if (step == Step::end) break;
     if (step == Step::blocked)
       CO_TRY_STATUS(co_await read->stream().load(context));
     else
-      merger.add(fragment);
+      wants_more = take(fragment);
   }
   co_return Status{};
+}
+
+Task<Status> feed_merger(Shard& shard, const Clock& clock, const CurrentPartition& partition,
+                         CurrentRowMerger& merger) {
+  ReadRange range{.slices = {}};
+  range.slices.reserve(partition.rows.size());
+  for (const CurrentRow& row : partition.rows)
+    range.slices.push_back({row.queued->position, row.queued->position + Bytes(kPositionEnd)});
+  const std::function take = [&merger](const Fragment& fragment) {
+    merger.add(fragment);
+    return !merger.is_done();
+  };
+  co_return co_await read_slices_of(shard, clock, *partition.queued, std::move(range), take);
+}
+
+// In a position, a timeuuid's time comes before its other eight bytes, so the rows of one time are neighbors.
+Task<Status> find_shared_times(Shard& shard, const Clock& clock, CurrentPartition& partition, const Column& time) {
+  constexpr size_t kAfterTime = 8;
+  struct Moment {
+    BytesView first;  // a position up to the end of its timeuuid
+    bool is_shared = false;
+    std::vector<CurrentRow*> rows = {};
+  };
+  std::map<BytesView, Moment> moments;
+  const Table& table = *partition.queued->source;
+  for (CurrentRow& row : partition.rows) {
+    const BytesView position = row.queued->position;
+    const auto values = split_position(table, position, RowReader(row.cells).clustering_as_written());
+    if (!values || values->size() <= time.position || (*values)[time.position].empty()) continue;
+    const size_t end = make_position(table, {values->begin(), values->begin() + time.position + 1}).size();
+    Moment& moment =
+        moments.try_emplace(position.substr(0, end - kAfterTime), Moment{position.substr(0, end)}).first->second;
+    moment.is_shared |= !position.starts_with(moment.first);
+    moment.rows.push_back(&row);
+  }
+  ReadRange range{.slices = {}};
+  for (const auto& [prefix, moment] : moments)
+    if (!moment.is_shared)
+      range.slices.push_back(
+          {Bytes(prefix) + Bytes(kAfterTime, '\0'), Bytes(prefix) + Bytes(kAfterTime, '\xff') + Bytes(kPositionEnd)});
+  const std::function take = [&moments](const Fragment& fragment) {
+    auto at = moments.upper_bound(fragment.position);
+    if (fragment.kind != Fragment::Kind::row || at == moments.begin()) return true;
+    Moment& moment = (--at)->second;
+    moment.is_shared |= !fragment.position.starts_with(moment.first);
+    return true;
+  };
+  Status read;
+  if (!range.slices.empty()) read = co_await read_slices_of(shard, clock, *partition.queued, std::move(range), take);
+  for (const auto& [prefix, moment] : moments)
+    for (CurrentRow* row : moment.rows) row->shares_time = moment.is_shared;
+  co_return read;
 }
 
 }  // namespace
@@ -131,7 +183,11 @@ std::vector<CurrentPartition> group_by_partition(const std::vector<RowBatch>& ba
 // A table that is gone or damaged has nothing newer to offer, and must not hold up the rows that the backlog has.
 Task<Status> read_current_rows(Shard& shard, const Clock& clock, CurrentPartition& partition, size_t& room) {
   CurrentRowMerger merger(partition, room);
-  const Status read = co_await feed_merger(shard, clock, partition, merger);
+  Status read;
+  if (const Column* time = series::time_column(*partition.queued->source);
+      time != nullptr && time->type->kind == TypeKind::timeuuid)
+    read = co_await find_shared_times(shard, clock, partition, *time);
+  if (read) read = co_await feed_merger(shard, clock, partition, merger);
   if (!read && read.error().code != Errc::invalid && read.error().code != Errc::corrupt) co_return read;
   merger.finish();
   co_return Status{};

@@ -16,6 +16,7 @@ struct CurrentRow {
   const TargetRow* queued = nullptr;
   Bytes cells;                  // empty if it is deleted
   std::vector<size_t> batches;  // that have a write to it
+  bool shares_time = false;     // with a row that has another timeuuid
 };
 
 struct CurrentPartition {

@@ -15,11 +15,12 @@
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
 #include "core/series/field_value.h"
+#include "core/series/series_option.h"
 
 namespace ringlet {
 namespace {
 
-constexpr int64_t kPointNanosPerMilli = 1'000'000;
+constexpr int64_t kPointNanosPerMilli = 1'000'000, kPointNanosPerDay = 86'400'000 * kPointNanosPerMilli;
 constexpr const char* kUnwritableName =
     "line protocol cannot express a name or tag with a line break or a final backslash";
 
@@ -78,7 +79,7 @@ std::string point_value(const Type& type, BytesView bytes, bool is_varint_unsign
 
 void append_point_field(std::string_view name, const std::string& value, PointLine& line) {
   if (value.empty() || !is_point_name(name)) {
-    line.fault = value.empty() ? "line protocol cannot express NaN, infinity or an integer beyond 64 bits; any other "
+    line.fault = value.empty() ? "line protocol cannot express NaN, infinity or so large an integer; any other "
                                  "fields were sent"
                                : kUnwritableName;
     return;
@@ -99,6 +100,11 @@ std::optional<int64_t> point_time(const Type& type, BytesView bytes, int64_t nan
   if (is_uuid && nanos != 0) time -= time % kPointNanosPerMilli;
   if (__builtin_add_overflow(time, nanos, &time)) return std::nullopt;
   return time;
+}
+
+bool is_date_of_day(const Type& type, BytesView bytes, int64_t day) {
+  constexpr int64_t kEpochDate = int64_t{1} << 31;
+  return type.kind == TypeKind::date && !bytes.empty() && ByteReader(bytes).big<uint32_t>() - kEpochDate == day;
 }
 
 // Empty if it cannot be expressed. A line that begins with # is a comment.
@@ -138,7 +144,8 @@ PointEncoder::PointEncoder(const TargetRow& example, std::string measurement)
     : table_(example.table),
       source_(example.source),
       description_(series::describe(*source_)),
-      measurement_(std::move(measurement)) {
+      measurement_(std::move(measurement)),
+      has_declared_key_(series::series_option(source_->options).key.has_value()) {
   for (const series::Tag& tag : description_.tags) has_row_tags_ |= tag.column->kind == ColumnKind::clustering;
 }
 
@@ -159,15 +166,17 @@ const CellView* PointEncoder::sent_cell(const Column* column) const {
 }
 
 series::TagList PointEncoder::tags_of(const TargetRow& row, const std::vector<Bytes>& clustering, BytesView statics,
-                                      Seconds now) const {
+                                      Seconds now, int64_t day) const {
   const std::vector<BytesView> key = split_partition_key(*source_, row.source_key);
   series::TagList tags;
   if (table_->partition_key.size() > key.size())
     tags.emplace_back(series::kSiteColumn, split_partition_key(*table_, row.partition_key).front());
   for (const auto& [name, column] : description_.tags) {
-    if (column->kind == ColumnKind::static_ || description_.is_bucket(*column)) continue;
+    if (column->kind == ColumnKind::static_) continue;
     const BytesView bytes =
         column->kind == ColumnKind::partition_key ? key[column->position] : BytesView(clustering[column->position]);
+    // A column that only looks like a bucket may be all that keeps two points apart.
+    if (description_.is_bucket(*column) && (has_declared_key_ || is_date_of_day(*column->type, bytes, day))) continue;
     if (column != description_.tag_set)
       add_point_tag(name, series::text_of(*column->type, bytes), tags);
     else
@@ -237,22 +246,32 @@ PointLine PointEncoder::encode(const TargetRow& row, BytesView cells, BytesView 
 
   // Ingest keeps points of one key and time apart by whole milliseconds in `nanos`.
   const int64_t twin = nanos / kPointNanosPerMilli;
-  if (series_.empty() || has_row_tags_ || twin != 0 || series_key_ != row.source_key || series_statics_ != statics) {
-    series::TagList tags = tags_of(row, *clustering, statics, now);
+  const int64_t day = (*time / kPointNanosPerDay) - (*time % kPointNanosPerDay < 0 ? 1 : 0);
+  const bool has_own_tags = has_row_tags_ || twin != 0 || style.tags_time;
+  if (series_.empty() || has_own_tags || series_day_ != day || series_key_ != row.source_key ||
+      series_statics_ != statics) {
+    series::TagList tags = tags_of(row, *clustering, statics, now, day);
+    if (style.tags_time) add_point_tag(time_column->name, series::text_of(*time_column->type, time_bytes), tags);
     if (twin != 0) add_point_tag(series::kNanosColumn, std::to_string(twin), tags);
     series_ = point_series(measurement_, std::move(tags));
     series_key_ = row.source_key;
     series_statics_ = statics;
+    series_day_ = day;
   }
   if (series_.empty()) return {.fault = kUnwritableName};
   PointLine line;
   line.text.reserve(series_.size() + cells.size() + 32);
   line.text = series_;
-  if (twin != 0) series_.clear();
+  if (has_own_tags) series_.clear();
 
   for (const series::Field& field : description_.fields) add_field(field, style, line);
   for (const Column& column : source_->regulars)
     if (column.type->is_multi_cell()) add_collection(column, cells, now, line);
+  for (const Column& column : source_->statics) {
+    if (!column.type->is_multi_cell() || statics.empty()) continue;
+    read_cells(statics, now);
+    add_collection(column, statics, now, line);
+  }
   if (line.text.back() == ',') {
     line.text.back() = ' ';
     line.text.append(std::to_string(*time)).append("\n");

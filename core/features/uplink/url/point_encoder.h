@@ -23,6 +23,7 @@ struct PointStyle {
   bool has_unsigned = true;  // InfluxDB 1 lacks the type
   // A field whose type has changed is normally one float. A target that insists on the first type gets each column by itself.
   bool separates_siblings = false;
+  bool tags_time = false;  // the timeuuid is a tag too, because another row has the same time
 };
 
 struct PointLine {
@@ -43,8 +44,8 @@ class PointEncoder {
  private:
   void read_cells(BytesView cells, Seconds now);
   const CellView* sent_cell(const Column* column) const;
-  series::TagList tags_of(const TargetRow& row, const std::vector<Bytes>& clustering, BytesView statics,
-                          Seconds now) const;
+  series::TagList tags_of(const TargetRow& row, const std::vector<Bytes>& clustering, BytesView statics, Seconds now,
+                          int64_t day) const;
   void add_field(const series::Field& field, PointStyle style, PointLine& line) const;
   void add_collection(const Column& column, BytesView cells, Seconds now, PointLine& line) const;
 
@@ -52,10 +53,12 @@ class PointEncoder {
   series::Description description_;  // of `source_`
   std::string measurement_;
   bool has_row_tags_ = false;    // some tags are clustering columns
+  bool has_declared_key_;        // the option `series` has said what the buckets are
   std::vector<CellView> cells_;  // the live ones of the current row, by column
   // The measurement and tags of the last row, and what they were made of. Empty if they cannot be expressed or reused.
   std::string series_;
   Bytes series_key_, series_statics_;
+  int64_t series_day_ = 0;
 };
 
 }  // namespace ringlet

@@ -126,7 +126,7 @@ Task<Status> UrlTarget::connect() {
   if (!verdict) co_return back_off(verdict.error(), {});
   objection_.reset();
   if (verdict->kind == UrlVerdict::Kind::accepted || verdict->objects_to_empty_body) co_return Status{};
-  if (verdict->kind == UrlVerdict::Kind::wait || verdict->error.code == Errc::bad_credentials)
+  if (verdict->error.code == Errc::unavailable || verdict->error.code == Errc::bad_credentials)
     co_return back_off(verdict->error, verdict->retry_after);
   objection_ = verdict->error;
   co_return Status{};
@@ -163,7 +163,7 @@ PointEncoder& UrlTarget::encoder_for(const TargetRow& row) {
 bool UrlTarget::encode_point(Entry& entry, Seconds now) {
   const TargetRow& queued = *entry.row->queued;
   PointLine line = encoder_for(queued).encode(queued, entry.row->cells, entry.statics, now,
-                                              {has_unsigned_, entry.separates_siblings});
+                                              {has_unsigned_, entry.separates_siblings, entry.row->shares_time});
   const bool has_changed = line.text != entry.line.text;
   entry.line = std::move(line);
   return has_changed;
@@ -223,6 +223,11 @@ Task<Status> UrlTarget::write(std::vector<RowBatch>& batches, Seconds now, Insta
   else
     exchange.encode_feed();
 
+  // The first batch may be the scheduler's evidence, which must get its answer before the turn ends.
+  const auto first =
+      std::ranges::find(exchange.entries, size_t{0}, [](const Entry& one) { return one.row->batches.front(); });
+  if (first != exchange.entries.end() && batches.front().rows.front()->origin == RowOrigin::resent)
+    std::rotate(exchange.entries.begin(), first, first + 1);
   if (!exchange.entries.empty()) exchange.parts.emplace_back(exchange.entries);
   while (!exchange.parts.empty() && !(exchange.has_answers && clock_.now() > began + kUrlTurn))
     CO_TRY_STATUS(co_await send_next(exchange));
@@ -257,9 +262,18 @@ Task<Status> UrlTarget::send_next(Exchange& exchange) {
   if (sent.empty()) co_return Status{};
 
   const size_t bytes = body.size();
+  const Instant deadline = clock_.now() + exchange.request_within;
   const Result<UrlVerdict> verdict = co_await post(std::move(body), exchange.request_within);
   if (!verdict || verdict->may_apply_later) note_unanswered(sent);
-  if (!verdict) co_return fail(verdict.error());
+  if (!verdict) {
+    // An application may drop the connection over one row. The scheduler looks for rows that make it hang or exit.
+    if (clock_.now() >= deadline) co_return fail(verdict.error());
+    const Result<UrlVerdict> test = co_await post({}, kEmptyPostWithin);
+    is_connected_ = test && test->kind == Kind::accepted;
+    if (!is_connected_) co_return fail(verdict.error());
+    follow_rejection(exchange, sent, {.kind = Kind::failed, .error = verdict.error()});
+    co_return Status{};
+  }
   if (verdict->kind == Kind::accepted) {
     body_bytes_max_ = std::min(kUrlBodyBytesMax, body_bytes_max_ + body_bytes_max_ / 32 + 1);
     for (const Entry& entry : sent) accept(exchange, entry);

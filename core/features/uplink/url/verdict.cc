@@ -63,6 +63,11 @@ UrlVerdict judge_rejection(const UrlResponse& response, UplinkFormat format) {
 UrlVerdict judge_response(const UrlResponse& response, UplinkFormat format) {
   using Kind = UrlVerdict::Kind;
   const auto wait = [&](const char* meaning) { return verdict_of(response, Kind::wait, Errc::unavailable, meaning); };
+  // Usually the target's state, but an application may answer so to one row, or crash on it behind a proxy.
+  const auto doubt = [&](const char* meaning) {
+    return verdict_of(response, response.retry_after > Duration{} ? Kind::wait : Kind::failed, Errc::unavailable,
+                      meaning);
+  };
   if (response.status / 100 == 2) return {};
   if (response.status / 100 == 3) return wait("redirects are not followed, so give the final URL");
   switch (response.status) {
@@ -77,21 +82,28 @@ UrlVerdict judge_response(const UrlResponse& response, UplinkFormat format) {
       return verdict_of(response, Kind::failed, Errc::bad_credentials, "the login may not write this");
     case 404:
     case 405:
-      return wait(format == UplinkFormat::json ? "check the URL's path"
-                                               : "check the URL's path, and create the database or bucket there");
+      return doubt(format == UplinkFormat::json ? "check the URL's path"
+                                                : "check the URL's path, and create the database or bucket there");
     case 413:
       return verdict_of(response, Kind::too_large, Errc::invalid, "the row is too large for it");
     case 415:
-      return wait("it must accept this format with Content-Encoding: gzip");
+      return doubt("it must accept this format with Content-Encoding: gzip");
     case 429:
       return wait("it limits the rate of requests");
     case 500:
+      if (format == UplinkFormat::line_protocol && response.body.contains("partial write") &&
+          response.body.contains(" dropped="))
+        return judge_rejection(response, format);  // as InfluxDB 2.0 reports it
       for (const char* words : {"\"timeout\"", "cache-max-memory-size", "no space left on device"})
         if (response.body.contains(words)) return wait("it is overloaded or full");
       if (response.body.contains("retention policy not found")) return wait("create the URL's retention policy there");
       return verdict_of(response, Kind::failed, Errc::io, "it failed; see its log");
-    default:
+    case 402:
+    case 503:
+    case 507:
       return wait("it does not take writes at present");
+    default:
+      return doubt("it does not take these writes at present");
   }
 }
 
