@@ -43,6 +43,23 @@ struct CqlServer::ShardPart {
     (*oldest)->abandon();
     return true;
   }
+
+  // Most drivers use a connection until it closes, and all that they send after the node's last read fails. So each session serves until
+  // it has nothing in flight, when it can close at once. Starts and ends on the caller's executor.
+  Task<void> wind_down(Instant patience) {
+    constexpr Duration kCheckEvery = micros(200);
+    const Clock& clock = host.env.clock;
+    const Instant urgent_at = clock.now() + Duration{(patience - clock.now()).nanos / 2};
+    Executor& home = *Executor::current();
+    co_await loop.hop();
+    while (!sessions.empty() && clock.now() < patience) {
+      co_await loop.sleep_until(clock.now() + kCheckEvery);
+      co_await loop.yield();  // the sessions first read what has arrived
+      const bool is_urgent = clock.now() >= urgent_at;
+      for (wire::Session* session : sessions) session->wind_down(is_urgent);
+    }
+    co_await home.hop();
+  }
 };
 
 CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
@@ -174,6 +191,11 @@ Task<void> CqlServer::stop(Instant patience) {
   stopped_.notify_all();
   listener_->stop();
   co_await accepting_.join();
+  if (!node_.is_alone()) {  // a lone node's clients have no other node to move to
+    TaskGroup winding_down;
+    for (const auto& part : parts_) winding_down.spawn(part->wind_down(patience));
+    co_await winding_down.join();
+  }
   Executor& home = *Executor::current();
   for (const auto& part : parts_) {
     co_await part->loop.hop();

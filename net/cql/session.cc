@@ -8,6 +8,7 @@
 namespace ringlet::wire {
 
 constexpr size_t kFewFrames = 4;
+constexpr Duration kHalfClosedMax = millis(250);
 
 Session::Session(SessionHost& host, std::unique_ptr<Stream> stream)
     : host_(host),
@@ -38,6 +39,7 @@ Task<void> Session::run() {
   if (std::exchange(reads_large_request_, false)) large_memory_.release();
   co_await in_flight_.join();
   if (stopping_) co_await send_the_last();
+  if (winding_down_) co_await linger();
   co_await taking_.join();
   if (client_.identity.site) count_site_traffic();
   stream_->stop();
@@ -52,6 +54,30 @@ void Session::stop() {
   stopping_ = closing_ = true;
   host_.room.notify_all();
   stream_->end_read();
+}
+
+void Session::wind_down(bool is_urgent) {
+  const bool has_answered = in_flight_.running() == 0 && out_.empty();
+  if (!closing_ && (is_urgent || (has_answered && !reader_.holds_part()))) {
+    winding_down_ = stopping_ = closing_ = true;
+    host_.room.notify_all();
+  }
+  if (winding_down_ && has_answered) half_close();
+}
+
+void Session::half_close() {
+  if (std::exchange(half_closed_, true)) return;
+  stream_->end_write();
+  taking_.set(host_.env.clock.now() + kHalfClosedMax);
+}
+
+// Discards input until the client closes. A closed socket would answer a late request with a reset, and a driver then also fails the
+// requests whose responses it has not read yet.
+Task<void> Session::linger() {
+  half_close();
+  Bytes discarded(kIdleOutputBytesMax, '\0');
+  while (!gone_ && !taking_.passed() && (co_await stream_->read_some(discarded)).value_or(0) != 0)
+    co_await Executor::current()->yield();
 }
 
 // Ends the reading side: what runs is finished and answered, nothing new is taken.

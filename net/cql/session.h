@@ -123,6 +123,9 @@ class Session {
   Task<void> run();  // until the client or stop() ends it
   void stop();       // no more requests; run() returns once those in flight are answered
   void abandon();    // no more requests, and answers in flight are dropped
+  // Ends the connection if it has no request in flight. Otherwise it goes on serving or, with `is_urgent`, takes no more requests.
+  // The caller repeats this until run() returns.
+  void wind_down(bool is_urgent);
   bool is_stranger() const { return stage_ != Stage::ready && !closing_; }
   void
   check_login();  // roles have changed: ends the session, once what is in flight is answered, where its login no longer holds
@@ -136,6 +139,8 @@ class Session {
   enum class Stage : uint8_t { expects_startup, expects_login, ready };
 
   Task<Status> read_loop();
+  void half_close();
+  Task<void> linger();
   Result<std::optional<size_t>> receive();
   Task<Status> take_frames();
   void look_ahead();
@@ -225,6 +230,7 @@ class Session {
   Event burst_ended_;
   uint64_t counted_traffic_ = 0;
   uint32_t logins_refused_ = 0;
+  bool winding_down_ = false, half_closed_ = false;
   bool logging_in_ = false, waits_for_memory_ = false;
   ByteSemaphore::Permit large_memory_;  // for the request that is being read, or for one in flight
   bool reads_large_request_ = false;    // the former

@@ -16,68 +16,6 @@ using namespace ringlet::wire_test;
 
 namespace {
 
-// What the peer has sent is read in pieces as large as the reader likes; then the reader waits.
-class TestStream final : public Stream {
- public:
-  Result<std::optional<size_t>> try_read(std::span<char> out) override {
-    if (sent_.empty()) return ended_ ? std::optional<size_t>(0) : std::nullopt;
-    const size_t n = std::min(out.size(), sent_.size());
-    std::copy_n(sent_.begin(), n, out.begin());
-    sent_.erase(0, n);
-    return std::optional(n);
-  }
-  Result<size_t> try_write(BytesView bytes) override {
-    if (!takes_answers) return 0;
-    const size_t taken = std::min(room, bytes.size());
-    if (room != SIZE_MAX) room -= taken;
-    answers += bytes.substr(0, taken);
-    return taken;
-  }
-  Task<Status> wait_readable() override {
-    while (sent_.empty() && !ended_) co_await readable_.wait();
-    co_return Status{};
-  }
-  Task<Status> wait_writable() override {
-    while ((!takes_answers || room == 0) && !stopped_) co_await readable_.wait();
-    co_return stopped_ ? Status(fail(Errc::cancelled, "stopped")) : Status{};
-  }
-  void acknowledge_now() override { ++acknowledgements; }
-  void end_write() override {}
-  void end_read() override { end(); }
-  void stop() override {
-    stopped_ = true;
-    end();
-  }
-  const std::string& peer() const override { return peer_; }
-  const TlsFacts* tls() const override { return facts.identity.empty() ? nullptr : &facts; }
-
-  void send(BytesView bytes) {
-    sent_ += bytes;
-    readable_.notify_all();
-  }
-  void end() {
-    ended_ = true;
-    readable_.notify_all();
-  }
-  void take(size_t bytes) {  // of the answers, where there was no room
-    room += bytes;
-    readable_.notify_all();
-  }
-  bool ended() const { return ended_; }
-  bool stopped() const { return stopped_; }
-  bool takes_answers = true;
-  int acknowledgements = 0;
-  size_t room = SIZE_MAX;
-  TlsFacts facts;
-  Bytes answers;
-
- private:
-  Bytes sent_;
-  bool ended_ = false, stopped_ = false;
-  Event readable_;
-  const std::string peer_ = "10.0.0.7:1234";
-};
-
 // The one role is `ada`, her password `s3cret`.
 class NoQueries final : public QueryProcessor {
  public:
@@ -207,6 +145,36 @@ void with_session(const SessionWork& work, const Bytes& first = startup_v4(), bo
 }  // namespace
 
 TEST_SUITE("session") {
+  TEST_CASE("a connection that winds down serves until it is idle or time is up, and is not reset by a late request") {
+    for (const bool is_urgent : {false, true})
+      with_session([is_urgent](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
+        const auto& entered = static_cast<NoQueries&>(host.processor).entered;
+        auto owned = std::make_unique<TestStream>();
+        TestStream& stream = *owned;
+        Session session(host, std::move(owned));
+        TaskGroup running;
+        running.spawn(session.run());
+        stream.send(startup_v4());
+        const auto write_and_wind_down = [&](int16_t id) -> Task<void> {
+          stream.send(request(Version::v4, Opcode::execute, hex("0001 07 0001 00"), id));
+          co_await pass(world, millis(1));
+          session.wind_down(is_urgent);
+        };
+        co_await write_and_wind_down(1);
+        co_await write_and_wind_down(2);
+        CHECK_FALSE(stream.is_half_closed);
+        for (DirectWaiter* write : entered) write->written({});
+        co_await pass(world, millis(1));
+        session.wind_down(is_urgent);
+        CHECK(stream.is_half_closed);
+        co_await write_and_wind_down(3);
+        CHECK_FALSE(stream.stopped());
+        co_await running.join();  // although the client never closes
+        CHECK_EQ(entered.size(), is_urgent ? 1 : 2);
+        CHECK_EQ(read_answers(stream.answers, Version::v4, Compression::none, false).size(), 1 + entered.size());
+      });
+  }
+
   TEST_CASE("the part of a request is acknowledged at once, for a client that sends the rest only then") {
     with_session([](sim::SimWorld& world, SessionHost&, TestStream& stream) -> Task<void> {
       CHECK_EQ(stream.acknowledgements, 0);

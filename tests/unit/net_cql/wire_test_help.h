@@ -7,9 +7,12 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/env/event.h"
 #include "net/cql/envelope.h"
 #include "net/cql/frame_reader.h"
 #include "net/cql/frame_writer.h"
+#include "net/transport/stream.h"
+#include "net/transport/tls_channel.h"
 
 namespace ringlet::wire_test {
 
@@ -46,5 +49,67 @@ struct Found {
   bool operator==(const Found&) const = default;
 };
 std::vector<Found> feed(wire::FrameReader& reader, BytesView bytes, const std::vector<size_t>& pieces);
+
+// What the peer has sent is read in pieces as large as the reader likes; then the reader waits.
+class TestStream final : public Stream {
+ public:
+  Result<std::optional<size_t>> try_read(std::span<char> out) override {
+    if (sent_.empty()) return ended_ ? std::optional<size_t>(0) : std::nullopt;
+    const size_t n = std::min(out.size(), sent_.size());
+    std::copy_n(sent_.begin(), n, out.begin());
+    sent_.erase(0, n);
+    return std::optional(n);
+  }
+  Result<size_t> try_write(BytesView bytes) override {
+    if (!takes_answers) return 0;
+    const size_t taken = std::min(room, bytes.size());
+    if (room != SIZE_MAX) room -= taken;
+    answers += bytes.substr(0, taken);
+    return taken;
+  }
+  Task<Status> wait_readable() override {
+    while (sent_.empty() && !ended_) co_await readable_.wait();
+    co_return Status{};
+  }
+  Task<Status> wait_writable() override {
+    while ((!takes_answers || room == 0) && !stopped_) co_await readable_.wait();
+    co_return stopped_ ? Status(fail(Errc::cancelled, "stopped")) : Status{};
+  }
+  void acknowledge_now() override { ++acknowledgements; }
+  void end_write() override { is_half_closed = true; }
+  void end_read() override { end(); }
+  void stop() override {
+    stopped_ = true;
+    end();
+  }
+  const std::string& peer() const override { return peer_; }
+  const TlsFacts* tls() const override { return facts.identity.empty() ? nullptr : &facts; }
+
+  void send(BytesView bytes) {
+    sent_ += bytes;
+    readable_.notify_all();
+  }
+  void end() {
+    ended_ = true;
+    readable_.notify_all();
+  }
+  void take(size_t bytes) {  // of the answers, where there was no room
+    room += bytes;
+    readable_.notify_all();
+  }
+  bool ended() const { return ended_; }
+  bool stopped() const { return stopped_; }
+  bool takes_answers = true, is_half_closed = false;
+  int acknowledgements = 0;
+  size_t room = SIZE_MAX;
+  TlsFacts facts;
+  Bytes answers;
+
+ private:
+  Bytes sent_;
+  bool ended_ = false, stopped_ = false;
+  Event readable_;
+  const std::string peer_ = "10.0.0.7:1234";
+};
 
 }  // namespace ringlet::wire_test
