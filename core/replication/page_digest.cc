@@ -4,6 +4,7 @@
 #include "core/base/checksum.h"
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
+#include "core/env/executor.h"
 #include "core/replication/borrowed_stream.h"
 #include "core/replication/page_merge.h"
 #include "core/storage/compaction/tombstone_gc.h"
@@ -72,7 +73,13 @@ Task<Result<uint64_t>> digest_of_all(FragmentStream& stream, const Table& table,
                                      const RequestContext& context) {
   Digest digest(table, now);
   const auto applied = apply_own_deletions(std::make_unique<BorrowedStream>(stream), false);
-  for (Fragment fragment;;) {
+  constexpr uint64_t kFragmentsBetweenChecks = 64;
+  Fragment fragment;
+  for (uint64_t steps = 1;; ++steps) {
+    if (steps % kFragmentsBetweenChecks == 0) {  // a stream never waits for rows that are in the page cache
+      CO_TRY_STATUS(context.check());
+      co_await Executor::current()->yield_if_due();
+    }
     CO_TRY(const Step step, applied->next(fragment));
     if (step == Step::end) co_return digest.result();
     if (step == Step::fragment)

@@ -1,9 +1,11 @@
-// Digests first: where replicas agree, which is nearly everywhere, no row travels. Then page by page, from all of them.
+// Digests first: where replicas agree, which is nearly everywhere, no row travels. Then page by page, from all of them. After a page that
+// was equal, the next ones are compared by their digests, so that little of a wide partition travels.
 #include "core/replication/repair/range_repair.h"
 
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
+#include "core/replication/page_digest.h"
 #include "core/replication/page_merge.h"
 #include "core/replication/repair/copy_writes.h"
 
@@ -37,6 +39,23 @@ Task<Result<std::vector<ReplicaAnswer>>> ask_all(Replicas& replicas, const Place
   co_return answers;
 }
 
+// One owner's page, this node's if possible, if all others have the same. After an error the caller reads all pages, and reports it then.
+Task<std::optional<ReplicaPage>> page_if_equal(Replicas& replicas, const Placement& placement, ReplicaNodes nodes,
+                                               PageCommand command) {
+  const TableRef table = replicas.table(command.table);
+  if (!table) co_return std::nullopt;
+  const std::vector<NodeIndex> owners = replicas.in_order(placement.ring(), nodes.owners);
+  auto first = co_await replicas.read(placement.ring().node(owners.front()), command, deadline_of_step(replicas));
+  if (!first) co_return std::nullopt;
+  auto& page = std::get<ReplicaPage>(*first);
+  const uint64_t hash = digest_of(page, *table, replicas.context().wall_seconds(), false);
+  command.digest = true;
+  const auto others = co_await ask_all(replicas, placement, {.owners = std::span(owners).subspan(1)}, command);
+  const auto is_equal = [hash](const ReplicaAnswer& other) { return std::get<PageDigest>(other).hash == hash; };
+  if (!others || !std::ranges::all_of(*others, is_equal)) co_return std::nullopt;
+  co_return std::move(page);
+}
+
 }  // namespace
 
 Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes, TableId table,
@@ -51,13 +70,22 @@ Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placem
   if (digests &&
       std::ranges::all_of(*digests, [&](const ReplicaAnswer& one) { return hash(one) == hash(digests->front()); }))
     co_return done;
-  done.differed = true;
+  done.differed = digests.has_value();
+  bool expects_equal = false;
   command.digest = false;
   command.rows_max = kRowsAtOnce;
   PagePermit permit(replicas.load(), kOrdinaryPageBytesMax);
   for (int outdated_pages = 0;;) {
     CO_TRY_STATUS(may_go_on());
     CO_TRY_STATUS(co_await permit.acquire(command, deadline_of_step(replicas), permit_owner));
+    if (expects_equal) {
+      if (const auto page = co_await page_if_equal(replicas, *placement, nodes, command)) {
+        permit.record(command, page->fragments.bytes());
+        if (!page->end || !resume_after(command.range, *page->end)) co_return done;
+        continue;
+      }
+      expects_equal = false;
+    }
     const Timestamp horizon = replicas.horizon_of(table);
     auto answers = co_await ask_all(replicas, *placement, nodes, command);
     if (!answers && permit.is_too_small(answers.error())) continue;
@@ -75,6 +103,8 @@ Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placem
     }
     MergedPage merged = merge_pages(std::move(pages), table, false);
     permit.record(command, std::exchange(merged.page.fragments, {}).bytes());
+    expects_equal = std::ranges::all_of(merged.lacking, [](const auto& lacking) { return lacking.empty(); });
+    done.differed |= !expects_equal;
     CopyWrites writes(replicas, deadline_of_step(replicas), Traffic::bulk);
     for (size_t i = 0; i < merged.lacking.size(); ++i) {
       done.writes += merged.lacking[i].size();

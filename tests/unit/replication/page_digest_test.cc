@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "core/replication/page_merge.h"
+#include "tests/sim/sim_world.h"
 #include "tests/unit/data/random_rows.h"
 #include "tests/unit/storage/fragment_kit.h"
 
@@ -31,6 +33,27 @@ Bytes row_written_at(int64_t at) {
 }  // namespace
 
 TEST_SUITE("page_digest") {
+  TEST_CASE("the digest of a wide partition that needs no disk lets other work run, and can be cancelled") {
+    sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
+      Dice dice(1);
+      Model wide;
+      auto& rows = wide[random_prefix(dice, 1)].rows;
+      for (int row = 10'000; row < 20'000; ++row) rows.emplace_back(std::to_string(row), row_written_at(5));
+      const ReplicaPage page = page_of(fragments_of(wide, true));
+      PageStream stream(page.fragments);
+      std::atomic<bool> cancelled{false};
+      const auto cancel = [&]() -> Task<void> {
+        co_await Executor::current()->yield();
+        cancelled = true;
+      };
+      TaskGroup other;
+      other.spawn(cancel());
+      const auto hash = co_await digest_of_all(stream, *sample_table(), kSoon, {world.clock, kNever, &cancelled});
+      CHECK((!hash && hash.error().code == Errc::cancelled));
+      co_await other.join();
+    });
+  }
+
   TEST_CASE("what deletions hide does not count") {
     for (const uint64_t seed : kSeeds) {
       Dice dice(seed);

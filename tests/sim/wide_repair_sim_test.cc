@@ -1,0 +1,34 @@
+// Repair of a partition that has many pages.
+#include <doctest/doctest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "core/env/task.h"
+#include "core/replication/rules/consistency.h"
+#include "tests/sim/statement_scene.h"
+#include "tests/sim/storm.h"
+
+namespace ringlet::sim {
+
+TEST_CASE("sim: a repair of a wide partition sends little more than the pages that differ") {
+  in_ring({.machines = 2, .factor = 2}, [](StatementScene& scene) -> Task<void> {
+    constexpr int kWideRows = 100;
+    constexpr size_t kValueBytes = 50'000;
+    co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, v text, PRIMARY KEY (k, c))");
+    const std::string insert = "INSERT INTO k.wide (k, v, c) VALUES (1, '" + std::string(kValueBytes, 'v') + "', ";
+    for (int row = 0; row < kWideRows; ++row)
+      co_await scene.run(0, insert + std::to_string(row) + ")", Consistency::all);
+    co_await scene.write_alone(0, "DELETE FROM k.wide WHERE k = 1 AND c = 40");
+    co_await scene.write_alone(1, "INSERT INTO k.wide (k, c) VALUES (1, 1000)");
+    const uint64_t before = scene.cluster.world(0).net.totals().bytes;
+    require_ok(co_await scene.cluster.ask(0, repair_everything));
+    CHECK_LT(scene.cluster.world(0).net.totals().bytes - before, kWideRows * kValueBytes / 3);
+    for (const size_t machine : {0, 1})
+      co_await scene.expect(machine, "SELECT c FROM k.wide WHERE k = 1 AND c IN (39, 40, 1000)", {39, 1000},
+                            Consistency::one);
+  });
+}
+
+}  // namespace ringlet::sim
