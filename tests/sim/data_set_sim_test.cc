@@ -1,6 +1,7 @@
 // Data sets on whole nodes: loaded, put in a table's place and taken back, while power fails at any moment.
 #include <doctest/doctest.h>
 
+#include "core/base/checksum.h"
 #include "core/catalog/logins/sha256.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
@@ -19,13 +20,15 @@ constexpr int32_t kRows = 40;
 class Places {
  public:
   // Written on a disk that no node has used yet.
-  void build(Disk& disk, const Table& table, char letter) {
+  void build(Disk& disk, const Table& table, char letter, int32_t count = kRows, int32_t partitions = 10) {
     DataSetManifest manifest;
     manifest.table = std::make_shared<Table>(table);
     manifest.bits = 2;
     std::map<Bytes, Bytes> rows;
-    for (int32_t c = 0; c < kRows; ++c) {
-      const Mutation row = text_row(table, "p" + std::to_string(c % 10), c, 1, Bytes(200, letter));
+    for (int32_t c = 0; c < count; ++c) {
+      Bytes value(200, letter);
+      while (count > kRows && value.size() < 4096) ByteWriter(value).little(hash64(value.substr(value.size() - 8), c));
+      const Mutation row = text_row(table, "p" + std::to_string(c % partitions), c, 1, value);
       Bytes key;
       append_partition_prefix(row.token, row.partition_key, key);
       rows[key + static_cast<char>(KeyTag::rows) + row.rows[0].position + '\x01'] = row.rows[0].row;
@@ -229,6 +232,35 @@ Task<bool> interrupt_load(SimCluster& cluster, size_t victim, uint64_t cut) {
 }  // namespace
 
 TEST_SUITE("data_set_sim") {
+  TEST_CASE("sim: the first reads after a switch need no more blocks from the disk than later ones") {
+    run_sim(1, {.shards = 1}, [](SimWorld& world) -> Task<void> {
+      constexpr int32_t kKeys = 2000, kReads = 12;
+      const Table table = model_table(1, "ks", true);
+      Places places;
+      places.build(world.disk, table, 'a', kKeys, kKeys);
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      require_ok(co_await driver.make({table}));
+      DataSets sets(driver.node(), places.opener());
+      sets.start();
+      require_ok(co_await load(world, sets, table, "a"));
+      require_ok(co_await use(sets, table));
+      const TableRef in_use = driver.node().catalog().schema()->table(table.keyspace, table.name);
+      int blocks = 0;
+      world.disk.on_operation = [&blocks](DiskOp operation) { blocks += operation == DiskOp::read_cached ? 1 : 0; };
+      for (int32_t key = 0; key < kReads; ++key) {
+        const Mutation row = text_row(table, "p" + std::to_string(key), key, 1, "");
+        ReadRange range{.one_partition = true};
+        append_partition_prefix(row.token, row.partition_key, range.first_prefix);
+        CHECK_FALSE((co_await driver.read(*in_use, range, Seconds{0})).value_or(Seen{}).empty());
+      }
+      world.disk.on_operation = {};
+      CHECK_LE(blocks, kReads);
+      co_await sets.stop();
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE("sim: a ring's load ends by itself, whichever node loses power at whichever step") {
     interrupt_at_many_steps({.factor = 2}, 4 * cut_stride() + 3, interrupt_load);
   }

@@ -9,6 +9,7 @@
 #include "core/catalog/logins/sha256.h"
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
+#include "core/features/dataset/data_set_warmup.h"
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
 #include "core/storage/shard/shard.h"
@@ -70,8 +71,20 @@ Task<Result<std::string>> DataSets::load(DataSetWish wish) {
   co_return set_name(data_set_id(wish.sha256));
 }
 
+Task<void> DataSets::warm_up(TableId set) {
+  constexpr Duration kWarmUpWithin = seconds(2);
+  const Clock& clock = node_.env().clock;
+  const Duration for_shard{kWarmUpWithin.nanos / node_.shards().count()};
+  auto warm = [&](Shard& shard) -> Task<void> {
+    (void)co_await warm_index(shard, set, {clock, clock.now() + for_shard, &stopping_});
+  };
+  co_await node_.shards().visit_all(warm);
+  warmed_.insert(set);
+}
+
 Task<Result<std::string>> DataSets::use(std::string keyspace, std::string table, TableRef next,
                                         DataSetNote::Stage before, std::vector<std::string> without) {
+  if (is_data_set(next->id) && !warmed_.contains(next->id)) co_await warm_up(next->id);
   const RingRef ring = co_await node_.catalog().ring();
   const auto plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     const TableRef now = schema.table(next->id);
@@ -185,6 +198,7 @@ std::optional<DataSets::Wanted> DataSets::next_wanted(const RingRef& ring, Insta
   look_at = node_.env().clock.now() + kLookEvery;
   std::optional<Wanted> next;
   const SchemaRef schema = node_.catalog().schema();
+  std::erase_if(warmed_, [&](const TableId& set) { return !schema->table(set); });
   std::erase_if(fetches_, [&](const auto& fetch) { return !schema->table(fetch.first); });
   for (const auto& [keyspace_name, keyspace] : schema->keyspaces)
     for (const auto& [name, table] : keyspace->tables) {
@@ -245,6 +259,7 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
     ++fetch.files_done;
   }
   fetch.problem.clear();
+  co_await warm_up(set);
   const auto plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     return plan_ready(schema, set, node_.info().host_id, ring);
   };

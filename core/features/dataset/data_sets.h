@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -106,6 +107,7 @@ class DataSets final : public JobSource {
                                     std::unique_ptr<ObjectReader>& stream);
   Task<Status> pace(uint64_t bytes, uint64_t bytes_per_second = 0);
   Task<Status> commit(const TableId& set, FileId id, std::optional<FileId> replaced);
+  Task<void> warm_up(TableId set);
   using Plan = std::function<Result<CatalogCommand>(const Schema&)>;
   Task<Status> propose(Plan plan);
   Task<Result<std::string>> use(std::string keyspace, std::string table, TableRef next, DataSetNote::Stage before,
@@ -120,6 +122,7 @@ class DataSets final : public JobSource {
   Node& node_;
   const OpenStore open_;
   std::map<TableId, std::unique_ptr<Fetch>> fetches_;
+  std::set<TableId> warmed_;                   // since this node started
   std::map<std::string, Instant> checked_at_;  // of followed locations, by entry
   std::atomic<bool> stopping_{false};          // read on Env::asked
   Event changed_;

@@ -1,6 +1,7 @@
 // Opens an sstable: footer and properties are read and checked, all else is read on demand. Streams, filter look-ups,
 // verification and salvage start here and live in files of their own.
 #include "core/base/must.h"
+#include "core/data/data_set.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/sstable/sstable_stream.h"
 #include "core/storage/sstable/sstable_verify.h"
@@ -138,6 +139,8 @@ Result<Properties> read_properties(SstableFile& file) {
 
 Result<std::shared_ptr<SstableReader>> open_file(Disk& disk, SstableFile file, FileId id) {
   TRY(Properties properties, open_sstable(disk, file, id));
+  // A data set's files do not overlap, so only a key that is in none of them needs a filter. The first such read turns it on.
+  if (properties.shard_count == kShardsOfNobody) file.found_in_a_row = kFoundWithoutFilter;
   return std::make_shared<Reader>(disk, std::move(file), std::move(properties));
 }
 

@@ -32,9 +32,6 @@
 namespace ringlet {
 namespace {
 
-// A file that had so many of the last partitions asked for has the next one too, most likely: its filter is not fetched, and leaves the cache
-// and the medium to index and data. The first partition that is missing ends this, so that one look in 33 at most reads a block in vain.
-constexpr uint32_t kFoundWithoutFilter = 32;
 constexpr uint64_t kWideRows = 16;  // heads are cached for files whose partitions have so many rows on average
 
 constexpr BytesView kPastPartition{"\x03", 1};

@@ -8,6 +8,10 @@
 
 namespace ringlet {
 
+// A file that had so many of the last partitions asked for has the next one too, most likely: its filter is not fetched, and leaves the cache
+// and the medium to index and data. The first partition that is missing ends this, so that one look in 33 at most reads a block in vain.
+inline constexpr uint32_t kFoundWithoutFilter = 32;
+
 enum class FilterAnswer : uint8_t { none, perhaps, not_asked };
 // Whether the file can hold anything of a one-partition range, as far as its statistics and what memory has of its filter tell:
 // where to look, and then the answer.
