@@ -13,11 +13,12 @@ namespace ringlet::cli {
 namespace {
 
 constexpr size_t kRunBlockBytes = 64u << 10;
+constexpr uint64_t kRunFreedAtOnceBytes = 1u << 20;
 
 class RunReader {
  public:
   static Result<std::unique_ptr<RunReader>> open(Disk& disk, std::string path, uint64_t number) {
-    TRY(auto file, disk.open(path, OpenMode::read));
+    TRY(auto file, disk.open(path, OpenMode::write));
     auto run = std::make_unique<RunReader>(std::move(path), std::move(file), number);
     TRY(run->size_, run->file_->size_now());
     TRY_STATUS(run->advance());
@@ -53,6 +54,11 @@ class RunReader {
     if (read != stored.size()) return corrupt_sstable(path_, at_, "truncated");
     TRY(block_, unseal_block(BlockKind::data, stored, number_, at_, path_));
     at_ += stored.size();
+    // A run is read only once, so the output can take its space, on file systems that allow it.
+    if (at_ - freed_ >= kRunFreedAtOnceBytes) {
+      freed_ = at_ / kRunFreedAtOnceBytes * kRunFreedAtOnceBytes;
+      (void)file_->punch_hole_now(0, freed_);
+    }
     in_ = ByteReader(block_);
     return {};
   }
@@ -60,7 +66,7 @@ class RunReader {
   const std::string path_;
   const std::unique_ptr<File> file_;
   const uint64_t number_;
-  uint64_t at_ = 0, size_ = 0;
+  uint64_t at_ = 0, size_ = 0, freed_ = 0;
   Bytes block_;
   ByteReader in_{{}};
   bool ended_ = false;
@@ -189,7 +195,7 @@ class RowSorter::Merge final : public SortedRows {
 };
 
 RowSorter::RowSorter(Disk& disk, std::string name, size_t bytes)
-    : disk_(disk), name_(std::move(name)), bytes_(bytes), block_(std::make_unique<Block>(bytes, replaced_)) {}
+    : disk_(disk), name_(std::move(name)), block_(std::make_unique<Block>(bytes, replaced_)) {}
 
 RowSorter::~RowSorter() {
   for (const Run& run : runs_) remove(run);

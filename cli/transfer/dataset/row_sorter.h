@@ -49,7 +49,6 @@ class RowSorter {
 
   Disk& disk_;
   const std::string name_;
-  const size_t bytes_;
   std::unique_ptr<Block> block_;
   std::deque<Run> runs_;  // oldest first
   uint64_t runs_made_ = 0, replaced_ = 0;

@@ -9,6 +9,7 @@
 #include "core/data/keys.h"
 #include "core/os/os_disk.h"
 #include "core/storage/sstable/sstable.h"
+#include "tests/sim/sim_world.h"
 #include "tests/unit/storage/memory_disk.h"
 
 namespace ringlet::cli {
@@ -126,6 +127,21 @@ TEST_SUITE("data set") {
     const size_t spilled = take_written();
     CHECK_EQ(all_of(*sorter.sort().value()).size(), 6000);
     CHECK_LT(take_written(), spilled * 5 / 4);
+  }
+
+  TEST_CASE("the sorter frees the space of the rows that it has returned") {
+    sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
+      SeededRng random(1);
+      Bytes row;
+      while (row.size() < 100'000) row.push_back(static_cast<char>(random.below(256)));
+      RowSorter sorter(world.disk, "sort", size_t{5} << 19);
+      for (size_t i = 0; i < 50; ++i) REQUIRE(sorter.add(key_of(i), row));
+      const auto sorted = sorter.sort().value();
+      const uint64_t before = world.disk.used_bytes();
+      CHECK_EQ(std::ranges::count_if(all_of(*sorted), [&](const auto& one) { return one.second == row; }), 50);
+      CHECK_LT(world.disk.used_bytes(), before / 3);
+      co_return;
+    });
   }
 
   TEST_CASE("a row that is larger than the memory is refused") {
