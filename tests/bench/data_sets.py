@@ -4,10 +4,9 @@ have a core each.
 
 build    two sets from one CSV file, each within --memory 64M; the node loads the first
 load     reads while the second set loads at 8 MiB a second
-switch   reads alone, and while the table is switched five times
+switch   reads through five switches, and as long without any, on each of RINGLET_ROUNDS (3) newly started nodes
 cached   the same without the cgroup, and with both sets in the page cache
 lake     reads alone and beside `ringlet lake export` of the table, by turns, without the cgroup; the export may use any core
-large    only when named: one set, for the largest sizes; reads for RINGLET_SECONDS (60), from a cold cache on
 
 No request may fail and no cap be passed; latencies are for a reader to judge. Steps that are named leave their files for the next one.
 """
@@ -107,7 +106,7 @@ def figures(process, what=None):
     return seen
 
 
-def build(stamps: tuple[int, ...] = (1, 2)) -> None:
+def build() -> None:
     shutil.rmtree(PLACE, ignore_errors=True)
     PLACE.mkdir()
     (PLACE / "kv.cql").write_text(TABLE)
@@ -116,10 +115,10 @@ def build(stamps: tuple[int, ...] = (1, 2)) -> None:
         for first in range(0, ROWS, 10_000):
             values = os.urandom(20 * min(10_000, ROWS - first)).hex(",", 20).split(",")
             file.write("".join([f"{key:016},0x{value}\n" for key, value in enumerate(values, first)]))
-    for stamp in stamps:
+    for stamp in (1, 2):
         process = subprocess.Popen([BINARY, "dataset", "build", "bench.kv", "--schema", PLACE / "kv.cql", "--from", PLACE / "kv.csv", "--out",
                                     PLACE / str(stamp), "--timestamp", str(stamp), "--memory", f"{BUILD_MIB}M", "--json"], stdout=subprocess.PIPE)
-        if stamp == stamps[-1]:  # the build has the file open once it has spilled rows, and its space is needed for the set
+        if stamp == 2:  # the build has the file open once it has spilled rows, and its space is needed for the set
             while not any((PLACE / str(stamp)).glob("*/*.run")) and not os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
                 time.sleep(0.1)
             (PLACE / "kv.csv").unlink()
@@ -144,24 +143,38 @@ def load():
         assert loading.returncode == 0, "the load has failed"
 
 
-def switch(caged=True):
-    with running_node(caged) as node:
-        figures(reads(node, 5), "from the start on")
-        figures(reads(node, 5), "alone")
-        sets = [one for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]]
-        names = {int(pathlib.Path(one["source"]).name): one["name"] for one in sets}
-        stamp = next(iter(names))  # the set in use comes first
-        reading, stolen_before_ms = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS), stolen_ms()
-        cpu_before = cpu_seconds(node.process.pid)
-        for turn in range(SWITCHES):
-            time.sleep(SWITCH_EVERY_SECONDS)
+def p99_through_commands(node: Node, switches: bool) -> float:
+    """The commands' processes take time from both cores, so the run without switches starts as many."""
+    sets = [one for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]]
+    names = {int(pathlib.Path(one["source"]).name): one["name"] for one in sets}
+    stamp = next(iter(names))  # the set in use comes first
+    reading, stolen_before_ms = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS), stolen_ms()
+    cpu_before, bytes_before, began = cpu_seconds(node.process.pid), read_bytes(node), time.monotonic()
+    for turn in range(1, SWITCHES + 1):
+        time.sleep(max(0, began + turn * SWITCH_EVERY_SECONDS - time.monotonic()))
+        if switches:
             stamp = 3 - stamp
             dataset(node, "switch", "bench.kv", names[stamp])
-            must_serve(node, stamp)
-        assert reading.poll() is None, "the reads have ended before the last switch"
-        seen = figures(reading, f"through {SWITCHES} switches")
-        print(f"      the node used {(cpu_seconds(node.process.pid) - cpu_before) * 1e6 / seen['requests']:.1f} CPU-microseconds a read")
-        print(f"      the host kept the cores waiting for {stolen_ms() - stolen_before_ms} ms of that", flush=True)
+        else:
+            dataset(node, "status")
+        must_serve(node, stamp)
+    assert reading.poll() is None, "the reads have ended before the last switch"
+    seen = figures(reading, f"through {SWITCHES} switches" if switches else "without switches")
+    print(f"        {(cpu_seconds(node.process.pid) - cpu_before) * 1e6 / seen['requests']:.1f} CPU-microseconds and "
+          f"{(read_bytes(node) - bytes_before) // seen['requests']:,} bytes from the disk a read; "
+          f"the host kept the cores waiting for {stolen_ms() - stolen_before_ms} ms", flush=True)
+    return seen["p99_us"]
+
+
+def switch(caged=True):
+    ratios = []
+    for number in range(int(os.environ.get("RINGLET_ROUNDS", "3"))):
+        os.sync()  # or a switch's fsync waits for what the build has written
+        with running_node(caged) as node:
+            figures(reads(node, 5), "from the start on")
+            p99 = {switches: p99_through_commands(node, switches) for switches in (number % 2 == 1, number % 2 == 0)}
+        ratios.append(p99[True] / p99[False])
+    print(f"      switches multiply p99 by {statistics.median(ratios):.2f} (goal: at most 3); by round:", *(f"{ratio:.2f}" for ratio in ratios))
 
 
 def cached():
@@ -190,23 +203,10 @@ def lake():
               f"the export had {worked_seconds / (TURNS * TURN_SECONDS):.0%} of a core", flush=True)
 
 
-def large() -> None:
-    try:
-        build(stamps=(1,))
-        with running_node() as node:
-            seconds = int(os.environ.get("RINGLET_SECONDS", "60"))
-            for what in ("from the start on", "after that"):
-                before = read_bytes(node)
-                seen = figures(reads(node, seconds / 2), what)
-                print(f"        {(read_bytes(node) - before) / seen['requests']:,.0f} bytes from the disk for each read", flush=True)
-    finally:
-        shutil.rmtree(PLACE, ignore_errors=True)
-
-
 def main():
     passed = failed = 0
     usual = (build, load, switch, cached, lake)
-    for step in [step for step in (*usual, large) if step.__name__ in sys.argv[1:]] if sys.argv[1:] else usual:
+    for step in [step for step in usual if step.__name__ in sys.argv[1:]] if sys.argv[1:] else usual:
         print(step.__name__, flush=True)
         try:
             step()

@@ -2,11 +2,13 @@
 
 The load is an open loop of QUORUM reads and writes through the Python driver, with its default routing and no retries. A request fails if it
 returns an error or no row, takes over two seconds, or is sent to a second node. The exit code is 1 if the share is below the goal.
-The driver has a core of its own, as on a client's machine: what it sends before it notices a closed connection fails."""
+The driver has a core of its own, as on a client's machine: what it sends before it notices a closed connection fails. Maintenance
+commands start from other processes, because a thread that waits for the nodes' core with the interpreter's lock would stall the driver."""
 
 import argparse
 import collections
 import itertools
+import multiprocessing
 import os
 import random
 import sys
@@ -66,13 +68,15 @@ class Load:
             self.slots.acquire()
 
 
-def maintain(member, completed, ending):
+def maintain(member, completed, beginning, ending):
     """A command fails while its node restarts, and a repair also while another does."""
-    for command in itertools.cycle(("flush", "compact", "repair")):
+    beginning.wait()
+    for command in itertools.cycle(completed):
         if ending.wait(0.2):
             return
         if member.ask(command, "bench").code == 0:
-            completed.append(command)
+            with completed[command].get_lock():
+                completed[command].value += 1
 
 
 def main():
@@ -82,34 +86,39 @@ def main():
     options = parser.parse_args()
     if min(options.rounds, options.rate) < 1:
         parser.error("--rounds and --rate must be at least 1")
-    ending, completed = threading.Event(), []
+    processes = multiprocessing.get_context("fork")
+    ending, maintenance_begins, maintenance_ends = threading.Event(), processes.Event(), processes.Event()
+    completed = {command: processes.Value("i") for command in ("flush", "compact", "repair")}
     driver_core, *node_cores = sorted(os.sched_getaffinity(0))
     if not node_cores:
         parser.error("this benchmark needs two cores")
     os.sched_setaffinity(0, node_cores)  # threads and processes inherit it from the thread that starts them
     with Ring() as ring:
+        maintainers = [processes.Process(target=maintain, args=(member, completed, maintenance_begins, maintenance_ends), daemon=True)
+                       for member in ring.members]
+        for maintainer in maintainers:
+            maintainer.start()
         os.sched_setaffinity(0, {driver_core})
         load = Load(ring.connect(retry_policy=FallthroughRetryPolicy()))
-        threads = [threading.Thread(target=maintain, args=(member, completed, ending)) for member in ring.members]
         sender = threading.Thread(target=load.run, args=(options.rate, ending))
         began = time.monotonic()
         sender.start()
         os.sched_setaffinity(0, node_cores)
-        for thread in threads:
-            thread.start()
+        maintenance_begins.set()
         try:
             for _ in range(options.rounds):
                 time.sleep(5)  # the driver reconnects to the last node of the previous round
                 done(ringlet("ring", "restart", "--host", ring.members[0].address, timeout=900))
         finally:
             ending.set()
-            for thread in (*threads, sender):
-                thread.join()
+            maintenance_ends.set()
+            for worker in (*maintainers, sender):
+                worker.join()
         seconds = time.monotonic() - began
     total = load.outcomes.total()
     percent = 100 * load.outcomes[SUCCEEDED] / total
     print(f"{total} requests in {seconds:.0f} s, through {3 * options.rounds} restarts, "
-          f"{completed.count('repair')} repairs and {completed.count('compact')} compactions")
+          f"{completed['repair'].value} repairs and {completed['compact'].value} compactions")
     for outcome, count in load.outcomes.most_common(10):
         print(f"{count:9} {outcome}")
     print(f"{percent:.4f} % succeeded at the first try; the goal is {GOAL_PERCENT} %")

@@ -2,7 +2,7 @@
 # Numbers, side by side with Redis in one session: run.sh [ARGUMENTS]; or of the engine alone, with RocksDB: run.sh engine [ARGUMENTS];
 # or what --memory promises, held with a lot on disk: run.sh memory [mixed|wide|quiet|pinned]; or what indexes spare and cost: run.sh indexes;
 # or a ring beside one node and Apache Cassandra: run.sh ring [ARGUMENTS]; or what a statement costs inside the node: run.sh language; or one
-# writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|lake|large];
+# writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|cached|lake];
 # or column blocks beside InfluxDB: run.sh time_series [bytes|aggregates|reads].
 # run.sh ingest [ARGUMENTS] measures line protocol beside InfluxDB and VictoriaMetrics, and run.sh many_tables a node with 2,000 tables.
 # run.sh dashboard [ARGUMENTS] measures twenty InfluxQL panels beside InfluxDB, and run.sh alert_cost 100 alert rules.
