@@ -78,24 +78,6 @@ Task<void> ask(Replicas& replicas, RoundRef round, std::vector<NodeIndex> order,
   }
 }
 
-// A write that has failed may be on a bare quorum. Where one of those gives up the range, a later quorum could miss what this read shows, unless one
-// more has it: so the read counts as a write does. With an even number of copies, quorums share two nodes anyway.
-bool needs_one_more(const Replicas& replicas, const Placement& placement, const ReplicaNodes& nodes, Consistency level,
-                    const PageCommand& command) {
-  if (nodes.joining.empty() || command.traffic != Traffic::data || is_data_set(command.table)) return false;
-  if (level != Consistency::quorum && level != Consistency::local_quorum && level != Consistency::each_quorum)
-    return false;
-  const RingNode& moving = *std::ranges::find_if(placement.ring().nodes(), &RingNode::is_moving);
-  const bool comes = moving.state == RingNode::State::joining && !replicas.health().is_down(moving.id);
-  if (!comes && moving.state != RingNode::State::leaving && moving.move.phase != TokenMove::Phase::streaming)
-    return false;
-  const bool by_center = level == Consistency::each_quorum && placement.factors().by_data_center;
-  const Quorum usual = by_center ? Quorum::of_read(Consistency::local_quorum, placement, nodes, moving.data_center)
-                                 : Quorum::of_read(level, placement, nodes, replicas.data_center());
-  const auto owners = std::ranges::count_if(nodes.owners, [&](NodeIndex node) { return usual.counts(node); });
-  return usual.required() > 1 && owners + 2 > 2 * int64_t{usual.required()} && !PLANTED(read_forgets_the_move);
-}
-
 // Whose answer counts; the `slow` ones last. Who is no owner yet comes behind those that answer: it would be sent all that it lacks.
 std::vector<NodeIndex> in_order(const Replicas& replicas, const Round& round, std::span<const NodeIndex> nodes,
                                 std::span<const NodeIndex> joining, const NodeSet& slow) {
@@ -255,6 +237,24 @@ std::unexpected<Error> too_few(const Round& round) {
 
 }  // namespace
 
+// A write that has failed may be on a bare quorum. Where one of those gives up the range, a later quorum could miss what this read shows, unless one
+// more has it: so the read counts as a write does. With an even number of copies, quorums share two nodes anyway.
+bool needs_one_more(const Replicas& replicas, const Placement& placement, const ReplicaNodes& nodes, Consistency level,
+                    TableId table) {
+  if (nodes.joining.empty() || is_data_set(table)) return false;
+  if (level != Consistency::quorum && level != Consistency::local_quorum && level != Consistency::each_quorum)
+    return false;
+  const RingNode& moving = *std::ranges::find_if(placement.ring().nodes(), &RingNode::is_moving);
+  const bool comes = moving.state == RingNode::State::joining && !replicas.health().is_down(moving.id);
+  if (!comes && moving.state != RingNode::State::leaving && moving.move.phase != TokenMove::Phase::streaming)
+    return false;
+  const bool by_center = level == Consistency::each_quorum && placement.factors().by_data_center;
+  const Quorum usual = by_center ? Quorum::of_read(Consistency::local_quorum, placement, nodes, moving.data_center)
+                                 : Quorum::of_read(level, placement, nodes, replicas.data_center());
+  const auto owners = std::ranges::count_if(nodes.owners, [&](NodeIndex node) { return usual.counts(node); });
+  return usual.required() > 1 && owners + 2 > 2 * int64_t{usual.required()} && !PLANTED(read_forgets_the_move);
+}
+
 Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes,
                                            Consistency level, const PageCommand& command, const RequestContext& context,
                                            NodeSet slow) {
@@ -270,7 +270,8 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
                          [&](NodeIndex node) { return !left_out.test(node.raw); });
     nodes.owners = others;
   }
-  const bool one_more = needs_one_more(replicas, *placement, nodes, level, command);
+  const bool one_more =
+      command.traffic == Traffic::data && needs_one_more(replicas, *placement, nodes, level, command.table);
   const std::span<const NodeIndex> joining = one_more ? nodes.joining : std::span<const NodeIndex>();
   bool digests = true;
   NodeSet unwritable;          // asked no more, where the others are enough

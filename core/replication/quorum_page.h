@@ -14,6 +14,10 @@
 
 namespace ringlet {
 
+// Whether a client's read needs the quorum of a write, because its range is moving.
+bool needs_one_more(const Replicas& replicas, const Placement& placement, const ReplicaNodes& nodes, Consistency level,
+                    TableId table);
+
 // `nodes` hold all of the command's range. Deletions are applied to the page's rows. Errc::stale_ring: the ring is a newer one than `placement` has
 // (ShardView::placement_after()). `slow`: replicas that are asked last.
 Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes,

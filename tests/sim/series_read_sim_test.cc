@@ -34,15 +34,18 @@ std::string line_of(std::string line, const Numbers& numbers) {
 
 struct SeriesScene : StatementScene, TraceSink {
   SeriesScene(SimCluster& machines, uint64_t seed) : StatementScene{machines}, rng(seed) {}
-  void event(std::string activity) override { repairs += activity.contains("differ") ? 1 : 0; }
+  void event(std::string activity) override {
+    repairs += activity.contains("differ") ? 1 : 0;
+    refolds += activity.contains("folding it again") ? 1 : 0;
+  }
   void parameter(const char* /*name*/, std::string /*value*/) override {}
   int below(int bound) { return static_cast<int>(rng.below(static_cast<uint64_t>(bound))); }
   ColumnId id(const char* name) const { return table->find(name)->id; }
 
-  Task<void> create(bool descends = false) {
+  Task<void> create(bool descends = false, size_t outsiders = 0) {
     co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
-    for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
-    if (cluster.size() > 1) co_await settle(cluster, cluster.size());
+    for (size_t machine = 1; machine < cluster.size() - outsiders; ++machine) co_await cluster.join(machine);
+    if (cluster.size() > 1) co_await settle(cluster, cluster.size() - outsiders);
     be_patient(seconds(20));
     co_await run(0,
                  "CREATE TABLE k.s (k text, t timestamp, n int, tag int STATIC, d double, f float, i int, x text, "
@@ -259,7 +262,7 @@ struct SeriesScene : StatementScene, TraceSink {
   SeededRng rng;
   TableRef table;
   std::map<Bytes, ModelSeries> model;
-  uint64_t repairs = 0, rows_from_columns = 0;
+  uint64_t repairs = 0, refolds = 0, rows_from_columns = 0;
   std::optional<size_t> cut_off_in_read;
 };
 
@@ -289,11 +292,121 @@ Task<void> compare_random_scans(SeriesScene& scene) {
     const Consistency level = kLevels[scene.below(3)];
     co_await scene.check(i % machines, scene.random_scan(), level, limit);
   }
-  CHECK(scene.repairs == 0);
+  CHECK(scene.repairs + scene.refolds == 0);
   CHECK(scene.rows_from_columns > 0);
 }
 
+// Readings of the series 'long', whose values are their times.
+std::string readings_between(int first, int end) {
+  std::string batch = "BEGIN UNLOGGED BATCH ";
+  for (int time = first; time < end; ++time)
+    batch += "INSERT INTO k.s (k, t, n, i) VALUES ('long', " + to_string(time) + ", 0, " + to_string(time) + ");";
+  return batch + "APPLY BATCH";
+}
+
+Task<int> write_long_series(SeriesScene& scene) {
+  constexpr int kLongRows = 30 * kRows;
+  for (int first = 0; first < kLongRows; first += kRows)
+    co_await scene.run(0, readings_between(first, first + kRows), Consistency::all);
+  for (size_t machine = 0; machine < scene.cluster.size(); ++machine) co_await scene.flush(machine);
+  co_return kLongRows;
+}
+
+Task<void> lack_newest_readings(SeriesScene& scene, bool descends) {
+  for (const size_t machine : {0, 1})
+    if (descends) scene.cluster.node(machine).options().versions.supported = FormatVersion{3};
+  co_await scene.create(descends);
+  int rows = co_await write_long_series(scene);
+  for (const size_t ahead : {0, 1}) {
+    co_await scene.write_alone(ahead, readings_between(rows, rows + 3));
+    rows += 3;
+    co_await scene.load_model(ahead);
+    const uint64_t bytes = co_await scene.traffic_of(Consistency::quorum);
+    CHECK(bytes < static_cast<uint64_t>(rows));
+    CHECK(std::exchange(scene.refolds, 0) == 1);
+    co_await scene.check(1 - ahead, scene.whole_scan(Wants::summaries), Consistency::one);
+  }
+  CHECK(scene.repairs == 0);
+  // New readings must not hide an older difference.
+  for (const Wants wants : {Wants::summaries, Wants::points}) {
+    co_await scene.write_alone(1, "DELETE FROM k.s WHERE k = 'long' AND n = 0 AND t = " + to_string(rows - 4000));
+    co_await scene.write_alone(1, readings_between(rows, rows + 1));
+    ++rows;
+    co_await scene.load_model(1);
+    co_await scene.check(0, scene.whole_scan(wants), Consistency::quorum);
+  }
+  CHECK(scene.repairs > 0);
+}
+
+Task<void> keep_reporting(SeriesScene& scene, int& acknowledged, const bool& stops) {
+  while (!stops) {
+    co_await scene.run(1, readings_between(acknowledged, acknowledged + 1), Consistency::quorum);
+    ++acknowledged;
+  }
+}
+
 }  // namespace
+
+TEST_CASE("sim: a replica that lacks the newest readings costs only their rows, also in format version 3") {
+  with_series(1, {.machines = 2, .factor = 2}, [](SeriesScene& scene) { return lack_newest_readings(scene, false); });
+  with_series(1, {.machines = 2, .factor = 2}, [](SeriesScene& scene) { return lack_newest_readings(scene, true); });
+}
+
+TEST_CASE("sim: aggregates stay on the replicas while readings arrive, and count every acknowledged one") {
+  with_series(1, {}, [](SeriesScene& scene) -> Task<void> {
+    co_await scene.create();
+    int acknowledged = co_await write_long_series(scene);
+    bool stops = false;
+    TaskGroup writer;
+    writer.spawn(keep_reporting(scene, acknowledged, stops));
+    int64_t seen = 0;
+    for (size_t i = 0; i < 30; ++i) {
+      seen = std::max<int64_t>(seen, acknowledged);
+      const auto work = [&](Node& node) -> Task<Status> {
+        RequestContext context = scene.cluster.node(i % 3).context();
+        context.trace = &scene;
+        const QueryOptions options{.consistency = i % 2 == 0 ? Consistency::all : Consistency::quorum};
+        ClientState client;
+        CO_TRY(const QueryResult answer,
+               co_await node.processor(ShardId{0})
+                   .query("SELECT count(i), sum(i) FROM k.s GROUP BY k", options, client, context));
+        const Numbers found = numbers_in(answer);
+        CHECK(found.at(0) >= seen);
+        seen = found[0];
+        CHECK(found[1] == seen * (seen - 1) / 2);
+        co_return Status{};
+      };
+      require_ok(co_await scene.cluster.ask(i % 3, work));
+    }
+    CHECK(scene.refolds > 0);
+    CHECK(scene.refolds <= 30);
+    CHECK(scene.repairs == 0);
+    stops = true;
+    co_await writer.join();
+  });
+}
+
+TEST_CASE("sim: aggregates stay on the replicas during a join, where a quorum is one replica more") {
+  with_series(1, {.machines = 4}, [](SeriesScene& scene) -> Task<void> {
+    co_await scene.create(false, 1);
+    co_await scene.append(0);
+    scene.cluster.node(3).options().info.transfer_bytes_per_second = 50;
+    co_await scene.cluster.join(3);
+    co_await scene.pass(seconds(5));
+    co_await scene.load_model(0);
+    co_await scene.flush(0);
+    for (const Consistency level : {Consistency::quorum, Consistency::all}) {
+      scene.rows_from_columns = 0;
+      co_await scene.check(0, scene.whole_scan(Wants::summaries), level);
+      CHECK(scene.rows_from_columns > (kSeries - 1) * kRows);
+    }
+    scene.cut_off(2);  // the joining node stands in
+    scene.rows_from_columns = 0;
+    co_await scene.check(0, scene.whole_scan(Wants::summaries), Consistency::quorum);
+    CHECK(scene.rows_from_columns < (kSeries - 1) * kRows);
+    scene.cluster.network.mend();
+  });
+}
 
 TEST_CASE("sim: series reads equal the rows, and replicas agree however they store and shard them") {
   for (uint64_t seed = 1; seed <= 6; ++seed) {

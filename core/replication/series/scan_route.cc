@@ -6,13 +6,14 @@
 #include "core/catalog/data_set_note.h"
 #include "core/data/keys.h"
 #include "core/replication/paxos/paxos_turns.h"
+#include "core/replication/quorum_page.h"
 #include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet::series {
 
 ScanRoute::ScanRoute(Replicas& replicas, const Placement& placement, const Table& table, Consistency level,
                      const NodeSet& failed, const NodeSet& slow)
-    : replicas_(replicas), placement_(placement), level_(level), slow_(slow) {
+    : replicas_(replicas), placement_(placement), table_(table.id), level_(level), slow_(slow) {
   const Ring& ring = placement.ring();
   if (const TableRef newest = replicas.table(table.id); newest && !is_serial(level))
     usable_ = replicas.health().alive(ring) & ~failed & ~nodes_left_out(*newest, ring);
@@ -26,17 +27,18 @@ void ScanRoute::choose(ReplicaNodes nodes) {
                          std::ranges::is_permutation(nodes.owners, chosen_for_.owners)))
     return;
   chosen_for_ = nodes;
-  Quorum quorum = Quorum::of_read(level_, placement_, nodes, replicas_.data_center());
+  // A future owner lacks rows, so it cannot fold. It can stand in for a slow owner on the path of rows.
+  const bool one_more = needs_one_more(replicas_, placement_, nodes, level_, table_);
+  Quorum quorum = (one_more ? Quorum::of_write : Quorum::of_read)(level_, placement_, nodes, replicas_.data_center());
   chosen_ = replicas_.in_order(placement_.ring(), nodes.owners);
   std::erase_if(chosen_, [&](NodeIndex node) { return !usable_[node.raw] || !quorum.counts(node); });
   for (const NodeIndex node : nodes.owners)
-    if (slow_[node.raw] && std::erase(chosen_, node) != 0) chosen_.push_back(node);
+    if (slow_[node.raw] && std::erase(chosen_, node) != 0 && !one_more) chosen_.push_back(node);
   quorum.put_needed_first(chosen_);
   size_t needed = 0;
   while (needed < chosen_.size() && quorum.verdict() == Quorum::Verdict::wait) quorum.answered(chosen_[needed++]);
-  has_spare_ = needed < chosen_.size();
-  const bool may_need_one_more = needed > 1 && !nodes.joining.empty();  // see quorum_page.cc
-  chosen_.resize(quorum.verdict() == Quorum::Verdict::done && !may_need_one_more ? needed : 0);
+  has_spare_ = one_more || needed < chosen_.size();
+  chosen_.resize(quorum.verdict() == Quorum::Verdict::done ? needed : 0);
 }
 
 void ScanRoute::add(size_t origin, ReadRange range, std::vector<Segment>& out) {

@@ -12,6 +12,7 @@ struct Segment {
   ReadRange range;
   std::vector<NodeIndex> nodes;  // the first sends results, and the others digests
   bool has_spare = false;
+  std::optional<uint64_t> digest = {};  // if it is known, only the first node folds, and must arrive at it
 };
 
 class ScanRoute {
@@ -25,6 +26,7 @@ class ScanRoute {
 
   Replicas& replicas_;
   const Placement& placement_;
+  const TableId table_;
   const Consistency level_;
   NodeSet usable_;
   const NodeSet slow_;

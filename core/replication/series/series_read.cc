@@ -1,5 +1,5 @@
 // Merges the lanes of all chosen replicas and their shards. A piece is used if all replicas have the same digest for it. Otherwise the
-// rest of its partition takes a detour through the path of rows.
+// rest of its partition takes a detour: it is folded again, and read as rows if the difference lasts (detour.h).
 //
 // Whatever goes wrong with a replica, the lanes are dropped and planned again from the last piece on, without that replica. When too few
 // are left, the path of rows takes over and reports the error, or a LevelFallback lowers the level.
@@ -11,9 +11,11 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/replication/replica_trace.h"
+#include "core/replication/series/detour.h"
 #include "core/replication/series/lane.h"
 #include "core/replication/series/level_fallback.h"
 #include "core/replication/series/page_fold.h"
+#include "core/replication/series/series_tail.h"
 #include "core/replication/series/table_watch.h"
 #include "core/replication/tombstone_limit.h"
 
@@ -22,12 +24,18 @@ namespace series {
 namespace {
 
 constexpr size_t kSegmentsAtOnce = 1024, kLanesAtFullSize = 8;
-constexpr uint32_t kPieceSummariesMax = 1536, kWholePartitionHint = 1024, kSetbacksMax = 16, kDetoursTolerated = 64;
+constexpr uint32_t kPieceSummariesMax = 1536, kWholePartitionHint = 1024, kSetbacksMax = 16;
 constexpr uint32_t kFirstPageRows = 1u << 18, kPageRowsMax = 1u << 21;
 constexpr size_t kBytesAtStart = 64u << 10;
 constexpr Duration kMemoryWait = seconds(3), kFoldTime = millis(100), kFallbackWait = millis(1500);
 
 using LaneRef = std::shared_ptr<Lane>;
+
+struct Pass {
+  std::vector<Segment> segments;
+  std::vector<LaneRef> lanes = {};
+  uint64_t digests = 0;  // the sum of those that caused the detour
+};
 
 // The placement keeps `node` alive.
 Task<void> fetch_from_peer(Replicas& replicas, PlacementRef /*placement*/, const RingNode& node, LaneRef lane,
@@ -97,8 +105,7 @@ class MergedLanes final : public SeriesRead {
   void skip_partition() override {
     if (resume_.position.empty()) return;
     resume_.position.clear();
-    if (!detour_.empty()) return detour_.clear();
-    for (const LaneRef& lane : lanes_) lane->skip(segment_, resume_.prefix);
+    for (const LaneRef& lane : active()) lane->skip(segment_, resume_.prefix);
   }
 
   SeriesReadCounts counts() const override { return counts_; }
@@ -113,9 +120,8 @@ class MergedLanes final : public SeriesRead {
   // --- planning ---
 
   void drop_lanes() {
-    lanes_.clear();
-    detour_.clear();
-    segments_.clear();
+    passes_.clear();
+    passes_.emplace_back();
     planned_until_.reset();
   }
 
@@ -123,20 +129,21 @@ class MergedLanes final : public SeriesRead {
     placement_ = coordinator_.placement_of(table_->id);
     std::optional<ScanRoute> route;
     if (placement_) route.emplace(replicas(), *placement_, *table_, options_.level, failed_, slow_);
+    std::vector<Segment>& segments = passes_.front().segments;
     size_t origin = origin_;
-    for (; origin < plan_.scan.ranges.size() && segments_.size() < kSegmentsAtOnce; ++origin) {
+    for (; origin < plan_.scan.ranges.size() && segments.size() < kSegmentsAtOnce; ++origin) {
       ReadRange range = plan_.scan.ranges[origin];
       plan_.adapt(range);
       if (origin == origin_ && !resume_at(range, resume_)) continue;
       if (reads_rows_ || (route && !range.values.empty()))
-        segments_.push_back({origin, std::move(range), {}});
+        segments.push_back({origin, std::move(range), {}});
       else if (route)
-        route->add(origin, std::move(range), segments_);
+        route->add(origin, std::move(range), segments);
       else
-        segments_.push_back({origin, std::move(range), {NodeIndex{}}});
+        segments.push_back({origin, std::move(range), {NodeIndex{}}});
     }
     planned_until_ = origin;
-    for (size_t i = 0; i < segments_.size(); ++i) assign(i);
+    assign_all();
     const size_t fields = plan_.fields.size();
     const size_t items = plan_.scan.wants == Scan::Wants::points ? kPieceItemsMax / (1 + fields)
                                                                  : kPieceSummariesMax / std::max<size_t>(fields, 1);
@@ -146,18 +153,22 @@ class MergedLanes final : public SeriesRead {
   }
 
   // By how much pages shrink, so that many lanes hold no more than a few.
-  uint32_t crowding() const { return 1 + static_cast<uint32_t>(lanes_.size() / kLanesAtFullSize); }
+  uint32_t crowding() const { return 1 + static_cast<uint32_t>(passes_.front().lanes.size() / kLanesAtFullSize); }
+
+  void assign_all() {
+    for (size_t i = 0; i < active_segments().size(); ++i) assign(i);
+  }
 
   void assign(size_t index) {
-    const Segment& segment = segments_[index];
+    const Segment& segment = active_segments()[index];
     if (segment.nodes.empty()) return lane_of({}).add_segment(index);
     std::optional<Token> token;
     if (segment.range.one_partition) token = token_of_prefix(segment.range.first_prefix);
-    if (token && segment.origin >= hops_counted_) {
+    if (token && depth() == 0 && segment.origin >= hops_counted_) {
       coordinator_.count_hop(placement_.get(), *token);
       hops_counted_ = segment.origin + 1;
     }
-    for (const NodeIndex node : segment.nodes) {
+    for (const NodeIndex node : std::span(segment.nodes).first(segment.digest ? 1 : segment.nodes.size())) {
       const uint16_t shards = shards_of_.try_emplace(node, coordinator_.shards().count()).first->second;
       for (uint16_t shard = 0; shard < shards; ++shard) {
         if (token && shard_of(*token, shards).raw != shard) continue;
@@ -169,14 +180,16 @@ class MergedLanes final : public SeriesRead {
   }
 
   Lane& lane_of(const Lane::Source& source) {
-    for (const LaneRef& lane : lanes_)
+    for (const LaneRef& lane : active())
       if (lane->source == source) return *lane;
-    return *lanes_.emplace_back(std::make_shared<Lane>(source));
+    return *active().emplace_back(std::make_shared<Lane>(source));
   }
 
   // --- merging ---
 
-  std::vector<LaneRef>& active() { return detour_.empty() ? lanes_ : detour_; }
+  std::vector<LaneRef>& active() { return passes_.back().lanes; }
+  std::span<const Segment> active_segments() const { return passes_.back().segments; }
+  size_t depth() const { return passes_.size() - 1; }
 
   Result<Step> advance() {
     if (std::exchange(has_cut_head_, false) && !resume_.position.empty()) {  // the caller takes more than it hinted
@@ -185,12 +198,12 @@ class MergedLanes final : public SeriesRead {
     }
     while (origin_ < plan_.scan.ranges.size()) {
       if (!planned_until_) plan_lanes();
-      if (!find_least()) return Step::blocked;
+      if (is_detour_new() || !find_least()) return Step::blocked;
       if (!least_.empty()) {
         TRY(const bool has_piece, take_least());
         if (has_piece) return Step::fragment;
-      } else if (!detour_.empty()) {
-        detour_.clear();
+      } else if (depth() != 0) {
+        passes_.pop_back();
       } else {
         move_to(planned_until_.value_or(origin_));
         drop_lanes();
@@ -223,17 +236,22 @@ class MergedLanes final : public SeriesRead {
     return least_.empty() ? starving == UINT32_MAX : least_.front()->head()->range < starving;
   }
 
-  Result<bool> take_least() {
+  bool least_differ() const {
     const FoldEntry& first = *least_.front()->head();
-    segment_ = first.range;
+    const Segment& segment = active_segments()[first.range];
+    const uint64_t digest = segment.digest.value_or(least_.size() < segment.nodes.size() ? 0 : first.digest);
+    return std::ranges::any_of(least_, [&](const Lane* lane) { return lane->head()->digest != digest; });
+  }
+
+  Result<bool> take_least() {
+    segment_ = least_.front()->head()->range;
     const Segment& segment = active_segments()[segment_];
     move_to(segment.origin);
-    const uint64_t digest = least_.size() < segment.nodes.size() ? 0 : first.digest;
-    const auto differs = [&](const Lane* lane) { return lane->head()->digest != digest; };
-    if (std::ranges::any_of(least_, differs) && !PLANTED(series_digest_ignored)) {
-      begin_detour(segment, Bytes(first.prefix));
+    if (least_differ() && !PLANTED(series_digest_ignored)) {
+      begin_detour();
       return false;
     }
+    if (depth() != 0 && !segment.nodes.empty()) rule_.note_agreement();
     bool has_piece = false;
     for (Lane* lane : least_) {
       if (lane->source.wants_results) {
@@ -267,25 +285,61 @@ class MergedLanes final : public SeriesRead {
     return {};
   }
 
-  void begin_detour(const Segment& segment, const Bytes& prefix) {
-    context_.note("The digests of a series differ; reading its rows");
-    if (++detours_ > kDetoursTolerated + counts_.partitions / 2) {  // whole pages of rows repair a replica sooner
-      reads_rows_ = true;
-      return drop_lanes();
-    }
-    for (Lane* lane : least_) lane->skip(segment_, prefix);
-    detour_segment_ = {segment.origin, segment.range, {}};
-    ReadRange& range = detour_segment_.range;
-    if (resume_.prefix == prefix) resume_at(range, resume_);
+  // --- detours ---
+
+  // Takes the rest of the next partition out of its lanes.
+  Segment cut_least() {
+    const uint32_t index = least_.front()->head()->range;
+    const Bytes prefix(least_.front()->head()->prefix);
+    for (Lane* lane : least_) lane->skip(index, prefix);
+    Segment segment = active_segments()[index];
+    segment.digest.reset();
+    ReadRange& range = segment.range;
+    if (segment.origin == origin_ && resume_.prefix == prefix) resume_at(range, resume_);
     if (range.slices_of_first && range.first_prefix == prefix) range.slices = *range.slices_of_first;
     range.slices_of_first.reset();
     range.first_prefix = prefix;
     range.one_partition = true;
-    detour_.emplace_back(std::make_shared<Lane>(Lane::Source{}))->add_segment(0);
+    return segment;
   }
 
-  std::span<const Segment> active_segments() const {
-    return detour_.empty() ? std::span(segments_) : std::span(&detour_segment_, 1);
+  std::optional<TailSearch> tail_of_least() const {
+    return plan_tail(plan_, command_, active_segments()[least_.front()->head()->range], least_, depth());
+  }
+
+  void begin_detour() {
+    Pass detour;
+    for (const Lane* lane : least_) detour.digests += lane->head()->digest;
+    const bool folds =
+        rule_.folds_again(depth(), least_.front()->head()->rows, detour.digests != passes_.back().digests);
+    tail_ = folds ? tail_of_least() : std::nullopt;
+    uint64_t rows = 0, slices = 0;
+    do {
+      rows += least_.front()->head()->rows;
+      slices += std::max<size_t>(detour.segments.emplace_back(cut_least()).range.slices.size(), 1);
+    } while (!tail_ && rows < DetourRule::kRowsMax && slices < DetourRule::kSlicesMax && find_least() &&
+             !least_.empty() && least_differ() && !tail_of_least());
+    if (folds) {
+      context_.note("The digests of a series do not match yet; folding it again");
+    } else {
+      context_.note("The digests of a series differ; reading its rows");
+      for (Segment& segment : detour.segments) segment.nodes.clear();
+      reads_rows_ = rule_.note_rows(detour.segments.size(), counts_.partitions);
+      if (reads_rows_) return drop_lanes();
+    }
+    passes_.push_back(std::move(detour));
+  }
+
+  bool is_detour_new() { return depth() != 0 && active().empty(); }
+
+  Task<Status> open_detour() {
+    Segment& first = passes_.back().segments.front();
+    if (const Duration pause = first.nodes.empty() ? Duration{} : rule_.take_pause(depth() - 1); pause.nanos != 0)
+      co_await Executor::current()->sleep_until(context_.clock.now() + pause);
+    Status settled;
+    if (tail_) settled = co_await settle_tail(coordinator_, plan_, options_, *tail_, first, context_);
+    assign_all();
+    co_return settled || falls_back(settled.error()) ? Status{} : settled;
   }
 
   // --- fetching ---
@@ -329,6 +383,7 @@ class MergedLanes final : public SeriesRead {
 
   Task<Status> fetch() {
     if (has_ring_changed() || has_level_fallen()) co_return Status{};
+    if (is_detour_new()) co_return co_await open_detour();
     const Instant began = context_.clock.now(),
                   deadline = std::min(context_.deadline, began + seconds(kPeerSecondsMax));
     TaskGroup here;
@@ -360,7 +415,7 @@ class MergedLanes final : public SeriesRead {
 
   bool avoid_slow_peers() {
     NodeSet slow;
-    for (const LaneRef& lane : lanes_)
+    for (const LaneRef& lane : active())
       if (lane->is_fetching && lane->has_spare && lane->source.node) slow.set(lane->source.node->raw);
     if (slow.none()) return false;
     slow_ = (slow & ~slow_).any() ? slow_ | slow : slow;  // when all have been slow, the others get another turn
@@ -373,7 +428,7 @@ class MergedLanes final : public SeriesRead {
     fall_back_at_ = kNever;
     NodeSet silent;
     bool has_spares = true;
-    for (const LaneRef& lane : lanes_) {
+    for (const LaneRef& lane : active()) {
       if (!lane->is_fetching || !lane->source.wants_digests || !lane->source.node) continue;
       silent.set(lane->source.node->raw);
       has_spares &= lane->has_spare && !slow_[lane->source.node->raw];
@@ -392,6 +447,10 @@ class MergedLanes final : public SeriesRead {
     slow_ |= fallback_->slow;
     drop_lanes();
     return true;
+  }
+
+  bool falls_back(const Error& error) {
+    return may_fall_back(fallback_, error, context_) && fallback_->lower() && has_level_fallen();
   }
 
   bool has_ring_changed() {
@@ -414,7 +473,7 @@ class MergedLanes final : public SeriesRead {
       if (lane->status) continue;
       const Error& error = lane->status.error();
       const auto node = lane->source.node;
-      if (!node && may_fall_back(fallback_, error, context_) && fallback_->lower() && has_level_fallen()) return {};
+      if (!node && falls_back(error)) return {};
       if (!node || (!placement_ && error.code != Errc::would_block)) return lane->status;
       if (const RingNode* const peer = peer_of(*lane); peer != nullptr && context_.clock.now() >= context_.deadline) {
         const uint32_t needed = replicas_needed(options_.level, options_.replication_factor);
@@ -430,9 +489,11 @@ class MergedLanes final : public SeriesRead {
         shards_of_[*node] = lane->reported_shards;
     }
     if (has_failed) start_over();
-    size_t bytes = piece_.summaries.capacity() * sizeof(Summary) + 2 * segments_.size() * sizeof(Segment);
-    for (const auto* lanes : {&lanes_, &detour_})
-      for (const LaneRef& lane : *lanes) bytes += lane->bytes();
+    size_t bytes = piece_.summaries.capacity() * sizeof(Summary);
+    for (const Pass& pass : passes_) {
+      bytes += 2 * pass.segments.size() * sizeof(Segment);
+      for (const LaneRef& lane : pass.lanes) bytes += lane->bytes();
+    }
     memory_.set(kBytesAtStart + bytes);
     return {};
   }
@@ -460,7 +521,8 @@ class MergedLanes final : public SeriesRead {
   size_t work_ = 0, hops_counted_ = 0;
 
   // What the read has learned.
-  uint32_t items_hint_, setbacks_ = 0, detours_ = 0;
+  uint32_t items_hint_, setbacks_ = 0;
+  DetourRule rule_;
   bool reads_rows_;
   NodeSet failed_, slow_;
   Instant fall_back_at_ = kNever;            // unless a fetch completes
@@ -468,9 +530,8 @@ class MergedLanes final : public SeriesRead {
 
   PlacementRef placement_;
   std::optional<size_t> planned_until_;  // among the scan's ranges
-  std::vector<Segment> segments_;
-  std::vector<LaneRef> lanes_, detour_;  // the detour has at most one
-  Segment detour_segment_;
+  std::vector<Pass> passes_{1};     // the planned one, and then each detour from the one before. The last is active
+  std::optional<TailSearch> tail_;  // of a new detour
   std::vector<Lane*> least_;
 };
 
