@@ -3,7 +3,7 @@
 #   It starts nodes with RINGLET_BINARY (build/release/ringlet), and with RINGLET_BASELINE if that is set.
 # ring.sh large_values [NAME...]: the table of large_values_table.py.
 # ring.sh first_try [--rounds N] [--rate N]: the share of requests that need no retry through a rolling restart (first_try.py).
-# ring.sh series_cost ring|growth: the CPU time of queries of series (series_cost.py).
+# ring.sh series_cost ring|growth|live|groups|readers: the CPU time of queries of series (series_cost.py).
 # ring.sh idle_traffic: the bytes a day between idle nodes (idle_traffic.py).
 set -euo pipefail
 RINGLET_CACHE=$(cd "$(dirname "$0")/../.." && pwd)/build/bench
