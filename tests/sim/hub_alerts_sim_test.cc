@@ -147,6 +147,40 @@ Task<void> silence_in_rounds(HubAlerts& h) {
   co_await h.expect("dead firing;", 0);
 }
 
+Task<void> overwritten_row(HubAlerts& h) {
+  co_await h.watch(0);
+  co_await h.join();
+  const int64_t time = h.now();
+  co_await h.write("a", h.kCold, 10);
+  co_await h.write("a", h.kWarm, 1, h.now() - time);
+  co_await h.expect("a firing;", 10);
+}
+
+Task<void> probe_behind_other_fields(HubAlerts& h) {
+  alerts::Rule rule = ExcursionModel(20'000).rule("k", 60'000);
+  rule.kind = alerts::RuleKind::silent;
+  require_ok(co_await h.service().add_rule(rule, true));
+  co_await h.join();
+  for (int row = 0; row < 12; ++row) {
+    MUST(co_await h.box.run("INSERT INTO k.f (s, at) VALUES ('a', " + std::to_string(h.now()) + ")"));
+    co_await h.write("a", h.kCold, 5, 15'000);
+  }
+  co_await h.expect("", 0);
+  co_await h.expect("a firing;", 40);
+}
+
+Task<void> booleans_beside_numbers(HubAlerts& h) {
+  MUST(co_await run_as_node(h.scene.node(), R"(ALTER TABLE k.f ADD "v::boolean" boolean)"));
+  alerts::Rule rule = ExcursionModel(0).rule("k", 20'000);
+  rule.kind = alerts::RuleKind::equals;
+  rule.limit = 0;
+  rule.text = "true";
+  require_ok(co_await h.service().add_rule(rule, true));
+  co_await h.join();
+  for (const int value : {0, 1, 0, 7}) co_await h.write("a", value);
+  co_await h.expect("a firing;a resolved;", 10);
+}
+
 Task<void> hub_in_trouble(HubAlerts& h) {
   std::array models{ExcursionModel(0), ExcursionModel(12'000)};
   SeededRng& dice = h.scene.dice;
@@ -195,6 +229,13 @@ TEST_SUITE("hub_alerts_sim") {
   }
   TEST_CASE("sim: a hub does not take the pause between a site's rounds for silence") {
     run_hub_alerts(1, 1, silence_in_rounds);
+  }
+  TEST_CASE("sim: a breach that overwrites the newest row fires") { run_hub_alerts(1, 1, overwritten_row); }
+  TEST_CASE("sim: a probe whose values arrive behind other fields is not silent") {
+    run_hub_alerts(1, 1, probe_behind_other_fields);
+  }
+  TEST_CASE("sim: a rule for a boolean takes 1 and 0 in a field of both types") {
+    run_hub_alerts(1, 1, booleans_beside_numbers);
   }
   TEST_CASE("sim: a hub confirms exactly the true excursions through outages, full disks and power cuts") {
     run_hub_alerts(1, 4, hub_in_trouble);

@@ -37,7 +37,7 @@ void Evaluation::forget_tracks() {
 }
 
 void Evaluation::add_late_rows(const LateRowsOfTable& rows, uint32_t replicas) {
-  if (rule.has_limit()) rewinds_.add(rows.rewinds);
+  if (!rule.column.empty()) rewinds_.add(rows.rewinds);
   if (const auto count = rows.skipped.find(rule.late_ms); count != rows.skipped.end())
     skipped_rows_ += static_cast<double>(count->second) / std::max(replicas, 1u);
   status_.skipped_rows = static_cast<uint64_t>(std::llround(skipped_rows_));
@@ -54,7 +54,12 @@ void Evaluation::begin(Now now) {
   next_expired_.reset();
   outcome_ = {};
   is_full_ = false;
-  for (auto& [series, track] : tracks_) track.newest_ms = kNoTime;
+  oldest_doubt_ms_ = INT64_MAX;
+  for (auto& [series, track] : tracks_) {
+    track.newest_ms = kNoTime;
+    if (track.site != nullptr && track.doubt_ms != kNoTime)
+      oldest_doubt_ms_ = std::min(oldest_doubt_ms_, track.doubt_ms);
+  }
 }
 
 bool Evaluation::has_marks(const SiteDelivery& site) const {
@@ -90,9 +95,16 @@ int64_t Evaluation::floor_ms(const SiteView* site) const {
 }
 
 int64_t Evaluation::oldest_needed_ms() const {
-  int64_t oldest = floor_ms(nullptr);
+  int64_t oldest = std::min(floor_ms(nullptr), oldest_doubt_ms_);
   for (const auto& [name, site] : sites_) oldest = std::min(oldest, site.floor_ms());
   return oldest;
+}
+
+// The rows of an excursion that waits for its site's progress stay in view, however old they get.
+bool Evaluation::is_in_doubt(const std::string& series, int64_t time_ms) const {
+  if (time_ms < oldest_doubt_ms_) return false;
+  const auto found = tracks_.find(series);
+  return found != tracks_.end() && (found->second.doubt_ms != kNoTime || found->second.is_rewound());
 }
 
 // In the times of the series' rows.
@@ -144,12 +156,13 @@ void Evaluation::follow_clock(Track& track) const {
 Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, uint64_t hash,
                                     const std::string& site_name) {
   const SiteView* const site = site_named(site_name);
-  if (newest_ms < floor_ms(site)) return nullptr;
+  if (newest_ms < floor_ms(site) && !is_in_doubt(name, newest_ms)) return nullptr;
   Series* const series = track_of(name);
   if (series == nullptr) return nullptr;
   Track& track = series->second;
   track.site = site;
   follow_clock(track);
+  if (rule.kind == RuleKind::silent) seek_late_values(*series, hash);
   track.newest_ms = std::max(track.newest_ms, newest_ms);
   track.after_ms = track.evaluated_ms;
   track.has_counted = false;

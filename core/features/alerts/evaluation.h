@@ -122,6 +122,7 @@ class Evaluation {
   const SiteView* site_named(const std::string& name) const;
   bool has_marks(const SiteDelivery& site) const;
   int64_t floor_ms(const SiteView* site) const;
+  bool is_in_doubt(const std::string& series, int64_t time_ms) const;
   int64_t created_ms(const Track& track) const;
   int64_t first_new_ms(const Track& track, bool of_future) const;
   Series* track_of(const std::string& series);
@@ -146,6 +147,7 @@ class Evaluation {
 
   // evaluation_silence.cc
   int64_t silence_step_ms() const;
+  void seek_late_values(Series& series, uint64_t hash) const;
   void add_signs_of_life(Series& series, const Rows& rows);
   void hear(Series& series, int64_t time_ms);
   void expire_silence(Series& series);
@@ -157,6 +159,7 @@ class Evaluation {
   std::map<std::string, SiteView> sites_;
   Rewinds rewinds_;
   int64_t window_ms_ = 0;
+  int64_t oldest_doubt_ms_ = INT64_MAX;  // of all tracks, when the pass began
   double skipped_rows_ = 0;
   Now now_;
   Instant started_ = kNever, failed_at_{INT64_MIN};

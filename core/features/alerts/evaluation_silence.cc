@@ -22,6 +22,15 @@ Change silence_change(const Rule& rule, State state, int64_t time_ms) {
 
 int64_t Evaluation::silence_step_ms() const { return std::clamp<int64_t>(rule.for_ms / 4, 1000, 3'600'000); }
 
+// A probe's value can arrive behind newer rows that lack it. It is a sign of life if it is newer than the last value.
+void Evaluation::seek_late_values(Series& series, uint64_t hash) const {
+  Track& track = series.second;
+  const int64_t from_ms = rewinds_.of(hash);
+  if (from_ms > track.evaluated_ms) return;
+  const int64_t heard_ms = track.previous_ms == kNoTime ? alert_of(series).row_ms : track.previous_ms;
+  track.evaluated_ms = std::min(track.evaluated_ms, std::max(from_ms, heard_ms + 1) - 1);
+}
+
 void Evaluation::add_signs_of_life(Series& series, const Rows& rows) {
   Track& track = series.second;
   const int64_t first_needed = first_needed_ms(series, rows.times.front() > now_.ms);

@@ -146,10 +146,9 @@ void LateRowObserver::finish(const Write& write) {
   const uint64_t series = series_hash(watch.description, write.key);
   const auto [newest, is_new] = watch.newest.try_emplace(series, watch.since_ms);
   series_ += is_new ? 1 : 0;
-  // The next bucket may be on another shard, and a roll-up writes a window again when it gets more samples.
-  const bool may_be_late = (!watch.description.buckets.empty() && write.oldest_ms < write.now_ms - kPromptMillis) ||
-                           (watch.window_ms != 0 && write.oldest_ms == newest->second);
-  if (write.oldest_ms < newest->second || may_be_late) found_[watch.table->id].rewinds.add(series, write.oldest_ms);
+  // The next bucket may be on another shard.
+  const bool may_be_late = !watch.description.buckets.empty() && write.oldest_ms < write.now_ms - kPromptMillis;
+  if (write.oldest_ms <= newest->second || may_be_late) found_[watch.table->id].rewinds.add(series, write.oldest_ms);
   newest->second = std::max(newest->second, write.newest_ms);
 }
 

@@ -1,7 +1,7 @@
 // LateRows: the writes that a pass over a table's new rows would not find, because they are out of order or too old. Pure.
 //
 // Always holds
-//   - a row that is older than another of its series, and not too old for every rule, is noted. Others may be noted too
+//   - a row that overwrites or precedes another of its series, and is not too old for every rule, is noted. Others may be noted too
 //   - all sizes are limited. Beyond a limit, a note applies to every series of its table
 #pragma once
 

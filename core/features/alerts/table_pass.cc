@@ -58,8 +58,9 @@ double watched_value(const Rule& rule, std::span<const series::ScannedColumn> co
     const bool is_number = series::holds_numbers(*one.column->type);
     const double number = is_number ? series::number_at({&one, 1}, piece, row) : 0;
     if (rule.kind == RuleKind::silent) return number;
+    // Once a field has booleans and numbers, its booleans are also stored as 1 and 0, in a column that comes first.
+    if (is_number) return (rule.text == "true" && number == 1) || (rule.text == "false" && number == 0) ? 1 : 0;
     if (!has_text_form(one.column)) return 0;
-    if (is_number) return rule.text == (number != 0 ? "true" : "false") ? 1 : 0;
     return piece.bytes[piece.columns[one.field].values[row]] == rule.text ? 1 : 0;
   }
   return NAN;

@@ -3,12 +3,39 @@
 
 #include <doctest/doctest.h>
 
+#include "core/features/alerts/evaluation.h"
 #include "core/features/alerts/late_rows.h"
 #include "core/features/fleet/intake/site_delivery.h"
 
 namespace ringlet {
 
 TEST_SUITE("site_progress") {
+  TEST_CASE("an excursion that has ended is reported even if its site's progress comes hours after its rows") {
+    alerts::Ledger ledger(1);
+    alerts::SeriesRoom room{1};
+    alerts::Evaluation evaluation(
+        {.name = "warm", .keyspace = "k", .table = "t", .column = "v", .for_ms = 60'000, .id = 5}, ledger, room);
+    ledger.extend();
+    ledger.configure({evaluation.rule}, {});
+    const std::vector<int64_t> times{1'767'225'600'000, 1'767'225'800'000};
+    const std::vector<double> values{5, -20};
+    SiteDeliveries sites;
+    sites["north"].add("k.t", {.clock_ms = times[1], .oldest_ms = times[0], .newest_ms = times[1]}, times[1], 0);
+    for (int64_t hour = 0; hour < 7; ++hour) {
+      const int64_t now = times[1] + (hour * 3'600'000);
+      if (hour == 5) sites["north"].add(SiteProgress{.clock_ms = now, .through_ms = now}, {}, now);
+      evaluation.begin({Instant{} + seconds(3600 * hour), now});
+      evaluation.describe_table(0, sites);
+      if (evaluation.oldest_needed_ms() <= times[1])
+        if (auto* series = evaluation.see("site=north", times[1], 0, "north"))
+          evaluation.add_rows(*series, times, values);
+      evaluation.expire();
+      evaluation.end();
+      CHECK_EQ(ledger.queue(alerts::kHistoryQueue).waiting.size(), hour < 5 ? 0 : 2);
+    }
+    CHECK_EQ(evaluation.status().series, 0);
+  }
+
   TEST_CASE("a site reports its progress only while a rule may be waiting") {
     const ProgressWait wait{"k", 300'000, 30'000};
     ProgressPacer pacer;
