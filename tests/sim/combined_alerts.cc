@@ -39,8 +39,8 @@ class AlertsFeature final : public Feature {
 
   Task<void> audit(bool is_last) override {
     const bool has_all_rows = !scene_.may_have_lost_unsynced;
+    if (is_last) receiver_.link = Link::works;
     if (is_last && has_all_rows) {
-      receiver_.link = Link::works;
       for (int tries = 0; tries < 15 && !model_.unaccounted(receiver_).empty(); ++tries)
         co_await scene_.skip(seconds(60));
       check("every change of an alert is delivered or counted", model_.unaccounted(receiver_));

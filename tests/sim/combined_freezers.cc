@@ -3,6 +3,8 @@
 #include "tests/sim/combined_freezers.h"
 
 #include <array>
+#include <set>
+#include <tuple>
 
 #include "core/catalog/catalog_retry.h"
 #include "core/features/fleet/sites/hub.h"
@@ -47,17 +49,20 @@ class FreezersFeature final : public Feature {
       const std::string sensor = std::to_string(scene_.below(3));
       const int64_t time = scene_.now() / 1000;
       const int value = scene_.chance(50) ? ExcursionModel::kWarm : ExcursionModel::kCold;
-      co_await scene_.execute("INSERT INTO cold.f (s, at, v) VALUES ('" + sensor + "', " + std::to_string(time) + ", " +
-                              std::to_string(value) + ")");
+      if (value == ExcursionModel::kWarm && !models_.front().is_warm(sensor) && scene_.chance(25)) {
+        co_await write(sensor, time, ExcursionModel::kCold);  // to be overwritten after its evaluation
+        co_await scene_.skip(seconds(5));
+      }
+      co_await write(sensor, time, value);
+      readings_.emplace(sensor, time, value);
       for (ExcursionModel& model : models_) model.add(sensor, time, value, scene_.now() / 1000);
     }
   }
 
-  // After a periodic log has lost power, nobody knows which readings exist.
   Task<void> audit(bool is_last) override {
     if (!is_last) co_return;
     if (hub_) co_await set_trouble(Trouble::none);
-    if (scene_.may_have_lost_unsynced) co_return;
+    if (scene_.may_have_lost_unsynced) co_await exclude_lost_readings();
     co_await compare(at_site_, "a site");
     if (hub_) co_await compare(at_hub_, "a hub");
     add_figure("combined: changes of alerts at a hub", at_hub_.changes.size());
@@ -65,6 +70,21 @@ class FreezersFeature final : public Feature {
 
  private:
   enum class Trouble : uint8_t { none, outage, full_disk, power_cut };
+
+  Task<void> write(const std::string& sensor, int64_t time, int value) {
+    return scene_.execute("INSERT INTO cold.f (s, at, v) VALUES ('" + sensor + "', " + std::to_string(time) + ", " +
+                          std::to_string(value) + ")");
+  }
+
+  // A periodic log loses its last writes with the power.
+  Task<void> exclude_lost_readings() {
+    auto lost = readings_;
+    const Records stored = co_await scene_.select({"SELECT s, at, v FROM cold.f"});
+    for (const auto& row : stored) lost.erase({row.at("s"), integer_of(row.at("at")), integer_of(row.at("v"))});
+    for (const auto& [sensor, time, value] : lost)
+      for (ExcursionModel& model : models_) model.exclude(sensor);
+    add_figure("combined: lost readings of freezers", lost.size());
+  }
 
   Task<void> compare(const AlertReceiver& receiver, std::string who) {
     for (const ExcursionModel& model : models_) {
@@ -129,6 +149,7 @@ class FreezersFeature final : public Feature {
   const AlertReceiver& at_site_;
   AlertReceiver at_hub_;
   std::array<ExcursionModel, 2> models_{ExcursionModel(0), ExcursionModel(60'000)};
+  std::set<std::tuple<std::string, int64_t, int64_t>> readings_;  // sensor, time and value
   std::optional<Site> hub_;
   bool is_cut_ = false;
 };
