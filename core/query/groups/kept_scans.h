@@ -19,10 +19,10 @@ namespace ringlet {
 
 class KeptScans {
  public:
-  KeptScans(const QueryServices& services, Rng& dice) : services_(services), dice_(dice) {}
+  KeptScans(const QueryServices& services, Rng& rng) : services_(services), rng_(rng) {}
 
   Env& env() const { return services_.env; }
-  uint64_t name_execution() { return dice_.next(); }
+  uint64_t name_execution() { return rng_.next(); }
   bool has_room() const;
 
   // REQUIRES: the pieces have released their memory.
@@ -41,7 +41,7 @@ class KeptScans {
   Task<void> expire();
 
   const QueryServices& services_;
-  Rng& dice_;
+  Rng& rng_;
   std::list<Kept> kept_;
   bool is_expiring_ = false;
   std::atomic<bool> is_stopping_{false};
