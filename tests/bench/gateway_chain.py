@@ -95,6 +95,8 @@ def measure(gateway: str, workload: str, uplink_flags: list[str]) -> dict[str, f
             servers.until("InfluxDB has every reading", lambda: has_arrived(chain, count), 0.5)
             return {"cpu": (rounds.cpu_seconds(pid) - cpu) * 1e6 / count, "memory": kernel_figure(pid, "status", "VmHWM") / 1024,
                     "written": (kernel_figure(pid, "io", "write_bytes") - written) / count}
+        except RuntimeError as error:
+            raise RuntimeError(f"{gateway}, {workload}: {error}. The log ends with:\n{chain.log()[-2000:]}") from error
         finally:
             chain.stop()
 
