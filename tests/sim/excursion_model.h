@@ -1,7 +1,8 @@
 // ExcursionModel: the times at which a freezer really was warm, derived from its readings alone. It shares no code with the product.
 //
 // An excursion lasts from a warm reading until the next cold one. Each that is longer than `for_ms` must be confirmed exactly once, and
-// nothing else may be confirmed. The alert of a freezer that is cold again must end.
+// nothing else may be confirmed. A confirmed alert must end once its freezer is cold. An unconfirmed one need not, because a hub
+// that loses power while its disk is full forgets it.
 #pragma once
 
 #include <algorithm>
@@ -59,7 +60,7 @@ class ExcursionModel {
       }
     std::map<std::string, bool> is_firing;
     for (const ReceivedChange& change : receiver.changes)
-      if (change.rule == name()) is_firing[sensor_of(change)] = change.state == "firing";
+      if (change.rule == name()) is_firing[sensor_of(change)] = is_confirmation(change);
     for (const auto& [series, all] : excursions_)
       if (is_firing[series] && !is_open(all)) return "the end of " + name() + ' ' + series;
     return {};

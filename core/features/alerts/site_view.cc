@@ -16,15 +16,18 @@ void SiteView::take_marks(const Rule& rule, const SiteDelivery& site, int64_t hu
   late_edge_ms = std::min(now_ms, hub_ms) - age_max_ms;
   oldest_write_ms = now_ms;
   for (size_t i = 0; i < marks.periods.size(); ++i) {
-    // The hub may have stopped before it evaluated what it had last received.
-    const bool is_recent = marks.periods[i].opened_ms + TableDelivery::kPeriodMillis + rule.late_ms >= hub_ms ||
-                           (is_first && i + 2 >= marks.periods.size());
+    // The hub may have stopped or paused before it evaluated what it had last received.
+    const bool is_recent =
+        marks.periods[i].opened_ms + TableDelivery::kPeriodMillis + rule.late_ms >= std::min(hub_ms, evaluated_ms_) ||
+        (is_first && i + 2 >= marks.periods.size());
     if (is_recent) oldest_write_ms = std::min(oldest_write_ms, marks.periods[i].oldest_ms);
   }
   oldest_write_ms = std::max(oldest_write_ms, now_ms - kBacklogMillisMax);
 }
 
 void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first) {
+  evaluated_ms_ = std::min(earlier_pass_ms_, last_pass_ms_);
+  earlier_pass_ms_ = std::exchange(last_pass_ms_, hub_ms);
   take_marks(rule, site, hub_ms, is_first);
   const auto slowest = site.slowest_node(hub_ms);
   earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);

@@ -31,6 +31,9 @@ struct SiteView {
 
  private:
   int64_t planned_write_ms_ = INT64_MAX, reclaimed_ms_ = kNoTime;
+  // When the last two passes began, by the hub's clock. Marks precede their rows, so the last one may have seen only the marks.
+  int64_t last_pass_ms_ = INT64_MAX, earlier_pass_ms_ = INT64_MAX;
+  int64_t evaluated_ms_ = INT64_MAX;  // what had arrived by then has been read
 };
 
 }  // namespace ringlet::alerts

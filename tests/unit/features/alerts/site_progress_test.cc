@@ -10,6 +10,20 @@
 namespace ringlet {
 
 TEST_SUITE("site_progress") {
+  TEST_CASE("a site's rows still count if the hub pauses for a day before it evaluates them") {
+    constexpr int64_t kArrival = 1'767'225'600'000, kResumed = kArrival + 86'400'000;
+    const alerts::Rule rule{.keyspace = "k", .table = "t"};
+    SiteDelivery site;
+    site.add("k.t", {.clock_ms = kArrival, .oldest_ms = kArrival, .newest_ms = kArrival}, kArrival, 0);
+    alerts::SiteView view;
+    for (const int64_t now : {kArrival, kResumed, kResumed + 30'000}) {
+      view.begin_pass(rule, site, now, false);
+      CHECK_LE(view.floor_ms(), kArrival);
+    }
+    view.begin_pass(rule, site, kResumed + 60'000, false);
+    CHECK_GT(view.floor_ms(), kArrival);
+  }
+
   TEST_CASE("an excursion that has ended is reported even if its site's progress comes hours after its rows") {
     alerts::Ledger ledger(1);
     alerts::SeriesRoom room{1};
@@ -21,9 +35,9 @@ TEST_SUITE("site_progress") {
     const std::vector<double> values{5, -20};
     SiteDeliveries sites;
     sites["north"].add("k.t", {.clock_ms = times[1], .oldest_ms = times[0], .newest_ms = times[1]}, times[1], 0);
-    for (int64_t hour = 0; hour < 7; ++hour) {
+    for (int64_t hour = 0; hour < 9; ++hour) {
       const int64_t now = times[1] + (hour * 3'600'000);
-      if (hour == 5) sites["north"].add(SiteProgress{.clock_ms = now, .through_ms = now}, {}, now);
+      if (hour == 7) sites["north"].add(SiteProgress{.clock_ms = now, .through_ms = now}, {}, now);
       evaluation.begin({Instant{} + seconds(3600 * hour), now});
       evaluation.describe_table(0, sites);
       if (evaluation.oldest_needed_ms() <= times[1])
@@ -31,7 +45,7 @@ TEST_SUITE("site_progress") {
           evaluation.add_rows(*series, times, values);
       evaluation.expire();
       evaluation.end();
-      CHECK_EQ(ledger.queue(alerts::kHistoryQueue).waiting.size(), hour < 5 ? 0 : 2);
+      CHECK_EQ(ledger.queue(alerts::kHistoryQueue).waiting.size(), hour < 7 ? 0 : 2);
     }
     CHECK_EQ(evaluation.status().series, 0);
   }
