@@ -436,6 +436,9 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     }
   }
   co_await pending.running.join();
+  // Replicas do not place later writes above an import, and another node rounds its next timestamp down to this millisecond.
+  if (const Instant passed = begun + millis(1); writer.history && context.clock.now() < passed)
+    co_await Executor::current()->sleep_until(passed);
   co_return std::move(pending.outcome);
 }
 
