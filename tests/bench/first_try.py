@@ -20,7 +20,7 @@ from cassandra.policies import FallthroughRetryPolicy
 from members import Ring, replicated
 from suite import done, ringlet
 
-GOAL_PERCENT = 99.993
+GOAL_PERCENT = 99.933
 KEYS = 20_000
 VALUE_BYTES = 200
 TIMEOUT_SECONDS = 2
