@@ -78,11 +78,12 @@ std::string peer_text(int fd) {
   return getpeername(fd, address.raw(), &address.size) == 0 ? text_of(address) : "?";
 }
 
-Result<Socket> open_to_listen(const std::string& host, uint16_t port) {
+Result<Socket> open_to_listen(const std::string& host, uint16_t port, bool only_binds = false) {
   TRY(const Address address, resolve(host, port));
   TRY(Socket socket, open_socket(address));
   set_option(socket.fd(), SOL_SOCKET, SO_REUSEADDR);  // a restart need not wait for old connections to be forgotten
-  const bool bound = bind(socket.fd(), address.raw(), address.size) == 0 && listen(socket.fd(), SOMAXCONN) == 0;
+  const bool bound =
+      bind(socket.fd(), address.raw(), address.size) == 0 && (only_binds || listen(socket.fd(), SOMAXCONN) == 0);
   if (!bound && errno == EADDRINUSE)
     return fail(Errc::locked, "cannot listen on " + text_of(address) +
                                   ": the address is in use (stop the program that uses it, or choose another port)");
@@ -177,7 +178,7 @@ Socket::~Socket() {
 }
 
 Status can_listen(const std::string& host, uint16_t port) {
-  TRY_STATUS(open_to_listen(host, port));
+  TRY_STATUS(open_to_listen(host, port, true));  // a client that could connect would take the node for started
   return {};
 }
 

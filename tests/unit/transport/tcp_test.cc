@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <sys/socket.h>
 
+#include <atomic>
 #include <random>
 #include <thread>
 
@@ -285,6 +286,30 @@ TEST_SUITE("tcp") {
       co_return buffer.substr(0, got.value_or(0));
     };
     CHECK_EQ(run_and_wait(loop, hand_over(loop, second.loop)), "hello");
+  }
+
+  TEST_CASE_FIXTURE(Fixture, "checking a port finds its listener, and lets no client connect") {
+    auto count_connections = [](LoopExecutor& here) -> Task<int> {
+      const std::string host = "127.0.0.77";  // not the client's address, or it might connect to itself
+      auto listener = TcpListener::open(here, host, 0).value();
+      const uint16_t port = listener->port();
+      CHECK_FALSE(can_listen(host, port));
+      listener.reset();
+      CHECK(can_listen(host, port));
+      std::atomic<bool> is_done = false;
+      std::thread checker([&] {
+        while (!is_done) std::ignore = can_listen(host, port);
+      });
+      int connected = 0;
+      for (int i = 0; i < 5000; ++i) {
+        const auto client = co_await tcp_connect(here, host, port);
+        connected += client || !client.error().detail.contains("refused") ? 1 : 0;
+      }
+      is_done = true;
+      checker.join();
+      co_return connected;
+    };
+    CHECK_EQ(run_and_wait(loop, count_connections(loop)), 0);
   }
 }
 
