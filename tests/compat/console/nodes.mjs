@@ -9,12 +9,13 @@ import { base, browser, must, same } from "./browser.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
+// Linux gives the ports from 32768 up to outgoing connections, which could take one before the node listens on it.
+let portsTried = Math.floor(Math.random() * 10000);
 export const freePort = () =>
   new Promise((found) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = server.address();
-      server.close(() => found(port));
-    });
+    const port = 10100 + (portsTried++ % 9900);
+    const server = createServer().listen(port, "127.0.0.1", () => server.close(() => found(port)));
+    server.on("error", () => found(freePort()));
   });
 
 // Repeats `check` until it returns something truthy.
