@@ -5,10 +5,10 @@
 
 #include "core/base/must.h"
 #include "core/env/seeded_rng.h"
+#include "core/os/os_clock.h"
 #include "core/query/ddl/schema_statements.h"
 #include "net/admin/setup/setup_export.h"
 #include "net/admin/setup/setup_plan.h"
-#include "tests/sim/sim_world.h"
 
 using namespace ringlet;
 
@@ -19,10 +19,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = decode_revocations(bytes);
   auto file = http::read_setup_file(bytes);
   if (!file) return 0;
-  static const sim::SimWorld world(1, {});
-  Stamps stamps(world.clock, ShardId{0}, 1);
-  SeededRng dice(1);
-  const SchemaPlanning planning{"", {{"datacenter1", 1}}, stamps, dice};
+  const OsClock clock;
+  Stamps stamps(clock, ShardId{0}, 1);
+  SeededRng rng(1);
+  const SchemaPlanning planning{"", {{"datacenter1", 1}}, stamps, rng};
   const auto plan = http::plan_setup({*std::move(file)}, {.format = kSetupFormat}, {planning});
   if (plan) MUST(http::read_setup_file(http::export_setup(plan->after)));
   return 0;
