@@ -99,6 +99,7 @@ def names_its_crash(architecture):
         command = [*COMMANDS[architecture], "serve", "--data", data, "--cql-port", free_port(), "--http-port", free_port()]
         with subprocess.Popen(["prlimit", "--core=0", *map(str, command)], stderr=subprocess.PIPE, text=True) as process:
             assert any(" is ready: " in line for line in process.stderr)
+            done(ringlet("log", "--http-port", command[-1]))  # the node has now left stdio, which has no unwind tables on armhf
             process.send_signal(signal.SIGABRT)
             process.communicate(timeout=60)
         names = subprocess.check_output([ROOT / "toolchains/symbolize.sh", f"{COMMANDS[architecture][-1]}.symbols"],
