@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - the session is never started clean and never deleted, so what was not acknowledged comes again
-//   - the broker is told of no limit on a packet's size, because it would drop larger messages without a trace
+//   - it announces no limit on a packet's size, because the broker would drop larger messages without a trace
 //   - a node whose rules may be outdated acknowledges no message that matches none of them
 #pragma once
 

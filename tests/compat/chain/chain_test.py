@@ -105,15 +105,15 @@ def secrets() -> None:
 class Devices:
     """Each message is a new reading of one of ten sensors, or corrects the field `level` of a recent one."""
 
-    def __init__(self, publisher: Publisher, dice: random.Random) -> None:
-        self.publisher, self.dice = publisher, dice
+    def __init__(self, publisher: Publisher, rng: random.Random) -> None:
+        self.publisher, self.rng = publisher, rng
         self.levels: list[int] = []
 
     def publish(self, messages: int) -> None:
         for left in reversed(range(messages)):
             number = len(self.levels)
-            if left > 0 and number > 0 and self.dice.random() < 0.2:
-                number = self.dice.randrange(max(0, number - 300), number)
+            if left > 0 and number > 0 and self.rng.random() < 0.2:
+                number = self.rng.randrange(max(0, number - 300), number)
                 self.levels[number] += 1
             else:
                 self.levels.append(0)
@@ -129,7 +129,7 @@ class Devices:
 @test
 def kills_and_cuts() -> None:
     """Through kills and cut links, every reading gets from the broker to InfluxDB and VictoriaMetrics."""
-    dice = random.Random(1)
+    rng = random.Random(1)
     with (Server("--shards", 2, has_mqtt_flag=False) as node, Mosquitto(node.folder) as broker, InfluxDB(node.folder) as influx,
           VictoriaMetrics(node.folder) as victoria, Publisher(broker) as publisher):
         links = to_broker, to_influx, to_victoria = Relay(broker.port), Relay(influx.port), Relay(victoria.port)
@@ -138,18 +138,18 @@ def kills_and_cuts() -> None:
         add_uplink(node, "victoria", f"http://127.0.0.1:{to_victoria.port}/api/v2/write?org=o&bucket=plant")
         node.mqtt("source", "add", "broker", "--url", f"mqtt://127.0.0.1:{to_broker.port}")
         until("the node subscribes", lambda: node.mqtt("source", "list")["sources"][0]["state"] == "subscribed")
-        devices = Devices(publisher, dice)
+        devices = Devices(publisher, rng)
         for left in reversed(range(KILLS)):
-            devices.publish(dice.randrange(1, 150))
-            dice.choice(links).cut(dice.choice(CUTS))
-            devices.publish(dice.randrange(1, 150))
-            if dice.random() < 0.3:
+            devices.publish(rng.randrange(1, 150))
+            rng.choice(links).cut(rng.choice(CUTS))
+            devices.publish(rng.randrange(1, 150))
+            if rng.random() < 0.3:
                 done(node.command("flush"))
-            time.sleep(dice.choice([0, 0, 0.01, 1.2]))
+            time.sleep(rng.choice([0, 0, 0.01, 1.2]))  # varies the moment of the next fault
             node.kill()
-            devices.publish(dice.randrange(1, 100))
+            devices.publish(rng.randrange(1, 100))
             for link in links:
-                if link is to_broker or left == 0 or dice.random() < 0.4:
+                if link is to_broker or left == 0 or rng.random() < 0.4:
                     link.mend()
             node.start()
             devices.wait_for(node)

@@ -37,7 +37,7 @@ def idle_sites() -> None:
         time.sleep(SETTLING_SECONDS)
         routers["nat"].run("iptables -w -A FORWARD -o wan -p tcp -m length --length 52 -m statistic --mode nth --every 3 --packet 0 -j DROP")
         before = {site.kind: (site.network.wire_bytes(), connections(site)) for site in sites}
-        time.sleep(SECONDS)
+        time.sleep(SECONDS)  # the period whose traffic is counted
         costs = {site.kind: (site.network.wire_bytes() - before[site.kind][0]) / SECONDS * 30 * 86400 / 1e6 for site in sites}
         print("MB a month:", ", ".join(f"{kind} {cost:.1f}" for kind, cost in costs.items()), flush=True)
         assert int(output_in(routers["nat"], "iptables", "-w", "-nvL", "FORWARD", "1").split()[0]) > 0, "no keep-alive was dropped"
