@@ -60,7 +60,7 @@ def running_node(caged=True):
     try:
         node.start()
         yield node
-        peak_mib = node.memory_kib() / 1024
+        peak_mib = node.peak_kib() / 1024
         print(f"      the node's peak: {peak_mib:.1f} of {MIB} MiB", flush=True)
         assert peak_mib <= MIB and node.terminate(60)[0] == 0, node.last_words()
     finally:

@@ -99,7 +99,7 @@ class Pager(threading.Thread):
 
 
 def within(node, mib):
-    peak = node.memory_kib("VmHWM")
+    peak = node.peak_kib()
     if peak > mib << 10:
         raise AssertionError(f"the node's memory peaked at {peak} KiB, over its cap of {mib} MiB")
     return f"peak {peak / 1024:.1f} of {mib} MiB"

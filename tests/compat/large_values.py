@@ -3,7 +3,6 @@
 Every read checks that it got a whole value that some client wrote. A request that the ring is too busy for is repeated, and counted."""
 
 import collections
-import pathlib
 import random
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -14,6 +13,7 @@ from cassandra.concurrent import execute_concurrent_with_args
 from cassandra.policies import FallthroughRetryPolicy
 from cassandra.protocol import OverloadedErrorMessage
 from members import replicated
+from peak_memory import budget_peak_kib
 
 KEYS, PATIENCE_SECONDS, SMALL_BYTES, SMALL_PER_PARTITION = 4, 180, 4000, 10
 BUSY = (OverloadedErrorMessage, ReadTimeout, WriteTimeout, OperationTimedOut, Unavailable, NoHostAvailable)
@@ -21,8 +21,7 @@ KINDS = ("write", "read", "conditional", "serial", "scan")
 
 
 def peak_kib(member):
-    status = pathlib.Path(f"/proc/{member.process.pid}/status").read_text()
-    return int(status.partition("VmHWM:")[2].split()[0])
+    return budget_peak_kib(member.process.pid)
 
 
 def largest_value(memory_mib):

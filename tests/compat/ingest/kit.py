@@ -12,6 +12,7 @@ import time
 
 import paho.mqtt.client as paho
 from free_port import free_port
+from peak_memory import budget_peak_kib
 from suite import BINARY, Folder, done, ringlet
 
 ADMIN = ("admin", "correct horse battery")
@@ -142,8 +143,7 @@ class Server:
         return next(float(line.rpartition(" ")[2]) for line in lines if line.startswith(name + " "))
 
     def peak_memory(self):
-        with open(f"/proc/{self.process.pid}/status") as status:
-            return next(int(line.split()[1]) << 10 for line in status if line.startswith("VmHWM:"))
+        return budget_peak_kib(self.process.pid) << 10
 
 
 class Publisher:

@@ -9,6 +9,7 @@ import time
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from free_port import free_port
+from peak_memory import budget_peak_kib, status_kib
 
 BINARY = os.environ["RINGLET_BINARY"]
 
@@ -72,6 +73,8 @@ class Node:
     def alive(self):
         return self.process.poll() is None
 
-    def memory_kib(self, field="VmHWM"):
-        with open(f"/proc/{self.process.pid}/status") as status:
-            return next(int(line.split()[1]) for line in status if line.startswith(field))
+    def memory_kib(self, field):
+        return status_kib(self.process.pid, field)
+
+    def peak_kib(self):
+        return budget_peak_kib(self.process.pid)

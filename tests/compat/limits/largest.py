@@ -49,7 +49,7 @@ def with_many_shards(directory, rng):
         with Client(node.port, timeout=120) as client:  # a scan stands before a row of each file and shard
             assert served(client, "SELECT v FROM faults.rows", None, 100).body.endswith(noise)
             assert served(client, "SELECT count(*) FROM faults.rows").body.endswith(struct.pack(">q", CLIENTS))
-        peak_kib = node.memory_kib("VmHWM")
+        peak_kib = node.peak_kib()
         assert peak_kib <= MEMORY_MIB << 10, f"the node's memory peaked at {peak_kib} KiB"
     finally:
         node.kill()
@@ -81,7 +81,7 @@ def among_small_rows(directory, rng):
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         with ThreadPoolExecutor(large_rows) as pool:
             list(pool.map(read, keys))
-        peak_kib = node.memory_kib("VmHWM")
+        peak_kib = node.peak_kib()
         assert peak_kib <= memory_mib << 10, f"the node's memory peaked at {peak_kib} KiB"
     finally:
         node.kill()
@@ -117,7 +117,7 @@ def grown_row(directory, rng):
         with Client(node.port, timeout=120) as client:
             for key in taken:
                 assert served(client, "SELECT m[?] FROM faults.maps WHERE id = 0", [struct.pack(">i", key)]).body.endswith(noise)
-        peak_kib = node.memory_kib("VmHWM")
+        peak_kib = node.peak_kib()
         assert peak_kib <= memory_mib << 10, f"the node's memory peaked at {peak_kib} KiB"
     finally:
         node.kill()

@@ -445,7 +445,7 @@ def run_one(node, function, rng):
     if not node.alive():
         raise AssertionError("the node is gone")
     serves(node)
-    peak = node.memory_kib("VmHWM")
+    peak = node.peak_kib()
     if peak > MEMORY_MIB << 10:
         raise AssertionError(f"the node's memory peaked at {peak} KiB, over its cap of {MEMORY_MIB} MiB")
 
@@ -517,7 +517,7 @@ def main():
         try:
             run_one(node, function, random.Random(f"{SEED} {sentence}"))
             passed += 1
-            print(f"ok    {sentence} ({time.monotonic() - began:.1f} s, peak {node.memory_kib('VmHWM')} KiB)", flush=True)
+            print(f"ok    {sentence} ({time.monotonic() - began:.1f} s, peak {node.peak_kib()} KiB)", flush=True)
         except Exception:
             failed += 1
             print(f"FAIL  {sentence}\n      " + traceback.format_exc(limit=-3).replace("\n", "\n      "), flush=True)

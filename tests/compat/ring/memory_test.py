@@ -13,7 +13,7 @@ def stays_within_budget(value_bytes, kinds, clients, requests):
         load.fill_memory(BUDGET_MIB)
         load.run(kinds, clients, requests)
         peaks = [peak_kib(member) for member in ring.members]
-        print(f"      peak resident memory: {peaks} KiB", flush=True)
+        print(f"      peak memory: {peaks} KiB", flush=True)
         assert max(peaks) <= BUDGET_MIB << 10, "a node exceeded its budget"
 
 
