@@ -146,6 +146,31 @@ TEST_SUITE("mqtt sources") {
     });
   }
 
+  TEST_CASE("a retained message with a time undoes no correction or deletion, and still fills a gap") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      const auto reading = [](int value, int64_t second = 1'000'000) {
+        return R"({"value": )" + std::to_string(value) + R"(, "time": )" + std::to_string(1'000'000'000 + second) + "}";
+      };
+      for (const char* topic : {"d/resent", "d/edited", "d/null", "d/row", "d/range", "d/all"})
+        s.broker.publish(topic, reading(999), true);
+      s.broker.publish("d/resent", reading(20));
+      co_await s.expect_rows(6);
+      const std::string row = " AND time = 1001000000000 AND nanos = 0";
+      for (const std::string& statement :
+           {"UPDATE s.t SET value = 20 WHERE id = 'edited'" + row, "DELETE value FROM s.t WHERE id = 'null'" + row,
+            "DELETE FROM s.t WHERE id = 'row'" + row, std::string("DELETE FROM s.t WHERE id = 'range' AND time > 0"),
+            std::string("DELETE FROM s.t WHERE id IN ('all', 'later')")})
+        CHECK_MESSAGE((co_await s.cluster.query(0, statement)), statement);
+      s.broker.forget_sessions();
+      s.broker.publish("d/new", reading(1), true);
+      s.broker.publish("d/later", reading(1, 3'000'000'000), true);
+      co_await s.wait(3);
+      co_await s.expect_rows(5);
+      co_await s.expect_rows(2, "t WHERE value = 20 ALLOW FILTERING");
+      co_await s.expect_rows(0, "t WHERE value = 999 ALLOW FILTERING");
+    });
+  }
+
   TEST_CASE("subscriptions follow the rules without a gap or a second copy, also across a restart") {
     with_source(1, [](SourceScene& s) -> Task<void> {
       s.broker.refused_filters = {"+/+"};

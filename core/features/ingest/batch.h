@@ -59,6 +59,7 @@ struct Destination {
   bool may_repeat = false;       // a message is dropped if no point has a time and each equals the newest of its series
   bool charts_states = false;    // new columns get natural_type_with_states()
   bool may_be_outdated = false;  // with may_repeat: it is also dropped if it equals an older one
+  bool is_replay = false;        // with may_repeat: a point with a time is dropped if its row was written or deleted
   BytesView key_values = {};     // those of `tags` that are from the payload
   ObjectRows* objects = nullptr;  // of the point's message, if that has several
 };
@@ -160,7 +161,7 @@ class Batch {
   size_t possible_repeats() const { return possible_repeats_.size(); }
   // nullopt: an earlier point of this batch has decided it. Otherwise pass these rows to compare_repeat() until that returns true.
   std::optional<EarlierRows> check_repeat(size_t index);
-  bool compare_repeat(size_t index, BytesView stored_row);
+  bool compare_repeat(size_t index, const Fragment& stored);
   void drop_repeats();
 
   std::vector<Lookup> lookups() const;
@@ -244,8 +245,9 @@ class Batch {
   struct PossibleRepeat {
     uint32_t row, partition;
     uint32_t tags;  // so many of the row's cells, which come first
-    Slice series;   // the part of its position before the time
-    bool may_be_outdated;
+    Slice series;   // the part of its position before the time, or all of it for a point with a time
+    bool may_be_outdated = false, has_time = false;
+    bool has_labels = false;  // its members that is_label() tell it from other points with that time
     Likeness found = Likeness::unrelated;
     bool is_decided() const { return may_be_outdated ? found == Likeness::same : found != Likeness::unrelated; }
   };
@@ -302,7 +304,7 @@ class Batch {
   void note_contested(const Destination& to, const Point& point, const Series& series);
   static uint64_t key_of(const Partition& partition, BytesView millisecond);
   PointValues values_of(const Contested& point, BytesView stored_statics) const;
-  void note_possible_repeat(const Series& series, bool may_be_outdated);
+  void note_possible_repeat(const Series& series, const Destination& to, bool has_time);
   Likeness likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const;
   void remove_row(Partition& partition, uint32_t row);
   void reject_row(Partition& partition, uint32_t row, Error error);

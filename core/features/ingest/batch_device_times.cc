@@ -22,6 +22,7 @@ bool Batch::check_own_time(const Destination& to, int64_t arrival_ns) {
   const uint32_t row = partition.rows.last;
   Contested* const contested = !contested_.empty() && contested_.back().row == row ? &contested_.back() : nullptr;
   if (to.objects != nullptr && !keep_object_apart(*to.objects, contested)) {
+    if (!possible_repeats_.empty() && possible_repeats_.back().row == row) possible_repeats_.pop_back();
     reject_row(
         partition, row,
         with_advice(Errc::invalid, "an earlier object of the message has the same key and time", kSameRowAdvice));

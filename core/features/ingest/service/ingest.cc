@@ -254,8 +254,7 @@ Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const Batch::Ear
     } else if (*step == Step::blocked) {
       compared = co_await read->stream().load(context);
     } else {
-      if (*step == Step::end || (fragment.kind == Fragment::Kind::row && batch.compare_repeat(index, fragment.row)))
-        break;
+      if (*step == Step::end || batch.compare_repeat(index, fragment)) break;
       ++seen;
     }
   }
