@@ -26,7 +26,7 @@ class HttpUrlPoster final : public UrlPoster {
         authorization_(settings.user.empty() && settings.password.empty()
                            ? settings.authorization
                            : basic_authorization(settings.user, settings.password)),
-        content_type_(settings.format == UplinkFormat::json ? "application/x-ndjson" : "text/plain; charset=utf-8"),
+        is_json_(settings.format == UplinkFormat::json),
         client_({.ca_pem = settings.authority,
                  .ca_flag = "--to-ca",
                  .waits = {.cancelled = &stopped_},
@@ -52,11 +52,15 @@ class HttpUrlPoster final : public UrlPoster {
  private:
   Result<UrlResponse> post_now(const std::string& body, Instant deadline) {
     TRY(SecretUrl parsed, parse_secret_url(url_));
+    // Otherwise VictoriaMetrics guesses the unit, and misdates the readings of a clock that began in 1970.
+    if (std::string& query = parsed.url.query; !is_json_ && !('&' + query).contains("&precision="))
+      query += query.empty() ? "precision=ns" : "&precision=ns";
+    const char* const content_type = is_json_ ? "application/x-ndjson" : "text/plain; charset=utf-8";
     Bytes packed = pack_gzip(body);
     const HttpRequest request{
         .method = "POST",
         .url = std::move(parsed.url),
-        .headers = {{"User-Agent", "ringlet"}, {"Content-Type", content_type_}, {"Content-Encoding", "gzip"}},
+        .headers = {{"User-Agent", "ringlet"}, {"Content-Type", content_type}, {"Content-Encoding", "gzip"}},
         .authorization = authorization_,
         .body_bytes = packed.size(),
         .body = [&packed]() -> Result<Bytes> { return std::exchange(packed, {}); }};
@@ -75,7 +79,8 @@ class HttpUrlPoster final : public UrlPoster {
   }
 
   const Clock& clock_;
-  const std::string url_, authorization_, content_type_;
+  const std::string url_, authorization_;
+  const bool is_json_;
   std::atomic<bool> stopped_ = false;
   HttpClient client_;
   uint64_t wire_bytes_ = 0;

@@ -49,6 +49,17 @@ def names_and_types() -> None:
 
 
 @test
+def unset_clock() -> None:
+    """VictoriaMetrics gets the times of a device whose clock began in 1970."""
+    with Server() as node, VictoriaMetrics(node.folder) as victoria:
+        add_uplink(node, "victoria", victoria.write_url, "--gather", "0")
+        seconds = (1, 600, 1798, 5000)
+        node.write("\n".join(f"kiln,id=a v={second} {second}000000000" for second in seconds)).has(204)
+        drained(node)
+        until("the samples have their times", lambda: victoria.samples("kiln_v", "id") == {("a", 1000 * second, second) for second in seconds})
+
+
+@test
 def tls_and_login() -> None:
     """The API of InfluxDB 2 is reached with TLS and a login, and a site's name becomes a tag."""
     with Server() as node, Server(passwords=True) as target:
