@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "cli/client/backup_key.h"
 #include "cli/client/text_decoder.h"
 #include "core/base/utf8.h"
 #include "net/client/whole_file.h"
@@ -25,9 +26,20 @@ Status check_not_special(const std::string& path) {
   return invalid(path + " is not a regular file: replace it with one");
 }
 
-Result<std::string> read_secret_text(const std::string& path) {
+Result<bool> holds_backup_key(const http::SetupFile& file, const std::string& name) {
+  bool is_key = false, is_text = false;
+  for (const http::SetupItem& item : file.items)
+    for (const auto& [field, its_name] : item.secret_files)
+      if (its_name == name) (field == "store.key" ? is_key : is_text) = true;
+  if (is_key && is_text) return invalid(name + " is both a backup's key and another secret: give the key its own file");
+  return is_key;
+}
+
+Result<std::string> read_secret(const http::SetupFile& file, const std::string& name, const std::string& path) {
   TRY_STATUS(check_not_special(path));
   TRY(const std::string bytes, read_whole_file(path, http::kSecretFileBytesMax));
+  TRY(const bool is_key, holds_backup_key(file, name));
+  if (is_key) return backup_key_of(bytes, path, Errc::invalid);
   TRY(std::string text, decode_text(bytes, path));
   if (!is_valid_utf8(text)) return invalid(path + " is not valid text: save it as UTF-8");
   std::erase(text, '\r');
@@ -51,7 +63,7 @@ Result<http::SetupSecrets> read_confined_secrets(const http::SetupFile& file, co
     TRY(const std::string target, whole_path(path));
     if (!target.starts_with(root + '/'))
       return invalid(path + " is a link out of the directory of secrets: put the file itself there");
-    TRY(secrets[name], read_secret_text(target));
+    TRY(secrets[name], read_secret(file, name, target));
   }
   return secrets;
 }
@@ -80,7 +92,7 @@ Result<http::SetupSecrets> read_setup_secrets(const http::SetupFile& file, const
   for (const std::string& name : file.secret_files()) {
     const std::string path = secret_path(directory, name);
     if (is_absent_file(path)) continue;
-    TRY(secrets[name], read_secret_text(path));
+    TRY(secrets[name], read_secret(file, name, path));
   }
   return secrets;
 }

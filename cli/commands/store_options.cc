@@ -6,17 +6,17 @@
 #include <climits>
 #include <cstdlib>
 
+#include "cli/client/backup_key.h"
 #include "cli/client/store_credentials.h"
 #include "cli/client/text_input.h"
 #include "core/base/json.h"
 #include "core/base/utf8.h"
-#include "core/catalog/logins/sha256.h"
 #include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kSmallFileBytesMax = size_t{1} << 20, kKeyFileBytesMin = 32;
+constexpr size_t kSmallFileBytesMax = size_t{1} << 20;
 
 std::string variable(const char* name, const std::string& otherwise = {}) {
   const char* value = std::getenv(name);
@@ -29,15 +29,8 @@ Result<std::string> read_named_file(const std::string& path, const char* flag) {
 }
 
 Result<std::string> key_in(const std::string& path) {
-  TRY(std::string text, read_named_file(path, "--key-file"));
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  if (text.size() < kKeyFileBytesMin)
-    return fail(Errc::config,
-                "--key-file: " + path +
-                    " must contain at least 32 random characters; create one with `head -c 32 /dev/urandom | base64`");
-  Sha256 hash;
-  hash.add(text);
-  return hash.finish_as_hex();
+  TRY(const std::string text, read_named_file(path, "--key-file"));
+  return backup_key_of(text, "--key-file: " + path, Errc::config);
 }
 
 std::string absolute_location(const std::string& location) {

@@ -53,6 +53,9 @@ Result<Match> match_keyspace(Draft& draft, const Definition& definition, const S
   Match match;
   add_option_differences(options_of(*before), options_of(wanted), match);
   TRY_STATUS(alter_options(draft, "KEYSPACE " + quote_if_needed(wanted.name), options_of(*before), options_of(wanted)));
+  // ALTER keeps the replicas if a statement names none.
+  if (options_of(*draft.schema().keyspace(wanted.name)) != options_of(wanted))
+    return invalid("the keyspace would have no replicas: give it at least one");
   return match;
 }
 

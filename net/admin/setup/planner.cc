@@ -27,7 +27,11 @@ Result<std::optional<std::string>> SetupPlanner::secret(const SetupItem& item, s
   if (given == order.secrets.end() && may_keep && name == secret_file_name(record, title, field)) return std::nullopt;
   if (given == order.secrets.end() || given->second.empty())
     return invalid("the file " + name + " for \"" + reference->first +
-                   "\" is missing or empty: put it into the directory of secrets");
+                   "\" is missing or empty: put it into the directory " +
+                   (order.author == SetupAuthor::file ? "of secrets" : "that the site names with --setup-secrets"));
+  // Windows' `echo secret > file` adds a space.
+  if (const std::string& text = given->second; text.starts_with(' ') || text.ends_with(' ') || text.ends_with(" \n"))
+    plan.notes.push_back("the file " + name + " begins or ends with a space, which counts as a part of the secret");
   record.secret_files[fact] = name;
   return given->second;
 }

@@ -21,7 +21,8 @@ RouteSpec apply_setup_spec() {
                    "Applies a [setup file](setup.md), as a whole or not at all.")
       .strict()
       .field("file", field::string.required(), "The file's text.")
-      .field("secrets", field::string.map(), "The contents of its secret files, by name.")
+      .field("secrets", field::string.map(),
+             "The contents of its secret files, by name. For a backup's key, the value of `store.key` instead.")
       .field("dry_run", field::boolean, "Only report the differences.")
       .field("prune", field::boolean, "Remove the rules that an earlier file created and this one leaves out.")
       .example(R"({"file": "[[alert]]\nname = 'health'\nkind = 'health'", "dry_run": true})")

@@ -165,6 +165,8 @@ def errors() -> None:
             line = text[:text.index(at)].count("\n") + 1
             refused(box.apply(text), f"setup.toml, line {line}: ", words)
         refused(box.apply(KEYSPACE * 2), "line 3: ", "line 1")
+        refused(box.apply(box.plant.replace('file = "backup"', 'file = "ann"')), "at least 32 random characters")
+        refused(box.apply(box.plant.replace('file = "cloud"', 'file = "backup"')), "its own file")
         assert box.export() == empty
 
 
@@ -177,6 +179,9 @@ def consents() -> None:
         plain = table("(k int PRIMARY KEY, b int)")
         assert "new column b int" in box.changes(plain)[0] and box.changes(plain) == [] and "4711" in box.cql("SELECT a, b FROM k.t")
         refused(box.apply(table("(k int PRIMARY KEY, a text)")), "cannot change")
+        centers = KEYSPACE.replace("k WITH", "n WITH").replace("SimpleStrategy', 'replication_factor", "NetworkTopologyStrategy', 'datacenter1")
+        done(box.apply(centers))
+        refused(box.apply(centers.replace(": 2", ": 0")), "no replicas")
         refused(box.apply(table("(k int, a int, PRIMARY KEY (k, a))")), "cannot change")
         for text, consent in [(table("(k int PRIMARY KEY) WITH default_time_to_live = 9999"), "shorter-retention"),
                               (table("(k int PRIMARY KEY) WITH retention = {'max_bytes': '1G'}"), "shorter-retention"),
@@ -290,6 +295,23 @@ def windows() -> None:
         for encoding, mark in [("utf-8", "\ufeff"), ("utf-16-le", "\ufeff"), ("utf-16-be", "\ufeff"), ("utf-16-le", ""), ("cp1252", "")]:
             (box.secrets / "cloud.txt").write_bytes(f"{mark}sesame-cloud\r\n".encode(encoding))
             assert box.changes((mark + box.plant.replace("\n", "\r\n")).encode(encoding), "--dry-run") == [], encoding
+        (box.secrets / "cloud.txt").write_bytes(b"sesame-cloud \r\n")
+        assert "the file cloud begins or ends with a space" in done(box.apply(box.plant, "--dry-run")).out
+
+
+@test
+def backup_key() -> None:
+    """The key file of a setup's backups opens them with --key-file, whatever its bytes are"""
+    for key in (b"c2VzYW1lIHNlc2FtZSBzZXNhbWUgc2VzYW1lIHNlc2E=\n", b"5e" * 32, ("\ufeff" + "5e" * 32 + "\r\n").encode("utf-16-le"), bytes(range(96, 160))):
+        with new_box() as box:
+            (box.secrets / "backup").write_bytes(key)
+            done(box.apply(box.plant))
+
+            def last_backup(box: Box = box) -> str:
+                return str(json.loads(box.run("backup", "schedule", "list", "--json").out)["schedules"][0]["last_backup"] or "")
+
+            until("the backup is taken", last_backup)
+            done(box.run("backup", "verify", last_backup(), "--from", box.file.with_name("backups"), "--key-file", box.secrets / "backup"))
 
 
 @test
