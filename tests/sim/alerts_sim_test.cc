@@ -218,6 +218,20 @@ Task<void> sensors_ahead(AlertPlant& p) {
   CHECK_EQ(p.receiver.duplicates, 0);
 }
 
+Task<void> stray_rows_and_restart(AlertPlant& p) {
+  Rule lasting = hot_rule();
+  lasting.for_ms = 15'000;
+  co_await p.add(lasting);
+  co_await p.write("cold", 99, 7'200'000);
+  co_await p.write("warm", 20, 7'200'000);
+  co_await p.expect("");
+  co_await p.write("cold", 20);
+  co_await p.write("warm", 99);
+  co_await p.expect("");
+  co_await p.cut_power(0);
+  co_await p.expect("hot s=warm firing;", 90);
+}
+
 Task<void> disk_fills(AlertPlant& p) {
   SimDisk& disk = p.cluster.world(0).disk;
   co_await p.add_destination("beat", alerts::Format::heartbeat);
@@ -500,6 +514,10 @@ TEST_SUITE("alerts_sim") {
   }
   TEST_CASE("sim: a jump of the clock neither hides a value nor raises silence") { run_plant(1, 1, clock_jumps); }
   TEST_CASE("sim: a row from the future counts once, when it arrives") { run_plant(1, 2, sensors_ahead); }
+  TEST_CASE("sim: after a restart, an earlier row from the future neither hides a breach nor invents one") {
+    run_plant(1, 1, stray_rows_and_restart);
+    run_plant(3, 1, stray_rows_and_restart);
+  }
   TEST_CASE("sim: a full disk stops the heartbeat but no message") { run_plant(1, 2, disk_fills); }
   TEST_CASE("sim: an outage ends in one summary that counts what was dropped") { run_plant(1, 1, long_outage); }
   TEST_CASE("sim: the last node of a ring delivers what the dead ones could not") { run_plant(3, 2, takeovers); }

@@ -147,6 +147,24 @@ Task<void> silence_in_rounds(HubAlerts& h) {
   co_await h.expect("dead firing;", 0);
 }
 
+Task<void> death_during_outage(HubAlerts& h) {
+  alerts::Rule rule = ExcursionModel(30'000).rule("k", 600'000);
+  rule.kind = alerts::RuleKind::silent;
+  require_ok(co_await h.service().add_rule(rule, true));
+  co_await h.join();
+  for (int row = 0; row < 30; ++row) {
+    h.box.is_cut_off = row >= 3;
+    if (row < 6) co_await h.write("dead", h.kCold, 0);
+    co_await h.write("alive", h.kCold, 5);
+  }
+  co_await h.expect("alive unconfirmed firing;dead unconfirmed firing;", 0);
+  h.box.is_cut_off = false;
+  for (int row = 0; row < 30; ++row) co_await h.write("alive", h.kCold, 5);
+  co_await h.expect("alive resolved;", 0);
+  co_await h.write("dead", h.kCold);
+  co_await h.expect("dead resolved;", 10);
+}
+
 Task<void> overwritten_row(HubAlerts& h) {
   co_await h.watch(0);
   co_await h.join();
@@ -229,6 +247,9 @@ TEST_SUITE("hub_alerts_sim") {
   }
   TEST_CASE("sim: a hub does not take the pause between a site's rounds for silence") {
     run_hub_alerts(1, 1, silence_in_rounds);
+  }
+  TEST_CASE("sim: the backlog of a sensor that died during an outage does not end its silence") {
+    run_hub_alerts(1, 1, death_during_outage);
   }
   TEST_CASE("sim: a breach that overwrites the newest row fires") { run_hub_alerts(1, 1, overwritten_row); }
   TEST_CASE("sim: a probe whose values arrive behind other fields is not silent") {

@@ -19,8 +19,9 @@ size_t memory_of_series(std::string_view name) { return 800 + 8 * name.size(); }
 
 }  // namespace
 
-bool SeriesRoom::take(std::string_view name) {
-  if (series == 0 || bytes < memory_of_series(name)) return false;
+bool SeriesRoom::take(std::string_view name, size_t held) {
+  const size_t wanted = 1 + reserve_for(held);
+  if (series < wanted || bytes / wanted < memory_of_series(name)) return false;
   --series;
   bytes -= memory_of_series(name);
   return true;
@@ -121,7 +122,7 @@ bool Evaluation::keeps_short_name(const std::string& series) const {
 Evaluation::Series* Evaluation::track_of(const std::string& series) {
   const Alert& alert = ledger_.alert(rule.id, series);
   const auto [found, is_new] = tracks_.try_emplace(series);
-  if (is_new && !room_.take(series)) {
+  if (is_new && !room_.take(series, tracks_.size() - 1)) {
     tracks_.erase(found);
     is_full_ = true;
     return nullptr;
@@ -179,7 +180,7 @@ Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, 
   }
   if (newest_ms <= track.evaluated_ms) return nullptr;
   if (!rule.column.empty() || site != nullptr || newest_ms > now_.ms) return series;
-  if (take_row(track, newest_ms, true)) hear(*series, newest_ms);
+  if (take_row(track, newest_ms, true)) hear(*series, newest_ms, newest_ms);
   if (newest_ms == track.previous_ms) track.previous_rows = UINT32_MAX;  // they were not read, and all have counted
   return nullptr;
 }
@@ -352,9 +353,10 @@ void Evaluation::end() {
     is_first_ = true;
   }
   if (is_full_ && outcome_)
-    outcome_ = invalid("it covers only " + grouped(tracks_.size()) +
-                       " of its series, because all rules together have too many: narrow them" +
-                       (room_.can_grow || room_.series > 0 ? ", or raise --memory" : ""));
+    outcome_ = invalid(
+        "it covers only " + grouped(tracks_.size()) +
+        " of its series, because all rules together have too many: narrow them" +
+        (room_.can_grow || room_.series > SeriesRoom::reserve_for(tracks_.size()) ? ", or raise --memory" : ""));
   report_failure();
   ledger_.announce_due(rule, now_.ms);
   const bool is_crowded = ledger_.alerts(rule.id).size() > tracks_.size() + 100;

@@ -4,7 +4,8 @@
 //
 // Always holds
 //   - nothing here is stored. A new Evaluation continues from each alert's last change, by reading the rows since then again
-//   - a row from the future counts when it arrives, and leaves `evaluated_ms` as it is
+//   - a row from the future counts when it arrives, and leaves `evaluated_ms` as it is. Once a correct row has followed it, the ledger
+//     knows that it has counted
 //   - the absence of rows proves something only in a pass that has read a quorum of replicas
 //   - a site's value holds only up to the time through which the site has delivered everything
 //   - rows may be evaluated any number of times, and an excursion is still reported once (reported.h)
@@ -23,9 +24,10 @@ struct Condition {  // a health finding
 inline constexpr size_t kMemoryPerSeries = 2048;
 inline size_t series_limit(size_t memory_bytes) { return std::min<size_t>(1'000'000, memory_bytes / kMemoryPerSeries); }
 
-// What all rules together may still add.
+// What all rules together may still add. A rule leaves room for one more series for each 32 that it holds, so it cannot crowd out others.
 struct SeriesRoom {
-  bool take(std::string_view name);  // false: the series does not fit
+  static size_t reserve_for(size_t held) { return held / 32; }
+  bool take(std::string_view name, size_t held);  // false: the series does not fit
   void give_back(std::string_view name);
 
   size_t series = 0, bytes = SIZE_MAX;
@@ -149,7 +151,8 @@ class Evaluation {
   int64_t silence_step_ms() const;
   void seek_late_values(Series& series, uint64_t hash) const;
   void add_signs_of_life(Series& series, const Rows& rows);
-  void hear(Series& series, int64_t time_ms);
+  void hear(Series& series, int64_t first_ms, int64_t newest_ms);
+  bool has_returned(const Track& track, int64_t newest_ms) const;
   void expire_silence(Series& series);
 
   Ledger& ledger_;

@@ -112,12 +112,14 @@ void Evaluation::add_values(Series& series, const Rows& rows) {
   const int64_t first_needed = first_needed_ms(series, of_future), first_new = first_new_ms(track, of_future);
   const int64_t first_counted = first_counted_ms(track, of_future);
   const Alert* alert = &alert_of(series);
+  bool follows_future_row = false;
   for (size_t i = 0; i < rows.times.size(); ++i) {
     const int64_t time = rows.times[i];
     Row row{time, rows.written.empty() ? time : rows.written[i], first_counted, rows.values[i]};
     if (time < first_needed) continue;
     const bool was_in_future = track.previous_ms > now_.ms;
     row.is_reread = time < first_new || !take_row(track, time, !std::isnan(row.value));
+    follows_future_row |= was_in_future && !of_future && !row.is_reread;
     if (std::isnan(row.value) || (row.is_reread && (of_future || !track.is_rewound()))) continue;
     // History can end an excursion, but neither begins one nor splits one that was reported.
     if (is_history(track, row) &&
@@ -138,6 +140,10 @@ void Evaluation::add_values(Series& series, const Rows& rows) {
       follow_value(series, row);
     if (!row.is_reread && track.site == nullptr) note_delay(track, now_.ms - time);
   }
+  // The rows do not show in which order they arrived, so a restart would take the future one for the newest.
+  if (!follows_future_row || !ledger_.is_extended()) return;
+  ledger_.remember_future(rule.id, series.first, track.future, now_.ms);
+  track.stamp = alert_of(series).stamp;
 }
 
 void Evaluation::note_delay(Track& track, int64_t age_ms) const {
@@ -207,6 +213,7 @@ void Evaluation::end_excursion(Series& series, const Row& row) {
       Change end = value_change(rule, State::resolved, row.time_ms, row.value);
       if (row.time_ms >= first_ms) end.time_ms = std::max(end.time_ms, alert.last->since_ms);
       end.is_unconfirmed = alert.is_unconfirmed();
+      if (end.is_unconfirmed) end.text += ", so the breach did not last";
       change(series, std::move(end), row.time_ms);
     }
   }

@@ -34,10 +34,13 @@ void Evaluation::seek_late_values(Series& series, uint64_t hash) const {
 void Evaluation::add_signs_of_life(Series& series, const Rows& rows) {
   Track& track = series.second;
   const int64_t first_needed = first_needed_ms(series, rows.times.front() > now_.ms);
-  std::optional<int64_t> heard_ms;
+  const auto has_value = [&](size_t i) { return rule.column.empty() || !std::isnan(rows.values[i]); };
+  size_t newest = rows.times.size() - 1;
+  while (newest > 0 && !has_value(newest)) --newest;
+  bool is_heard = false;
   for (size_t i = 0; i < rows.times.size(); ++i) {
     const int64_t time = rows.times[i], previous = track.previous_ms;
-    if (time < first_needed || !take_row(track, time, rule.column.empty() || !std::isnan(rows.values[i]))) continue;
+    if (time < first_needed || !take_row(track, time, has_value(i))) continue;
     // The site's own rule would have noticed a gap between rows that have arrived together.
     const SiteView* const site = track.site;
     if (site != nullptr && time - previous > rule.for_ms + rule.every_ms &&
@@ -45,19 +48,28 @@ void Evaluation::add_signs_of_life(Series& series, const Rows& rows) {
         !site->marks.is_history(time) && !alert_of(series).is(State::firing))
       report_past(series, silence_change(rule, State::firing, previous + rule.for_ms),
                   silence_change(rule, State::resolved, time), previous);
-    if (!std::exchange(heard_ms, time)) hear(series, time);
+    if (!std::exchange(is_heard, true)) hear(series, time, rows.times[newest]);
   }
-  if (heard_ms && track.site != nullptr) hear(series, *heard_ms);
 }
 
-void Evaluation::hear(Series& series, int64_t time_ms) {
+// An old row of a site ends a silence only if the site's progress shows that no new silence has followed it.
+bool Evaluation::has_returned(const Track& track, int64_t newest_ms) const {
+  const SiteView* const site = track.site;
+  const int64_t heard_ms = newest_ms + track.skew_ms, silent_from_ms = heard_ms + rule.for_ms;
+  return site == nullptr || site->now_ms < silent_from_ms ||
+         (heard_ms <= site->through_ms && site->through_ms < silent_from_ms);
+}
+
+void Evaluation::hear(Series& series, int64_t first_ms, int64_t newest_ms) {
   Track& track = series.second;
   track.fires_at = now_.running + millis(rule.for_ms);
   // Whatever the sensor's clock says, the site wrote the row after what it had delivered before.
   if (const SiteView* site = track.site)
-    track.skew_ms = std::min(std::max(time_ms, site->earlier_through_ms), site->now_ms) - time_ms;
-  if (alert_of(series).is(State::firing))
-    return change(series, silence_change(rule, State::resolved, now_.ms), time_ms);
+    track.skew_ms = std::min(std::max(newest_ms, site->earlier_through_ms), site->now_ms) - newest_ms;
+  if (alert_of(series).is(State::firing)) {
+    if (has_returned(track, newest_ms)) change(series, silence_change(rule, State::resolved, now_.ms), first_ms);
+    return;
+  }
   ledger_.remember_series(rule.id, series.first, track.evaluated_ms, now_.ms);
   track.stamp = alert_of(series).stamp;
 }
@@ -68,6 +80,11 @@ void Evaluation::expire_silence(Series& series) {
   if (is_clock_catching_up) track.fires_at = now_.running + millis(rule.for_ms);
   const int64_t silent_ms = rule.for_ms - std::max<int64_t>(0, (track.fires_at - now_.running).nanos / millis(1).nanos);
   const Alert& alert = alert_of(series);
+  if (alert.is(State::firing) && track.site != nullptr && track.previous_ms != kNoTime) {  // its rows came first
+    if (has_returned(track, track.previous_ms))
+      change(series, silence_change(rule, State::resolved, now_.ms), track.previous_ms);
+    return;
+  }
   if (!alert.is(State::resolved)) {
     track.fires_at = kNever;
     return;

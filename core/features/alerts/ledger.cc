@@ -216,6 +216,14 @@ bool Ledger::cut_reported(Id rule, const std::string& series, int64_t time_ms, i
   return true;
 }
 
+void Ledger::remember_future(Id rule, const std::string& series, const FutureRows& future, int64_t now_ms) {
+  MUST(is_extended_);
+  Alert next = alert(rule, series);
+  next.stamp = next_stamp(now_ms);
+  next.future = future;
+  put(rule, series, std::move(next));
+}
+
 // The first sight of a series has no stamp, so that it never replaces what another node knows.
 void Ledger::remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms) {
   const Alert& known = alert(rule, series);

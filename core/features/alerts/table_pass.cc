@@ -2,6 +2,7 @@
 #include "core/features/alerts/table_pass.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <list>
 #include <set>
@@ -314,6 +315,11 @@ Status check_against(const Rule& rule, const Schema& schema) {
 }
 
 Status check_series_tags(const Rule& rule, const Tags& tags, const Schema& schema) {
+  constexpr std::array<std::string_view, 5> kFindingTags{"finding", "severity", "node", "subject", "cause"};
+  for (const auto& [name, value] : tags)
+    if (rule.kind == RuleKind::health && std::ranges::count(kFindingTags, name) == 0)
+      return invalid("a finding has no tag " + one_line(name, 64) +
+                     ": use finding, severity, node, cause, or subject for a site");
   const TableRef table = schema.table(rule.keyspace, rule.table);
   if (!table) return {};
   const series::Description description = series::describe(*table);

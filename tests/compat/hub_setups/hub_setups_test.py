@@ -180,6 +180,7 @@ def findings_and_names() -> None:
         hub.api("alerts", name="sites", kind="health", level="bad", every_seconds=1)
         [alert] = until("the alert fires", lambda: hub.api("sites") and hub.api("health")["healthy"] and hub.api("alerts")["firing"])
         assert all(part in json.dumps(alert) for part in ("site-north", "cause", "guardrail")), alert
+        refused(fleet.ask("alert", "mute", "sites", "--for", "1h", "--tag", "site=north"), "subject for a site")
         assert fleet.column("setup_revision") == [None]
 
         done(fleet.cql("CREATE ROLE guest WITH LOGIN = true AND PASSWORD = 'a guest password'"))

@@ -126,6 +126,16 @@ TEST_SUITE("alerts") {
     CHECK(b.sent.at(0).body.contains("covers only 2 of its series"));
   }
 
+  TEST_CASE("a rule with too many series leaves room for another rule's alarm") {
+    AlertBench b;
+    b.room.series = 330;
+    Evaluation crowded({.name = "all", .keyspace = "k", .table = "u", .column = "v", .id = 6}, b.ledger, b.room);
+    crowded.begin(b.now);
+    for (int i = 0; i < 1000; ++i) crowded.see("s=" + std::to_string(i), b.now.ms);
+    b.pass({99});
+    CHECK(b.sent.at(0).body.contains("v is 99"));
+  }
+
   TEST_CASE("series take memory by the length of their names, and give it back") {
     AlertBench b;
     b.room.bytes = 3000;
