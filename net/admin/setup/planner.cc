@@ -30,7 +30,8 @@ Result<std::optional<std::string>> SetupPlanner::secret(const SetupItem& item, s
                    "\" is missing or empty: put it into the directory " +
                    (order.author == SetupAuthor::file ? "of secrets" : "that the site names with --setup-secrets"));
   // Windows' `echo secret > file` adds a space.
-  if (const std::string& text = given->second; text.starts_with(' ') || text.ends_with(' ') || text.ends_with(" \n"))
+  const std::string_view text = std::string_view(given->second).substr(0, given->second.find_last_not_of('\n') + 1);
+  if (text.find_first_not_of(" \t") != 0 || text.find_last_not_of(" \t") + 1 != text.size())
     plan.notes.push_back("the file " + name + " begins or ends with a space, which counts as a part of the secret");
   record.secret_files[fact] = name;
   return given->second;
