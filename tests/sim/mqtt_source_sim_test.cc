@@ -171,6 +171,25 @@ TEST_SUITE("mqtt sources") {
     });
   }
 
+  TEST_CASE("a retained message undoes no correction of a second device with the same time") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      const auto reading = [](const std::string& unit, int value) {
+        return R"({"unit": ")" + unit + R"(", "v": )" + std::to_string(value) + R"(, "time": 1001000000})";
+      };
+      s.broker.publish("d/a", '[' + reading("x", 1) + ',' + reading("y", 999) + ']', true);
+      co_await s.expect_rows(2);
+      s.broker.publish("d/a", reading("y", 2));
+      co_await s.expect_rows(2);
+      s.broker.cut_connections();
+      co_await s.wait(3);
+      co_await s.expect_rows(2, "t WHERE v < 3 ALLOW FILTERING");
+      s.broker.forget_sessions();
+      s.broker.publish("d/a", '[' + reading("y", 999) + ',' + reading("z", 0) + ']', true);
+      co_await s.wait(3);
+      co_await s.expect_rows(3, "t WHERE v < 3 ALLOW FILTERING");
+    });
+  }
+
   TEST_CASE("subscriptions follow the rules without a gap or a second copy, also across a restart") {
     with_source(1, [](SourceScene& s) -> Task<void> {
       s.broker.refused_filters = {"+/+"};

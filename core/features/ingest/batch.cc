@@ -223,7 +223,7 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
     replacements_.resize(replacements_before);                                             // its row is new
   partitions_[last_partition_].fits_block &= replacements_.size() == replacements_before;  // it may need tombstones
   if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
-  if (to.may_repeat && (!point.time_ns || to.is_replay)) note_possible_repeat(series, to, point.time_ns.has_value());
+  if (point.time_ns ? to.is_replay : to.may_repeat) note_possible_repeat(series, to, point.time_ns.has_value());
   return {};
 }
 

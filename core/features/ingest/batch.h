@@ -59,7 +59,7 @@ struct Destination {
   bool may_repeat = false;       // a message is dropped if no point has a time and each equals the newest of its series
   bool charts_states = false;    // new columns get natural_type_with_states()
   bool may_be_outdated = false;  // with may_repeat: it is also dropped if it equals an older one
-  bool is_replay = false;        // with may_repeat: a point with a time is dropped if its row was written or deleted
+  bool is_replay = false;        // a point with a time is dropped if its row was written or deleted
   BytesView key_values = {};     // those of `tags` that are from the payload
   ObjectRows* objects = nullptr;  // of the point's message, if that has several
 };
@@ -247,7 +247,7 @@ class Batch {
     uint32_t tags;  // so many of the row's cells, which come first
     Slice series;   // the part of its position before the time, or all of it for a point with a time
     bool may_be_outdated = false, has_time = false;
-    bool has_labels = false;  // its members that is_label() tell it from other points with that time
+    std::optional<Labels> contested = {};  // with has_time: its row may be a later one of its millisecond
     Likeness found = Likeness::unrelated;
     bool is_decided() const { return may_be_outdated ? found == Likeness::same : found != Likeness::unrelated; }
   };
@@ -306,6 +306,8 @@ class Batch {
   PointValues values_of(const Contested& point, BytesView stored_statics) const;
   void note_possible_repeat(const Series& series, const Destination& to, bool has_time);
   Likeness likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const;
+  static BytesView millisecond_of(const Table& table, BytesView position);
+  static std::optional<int32_t> nanos_of(const Table& table, BytesView position);
   void remove_row(Partition& partition, uint32_t row);
   void reject_row(Partition& partition, uint32_t row, Error error);
   void link(RowList& list, const Row& row);

@@ -36,7 +36,7 @@ bool is_plain_time(const Layout& layout, const Destination& to, const Point& poi
 bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
   SeriesCache& cache = *context_.series;
   const BytesView text = to.topic.empty() ? point.series : text_of_message_series(to, point, series_text_);
-  if (to.may_repeat || point.fields.empty() || text.size() > SeriesCache::kEntryBytesMax) return false;
+  if (to.may_repeat || to.is_replay || point.fields.empty() || text.size() > SeriesCache::kEntryBytesMax) return false;
   const uint64_t hash = hash64(text);
   SeriesCache::Entry* entry = cache.find(hash, to.keyspace, text);
   if (entry == nullptr) entry = learn_series(to, point, hash, text);

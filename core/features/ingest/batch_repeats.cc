@@ -18,8 +18,7 @@ void Batch::note_possible_repeat(const Series& series, const Destination& to, bo
   if (static_fields_.count > 0 || rows_[row].cells.count == series.regulars.count) return;
   PossibleRepeat point{row, last_partition_, series.regulars.count, rows_[row].position, to.may_be_outdated, has_time};
   if (has_time) {
-    point.has_labels =
-        !contested_.empty() && contested_.back().row == row && contested_.back().labels == Labels::members;
+    if (!contested_.empty() && contested_.back().row == row) point.contested = contested_.back().labels;
     possible_repeats_.push_back(point);
     return;
   }
@@ -43,7 +42,7 @@ Batch::Likeness Batch::likeness(const PossibleRepeat& point, const std::map<Colu
     const Cell& cell = cells_[cells.first + i];
     const auto found = other.find(cell.column);
     const bool is_equal = found != other.end() && found->second == view(cell.value);
-    if (!is_equal && (i < point.tags || (point.has_labels && is_label(*table.find(cell.column)))))
+    if (!is_equal && (i < point.tags || (point.contested == Labels::members && is_label(*table.find(cell.column)))))
       return Likeness::unrelated;
     shares_field |= i >= point.tags && found != other.end();
     is_same &= is_equal;
@@ -70,13 +69,13 @@ std::optional<Batch::EarlierRows> Batch::check_repeat(size_t index) {
   const Layout& layout = partition.table->layout;
   const Bytes series(view(point.series)), position(view(rows_[point.row].position));
   EarlierRows rows{.table = layout.table,
-                   .rows_max = point.may_be_outdated ? kOutdatedRowsReadMax : kRepeatRowsReadMax};
+                   .rows_max = point.may_be_outdated || point.has_time ? kOutdatedRowsReadMax : kRepeatRowsReadMax};
   append_partition_prefix(Token{static_cast<int64_t>(partition.hash)}, view(partition.key), rows.range.first_prefix);
   rows.range.one_partition = true;
   rows.range.static_row = false;
   if (point.has_time) {
-    rows.range.slices.front().start = position;
-    rows.range.slices.front().end = position + kPositionEnd;
+    const Bytes first(point.contested ? millisecond_of(*layout.table, position) : BytesView(position));
+    rows.range.slices.front() = {first, first + kPositionEnd};
     return rows;
   }
   rows.range.reversed = !layout.time->descending;
@@ -94,6 +93,11 @@ bool Batch::compare_repeat(size_t index, const Fragment& stored) {
     if (point.has_time && !deletion.none() && deletion.covers(Timestamp{rows_[point.row].time_ns / 1000}))
       point.found = Likeness::same;
     return point.is_decided();
+  }
+  if (point.contested) {
+    const Table& table = *partitions_[point.partition].table->layout.table;
+    const auto theirs = nanos_of(table, stored.position), ours = nanos_of(table, view(point.series));
+    if (!theirs || !ours || *theirs % kNanosPerMilli != *ours % kNanosPerMilli) return false;
   }
   std::map<ColumnId, BytesView> values;
   RowReader reader(stored.row);

@@ -19,21 +19,6 @@ void append_nanos(const Table& table, int32_t nanos, Bytes& position) {
   append_ordered(*column.type, BytesView(bytes, sizeof bytes), column.descending, position);
 }
 
-// A position without its last component, which has a fixed size.
-BytesView millisecond_of(const Table& table, BytesView position) {
-  Bytes nanos;
-  append_nanos(table, 0, nanos);
-  return position.substr(0, position.size() - std::min(position.size(), nanos.size()));
-}
-
-std::optional<int32_t> nanos_of(const Table& table, BytesView position) {
-  const Column& column = table.clustering.back();
-  ByteReader in(position.substr(millisecond_of(table, position).size()));
-  const Result<Bytes> bytes = read_ordered(*column.type, column.descending, in);
-  if (!bytes || bytes->size() != sizeof(int32_t)) return std::nullopt;
-  return load_big<int32_t>(bytes->data());
-}
-
 bool holds_value(BytesView row, ColumnId column, BytesView value) {
   if (row.empty()) return false;
   RowReader reader(row);
@@ -43,6 +28,21 @@ bool holds_value(BytesView row, ColumnId column, BytesView value) {
 }
 
 }  // namespace
+
+// A position without its last component, which has a fixed size.
+BytesView Batch::millisecond_of(const Table& table, BytesView position) {
+  Bytes nanos;
+  append_nanos(table, 0, nanos);
+  return position.substr(0, position.size() - std::min(position.size(), nanos.size()));
+}
+
+std::optional<int32_t> Batch::nanos_of(const Table& table, BytesView position) {
+  const Column& column = table.clustering.back();
+  ByteReader in(position.substr(millisecond_of(table, position).size()));
+  const Result<Bytes> bytes = read_ordered(*column.type, column.descending, in);
+  if (!bytes || bytes->size() != sizeof(int32_t)) return std::nullopt;
+  return load_big<int32_t>(bytes->data());
+}
 
 std::vector<Batch::Lookup> Batch::lookups() const {
   std::map<uint32_t, std::set<BytesView>> times;

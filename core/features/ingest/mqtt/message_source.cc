@@ -155,7 +155,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   to.is_only_point = format != PayloadFormat::line || !payload.contains('\n');
   to.may_repeat = message.may_repeat && (to.is_only_point || message.is_from_source);
   to.may_be_outdated = message.has_marked_rounds;
-  to.is_replay = message.is_from_source || message.has_marked_rounds;
+  to.is_replay = message.may_repeat && (message.is_from_source || message.has_marked_rounds);
   to.charts_states = rule.flatten;
   Status added;
   if (payload.empty() && !is_binary) {
