@@ -37,6 +37,30 @@ class ManyGroups final : influxql::ResultSink, TraceSink {
     require_ok(co_await driver.flush(*table));
   }
 
+  // Gives each series readings on two more days, and returns the sum of each id and day.
+  Task<GroupSums> add_days() {
+    constexpr int64_t kDayNanos = 86'400'000'000'000;
+    std::map<std::pair<std::string, int>, int64_t> sums;
+    std::string lines;
+    for (int i = 0; i < kCount; ++i) {
+      const std::string id = std::to_string(i % 5000), series = "m,id=" + id + ",site=" + std::to_string(i % 3);
+      sums[{id, 0}] += i;
+      for (const int day : {1, 2}) {
+        lines.append(series).append(" v=" + std::to_string(i * day % 97) + "i " + std::to_string(day * kDayNanos) +
+                                    "\n");
+        sums[{id, day}] += i * day % 97;
+      }
+    }
+    auto& points = driver.node().service<ingest::Ingest>();
+    ingest::LineSource source("k", 1, points.arrival_ns());
+    source.feed(lines, true);
+    const ingest::Writer writer{.identity = {kNodeItself}};
+    require_ok(co_await points.store(source, writer));
+    GroupSums ordered;
+    for (const auto& [group, sum] : sums) ordered.push_back(sum);
+    co_return ordered;
+  }
+
   GroupSums sums_by(const char* tag) const {
     GroupSums sums;
     for (const auto& [name, sum] : model_.at(tag)) sums.push_back(sum);
@@ -136,6 +160,49 @@ TEST_CASE("sim: CQL ranks and pages many groups in two scans, and in more if the
       CHECK(top == highest);
       CHECK((std::exchange(node.partitions, 0) > 2 * ManyGroups::kCount) == fails);
     }
+    require_ok(co_await node.driver.stop());
+  });
+}
+
+TEST_CASE("sim: CQL pages the days of many groups without a scan for each page, and with one if the disk fails") {
+  run_sim(1, [](SimWorld& world) -> Task<void> {
+    ManyGroups node(world);
+    co_await node.start();
+    const GroupSums daily = co_await node.add_days();
+    for (const char* text :
+         {"SELECT sum(v) FROM k.m GROUP BY id, floor(time, 1d) ALLOW FILTERING",
+          "SELECT sum(v) FROM k.m WHERE time >= 0 AND time < '1970-01-04' GROUP BY id, floor(time, "
+          "1d) FILL(previous) ALLOW FILTERING",
+          "SELECT sum(v) FROM k.m GROUP BY id, floor(time, 1d) HAVING median(v) >= 0 ALLOW FILTERING"}) {
+      const GroupSums all = co_await node.cql(text);
+      CHECK_MESSAGE(all == daily, std::string(text));
+      CHECK_MESSAGE(std::exchange(node.partitions, 0) < 5 * ManyGroups::kCount, std::string(text));
+    }
+    GroupSums highest = daily;
+    std::ranges::sort(highest, std::greater());
+    highest.resize(10);
+    const GroupSums top = co_await node.cql(
+        "SELECT sum(v) AS s FROM k.m GROUP BY id, floor(time, 1d) ORDER BY s DESC LIMIT 10 ALLOW FILTERING");
+    CHECK(top == highest);
+    CHECK(std::exchange(node.partitions, 0) < 5 * ManyGroups::kCount);
+    world.disk.plan({.kind = FaultKind::io_error, .for_good = true, .path_contains = "scratch"});
+    const GroupSums first = co_await node.cql("SELECT sum(v) FROM k.m GROUP BY id, floor(time, 1d) ALLOW FILTERING", 8);
+    CHECK(first == GroupSums(daily.begin(), daily.begin() + 4000));
+    CHECK(node.partitions >= 8 * ManyGroups::kCount);
+    require_ok(co_await node.driver.stop());
+  });
+}
+
+TEST_CASE("sim: a series whose tag changes between two pages keeps its listed group") {
+  run_sim(1, [](SimWorld& world) -> Task<void> {
+    constexpr const char* kDaily = "SELECT sum(v) FROM k.m GROUP BY id, floor(time, 1d) ALLOW FILTERING";
+    ManyGroups node(world);
+    CqlClient client(world, node.driver);
+    co_await node.start();
+    GroupSums all = co_await node.cql(kDaily, 2);
+    co_await client.must("UPDATE k.m SET id = '0' WHERE series = 'id=999,site=0'");
+    for (const int64_t sum : co_await node.cql(kDaily)) all.push_back(sum);
+    CHECK(all == node.sums_by("id"));
     require_ok(co_await node.driver.stop());
   });
 }

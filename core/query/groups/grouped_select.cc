@@ -30,15 +30,17 @@ class GroupedSelect final : public SelectReader {
     CO_TRY_STATUS(table_.bind(times));
     std::optional<Bytes> from = resumed_ && groups_.order.empty() ? resumed_->position : Bytes{};
     CO_TRY_STATUS(filler_.bind(request_.evaluation, times, table_.holds_until(), *from));
-    if (fills_) from = Bytes(cql::line_of_key(*from));  // a gap needs the values before it
+    Bytes line = line_of(*from);
+    if (fills_) from = line;  // a gap needs the values before it
     ranks_parts_ = can_rank_parts();
     if (groups_.interleaves_series) warn_of_undecided_column();
     may_sort_ = can_sort_pieces() && rows_wanted() != 0;
     if (may_sort_ && resumed_ && resumed_->remaining_in_partition != kUnnamed)
       CO_TRY_STATUS(co_await resume_execution());
-    while (from && rows_wanted() != 0 && !pieces_) {
+    while (from && rows_wanted() != 0 && (!pieces_ || pieces_->is_list)) {
       table_.begin_pass(*from, groups_wanted());
-      CO_TRY_STATUS(co_await read_pass(*from));
+      Task<Status> pass = pieces_ ? read_listed(*pieces_, line, ranges_from({}, {}).front()) : read_pass(*from);
+      CO_TRY_STATUS(co_await std::move(pass));
       if (stops_ && needs_many_passes()) {
         while (table_.size() != 0) table_.drop_first();
         CO_TRY_STATUS(co_await sort_pieces());
@@ -46,9 +48,10 @@ class GroupedSelect final : public SelectReader {
       }
       if (!plan_.selection().groups()) CO_TRY_STATUS(table_.add_empty_group());
       from = table_.ceiling();
+      if (from) line = line_of(*from);
       CO_TRY_STATUS(co_await drain());
     }
-    if (pieces_) CO_TRY_STATUS(co_await group_sorted_pieces(*from));
+    if (pieces_ && !pieces_->is_list) CO_TRY_STATUS(co_await group_sorted_pieces(*from));
     memory_.set(0);
     for (; !sorted_.empty() && rows_wanted() != 0; sorted_.erase(sorted_.begin())) {
       state_.position = sorted_.begin()->first;
@@ -64,6 +67,8 @@ class GroupedSelect final : public SelectReader {
   struct SortedRow {
     Bytes group_key, cells;
   };
+
+  Bytes line_of(BytesView key) const { return Bytes(groups_.window ? cql::line_of_key(key) : key); }
 
   void warn_of_undecided_column() {
     for (const Column* column : groups_.description.undecided)
@@ -156,7 +161,10 @@ class GroupedSelect final : public SelectReader {
     stops_ = table_.is_complete_before(counts_.prefix);
     is_batch_full_ = !stops_ && !groups_.spans_partitions && table_.series_bytes() > request_bytes_ / kBatchShare;
     stops_ |= is_batch_full_ || needs_many_passes();
-    return stops_ ? Status{} : after(table_.begin_partition(counts_.prefix, input_));
+    if (stops_) return {};
+    TRY_STATUS(after(table_.begin_partition(counts_.prefix, input_)));
+    stops_ = pieces_ && pieces_->is_list && skips_partition_;  // all later lines are outside the pass too
+    return {};
   }
   Status take_piece(const series::Piece& piece) override { return after(table_.add_piece(*scan_, piece, input_)); }
   Status take_row(BytesView position) override { return after(table_.add_row(input_, position)); }
@@ -276,14 +284,16 @@ class GroupedSelect final : public SelectReader {
   static constexpr uint64_t kUnnamed = UINT64_MAX;
   uint64_t& execution() { return state_.remaining_in_partition; }
 
-  // Each partition must be one piece, and belong to one group.
+  // Each partition must belong to one line, and no reading may depend on those outside the range.
   bool can_sort_pieces() const {
-    return request_.kept_scans != nullptr && scan_ != nullptr && scan_->scan.wants == series::Scan::Wants::summaries &&
-           groups_.has_only_tags && !groups_.keys.empty() && !groups_.window && !groups_.is_per_partition &&
-           !ranks_parts_;
+    return request_.kept_scans != nullptr && scan_ != nullptr && scan_->scan.wants != series::Scan::Wants::partitions &&
+           groups_.has_only_tags && !groups_.keys.empty() && !groups_.has_steps && !groups_.is_per_partition &&
+           !ranks_parts_ && !ranges_from({}, {}).empty();
   }
 
-  bool needs_many_passes() const { return may_sort_ && table_.ceiling() && groups_wanted() / 2 > table_.size(); }
+  bool needs_many_passes() const {
+    return may_sort_ && !pieces_ && table_.ceiling() && groups_wanted() / 2 > table_.size();
+  }
 
   // Leaves `pieces_` null if the memory or the disk has no room.
   Task<Status> sort_pieces() {
@@ -292,7 +302,8 @@ class GroupedSelect final : public SelectReader {
     const size_t bytes_max = request_bytes_ / 3;
     if (!pieces_memory_.grow_to(bytes_max)) co_return Status{};
     watch_.emplace(request_.series.coordinator->shards(), request_.series.table);
-    auto pieces = std::make_unique<SortedPieces>(request_.kept_scans->env(), bytes_max, request_.now);
+    const bool is_list = groups_.window || scan_->scan.wants != series::Scan::Wants::summaries;
+    auto pieces = std::make_unique<SortedPieces>(request_.kept_scans->env(), bytes_max, request_.now, is_list);
     CO_TRY(const bool is_whole, co_await sort(ranges_from({}, {}), *pieces));
     if (is_whole && co_await pieces->records.finish()) pieces_ = std::move(pieces);
     pieces_memory_.set(pieces_ ? pieces_->records.bytes() : 0);

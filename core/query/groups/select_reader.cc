@@ -11,6 +11,14 @@
 #include "core/query/read_limits.h"
 
 namespace ringlet {
+namespace {
+
+size_t partitions_in_batch(const ReadRange& range) {
+  constexpr size_t kSlicesInBatch = 512;
+  return kSlicesInBatch / std::max<size_t>(range.slices.size(), 1) + 1;
+}
+
+}  // namespace
 
 SelectReader::SelectReader(const SelectRequest& request, ReadSource& source, const RequestContext& context,
                            const cql::ScanPlan* scan)
@@ -77,7 +85,11 @@ Task<Status> SelectReader::read(std::vector<ReadRange> ranges) {
 
 Task<Result<bool>> SelectReader::sort(std::vector<ReadRange> ranges, SortedPieces& sorted) {
   sorting_ = &sorted;
-  const Status status = co_await read(std::move(ranges));
+  series::Scan list = listing();
+  list.ranges = ranges;
+  stops_ = false;
+  Task<Status> reading = sorted.is_list ? read_pieces(list, nullptr) : read(std::move(ranges));
+  const Status status = co_await std::move(reading);
   sorting_ = nullptr;
   CO_TRY_STATUS(status);
   co_return !std::exchange(stops_, false);
@@ -97,17 +109,48 @@ Status SelectReader::take_sorted(const series::Piece& piece, Seconds now) {
   return end_partition();
 }
 
+series::Scan SelectReader::listing() const {
+  series::Scan scan;
+  scan.now = scan_->scan.now;
+  scan.checks_rows = false;
+  return scan;
+}
+
+Task<Status> SelectReader::read_listed(SortedPieces& list, Bytes line, ReadRange range) {
+  MUST(list.is_list && !range.slices_of_first);
+  CO_TRY_STATUS(co_await list.records.seek(std::move(line)));
+  tags_time_ = list.now;
+  range.one_partition = true;
+  range.counts = context_.trace != nullptr ? &counts_.sources : nullptr;
+  series::Scan scan = scan_->scan;
+  series::Piece piece;
+  stops_ = false;
+  // A scan reads ahead, and a few partitions may fill the page, so the first batches are small.
+  for (size_t batch = 16; !stops_ && !list.records.record().empty(); batch *= 2) {
+    batch = std::min(batch, partitions_in_batch(range));
+    scan.ranges.clear();
+    listed_tags_.clear();
+    for (size_t bytes = 0;
+         !list.records.record().empty() && bytes <= kScanBytesCharged / 4 && scan.ranges.size() < batch;) {
+      bytes += list.records.record().size();
+      list.read(piece);
+      scan.ranges.emplace_back(range).first_prefix = piece.prefix;
+      listed_tags_.emplace(piece.prefix, piece.static_row);
+      CO_TRY_STATUS(co_await list.records.next());
+    }
+    CO_TRY_STATUS(co_await read_pieces(scan, nullptr));
+  }
+  co_return Status{};
+}
+
 Task<Status> SelectReader::read_matching(ReadRange range) {
-  constexpr size_t kSlicesInBatch = 512;
-  const size_t batch_max = kSlicesInBatch / std::max<size_t>(range.slices.size(), 1) + 1;
+  const size_t batch_max = partitions_in_batch(range);
   matching_max_ = static_cast<size_t>(std::min<uint64_t>(rows_wanted(), batch_max));
-  series::Scan listing, scan = scan_->scan;
-  listing.now = scan.now;
-  listing.checks_rows = false;
+  series::Scan list = listing(), scan = scan_->scan;
   for (;; matching_max_ = std::min(4 * matching_max_, batch_max)) {
     std::vector<Bytes> matching;
-    listing.ranges = {range};
-    CO_TRY_STATUS(co_await read_pieces(listing, &matching));
+    list.ranges = {range};
+    CO_TRY_STATUS(co_await read_pieces(list, &matching));
     if (matching.empty()) co_return Status{};
     const bool has_more = std::exchange(stops_, false);
     scan.ranges.clear();
@@ -155,7 +198,8 @@ Status SelectReader::take(const series::Piece& piece, std::vector<Bytes>* matchi
   if (piece.begins_partition) {
     TRY_STATUS(end_partition());
     if (stops_) return {};
-    TRY_STATUS(set_tags(piece.prefix, piece.static_row));
+    const auto listed = listed_tags_.find(piece.prefix);
+    TRY_STATUS(set_tags(piece.prefix, listed != listed_tags_.end() ? listed->second : piece.static_row));
     if (matching != nullptr) {
       if (request_.bound.where.filter.matches_tags(input_)) matching->push_back(piece.prefix);
       stops_ = matching->size() >= matching_max_ || matching->size() * piece.prefix.size() > kScanBytesCharged / 4;

@@ -6,6 +6,8 @@
 //   - if the pieces cannot give the answer of the rows, needs_rows() is set and the page must be made again without a scan
 #pragma once
 
+#include <map>
+
 #include "core/cql/groups/scan_plan.h"
 #include "core/query/groups/sorted_pieces.h"
 #include "core/query/live_rows.h"
@@ -34,6 +36,8 @@ class SelectReader {
   // Puts the matching pieces into `sorted` instead of handing them over. False: it has no room for them.
   Task<Result<bool>> sort(std::vector<ReadRange> ranges, SortedPieces& sorted);
   Status take_sorted(const series::Piece& piece, Seconds now);
+  // Reads the slices of `range` from each partition of a list, in its order and from `line` on. A partition keeps its listed tags.
+  Task<Status> read_listed(SortedPieces& list, Bytes line, ReadRange range);
   uint32_t page_rows() const { return page_rows_; }
   uint64_t rows_wanted() const { return std::min(state_.remaining, rows_left_in_page_); }
   Status count_result_row();  // that was appended to `cells_`
@@ -58,6 +62,7 @@ class SelectReader {
   ReadSource& source_;
 
  private:
+  series::Scan listing() const;
   Task<Status> read_matching(ReadRange range);
   Task<Status> read_pieces(const series::Scan& scan, std::vector<Bytes>* matching);
   Task<Status> read_rows(const ReadRange& range);
@@ -70,6 +75,7 @@ class SelectReader {
 
   MemoryShare answer_;
   SortedPieces* sorting_ = nullptr;
+  std::map<Bytes, Bytes> listed_tags_;  // the static rows of the batch that read_listed() is reading, by prefix
   Seconds tags_time_ = request_.now;
   uint32_t page_rows_ = 0;
   size_t matching_max_ = 0;
