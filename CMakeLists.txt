@@ -11,6 +11,7 @@ include(flags)
 include(folders)
 include(thirdparty)
 include(precompile)
+include(profile)
 include(planted)
 include(version)
 include(cases)
@@ -102,12 +103,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   # The names go into a file of their own, for toolchains/symbolize.sh.
   add_custom_command(TARGET ringlet POST_BUILD BYPRODUCTS ringlet.symbols
                      COMMAND llvm-objcopy-19 --only-keep-debug ringlet ringlet.symbols COMMAND llvm-strip-19 --strip-all-gnu ringlet)
-  # Administration and the clients of other systems are built for size, and everything else for speed.
-  ringlet_targets_of(administration net/admin core/membership core/snapshot core/legacy core/node/startup core/features/backup core/features/dataset
-                                    core/features/fleet core/features/health core/features/jobs core/features/overview core/features/setup
-                                    core/features/retention core/node core/storage/metadata net/client)
-  set_property(TARGET ringlet ringlet_cli_parts ${administration} APPEND PROPERTY COMPILE_OPTIONS -Os)
 endif()
+ringlet_profile()
 
 # --- tests --------------------------------------------------------------------------------------------------------
 # tests/sim holds the simulated seams (a library that unit tests use too) and the tests that run on them (*_test.cc).

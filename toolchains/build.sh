@@ -11,7 +11,7 @@ shift
 [[ $# -eq 0 || " ${RINGLET_BUILT:-} " != *" $preset:$(IFS=, && echo "$*") "* ]] || exit 0
 
 groups=(build)
-case $preset in asan | tsan | fuzz) groups+=(sanitizers) ;; esac
+case $preset in asan | tsan | fuzz | training) groups+=(sanitizers) ;; esac
 "$root/toolchains/install.sh" "${groups[@]}"
 
 cd "$root"

@@ -25,9 +25,9 @@ def packets(messages: Iterable[tuple[str, str]]) -> list[bytes]:
             for number, (topic, payload) in enumerate(messages)]
 
 
-def publish(port: int, messages: list[bytes], rate: int = 0) -> None:
+def publish(port: int, messages: list[bytes], rate: int = 0, host: str = "127.0.0.1") -> None:
     """Sends IN_FLIGHT messages at a time, or single ones at `rate` a second, and waits for their acknowledgements."""
-    with socket.create_connection(("127.0.0.1", port), 60) as connection, connection.makefile("rb") as replies:
+    with socket.create_connection((host, port), 60) as connection, connection.makefile("rb") as replies:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         connection.sendall(packet(0x10, sized("MQTT") + b"\4\2\0\0" + sized("bench")))
         if replies.read(4) != b"\x20\2\0\0":

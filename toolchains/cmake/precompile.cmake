@@ -4,8 +4,8 @@
 # those users. Without units, as in the preset `debug`, a set holds only the libraries' headers, so an edit compiles only what it affects.
 set(RINGLET_STANDARD_HEADERS algorithm array atomic bit charconv chrono cmath coroutine cstdint cstdio cstring deque expected functional list map
                              memory optional ranges set span string string_view unordered_map utility variant vector)
-# Without the header's own name, an absolute path, the compiler cache knows an object again in any checkout. Without validation, files that are
-# built for size share a set with those built for speed; ninja sees to it that no set is stale.
+# Without the header's own name, an absolute path, the compiler cache knows an object again in any checkout. Without validation, files with
+# other optimisation flags share a set; ninja sees to it that no set is stale.
 set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -fno-validate-pch -Xclang -include-pch -Xclang <PCH_FILE>)
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
 

@@ -1,6 +1,7 @@
 """The build on other hosts and with other versions of packages. Each test changes a copy of toolchains/, or imitates a program of the host."""
 
 import json
+import lzma
 import os
 import re
 import shutil
@@ -102,6 +103,29 @@ def arm64_host():
         done(bash(f"cmake --preset release -B {folder}/build -DRINGLET_UNITY=", PATH=path))
         assert set(re.findall(r"--target=(\S+)", (folder / "build/compile_commands.json").read_text())) == {"aarch64-linux-gnu"}
         assert done(bash(f"{LIBRARIES}; preset_of arm64; preset_of amd64", PATH=path)).out.split() == ["release", "amd64"]
+
+
+@test
+def unusable_profile():
+    """a stale profile builds without a warning, and a missing or damaged one with a warning that says what to do"""
+    with Folder() as folder:
+        (folder / "CMakeLists.txt").write_text(f"""
+            cmake_minimum_required(VERSION 3.25)
+            project(ringlet CXX)
+            include({ROOT}/toolchains/cmake/profile.cmake)
+            add_compile_options(-Werror)
+            add_executable(ringlet main.cc)
+            ringlet_profile()""")
+        (folder / "main.cc").write_text("int main(int count, char** words) { while (count > 1 && *words[--count] != 0) {} return count - 1; }")
+        packed = (ROOT / "toolchains/ringlet.profdata.xz").read_bytes()
+        profiles = {"stale": packed, "cut": packed[:len(packed) // 2], "empty": b"", "text": lzma.compress(b"no profile"), "missing": None}
+        for name, content in profiles.items():
+            if content is not None:
+                (folder / f"{name}.xz").write_bytes(content)
+            built = done(bash(f"cmake -G Ninja -B {name} -DCMAKE_BUILD_TYPE=Release -DRINGLET_PGO_FILE={folder}/{name}.xz && ninja -vC {name} && {name}/ringlet",
+                              folder, CXX="clang++-19"))
+            assert ("-fprofile-use" in built.out) == (name == "stale"), built
+            assert built.err == "" if name == "stale" else "tests/bench/training/run.sh" in built.err, built
 
 
 def mbedtls_from_source():
