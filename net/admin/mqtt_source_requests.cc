@@ -11,6 +11,7 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/features/ingest/service/mqtt_sources.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/setup/setup_kind.h"

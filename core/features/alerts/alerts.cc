@@ -14,6 +14,7 @@
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/intake/delivery_records.h"
 #include "core/node/upkeep/cache_loan.h"
+#include "core/replication/rules/consistency.h"
 #include "core/replication/rules/node_info.h"
 #include "core/replication/rules/placement.h"
 
