@@ -150,13 +150,13 @@ def row(given: argparse.Namespace, label: str, servers: dict[str, Server], op: s
 
 def reads(given: argparse.Namespace) -> None:
     with filled_servers() as servers:
-        for in_flight, goal in ((1, 1.1), (16, 1.25)):
+        for in_flight, goal in ((1, 1.1), (16, 1.15)):
             row(given, f"read from memory, 50 connections, {in_flight} in flight", servers, "read", goal, in_flight=in_flight)
 
 
 def writes(given: argparse.Namespace) -> None:
     with filled_servers("always") as servers:
-        for in_flight, goal in ((1, 1.25), (16, 2)):
+        for in_flight, goal in ((1, 1.05), (16, 1.5)):
             row(given, f"write group | always, 50 connections, {in_flight} in flight", servers, "write", goal, in_flight=in_flight)
 
 

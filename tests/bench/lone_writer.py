@@ -2,7 +2,7 @@
 
 All four run at the same time, on the same disk, and take turns with the same load generator (load.cc), so that they have the same
 neighbours. The first round is for warming up; before it Cassandra gets many writers, since one alone takes minutes to have the JVM compile
-the path of a write. Cassandra syncs its log every ten seconds, as it does by default.
+the path of a write. Cassandra syncs its log before it acknowledges a write, as Ringlet does in group mode.
 RINGLET_SECONDS (10) is how long a turn takes, RINGLET_ROUNDS (5) how many each has; the median of them is printed.
 """
 import contextlib
@@ -43,7 +43,8 @@ class Cassandra:
     def __init__(self):
         self.data, self.port = bench.WORK / "lone-writer-cassandra", free_port()
         os.environ.pop("RINGLET_CACHE", None)  # the script has a folder of its own for what it fetches
-        subprocess.run([self.SCRIPT, "start", self.data, str(self.port), str(free_port())], check=True)
+        subprocess.run([self.SCRIPT, "start", self.data, str(self.port), str(free_port())], check=True,
+                       env={**os.environ, "CASSANDRA_SYNCS": "1", "CASSANDRA_JAVA_FLAGS": "-da"})
         self.process = types.SimpleNamespace(pid=(self.data / "pid").read_text().strip())
 
     def stop(self):

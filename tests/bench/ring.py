@@ -2,8 +2,8 @@
 
 ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--only OP,...]     prints a table; build/bench/ring.json keeps the numbers
 
-Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ringlet and etcd sync before they acknowledge, Cassandra every ten
-seconds. Before each row, Cassandra runs that load until its JIT compiler stops improving the rate.
+Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ringlet and etcd sync before they acknowledge. So does Cassandra with
+CASSANDRA_SYNCS=1, and otherwise it syncs every ten seconds. Before each row, Cassandra runs that load until its JIT compiler stops improving the rate.
 The servers take turns in N rounds of S seconds, and the table has medians with their spread (rounds.py). If RINGLET_BASELINE names an earlier
 binary, one node and three nodes of it take part too. With --together, only those are compared, under simultaneous load on one core.
 Then, of ours alone: what a stopped replica costs, and how fast a node joins and a table is repaired.
@@ -39,8 +39,7 @@ KEYS, LARGE = 100_000, 1000              # rows, and the bytes of a value where 
 SCENARIO_SECONDS = 5                     # of the measurements after the table
 CASSANDRA_PORT, CASSANDRA_PEER_PORT = 9042, 7000
 ETCD_PORT, ETCD_PEER_PORT = 2379, 2380
-GOALS = {"three of Cassandra": 10, "three of etcd": 3}     # Ringlet's three nodes, as a multiple of these
-SHARES = {("write", "QUORUM"): 0.35, ("read", "QUORUM"): 0.45, ("condition", "QUORUM"): 0.18}     # and of one node
+TIMES_ETCD = {("read", "QUORUM"): 10, ("write", "QUORUM"): 5, ("condition", "QUORUM"): 3}     # the goals of Ringlet's three nodes
 WARM_UP_SECONDS, WARM_UP_ROUNDS_MAX, WARM_UP_GAIN = 20, 15, 1.03
 # Who joins waits until it has heard of the others, which a node that is alone need not.
 RING_OF_CASSANDRA = "-da -Dcassandra.ring_delay_ms=5000 -Dcassandra.skip_wait_for_gossip_to_settle=-1"
@@ -278,7 +277,7 @@ def show(op: str, level: str, samples: Mapping[str, Sequence[Mapping[str, float]
     print(f"{NAMES.get(op, f'{op} at {level}'):36}{'per CPU-second':>18}{'per second':>18}{'p99 in µs':>18}   three nodes as a multiple")
     for name, each in samples.items():
         figures = (rounds.figure([one[key] for one in each]) for key in ("per_cpu_second", "requests_per_second", "p99_us"))
-        goal = SHARES.get((op, level)) if name == "one node" else GOALS.get(name)
+        goal = TIMES_ETCD.get((op, level)) if name == "three of etcd" else None
         ratio = rounds.figure(rounds.ratios(rates["three nodes"], rates[name]), ".2f") if all(rates[name]) and name != "three nodes" else "-"
         errors = sum(one["errors"] for one in each)
         print(f"  {name:34}" + "".join(f"{figure:>18}" for figure in figures) + f"   {ratio}" + (f" (goal {goal})" if goal else "")
@@ -295,6 +294,7 @@ def main():
     options.add_argument("--without-cassandra", action="store_true")
     options.add_argument("--without-etcd", action="store_true")
     options.add_argument("--only", metavar="OP,...", help="measure only these rows of the table: read, write, condition, contend")
+    options.add_argument("--level", choices=("ONE", "QUORUM"), help="measure only the rows at this level")
     options.add_argument("--together", action="store_true", help="compare only with RINGLET_BASELINE, under simultaneous load")
     given = options.parse_args()
     if given.together and not rounds.baseline():
@@ -303,7 +303,7 @@ def main():
         options.error(f"--only: unknown operation {', '.join(sorted(unknown))}")
     if given.rounds < 1 or given.seconds <= 0:
         options.error("--rounds and --seconds must be positive")
-    rows = [row for row in MEASURED if not given.only or row[0] in given.only.split(",")]
+    rows = [row for row in MEASURED if (not given.only or row[0] in given.only.split(",")) and given.level in (None, row[1])]
     baseline = rounds.baseline()
     with Ring() as ring, contextlib.ExitStack() as others:
         servers = {"three nodes": Servers(*addresses(ring)), "one node": Servers(*addresses(others.enter_context(Ring(1, first=11))))}

@@ -1,4 +1,4 @@
-"""Tests of the scripts that CI's verdict depends on: the schedule, the unity build's grouping and the linters' exemptions."""
+"""Tests of the scripts that CI's verdict depends on: the schedule, the unity build's grouping, the linters' exemptions and the chart."""
 
 import os
 import pathlib
@@ -267,6 +267,12 @@ def units_with_an_overload_that_matters():
 def exemptions():
     """only listed paths are exempt from the linters, whatever a file's name is"""
     assert listed_paths("# comment\ncore/a/ one.cc two.cc\ncli/ one.h\n") == {"core/a/one.cc", "core/a/two.cc", "cli/one.h"}
+
+
+@test
+def chart():
+    """the manual's chart shows the ratios of its table"""
+    subprocess.run([sys.executable, "-B", ROOT / "tests/bench/chart.py", "--check"], check=True)
 
 
 run_all()

@@ -3,7 +3,8 @@
 #                            HOST (127.0.0.1), which joins the one at SEED, and waits until it answers CQL. cassandra.sh stop DIR.
 # cassandra.sh nodetool JMX_PORT WORD...: Cassandra's own tool, for a node that was started with -Dcassandra.jmx.local.port=JMX_PORT.
 # CASSANDRA_JAVA_FLAGS come after those of java.args.
-# Nothing that the node holds outlives a run: it does not sync, so that schema changes are quick.
+# Nothing that the node holds outlives a run: it does not sync, so that schema changes are quick. With CASSANDRA_SYNCS=1, it syncs its commit
+# log before it acknowledges a write, as Ringlet does.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
@@ -20,6 +21,8 @@ fetch() {
 
 configure() {
   local dir=$1 cql_port=$2 peer_port=$3 host=${4:-127.0.0.1} seed=${5:-${4:-127.0.0.1}}
+  local sync=$'commitlog_sync: periodic\ncommitlog_sync_period: 10000ms'
+  [ -z "${CASSANDRA_SYNCS:-}" ] || sync='commitlog_sync: batch'
   mkdir -p "$dir/conf/triggers" "$dir/data" "$dir/logs"
   cat >"$dir/conf/cassandra.yaml" <<END
 cluster_name: oracle
@@ -31,8 +34,7 @@ listen_address: $host
 storage_port: $peer_port
 rpc_address: $host
 native_transport_port: $cql_port
-commitlog_sync: periodic
-commitlog_sync_period: 10000ms
+$sync
 auto_snapshot: false
 memtable_allocation_type: unslabbed_heap_buffers
 prepared_statements_cache_size: 64MiB
