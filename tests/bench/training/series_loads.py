@@ -132,7 +132,7 @@ def hub() -> None:
 
 
 def count(node: Member, *login: object) -> int:
-    time.sleep(1)
+    time.sleep(1)  # each poll scans the table, which must not outweigh the load in the profile
     outcome = node.ask("cql", *login, "--json", "-e", "SELECT count(*) FROM farm.meters")
     return int(outcome.rows()[0]["count"]) if outcome.code == 0 else 0
 
