@@ -3,7 +3,8 @@
 The load is an open loop of QUORUM reads and writes through the Python driver, with its default routing and no retries. A request fails if it
 returns an error or no row, takes over two seconds, or is sent to a second node. The exit code is 1 if the share is below the goal.
 The driver has a core of its own, as on a client's machine: what it sends before it notices a closed connection fails. Maintenance
-commands start from other processes, because a thread that waits for the nodes' core with the interpreter's lock would stall the driver."""
+commands start from other processes, because a thread that waits for the nodes' core with the interpreter's lock would stall the driver.
+A driver that cannot keep the rate also fails the requests in its own queue, so the output says how many were sent late."""
 
 import argparse
 import collections
@@ -24,6 +25,7 @@ GOAL_PERCENT = 99.933
 KEYS = 20_000
 VALUE_BYTES = 200
 TIMEOUT_SECONDS = 2
+LATE_SECONDS = 0.1
 IN_FLIGHT_MAX = 4096
 SUCCEEDED = "succeeded"
 
@@ -32,6 +34,7 @@ class Load:
     def __init__(self, session):
         self.session = session
         self.outcomes = collections.Counter()
+        self.late = 0
         self.lock = threading.Lock()
         self.slots = threading.Semaphore(IN_FLIGHT_MAX)
         session.execute(replicated("bench"))
@@ -61,8 +64,10 @@ class Load:
     def run(self, rate, ending):
         keys, began = random.Random(1), time.monotonic()
         for number in itertools.count():
-            if ending.wait(max(0, began + number / rate - time.monotonic())):
+            early_seconds = began + number / rate - time.monotonic()
+            if ending.wait(max(0, early_seconds)):
                 break
+            self.late += early_seconds < -LATE_SECONDS
             self.send(keys.randrange(KEYS), reads=number % 2 == 0)
         for _ in range(IN_FLIGHT_MAX):
             self.slots.acquire()
@@ -82,7 +87,7 @@ def maintain(member, completed, beginning, ending):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=3, help="rolling restarts of the whole ring")
-    parser.add_argument("--rate", type=int, default=2000, help="requests per second")
+    parser.add_argument("--rate", type=int, default=1000, help="requests per second")
     options = parser.parse_args()
     if min(options.rounds, options.rate) < 1:
         parser.error("--rounds and --rate must be at least 1")
@@ -121,6 +126,7 @@ def main():
           f"{completed['repair'].value} repairs and {completed['compact'].value} compactions")
     for outcome, count in load.outcomes.most_common(10):
         print(f"{count:9} {outcome}")
+    print(f"{100 * load.late / total:.1f} % were sent over {LATE_SECONDS} s late; a large share means that --rate overloads the driver")
     print(f"{percent:.4f} % succeeded at the first try; the goal is {GOAL_PERCENT} %")
     return 0 if percent >= GOAL_PERCENT else 1
 
