@@ -12,6 +12,7 @@ import itertools
 import json
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -59,7 +60,7 @@ def prose(text: str) -> str:
 
 def sentence(text: str) -> str:
     """A leading word that is a value, as in "group: fsync ...", keeps its case."""
-    keeps_case = re.match(r"\w+[:,]|\S*\d", text)
+    keeps_case = re.match(r"\w+(, \w+)*:|\S*\d", text)
     return prose(text if keeps_case else text[:1].upper() + text[1:]) + "."
 
 
@@ -224,7 +225,7 @@ HOST must be an IP address, `localhost`, the machine's own name or a name in `--
 
 With `--insecure-listen` and no `--http-listen`, the port is also open on the `--listen` address. Other machines can then reach only the \
 web console's files and the routes marked "yes" under Remote in the list below. Those marked "migrated" are added if the data \
-directory was migrated from release 49c4b78.
+directory was migrated from the [single-node 0.1.0](upgrade-reference.md#from-010).
 
 ## Errors
 
@@ -264,8 +265,10 @@ def http_page(routes: list[Json]) -> Iterator[str]:
 
     def curl(route: Json) -> str:
         method = "" if route["method"] == "GET" or (route["method"] == "POST" and route["example"]) else f"-X {route['method']} "
+        query = "&".join(f"{each['name']}={each['name'].upper()}" for each in route["parameters"] if each["help"].endswith("Required."))
+        url = f"http://127.0.0.1:8080{path(route)}?{query}".removesuffix("?")
         body = f" -d '{route['example']}'" if route["example"] else ""
-        return f"curl {method}http://127.0.0.1:8080{path(route)}{body}"
+        return f"curl {method}{shlex.quote(url)}{body}"
 
     remote = {"monitoring": "yes", "maintenance": "migrated", "everything": ""}
     yield HTTP_INTRODUCTION

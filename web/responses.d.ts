@@ -235,30 +235,6 @@ export interface Store {
   key?: string;
 }
 
-export interface Progress {
-  site: string;
-  state: string;
-  percent: number;
-  detail: string;
-}
-
-export interface Rollout {
-  id: string;
-  board: string;
-  version: string;
-  share: number;
-  listed: string[];
-  max_failed: number;
-  silent_s: number;
-  stopped: string;
-  counts: Record<string, number>;
-  sites: Progress[];
-}
-
-export interface Rollouts {
-  rollouts: Rollout[];
-}
-
 export interface Host {
   host: string;
   port: number;
@@ -336,6 +312,30 @@ export interface Sites {
   unknown?: string[];
   needs_review?: boolean;
   restored_to_ms?: number | null;
+}
+
+export interface Progress {
+  site: string;
+  state: string;
+  percent: number;
+  detail: string;
+}
+
+export interface Rollout {
+  id: string;
+  board: string;
+  version: string;
+  share: number;
+  listed: string[];
+  max_failed: number;
+  silent_s: number;
+  stopped: string;
+  counts: Record<string, number>;
+  sites: Progress[];
+}
+
+export interface Rollouts {
+  rollouts: Rollout[];
 }
 
 export interface PostQuery {
@@ -719,19 +719,6 @@ export interface DeleteRemoteBackupsSchedule {
   store?: Store;
 }
 
-export interface PostRollouts {
-  action: string;
-  id: string;
-  share?: number;
-  sites?: string[];
-  max_failed?: number;
-  silent_s?: number;
-}
-
-export interface PostHubUpdates {
-  allowed: boolean;
-}
-
 export interface PostJobsCancel {
   id: string;
 }
@@ -882,6 +869,11 @@ export interface PostTokensDevice {
   role: string;
 }
 
+export interface PostCertificates {
+  action: string;
+  strand_sites?: boolean;
+}
+
 export interface PostSites {
   action: string;
   name?: string;
@@ -902,9 +894,17 @@ export interface PostHub {
   keep_trying?: boolean;
 }
 
-export interface PostCertificates {
+export interface PostRollouts {
   action: string;
-  strand_sites?: boolean;
+  id: string;
+  share?: number;
+  sites?: string[];
+  max_failed?: number;
+  silent_s?: number;
+}
+
+export interface PostHubUpdates {
+  allowed: boolean;
 }
 
 export interface PostFirmware {
@@ -956,8 +956,6 @@ export interface Bodies {
   "/api/v1/remote-backups/restore": PostRemoteBackupsRestore;
   "/api/v1/remote-backups/list": PostRemoteBackupsList;
   "/api/v1/remote-backups/schedule": PostRemoteBackupsSchedule | DeleteRemoteBackupsSchedule;
-  "/api/v1/rollouts": PostRollouts;
-  "/api/v1/hub/updates": PostHubUpdates;
   "/api/v1/jobs/cancel": PostJobsCancel;
   "/api/v1/ring": PostRing;
   "/api/v1/ring/rebalance": PostRingRebalance;
@@ -974,9 +972,11 @@ export interface Bodies {
   "/api/v1/claim": PostClaim;
   "/api/v1/tokens": PostTokens | DeleteTokens;
   "/api/v1/tokens/device": PostTokensDevice;
+  "/api/v1/certificates": PostCertificates;
   "/api/v1/sites": PostSites;
   "/api/v1/hub": PostHub;
-  "/api/v1/certificates": PostCertificates;
+  "/api/v1/rollouts": PostRollouts;
+  "/api/v1/hub/updates": PostHubUpdates;
   "/api/v1/firmware": PostFirmware;
   "/api/v1/upload/import": PostUploadImport;
 }

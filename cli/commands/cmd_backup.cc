@@ -152,8 +152,8 @@ void add_backup(CommandLine& line) {
   auto work = std::make_shared<BackupWork>();
   command
       ->add_option("name", &work->what,
-                   "KEYSPACE.TABLE or KEYSPACE (default: all tables); for verify and remove, the backup")
-      ->type_name("NAME");
+                   "KEYSPACE.TABLE or KEYSPACE (default: all tables); for verify and remove, NAME is the backup")
+      ->type_name("TABLE");
   command->add_option("--name", &work->name, "name of the backup (default: the current time)")->type_name("NAME");
   command->add_option("--to", &work->destination, "a directory on the nodes, or s3://BUCKET/PREFIX")->type_name("DEST");
   command->add_option("--from", &work->destination, "the directory or s3://BUCKET/PREFIX that holds the backups")

@@ -239,13 +239,12 @@ int remove(const DatasetCommand& command) {
 void add_dataset(CommandLine& line) {
   Verb* command = line.add_verb("dataset", "build read-only tables offline and replace their contents atomically");
   auto work = std::make_shared<DatasetCommand>();
-  command->add_option("what", &work->what, "KEYSPACE.TABLE; for seal and publish, the data set's directory")
-      ->type_name("NAME");
+  command->add_option("what", &work->what, "KEYSPACE.TABLE; for seal and publish, DIR is the data set's directory")
+      ->type_name("TABLE");
   command
       ->add_option("where", &work->where,
                    "for publish, load and follow, a directory, s3://BUCKET/PREFIX or https://HOST/PATH; for switch and "
-                   "remove, the "
-                   "data set's name or a prefix of it")
+                   "remove, NAME is the data set's name or a prefix of it")
       ->type_name("PLACE");
   command->add_option("--sha256", &work->sha256,
                       "the checksum printed by build or seal; any other data set is rejected");

@@ -47,7 +47,9 @@ int confirm_slot(const GatewayWork& work) {
 void add_gateway(CommandLine& line) {
   Verb* command = line.add_verb("gateway", "internal tasks run by the gateway image's boot scripts");
   auto work = std::make_shared<GatewayWork>();
-  command->add_option("what", &work->what, "for time, a comma-separated list of HOST or HOST:PORT; for take, the file");
+  command->add_option(
+      "what", &work->what,
+      "for time, SERVERS is a comma-separated list of HOST or HOST:PORT; for take, FILE is the file to apply");
   command->add_option("--as", &work->name, "the file's name as listed in README.txt on the boot partition")
       ->type_name("NAME");
   command->add_option("--within", &work->within_s, "time limit for the self-test")->type_name("SECONDS");

@@ -135,7 +135,7 @@ void add_manual(CommandLine& line) {
       ->type_name("SECTION");
   command->add_examples({{"ringlet manual tutorial | less", "read the tutorial"},
                          {"ringlet manual troubleshooting disk_full", "explain a health finding"},
-                         {"ringlet manual retention", "list the sections that mention a word"}});
+                         {"ringlet manual tombstone", "list the sections that mention a word"}});
   command->runs([topic] { return show(*topic); });
 }
 

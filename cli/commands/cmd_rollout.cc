@@ -158,7 +158,9 @@ void add_rollout(CommandLine& line) {
       ->add_option("--sites", &work->sites,
                    "offer it to these sites, separated by commas; for sign, also patterns such as store-* or *")
       ->type_name("NAMES");
-  command->add_option("--max-failed", &work->max_failed, "stop when more of the sites that began to install fail")
+  command
+      ->add_option("--max-failed", &work->max_failed,
+                   "stop when more than this share of the sites that began to install have failed")
       ->type_name("PERCENT")
       ->between(0, 100)
       ->preset("10");

@@ -200,9 +200,9 @@ void add_snapshot(CommandLine& line) {
   command->add_option("--delete", &work->doomed, "delete the snapshot with this name")
       ->excludes(list_flag)
       ->type_name("SNAPSHOT");
-  command->add_option(
-      "--auto-hours", &work->auto_hours,
-      "hours to retain the automatic snapshots of DROP and TRUNCATE, until the node restarts; 0 disables them");
+  command->add_option("--auto-hours", &work->auto_hours,
+                      "hours to retain automatic snapshots, such as those of DROP and TRUNCATE, until the node "
+                      "restarts; 0 disables them");
   command
       ->add_option("--to", &work->to,
                    "back up to this directory on the nodes or to s3://BUCKET/PREFIX, uploading only new files")

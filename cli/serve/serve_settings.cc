@@ -73,7 +73,8 @@ constexpr Setting kSettings[] = {
      "listen on a non-loopback address without requiring TLS and passwords; without --http-listen, the monitoring "
      "routes of the HTTP port are then served on that address too"},
     {kReached, "proxy", &C::proxy, "URL",
-     "HTTP proxy for uplinks, backups, data sets and alerts, as USER@HOST:PORT; the user is optional, and the "
+     "HTTP proxy for uplinks, MQTT sources, backups, data sets and alerts, as USER@HOST:PORT; the user is optional, "
+     "and the "
      "configuration file also accepts USER:PASSWORD"},
     {kReached, "proxy-password-file", &C::proxy_password_file, "FILE", "file with the password of the proxy's user"},
     {kReached, "proxy-bypass", &C::proxy_bypass, "HOSTS",
@@ -109,8 +110,8 @@ constexpr Setting kSettings[] = {
      "let MQTT and line protocol writes of slow senders wait about a second to share an fsync, which spares flash"},
     {kKept, "compaction", &C::compaction, "on|off", "compact sstables in the background"},
     {kKept, "auto-snapshot-hours", &C::auto_snapshot_hours, "HOURS",
-     "hours to retain the snapshot that DROP and TRUNCATE take first, while disk space allows; 0 disables these "
-     "snapshots"},
+     "hours to retain automatic snapshots, such as those of DROP and TRUNCATE, while disk space allows; 0 disables "
+     "them"},
     {kKept, "finalize-after-hours", &C::finalize_after_hours, "HOURS",
      "running time after an upgrade at which a lone node finalizes it, which ends the way back to the previous "
      "release; "
@@ -132,7 +133,7 @@ constexpr Setting kSettings[] = {
      "warn about multi-partition batches larger than this; 0 disables the warning"},
     {kBounds, "batch-size-fail-threshold", &C::batch_size_fail_threshold, "SIZE",
      "reject multi-partition batches larger than this; 0 means no limit, which is the default for data migrated from "
-     "release 49c4b78"},
+     "the single-node 0.1.0"},
     {kBounds, "unlogged-batch-across-partitions-warn-threshold", &C::unlogged_batch_partitions_warn_threshold, "N",
      "warn about unlogged batches that span more partitions than this"},
     {kBounds, "ingest-tables-max", &C::ingest_tables_max, "N",

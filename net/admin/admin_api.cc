@@ -85,7 +85,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Snapshots and backups");
   snapshots_.add_to(routes_);
   add_remote_backup_requests(routes_, node);
-  add_rollout_requests(routes_, node);
+  routes_.begin_section("Jobs");
   add_job_requests(routes_, node, relay_);
   routes_.begin_section("Ring");
   add_ring_requests(routes_, node);
@@ -97,11 +97,13 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_rollup_requests(routes_, rollups);
   routes_.begin_section("Data sets");
   add_data_set_requests(routes_, data_sets);
-  routes_.begin_section("Sessions and certificates");
+  routes_.begin_section("Sessions, tokens and certificates");
   add_session_requests(routes_, gate_);
   add_token_requests(routes_, node);
-  add_site_requests(routes_, node, certificates);
   add_certificate_requests(routes_, certificates, node, health);
+  routes_.begin_section("Sites and their hub");
+  add_site_requests(routes_, node, certificates);
+  add_rollout_requests(routes_, node);
   routes_.begin_section("Gateway firmware");
   add_firmware_requests(routes_, node.env());
   add_web_page(routes_);

@@ -72,7 +72,9 @@ RouteSpec add_destination_spec() {
       .field("format",
              field::string.one_of(
                  "json|text|alertmanager|heartbeat|email|template|slack|discord|teams|google-chat|telegram"),
-             "Default: `email` for an SMTP URL, `template` with a template, and otherwise `json`.")
+             "`json`, `text`, `alertmanager`, `heartbeat`, `email`, `template`, `slack`, `discord`, `teams`, "
+             "`google-chat` or `telegram`. Default: `email` for an SMTP URL, `template` with a template, and otherwise "
+             "`json`.")
       .field("mail_from", field::string, "The sender's address. Default: `mail_user`, if that is an address.")
       .field("mail_to", field::string.list(), "Up to 20 addresses. Required for `email`.")
       .field("mail_user", field::string, "The login at the mail server.")

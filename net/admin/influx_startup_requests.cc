@@ -276,7 +276,7 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
   add(RouteSpec("GET", "/api/v2/buckets", Need::login, "Lists keyspaces for a client of InfluxDB 2.")
           .parameter("name", field::string, "Only this one.")
           .parameter("offset", field::integer,
-                     "Unless it is 0, the list is empty: there is one page. So it is with `after`.")
+                     "Unless it is 0, the list is empty: there is one page. The same applies to `after`.")
           .returns("`buckets`.")
           .for_devices(),
       buckets);

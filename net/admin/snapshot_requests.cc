@@ -296,7 +296,7 @@ void SnapshotRequests::add_to(Routes& routes) {
                  .field("keyspace", field::string, "Default: all keyspaces.")
                  .field("table", field::string, "Requires `keyspace`. Default: all tables.")
                  .field("auto_hours", field::integer.between(0, UINT32_MAX),
-                        "Instead of taking a snapshot: hours to retain the snapshots of DROP and TRUNCATE, until the "
+                        "Instead of taking a snapshot: hours to retain automatic snapshots, until the "
                         "node restarts. Must be the only field.")
                  .example(R"({"name": "monday"})")
                  .exposed_for(Exposure::maintenance)

@@ -355,7 +355,7 @@ RouteSpec uplink_post_spec() {
              "Nodes of the target, each with `host` and `port` (default: 9042).")
       .field("url", field::string.used(kSetsUp), "HTTP or HTTPS URL to post to, in place of `to`.")
       .field("format", field::string.one_of("cql|line-protocol|json").used(kSetsUp),
-             "What is sent. A URL needs one of the last two.")
+             "`cql`, `line-protocol` or `json`. A URL needs one of the last two.")
       .field("authorization", field::string.used(kSetsUp),
              "Value of the `Authorization` header for a URL. An empty one removes the login.")
       .field("tables", field::object(kForwardedShape).list_or_single().used(kSetsUp),

@@ -25,7 +25,7 @@ RouteSpec apply_setup_spec() {
              "The contents of its secret files, by name. For a backup's key, the value of `store.key` instead.")
       .field("dry_run", field::boolean, "Only report the differences.")
       .field("prune", field::boolean, "Remove the rules that an earlier file created and this one leaves out.")
-      .example(R"({"file": "[[alert]]\nname = 'health'\nkind = 'health'", "dry_run": true})")
+      .example(R"({"file": "[[alert]]\nname = \"health\"\nkind = \"health\"", "dry_run": true})")
       .returns("Three lists of texts: `changes`, `notes` and, after a dry run, `missing_consents`.");
 }
 

@@ -5,6 +5,7 @@ import http.server
 import json
 import pathlib
 import re
+import shlex
 import shutil
 import socket
 import subprocess
@@ -93,6 +94,21 @@ def inputs_are_documented():
     names = {name for source in (ROOT / "net/admin").glob("*.cc") for name in re.findall(reads, source.read_text())}
     assert {"page_size", "undo_losses", "after"} <= names, "the pattern finds no inputs"
     assert not (undocumented := sorted(name for name in names if f"`{name}`" not in page)), undocumented
+
+
+@test
+def examples_survive_the_shell():
+    """Each route's curl command sends valid JSON with all its quotes, and names the route's required query parameters."""
+    routes = (ROOT / "web/docs/http-api.md").read_text().split("\n### ")[1:]
+    examples = [(route, command) for route in routes for command in re.findall(r"^curl .*", route, re.MULTILINE)]
+    assert len(examples) > 100, "the pattern finds too few examples"
+    for route, command in examples:
+        words = shlex.split(command)
+        if "-d" in words:
+            assert command.endswith(f" -d '{words[-1]}'") and json.loads(words[-1]) is not None, command
+        parameters = route.partition("| Query parameter |")[2].partition("\n\n")[0]
+        for name in re.findall(r"^\| `(\w+)` .*Required\. \|$", parameters, re.MULTILINE):
+            assert re.search(f"[?&]{name}=", command), command
 
 
 @test
