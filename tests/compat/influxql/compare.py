@@ -138,24 +138,34 @@ def one_node() -> None:
         compare(rng, ringlet, oracle, scenes, QUERIES - QUERIES // 10)
 
 
-def expect_same(ringlet: Client, oracle: Client, queries: list[str], after: str = "") -> None:
+def expect_same(ringlet: Client, oracle: Client, queries: list[str]) -> None:
     for query, ours, theirs in zip(queries, ringlet.ask(queries), oracle.ask(queries), strict=True):
-        assert verdict(query, ours, theirs) != "different", f"{after}\n{query}\n  Ringlet:  {ours}\n  InfluxDB: {theirs}"
+        assert verdict(query, ours, theirs) != "different", f"{query}\n  Ringlet:  {ours}\n  InfluxDB: {theirs}"
+
+
+def stored_points(client: Client, source: str, where: str = "") -> set[tuple[str, str, str, str]]:
+    [answer] = client.ask([f"SELECT f, i, s, b, k FROM {source}{where} GROUP BY host, room"])
+    return {(series["name"], series["tags"]["host"], series["tags"]["room"], repr(row)) for series in answer for row in series["values"]}
 
 
 def compare_deletions(rng: random.Random, ringlet: Client, oracle: Client, where: Scene, count: int) -> None:
     lines = points(rng, where)
-    source = f'"{where.name}", "{where.name}_b"'
+    source, is_in_step = f'"{where.name}", "{where.name}_b"', False
     for number in range(count):
         statement, again = Queries(rng, where).deletion(lines), rng.sample(lines, len(lines) // 2)
+        if number % 2 == 0 or not is_in_step:
+            for client in (ringlet, oracle):
+                client.write(again if is_in_step else lines)
+        [(named, condition)] = re.findall(r"^(?:DELETE|DROP \w+)(?: FROM)?(?: ([/\"]\S+))?( WHERE .*)?$", statement)
+        expected = stored_points(oracle, source) - stored_points(oracle, named or source, condition)
         for client in (ringlet, oracle):
-            if number % 2 == 0:
-                client.write(again if number else lines)
             assert (answer := client.ask([statement])) == [[]], (statement, answer)
-        everything = [f"SELECT f, i, s, b, k FROM {source} GROUP BY host, room"]
-        expect_same(ringlet, oracle, everything, statement)
-        # InfluxDB's index sometimes keeps a series without points, so its points say what must be listed.
-        left = [(series["name"], series["tags"]["host"]) for series in oracle.ask(everything)[0]]
+        assert not (differing := stored_points(ringlet, source) ^ expected), (statement, differing)
+        # InfluxDB's index sometimes drops a series that still has points, or keeps one without any. So its SELECT says what must be left.
+        theirs = stored_points(oracle, source)
+        assert theirs <= expected, (statement, theirs - expected)
+        is_in_step = theirs == expected
+        left = [(name, host) for name, host, _ in {point[:3] for point in expected}]
         keys, hosts = ringlet.ask([f"SHOW SERIES FROM {source}", f"SHOW TAG VALUES FROM {source} WITH KEY = host"])
         assert sum(len(series["values"]) for series in keys) == len(left), statement
         assert {(series["name"], host) for series in hosts for _, host in series["values"]} == set(left), statement
@@ -163,7 +173,7 @@ def compare_deletions(rng: random.Random, ringlet: Client, oracle: Client, where
 
 @test
 def deletions() -> None:
-    """After deletions, and after deleted points are written again, a node has the same points and series as InfluxDB."""
+    """After deletions, and after deleted points are written again, a node has the points that InfluxDB's SELECT does not cover, and their series."""
     with influxdb() as oracle, Server("--shards", 2) as node:
         compare_deletions(random.Random(SEED), Client(node.host, node.http_port), oracle, scene(0), 50 + QUERIES // 100)
 
