@@ -296,7 +296,8 @@ def random_kills() -> None:
             node.start()
         for cycle in range(CYCLES - 1):
             expect(hook, "warm", f"s{cycle}", "firing", "resolved")
-        until("Alertmanager has only the last", lambda: active_sensors(manager) == {f"s{CYCLES - 1}"}, 180)
+        # If a kill falls within an alert's hold, Alertmanager ends that alert by itself, after its resolve_timeout of five minutes.
+        until("Alertmanager has only the last", lambda: active_sensors(manager) == {f"s{CYCLES - 1}"}, 400)
 
 
 @slow_test
