@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kLookEvery = seconds(60), kLookSoon = seconds(5);  // soon: writes under way have arrived
 constexpr uint64_t kPartBytes = 4u << 20;
+constexpr Duration kPauseMax = seconds(20);   // a part holds whole partitions, so it can take hours
 constexpr Duration kStoreEvery = seconds(5);  // a kill or a power cut repeats so much of a repair, and a part
 constexpr int64_t kClockStepSeconds = 3600;   // backwards; less than what hints may bring late is taken off every mark
 static_assert(kClockStepSeconds < kHintSecondsMax);
@@ -465,7 +466,7 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
       store_at_ = ended + kStoreEvery;
       (void)co_await store_marks();
     }
-    if (may_go_on()) (void)co_await interrupted_.wait_until(ended + (ended - began));
+    if (may_go_on()) (void)co_await interrupted_.wait_until(ended + std::min(ended - began, kPauseMax));
   }
   co_return Status{};
 }

@@ -8,7 +8,7 @@
 //     old writes, runs no cleanup and does not leave the ring, and its peers keep counting it as a replica (data_safety.h)
 //   - while a replica is down, the live ones get each other's rows: when asked, and once for a table that is due. That does not count as a repair
 //   - a table that cannot be repaired keeps no other one waiting
-//   - one part of a range at a time, and a pause after each as long as it took
+//   - one part of a range at a time, and a pause after each as long as it took, up to a limit
 //   - a repair goes on where it was: by itself after a stop or a power cut, and when a replica was away
 //   - a table counts as repaired when all of its ranges here are, as of the repair's beginning; only what was deleted before, and before
 //     what hints may still bring, may be forgotten (Engine::set_repaired)
