@@ -3,7 +3,7 @@
 ring.sh [--seconds S] [--rounds N] [--without-cassandra] [--without-etcd] [--only OP,...]     prints a table; build/bench/ring.json keeps the numbers
 
 Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ringlet and etcd sync before they acknowledge. So does Cassandra with
-CASSANDRA_SYNCS=1, and otherwise it syncs every ten seconds. Before each row, Cassandra runs that load until its JIT compiler stops improving the rate.
+CASSANDRA_SYNCS=1, and otherwise it syncs every ten seconds. Before each row, Cassandra runs that load until its JIT compilers are mostly idle.
 The servers take turns in N rounds of S seconds, and the table has medians with their spread (rounds.py). If RINGLET_BASELINE names an earlier
 binary, one node and three nodes of it take part too. With --together, only those are compared, under simultaneous load on one core.
 Then, of ours alone: what a stopped replica costs, and how fast a node joins and a table is repaired.
@@ -40,9 +40,9 @@ SCENARIO_SECONDS = 5                     # of the measurements after the table
 CASSANDRA_PORT, CASSANDRA_PEER_PORT = 9042, 7000
 ETCD_PORT, ETCD_PEER_PORT = 2379, 2380
 TIMES_ETCD = {("read", "QUORUM"): 10, ("write", "QUORUM"): 5, ("condition", "QUORUM"): 3}     # the goals of Ringlet's three nodes
-WARM_UP_SECONDS, WARM_UP_ROUNDS_MAX, WARM_UP_GAIN = 20, 15, 1.03
+WARM_UP_CLIENTS, WARM_UP_SECONDS, WARM_UP_ROUNDS_MAX, COMPILERS_BUSY_MAX = (4, 64), 15, 20, 0.15
 # Who joins waits until it has heard of the others, which a node that is alone need not.
-RING_OF_CASSANDRA = "-da -Dcassandra.ring_delay_ms=5000 -Dcassandra.skip_wait_for_gossip_to_settle=-1"
+RING_OF_CASSANDRA = "-da -XX:-UseDynamicNumberOfCompilerThreads -Dcassandra.ring_delay_ms=5000 -Dcassandra.skip_wait_for_gossip_to_settle=-1"
 
 
 class Servers(NamedTuple):
@@ -152,16 +152,31 @@ def create(hosts, copies):
     cluster.shutdown()
 
 
+def compiler_seconds(pids: Sequence[int]) -> float:
+    """For how long the JVMs' compiler threads have run or waited for a core."""
+    tasks = (task for pid in pids for task in pathlib.Path(f"/proc/{pid}/task").iterdir())
+    nanoseconds = 0
+    for task in tasks:
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):     # another thread has ended
+            if " Compiler" in (task / "comm").read_text():
+                nanoseconds += sum(map(int, (task / "schedstat").read_text().split()[:2]))
+    return nanoseconds / 1e9
+
+
 def warm_up_jvm(hosts, pids, op, level):
-    """Runs the load until two rounds in a row bring no gain over the earlier ones."""
-    rates = []
-    for _ in range(WARM_UP_ROUNDS_MAX):
-        rates.append(load(hosts, pids, op, level, seconds=WARM_UP_SECONDS)["per_cpu_second"])
-        if len(rates) > 2 and max(rates[-2:]) <= WARM_UP_GAIN * max(rates[:-2]):
-            break
-    else:
-        print("  the rate was still rising at the end of the warm-up", file=sys.stderr)
-    print(f"  warm-up of {op} at {level}: " + ", ".join(f"{rate:.0f}" for rate in rates), file=sys.stderr)
+    """Runs the load until the compilers are mostly idle. The rate is no guide, because it is flat for minutes while they work.
+
+    A few clients come first, since the threads that serve many would leave the compilers little of the processor."""
+    for clients in WARM_UP_CLIENTS:
+        for _ in range(WARM_UP_ROUNDS_MAX):
+            before = compiler_seconds(pids)
+            rate = load(hosts, pids, op, level, seconds=WARM_UP_SECONDS, clients=clients)["per_cpu_second"]
+            busy = (compiler_seconds(pids) - before) / len(pids) / WARM_UP_SECONDS
+            print(f"  warm-up of {op} at {level}, {clients} clients: {rate:.0f} per CPU-second, compilers {busy:.0%} busy", file=sys.stderr)
+            if busy < COMPILERS_BUSY_MAX:
+                break
+        else:
+            print("  Cassandra was still compiling at the end of the warm-up, so its figures are too low", file=sys.stderr)
 
 
 def sample(servers: Servers, op: str, level: str, seconds: float) -> dict[str, float]:
