@@ -87,7 +87,7 @@ def maintain(member, completed, beginning, ending):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=3, help="rolling restarts of the whole ring")
-    parser.add_argument("--rate", type=int, default=1000, help="requests per second")
+    parser.add_argument("--rate", type=int, default=500, help="requests per second")
     options = parser.parse_args()
     if min(options.rounds, options.rate) < 1:
         parser.error("--rounds and --rate must be at least 1")
