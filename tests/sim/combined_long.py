@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """combined_long.py BINARY SECONDS FIRST: consecutive seeds of the combined simulation on all cores (or JOBS), for so much CPU time.
 
+It continues past that time until every pair of values has been drawn, so that the host's speed does not decide the result.
 Prints each failure, the sums of what was checked, the table of the pairs that were drawn, and last "N passed, N failed".
 Each seed has its own process, so a crash or a hang costs only that seed.
 """
@@ -15,6 +16,7 @@ import threading
 
 WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SEED_CPU_SECONDS_MAX = 60
+SEED_COUNTS = range(50, 3001, 50)
 FIGURE = re.compile(r"^figure (\d+) combined: (.*)$", re.MULTILINE)
 SEEDS_CASE = "-tc=*under any drawn combination*"
 PAIRS_CASE = "-tc=*draws every pair of values*"
@@ -31,13 +33,20 @@ def run_case(binary, case, **variables):
                           text=True, errors="replace", check=False)
 
 
+def seeds_for_all_pairs(binary: str, first: int) -> int:
+    """If no count is enough, the check after the run names a missing pair."""
+    enough = (count for count in SEED_COUNTS if run_case(binary, PAIRS_CASE, RINGLET_COMBINED_PAIRS=f"{first} {first + count - 1}").returncode == 0)
+    return next(enough, SEED_COUNTS[0])
+
+
 class Run:
     def __init__(self, binary, seconds, first):
         self.binary, self.seconds, self.next_seed = binary, seconds, first
+        self.earliest_end = first + seeds_for_all_pairs(binary, first)
         self.failed, self.figures, self.lock = [], collections.Counter(), threading.Lock()
 
     def work(self):
-        while cpu_seconds() < self.seconds:
+        while cpu_seconds() < self.seconds or self.next_seed < self.earliest_end:
             with self.lock:
                 seed = self.next_seed
                 self.next_seed += 1
