@@ -351,7 +351,9 @@ TEST_SUITE("node_sim") {
             require_ok(co_await driver.truncate(tables[0]));
             model.truncate(tables[0].id);
           }
-          for (int look = 0; driver.foreign_files() != 0 && look < 100; ++look) {
+          // A split can start a compaction, and the next split then waits for a second.
+          const uint64_t looks_max = 20 * (driver.foreign_files() + 1);
+          for (uint64_t look = 0; driver.foreign_files() != 0 && look < looks_max; ++look) {
             co_await Executor::current()->sleep_until(world.clock.now() + millis(50));
             co_await check_all(driver, tables, model);
           }
