@@ -210,6 +210,27 @@ TEST_CASE("sim: deleted readings leave their window, also during a pass and befo
   for (const uint64_t seed : seeds(4)) play(seed, readings_are_deleted);
 }
 
+TEST_CASE("sim: deleting one value of a reading that went with its period leaves the reading in its window") {
+  for (const char* const insertion : {"(id, at, v) VALUES (1, 2000, 2)", "(id, at, v, w) VALUES (1, 2000, 2, 7)"})
+    play(1, [insertion](Scene& scene) -> Task<void> {
+      Site& site = scene.site;
+      co_await scene.begin();
+      co_await site.cql.must("ALTER TABLE k.t ADD w int");
+      require_ok(co_await scene.rollups->add(kWish));
+      co_await site.cql.must(reading(1, 1000, 1));
+      co_await site.cql.must(std::string("INSERT INTO k.t ") + insertion);
+      for (const char* const change : {"DELETE FROM k.t WHERE id = 1 AND at >= 2000 AND at < 5000",
+                                       "DELETE w FROM k.t WHERE id = 1 AND at = 2000"}) {
+        co_await site.sleep(seconds(200));
+        co_await site.cql.must(change);
+      }
+      co_await site.sleep(seconds(200));
+      const std::vector<int64_t> both_readings = {1, 0, 2, 3, 1, 2, 2};
+      CHECK(co_await site.numbers(kWindows) == both_readings);
+      co_await scene.end();
+    });
+}
+
 TEST_CASE("sim: a window is written once, when it is over, and outlives its source's rows") {
   for (const uint64_t seed : seeds(2)) play(seed, windows_are_written_once);
 }

@@ -170,8 +170,13 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) c
   constexpr const char* kNotAdded = "late values were not added to a window whose earlier values are gone";
   const Counted& rows = rows_.counted();
   const bool is_stored = !stored_.empty();
-  const bool lost_rows = tally_ && rows_.has_lost_more_than(
-                                       deletions_.of_rows(tally_->rows, rows_.may_have_been_removed(horizon)), horizon);
+  // A row can go with its last cell. That explains missing rows only if values are missing too, and each was deleted singly.
+  const auto misses_values = [horizon](const Values& values) { return values.recount.has_lost(horizon); };
+  const bool cells_explain_rows = !rows_.may_have_been_removed(horizon) &&
+                                  std::ranges::any_of(columns_, misses_values) &&
+                                  std::ranges::count(lost_fields(false, horizon), true) == 0;
+  const bool lost_rows =
+      tally_ && rows_.has_lost_more_than(deletions_.of_rows(tally_->rows, !cells_explain_rows), horizon);
   const std::vector<bool> lost = lost_fields(lost_rows, horizon);
   Outcome outcome{.has_lost = lost_rows || std::ranges::count(lost, true) > 0};
   // The window of a single row that has expired keeps its sample, and loses only the deleted values.
