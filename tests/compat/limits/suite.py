@@ -20,9 +20,9 @@ import long_texts
 import small_disk
 from checks import closed_or_refused, equal, refused, serves, test, tests
 from node import BINARY, Node, free_port
-from wire import (AUTH_RESPONSE, BATCH, ERROR, EXECUTE, INVALID, ONE, OPTIONS, OVERLOADED, PREPARE, PROTOCOL_ERROR, QUERY, READ_FAILURE,
-                  READY, REGISTER, RESULT, STARTUP, SUPPORTED, SYNTAX_ERROR, Client, Closed, envelope, long_string, lz4_zeros, options,
-                  query, segment, startup, string_map, value)
+from wire import (AUTH_RESPONSE, BATCH, CALL, CALL_KINDS, ERROR, EXECUTE, INVALID, ONE, OPTIONS, OVERLOADED, PREPARE, PROTOCOL_ERROR, QUERY,
+                  READ_FAILURE, READY, REGISTER, RESULT, STARTUP, SUPPORTED, SYNTAX_ERROR, UNAUTHORIZED, Client, Closed, envelope,
+                  long_string, lz4_zeros, options, query, segment, startup, string_map, value)
 
 MEMORY_MIB = 64
 CONNECTIONS_MAX = crowds.CONNECTIONS_MAX
@@ -57,10 +57,20 @@ def garbage(node, rng):
 
 @test("every opcode with garbage for a body is answered or the connection ends")
 def garbage_bodies(node, rng):
-    for opcode in range(0, 256):
+    for opcode in sorted(set(range(256)) - {CALL}):
         with Client(node.port, ready=opcode != STARTUP, timeout=5) as client:
             client.send(envelope(opcode, rng.randbytes(rng.randrange(0, 60))))
             closed_or_refused(client, PROTOCOL_ERROR, SYNTAX_ERROR, INVALID, 0x2500, 0x0100) if opcode not in (OPTIONS, REGISTER) else None
+
+
+@test("every kind of call with garbage for a payload is refused")
+def garbage_calls(node, rng):
+    with Client(node.port, timeout=5) as client:
+        refused(client.ask(CALL), PROTOCOL_ERROR)
+    for kind in range(256):
+        for _ in range(200 if kind < CALL_KINDS else 1):
+            with Client(node.port, timeout=5) as client:
+                refused(client.ask(CALL, bytes([kind]) + rng.randbytes(rng.randrange(0, 60))), PROTOCOL_ERROR, UNAUTHORIZED, INVALID)
 
 
 @test("an unknown opcode and an unknown version are protocol errors")
