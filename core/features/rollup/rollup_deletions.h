@@ -25,9 +25,9 @@ class SingleDeletions {
   void note_values(uint64_t row, uint64_t columns, int64_t at = INT64_MAX);
 
   // Those that may have removed something that `before` counts.
-  // Once rows may have expired, the deletion of a cell does not explain why its row is gone.
-  DeletedItems of_rows(const Counted& before, bool may_have_expired) const {
-    return of_column(may_have_expired ? kAllColumns : 0, before);
+  // With `whole_rows_only`, the deletion of a cell does not explain why its row is gone.
+  DeletedItems of_rows(const Counted& before, bool whole_rows_only) const {
+    return of_column(whole_rows_only ? kAllColumns : 0, before);
   }
   DeletedItems of_column(uint64_t column, const Counted& before) const;
 
