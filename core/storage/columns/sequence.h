@@ -14,7 +14,7 @@
 //   residuals r
 // Predictor   0 offset: z = anchor + r.  1 centered: z = anchor + signed r.  2 delta: the first z is the anchor and has no residual; each
 //             later one is the z before plus signed r
-// Code        0 packed: `parameter` bits each.  1 rice(parameter).  2 sparse: for each residual that is not 0, 6 bits index and number r - 1
+// Code        0 packed: `parameter` bits each.  1 rice(parameter).  2 sparse: for each residual that is not 0, in order, 6 bits index and number r - 1
 #pragma once
 
 #include <span>

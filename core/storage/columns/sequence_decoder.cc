@@ -22,6 +22,7 @@ bool parse_mode(BitReader& in, ParsedGroup& group) {
 bool read_residuals(const char* bits, const ParsedGroup& group, uint32_t count, uint64_t* out) {
   BitReader in(bits, group.begin, group.begin + group.bits);
   const unsigned parameter = group.parameter;
+  bool is_corrupt = false;
   switch (group.code) {
     case Code::packed:
       for (uint32_t i = 0; i < count; ++i) out[i] = in.bits(parameter);
@@ -31,14 +32,17 @@ bool read_residuals(const char* bits, const ParsedGroup& group, uint32_t count, 
       break;
     case Code::sparse:
       std::fill_n(out, count, 0);
-      while (!in.at_end()) {
+      for (uint64_t least = 0; !in.at_end();) {
         const uint64_t index = in.bits(6);
         if (index >= count) break;
+        is_corrupt |= index < least;  // scan_residuals() relies on the order
+        least = index + 1;
         out[index] = in.number() + 1;
       }
       break;
   }
-  return !in.bad();
+  is_corrupt |= in.bad();
+  return !is_corrupt;
 }
 
 // The residual at `index`, or with `sums` the sum of the signed residuals before it.

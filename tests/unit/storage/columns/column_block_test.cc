@@ -106,6 +106,33 @@ TEST_SUITE("column blocks") {
     }
   }
 
+  TEST_CASE("a sparse group whose indexes do not ascend is corrupt") {
+    for (const uint64_t second_index : {2u, 3u, 4u}) {
+      CAPTURE(second_index);
+      BitWriter residuals, out;
+      for (const uint64_t index : {uint64_t{3}, second_index}) {
+        residuals.bits(index, 6);
+        residuals.number(6);
+      }
+      for (const uint64_t base_step_and_factor : {0u, 0u, 1u}) out.number(base_step_and_factor);
+      out.flag(false);
+      out.bits(static_cast<uint64_t>(Code::sparse) << 2, 11);
+      out.signed_number(0);
+      out.number(residuals.size());
+      out.append(residuals);
+      Bytes bits, groups;
+      out.finish(bits);
+      bits.append(kBitPaddingBytes, '\0');
+      BitReader in(bits.data(), 0, static_cast<uint32_t>(out.size()));
+      std::vector<uint64_t> values(6);
+      const ParsedSequence sequence = parse_sequence(in, 6, groups);
+      REQUIRE_FALSE(in.bad());
+      const SequenceReader reader{bits.data(), reinterpret_cast<const ParsedGroup*>(groups.data())};
+      CHECK_EQ(reader.read_group(sequence, 0, 6, values.data()), second_index == 4);
+      if (second_index == 4) CHECK(values == std::vector<uint64_t>{0, 0, 0, 7, 7, 0});
+    }
+  }
+
   TEST_CASE("random rows come back byte for byte, in order and one by one, and searches find them") {
     for (uint64_t seed = 1; seed <= 300; ++seed) {
       CAPTURE(seed);
