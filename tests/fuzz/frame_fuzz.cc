@@ -99,6 +99,9 @@ Status decode(const Frame& frame) {
       TRY_STATUS(decode_batch(version, message, batch));
       touch(batch);
       return {};
+    case Opcode::call:  // the handler of its kind decodes the payload
+      touch(message);
+      return {};
     default:
       MUST(frame.header.opcode() == Opcode::options);
       return {};
