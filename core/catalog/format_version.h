@@ -7,6 +7,7 @@
 //   2   release 0.2.0: the catalog stores the active version, and a joining node states its own
 //   3   release 0.3.0: core/FORMATS.md names the records that need it
 //   4   release 0.4.0: likewise
+//   5   release 0.5.0: likewise
 #pragma once
 
 #include <string>
@@ -21,7 +22,7 @@ using FormatVersion = Strong<uint32_t, struct FormatVersionTag>;
 
 // firmware/update.py reads the next two lines.
 inline constexpr FormatVersion kFirstFormat{1};
-inline constexpr FormatVersion kNewestFormat{4};
+inline constexpr FormatVersion kNewestFormat{5};
 
 inline constexpr uint32_t kFormatVersionMax = 1u << 20;  // a larger number in a file or a message is corruption
 

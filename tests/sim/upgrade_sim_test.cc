@@ -15,7 +15,7 @@ namespace ringlet::sim {
 namespace {
 
 constexpr FormatVersion kSecond{2}, kNew = kNewestFormat;
-constexpr FormatVersion kOldReleases[] = {kFirstFormat, kSecond, FormatVersion{3}};
+constexpr FormatVersion kOldReleases[] = {kFirstFormat, kSecond, FormatVersion{3}, FormatVersion{4}};
 static_assert(std::size(kOldReleases) == kNew.raw - 1);
 
 // Runs `scene(cluster, old)` once for each earlier release.
