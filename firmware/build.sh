@@ -102,6 +102,10 @@ SIZES
   mkenvimage -s 0x1000 -o "$work/sizes" "$work/sizes.txt"
   cp "$work/root.squashfs" "$work/slot"
   [ "$(stat -c %s "$work/slot")" -le $((boot_mib << 20)) ] || die "the root file system is larger than $boot_mib MiB"
+  # Flashed gateways keep their slots, so the largest binary that the tests allow must fit too, even if its growth does not compress.
+  local growth=$((binary_bytes_max - $(stat -c %s "build/$preset/ringlet")))
+  [ $(($(stat -c %s "$work/slot") + growth)) -le $((boot_mib << 20)) ] ||
+    die "with a binary of $binary_bytes_max bytes, the root file system would be larger than $boot_mib MiB: remove modules or device firmware"
   truncate -s ${boot_mib}M "$work/slot"
   for part in sizes kernel-and-initrd; do append "$work/$part"; done
   [ "$(stat -c %s "$work/slot")" -le $((slot_mib << 20)) ] || die "the kernel and initrd are larger than $((slot_mib - boot_mib)) MiB"

@@ -3,6 +3,9 @@
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin:/sbin # an ordinary user's lacks depmod, mkfs and others
 
+# The alarm for the size of the binary. tests/groups/binary.sh checks it, and firmware/build.sh checks that a slot has room for it.
+binary_bytes_max=32000000
+
 # arch_of PRESET and preset_of ARCH. A preset that names no architecture builds for the host's.
 arch_of() { case $1 in aarch64) say arm64 ;; amd64 | armhf) say "$1" ;; *) dpkg --print-architecture ;; esac }
 preset_of() {

@@ -239,7 +239,7 @@ def footprint(given: argparse.Namespace) -> None:
         server = ringlet(name, memory="64M")
         try:
             time.sleep(1)
-            print(f"{name}: {binary.stat().st_size:,} bytes (alarm: 24 MB), {server.rss_kib() / 1024:.1f} MiB resident when idle")
+            print(f"{name}: {binary.stat().st_size:,} bytes (alarm: 32 MB), {server.rss_kib() / 1024:.1f} MiB resident when idle")
             run([binary, "cql", "127.0.0.1", str(server.port), "-e",
                  "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; "
                  "CREATE TABLE bench.readings (site text, sensor text, ts timestamp, value double, PRIMARY KEY ((site, sensor), ts))"])

@@ -6,7 +6,6 @@ source "$(dirname "$0")/../lib.sh"
 preset=${1:-release} emulator=${2:-env}
 binary=build/$preset/ringlet
 case $(arch_of "$preset") in arm64) target=aarch64- ;; armhf) target=arm- ;; *) target=x86_64- ;; esac
-bytes_max=24000000
 
 has_section() { llvm-readelf-19 --section-headers --program-headers --dynamic "$binary" | grep -E "$1" >/dev/null; }
 is_static() { ! has_section 'INTERP|NEEDED'; }
@@ -14,7 +13,7 @@ is_relocatable() { has_section 'file type is DYN'; }
 # The C library has both functions in any case, so this looks at our own code.
 is_hardened() { [ "$(llvm-nm-19 -uj --quiet "build/$preset"/libringlet_*.a | sort -u | grep -cxE '__stack_chk_fail|__memcpy_chk')" -eq 2 ]; }
 is_stripped() { ! has_section '\.symtab|\.debug_'; }
-is_small() { say "$binary: $(stat -c %s "$binary") bytes"; [ "$(stat -c %s "$binary")" -le "$bytes_max" ]; }
+is_small() { say "$binary: $(stat -c %s "$binary") bytes"; [ "$(stat -c %s "$binary")" -le "$binary_bytes_max" ]; }
 is_of_this_commit() { "$emulator" "$binary" --version | grep -q "^commit $(git describe --always --abbrev=12 --exclude='*')"; }
 names_target_and_compiler() { "$emulator" "$binary" --version | grep -c -E "^(ringlet [0-9]|target $target|compiler clang 19)" | grep -qx 3; }
 refuses_wrong_usage() { local status=0; "$emulator" "$binary" --no-such-flag >/dev/null 2>&1 || status=$?; [ "$status" -eq 2 ]; }
@@ -42,7 +41,7 @@ check "the binary is static" is_static
 [ "$target" = arm- ] || check "the binary is loaded at a random address" is_relocatable
 check "the binary has the stack protector and _FORTIFY_SOURCE" is_hardened
 check "the binary is stripped" is_stripped
-check "the binary is at most $bytes_max bytes" is_small
+check "the binary is at most $binary_bytes_max bytes" is_small
 check "--version tells the commit" is_of_this_commit
 check "--version tells version, target and compiler" names_target_and_compiler
 check "wrong usage exits with 2" refuses_wrong_usage

@@ -4,7 +4,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
-read -ra releases <<<"${RINGLET_UPDATE_FROM:-d7b394f f9065c6 c8fff28}"
+read -ra releases <<<"${RINGLET_UPDATE_FROM:-17eb2ff d7b394f f9065c6 c8fff28}"
 read -ra image_tests <<<"${RINGLET_IMAGE_TESTS:-}"
 read -ra site_tests <<<"${RINGLET_SITE_TESTS:-}"
 build release ringlet

@@ -5,7 +5,7 @@ set -euo pipefail
 # shellcheck source=tests/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-for release in c8fff28 f9065c6 d7b394f; do
+for release in c8fff28 f9065c6 d7b394f 17eb2ff; do
   say "== from $release"
   RINGLET_FROM=$release run_counted tests/compat/rolling/upgrade.sh
 done

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# previous_image.sh: prints the path of the QEMU image of release RINGLET_FROM (d7b394f), which trusts RINGLET_SIGNING_KEY. The first call
+# previous_image.sh: prints the path of the QEMU image of release RINGLET_FROM (17eb2ff), which trusts RINGLET_SIGNING_KEY. The first call
 # builds it from the git history with that release's own scripts, with its binary for 64-bit ARM; it then stays in build/cache/releases.
 set -euo pipefail
 # shellcheck source=toolchains/lib.sh
 source "$(dirname "$0")/../../../toolchains/lib.sh"
 
-release=${RINGLET_FROM:-d7b394f}
+release=${RINGLET_FROM:-17eb2ff}
 key=$(realpath -m "${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}")
 "$root/toolchains/signing_key.sh" "$key" >&2
 cache=$root/build/cache/releases

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # rolling.sh: a ring of three gateways' user spaces on a network of their own, updated from the real binary of release
-# RINGLET_FROM (d7b394f). With --hub, they take updates from a hub instead. Needs root.
+# RINGLET_FROM (17eb2ff). With --hub, they take updates from a hub instead. Needs root.
 set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-: "${RINGLET_FROM:=d7b394f}"
+: "${RINGLET_FROM:=17eb2ff}"
 if [ "${1:-}" = --hub ]; then
   shift
   need tinyproxy tinyproxy-bin

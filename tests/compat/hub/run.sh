@@ -3,6 +3,6 @@
 # folder RINGLET_RELEASES (../shared/data/releases) has its published binary.
 set -euo pipefail
 cd "$(dirname "$0")"
-RINGLET_PREVIOUS=$(../releases/unpack.sh d7b394f)
+RINGLET_PREVIOUS=$(../releases/unpack.sh 17eb2ff)
 export RINGLET_PREVIOUS
 PYTHONPATH=.. exec python3 -B hub_test.py "$@"

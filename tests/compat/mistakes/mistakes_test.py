@@ -274,9 +274,9 @@ def plain_restore():
 
 @test
 def older_backup():
-    """A take-over from the last release's backup names what that lacks"""
+    """A take-over from a backup of release 0.3.0 names what that lacks"""
     if not (previous := os.environ.get("RINGLET_PREVIOUS")):
-        raise Skip("the published binary of the last release is missing")
+        raise Skip("the published binary of release 0.3.0 is missing")
     with Folder() as folder, receiver() as alerts:
         dead = Gateway(folder, alerts.url, True, previous)
         with dead.new_box() as box:

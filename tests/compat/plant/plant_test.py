@@ -315,10 +315,10 @@ def empty_array():
 
 
 @test
-def hub_of_the_last_release():
-    """A table with the option reaches a hub that does not know it"""
+def older_hub():
+    """A table with the option reaches a hub of release 0.3.0, which does not know it"""
     if not os.environ.get("RINGLET_PREVIOUS"):
-        raise Skip("the published binary of the last release is missing")
+        raise Skip("the published binary of release 0.3.0 is missing")
     with Folder() as folder, Hub(folder, os.environ["RINGLET_PREVIOUS"]) as hub, Box(folder / "a") as box:
         box.rows(KEYSPACE + LOGGER + logged("a", START, 1))
         hub.admit(box, "north")

@@ -2,6 +2,7 @@
 
 import contextlib
 import errno
+import gzip
 import http.server
 import json
 import logging
@@ -53,7 +54,9 @@ def alert_receiver():
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
-            requests.append((self.path, self.headers["Authorization"], self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
+            body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+            body = gzip.decompress(body) if self.headers["Content-Encoding"] == "gzip" else body
+            requests.append((self.path, self.headers["Authorization"], body.decode()))
             self.send_response_only(204)
             self.end_headers()
 
@@ -81,6 +84,12 @@ def publish(port, token, topic, payload, address="127.0.0.1"):
             assert len(body) < 128
             connection.sendall(bytes([kind, len(body)]) + body)
             assert received.read(4) == answer
+
+
+def write_secret(path, text):
+    path.parent.mkdir(mode=0o700, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o600)
 
 
 class Node:

@@ -11,9 +11,10 @@ import urllib.error
 
 import workload
 from answers import until
+from broker import BROKER, broker
 from cassandra import ConsistencyLevel
 from free_port import free_port
-from nodes import ALERT_RECEIVER, FIXED_NETWORK, Node, alert_receiver, fixed_network, publish
+from nodes import ALERT_RECEIVER, FIXED_NETWORK, Node, alert_receiver, fixed_network, publish, write_secret
 from recorded import GOLDEN, ask, pack, table_queries
 from suite import Folder, done
 from update_file import unsigned_update
@@ -438,6 +439,98 @@ def hinted_blocks(folder, binary):
     return [node.name for node in nodes], answers
 
 
+def setup_node(folder, **options):
+    node = Node(folder, "data", "--setup", "setup.toml", "--auto-snapshot-hours", 0, **options)
+    node.flags += ["--admin-password-file", node.use_admin_login()]
+    return node
+
+
+def setup_file(folder, binary):
+    """One killed node that has applied a setup file. Since then, a person has changed its tile, revoked a token, and added a rule, a chart and a display link."""
+    (folder / "setup.toml").write_text(workload.SETUP + workload.SETUP_RULE)
+    with setup_node(folder, binary=binary) as node:
+        answers = {name: done(node.run("setup", "token")).out.strip() for name in ("kept", "revoked")}
+        for name, secret in answers.items():
+            write_secret(folder / f"secrets/{name}.token", secret)
+        node.start()
+        until("the setup is applied", lambda: node.json("mqtt")["rules"])
+        token = answers["admin"] = node.json("token", "create", "admin", "--role", "admin")["token"]
+        node.connect().execute("INSERT INTO cold.rooms (room, time, value) VALUES ('freezer', 1790000000000, -18.5)")
+        node.admin("token", "revoke", "revoked")
+        node.admin("mqtt", "add", "hand/{room}", "--table", "cold.rooms")
+        for tile in ({"name": "freezer", "label": "By hand", "change": True},
+                     {"name": "rooms", "kind": "chart", "keyspace": "cold", "table": "rooms", "columns": ["value"], "group_by": "room",
+                      "aggregate": "max", "range_seconds": 7200, "window_seconds": 600, "time_zone": "Europe/Berlin"}):
+            answers["tiles"] = node.http("/api/v1/overview/tiles", json.dumps(tile), token)["tiles"]
+        answers["display"] = node.http("/api/v1/overview/links", '{"name": "hall"}', token)["token"]
+        (folder / "export.toml").write_text(node.admin("setup", "export"))
+    return ["data", "setup.toml", "export.toml", "secrets"], answers
+
+
+def mqtt_sources(folder, binary):
+    """One killed node with a source that has a login and a client ID of the node's choice, and a paused source."""
+    write_secret(folder / "broker.password", "of a fixture")
+    source = ["--url", "mqtt://{}:{}".format(*BROKER), "--protocol", "3.1.1"]
+    with fixed_network(), Node(folder, "data", "--auto-snapshot-hours", 0, binary=binary) as node:
+        session = node.start().connect()
+        node.admin("mqtt", "add", "plant/{sensor}", "--table", "plant.live")
+        node.admin("mqtt", "source", "add", "spare", *source, "--client-id", "chosen")
+        node.admin("mqtt", "source", "pause", "spare")
+        with broker("plant/boiler", '{"time": 1790000000, "value": 70.5}') as logins:
+            node.admin("mqtt", "source", "add", "plant", *source, "--broker-user", "ringlet", "--broker-password-file", "broker.password")
+            until("the message is stored", lambda: node.json("mqtt", "source")["sources"][0]["stored"])
+            answers = {"login": logins[-1], "rows": rows_of(session, ["plant"])}
+            node.kill()
+    assert answers["login"]["password"] == "of a fixture" and not answers["login"]["clean"], answers
+    return ["data"], answers
+
+
+def url_uplinks(folder, binary):
+    """One killed node whose two uplinks have posted the points 0 to 9. The points 10 to 29 wait in sstables and in the commit log."""
+    def write(first):
+        node.write_lines(None, "plant", [f"boiler,unit=a step={step}i {workload.EPOCH + step}" for step in range(first, first + 10)])
+
+    url = "http://{}:{}".format(*ALERT_RECEIVER)
+    write_secret(folder / "authorization", "Token of a fixture")
+    with fixed_network(), Node(folder, "data", "--auto-snapshot-hours", 0, binary=binary) as node:
+        node.start().write_lines(None, "plant", [f"boiler,unit=a step=-1i {workload.EPOCH - 1}"])
+        with alert_receiver():
+            node.admin("uplink", "add", "feed", "--to", f"{url}/feed", "--format", "json", "--table", "plant.boiler", "--gather", "2s")
+            node.admin("uplink", "add", "influx", "--to", f"{url}/write?db=plant", "--format", "line-protocol", "--table", "plant.*",
+                       "--to-authorization-file", "authorization")
+            write(0)
+            until("the first points have arrived", lambda: [each["sent_rows"] for each in node.json("uplink")["uplinks"]] == [10, 10])
+        write(10)
+        node.admin("flush")
+        write(20)
+    return ["data"], {}
+
+
+def listed_nodes(folder, **options):
+    write_secret(folder / "ring.secret", "bm90IGEgc2VjcmV0OiB0aGUgcmluZyBvZiBhIGZpeHR1cmU=")
+    flags = ("--members", ",".join(f"{FIXED_NETWORK}.{n}" for n in (1, 2, 3)), "--ring-secret-file", "ring.secret")
+    return [Node(folder, f"node{n}", *flags, number=n, shards=1, **options) for n in (1, 2, 3)]
+
+
+def start_ring(nodes):
+    for node in nodes:
+        node.launch()
+    for node in nodes:
+        until(f"{node.name} sees the others", lambda node=node: node.serves() and all_up(node, len(nodes)))
+
+
+def member_list(folder, binary):
+    """Three killed nodes that have formed their ring from a member list and a secret."""
+    first, second, third = nodes = listed_nodes(folder, binary=binary)
+    with fixed_network(), first, second, third:
+        start_ring(nodes)
+        until("all three vote", lambda: first.admin("ring").count(" yes ") == 3)
+        session = first.connect(level=ConsistencyLevel.ALL)
+        workload.execute(session, [*pair_schema(3), *pair_rows(range(20), "on all nodes")])
+        answers = {"rows": rows_of(session, ["pair"])}
+    return [node.name for node in nodes], answers
+
+
 def tiny(folder, binary):
     """A killed node with one table, a snapshot and backups, as plain files: small enough to migrate once for every power cut in the simulator.
     The commit log lacks the zeros at its end."""
@@ -458,12 +551,12 @@ def tiny(folder, binary):
 
 
 SCENES = [stopped, killed, killed_after_flush, services, ring, sensors, ring_uplink, witness, recovered,
-          alerts, fleet, policies, devices, reading_blocks, hinted_blocks]
+          alerts, fleet, policies, devices, reading_blocks, hinted_blocks, setup_file, mqtt_sources, url_uplinks, member_list]
 
 
 def scenes_of(release):
     """A release plays the scenes whose features it has. Only 49c4b78 needs `tiny`, because core/legacy reads no other release."""
-    return {"49c4b78": [*SCENES[:3], tiny], "c8fff28": SCENES[:5], "f9065c6": SCENES[:9]}.get(release, SCENES)
+    return {"49c4b78": [*SCENES[:3], tiny], "c8fff28": SCENES[:5], "f9065c6": SCENES[:9], "d7b394f": SCENES[:15]}.get(release, SCENES)
 
 
 def main(binary, release, *wanted):

@@ -1,6 +1,7 @@
 """Opens every fixture of every release with the binary under test, and compares its answers with those that the release gave."""
 
 import json
+import re
 import shutil
 import ssl
 import struct
@@ -9,12 +10,13 @@ import urllib.error
 
 import workload
 from answers import until
+from broker import broker
 from cassandra import ConsistencyLevel, Unauthorized
 from cassandra.cluster import NoHostAvailable
 from each_release import for_each_release
 from free_port import free_port
 from nodes import Node, alert_receiver, fixed_network, publish
-from record import OFFSITE, SNAPSHOT, UPLINK_TARGET, all_up, by_name, fleet_nodes, pair_nodes, witness_node
+from record import OFFSITE, SNAPSHOT, UPLINK_TARGET, all_up, by_name, fleet_nodes, listed_nodes, pair_nodes, setup_node, start_ring, witness_node
 from recorded import checksum, compare, difference
 from suite import refused, run_all
 
@@ -101,13 +103,6 @@ def make_hints_recent(path):
         struct.pack_into("<I", content, at, checksum(content[at + 4:at + 24], at))
         at += 24 + struct.unpack_from("<I", content, at + 8)[0]
     path.write_bytes(content)
-
-
-def start_ring(nodes):
-    for node in nodes:
-        node.launch()
-    for node in nodes:
-        until(f"{node.name} sees the others", lambda node=node: node.serves() and all_up(node, len(nodes)))
 
 
 @for_each_release("ring")
@@ -362,6 +357,79 @@ def hinted_blocks(folder, answers):
         until("the hints are gone", lambda: not hints.exists())
         first.kill()
         compare(second.connect(), answers["rows"])
+
+
+@for_each_release("setup_file")
+def setup_file(folder, answers):
+    """The applied file undoes no change by hand, the old export changes nothing, and a new file prunes only its own rule and restores no revoked token."""
+    def filters():
+        return sorted(rule["filter"] for rule in node.json("mqtt")["rules"])
+
+    with setup_node(folder) as node:
+        node.start()
+        assert not node.json("setup", "apply", "export.toml", "--dry-run")["changes"]
+        assert filters() == ["cold/{room}", "hand/{room}"]
+        (folder / "next.toml").write_text(workload.SETUP.replace("revision = 2", "revision = 1"))
+        refused(node.ask("setup", "apply", "next.toml"), "revision")
+        (folder / "next.toml").write_text(workload.SETUP.replace("revision = 2", "revision = 3"))
+        node.admin("setup", "apply", "next.toml", "--prune")
+        assert filters() == ["hand/{room}"]
+        assert node.http("/api/v1/overview/tiles", token=answers["kept"])["tiles"][0]["label"] == "Freezer 1"
+        assert refuses(urllib.error.HTTPError, lambda: node.http("/api/v1/overview/tiles", token=answers["revoked"]))
+
+
+@for_each_release("setup_file")
+def tiles(folder, answers):
+    """Tiles keep their settings, and the display link shows the latest value."""
+    def lines():
+        return node.http("/api/v1/overview/display", json.dumps({"token": answers["display"]}))["tiles"][0]["lines"]
+
+    with setup_node(folder) as node:
+        node.start()
+        until("the value has been read", lambda: [line["value"] for line in lines()] == [-18.5])
+        assert_kept(node.http("/api/v1/overview/tiles", token=answers["admin"])["tiles"], answers["tiles"])
+
+
+@for_each_release("mqtt_sources")
+def mqtt_sources(folder, answers):
+    """The source resumes its session with the same client ID and login and stores a message, and the paused source waits until it is resumed."""
+    with fixed_network(), Node(folder) as node:
+        session = node.start().connect()
+        compare(session, answers["rows"])
+        with broker("plant/pump", '{"time": 1790000060, "value": 3.5}') as logins:
+            until("the message is stored", lambda: list(session.execute("SELECT value FROM plant.live WHERE sensor = 'pump'")) == [(3.5,)])
+            assert all(login == answers["login"] for login in logins), logins
+            node.admin("mqtt", "source", "resume", "spare")
+            until("the other source has connected", lambda: {"clean": False, "client_id": "chosen"} in logins)
+
+
+@for_each_release("url_uplinks")
+def url_uplinks(folder, _):
+    """Both uplinks post their backlog in their own format, with their authorization, and lose no row."""
+    def posted(path):
+        return "".join(body for at, _, body in requests if at.startswith(path))
+
+    waiting = set(range(10, 30))
+    with fixed_network(), alert_receiver() as requests, Node(folder) as node:
+        node.start()
+        until("the lines have arrived", lambda: set(map(int, re.findall(r"^boiler,unit=a step=(\d+)i ", posted("/write?db=plant"), re.MULTILINE))) >= waiting)
+        until("the feed has arrived", lambda: {json.loads(line).get("values", {}).get("step") for line in posted("/feed").splitlines()} >= waiting)
+        assert {login for path, login, _ in requests if path.startswith("/write")} == {"Token of a fixture"}
+        assert [each["lost_rows"] for each in node.json("uplink")["uplinks"]] == [0, 0]
+
+
+@for_each_release("member_list")
+def member_list(folder, answers):
+    """The ring starts with its rows, and its secret lets a member that returns empty replace itself and fetch them."""
+    first, second, third = nodes = listed_nodes(folder)
+    with fixed_network(), first, second, third:
+        start_ring(nodes)
+        compare(second.connect(level=ConsistencyLevel.ALL), answers["rows"])
+        third.kill()
+        shutil.rmtree(third.data)
+        third.launch()
+        until("the member has replaced itself", lambda: third.serves() and all_up(third, 3) and all_up(first, 3))
+        compare(third.connect(), answers["rows"])  # at ONE the node reads its own copy
 
 
 if __name__ == "__main__":

@@ -210,3 +210,43 @@ def boiler_lines(part, units=4):
     return [f"boiler,hall=h{unit % 3},unit={unit} temp={1 / 3 if at % 10 == 7 else 60 + unit + at / 4},starts={at - unit * 1000}i,hours={at}u,lit={at % 3 == 0}"
             + (f',note="note {at}"' if at % 4 == 0 else "") + f" {EPOCH + at * 10}"
             for at in range(part * 10, part * 10 + 10) for unit in range(units)]
+
+
+SETUP = """revision = 2
+
+[[keyspace]]
+cql = "CREATE KEYSPACE cold WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+
+[[table]]
+cql = "CREATE TABLE cold.rooms (room text, time timestamp, value double, PRIMARY KEY (room, time)) WITH retention = {'max_age': '36500d'}"
+
+[[role]]
+name = "sensors"
+login = true
+grants = ["SELECT, MODIFY ON KEYSPACE cold"]
+
+[[token]]
+name = "kept"
+role = "sensors"
+secret = { file = "kept.token" }
+
+[[token]]
+name = "revoked"
+role = "sensors"
+secret = { file = "revoked.token" }
+
+[[tile]]
+name = "freezer"
+label = "Freezer 1"
+unit = "°C"
+keyspace = "cold"
+table = "rooms"
+columns = ["value"]
+series = [{ key = { room = "freezer" } }]
+"""
+SETUP_RULE = """
+[[mqtt_rule]]
+filter = "cold/{room}"
+keyspace = "cold"
+table = "rooms"
+"""

@@ -8,7 +8,7 @@ import urllib.request
 from members import FLAGS, Member, Ring
 from suite import BINARY, done, ringlet
 
-NEWEST_FORMAT = 4
+NEWEST_FORMAT = 5
 
 
 class InstalledMember(Member):

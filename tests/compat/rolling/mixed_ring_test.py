@@ -12,7 +12,7 @@ from mixed_load import MixedLoad
 from suite import BINARY, Node, Outcome, Skip, done, refused, ringlet, test
 
 PREVIOUS = os.environ.get("RINGLET_PREVIOUS")
-PREVIOUS_FORMAT = 3
+PREVIOUS_FORMAT = 4
 READINGS = 40  # in each step: enough for a column block
 
 

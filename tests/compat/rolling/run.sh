@@ -5,7 +5,7 @@ set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-RINGLET_PREVIOUS=$("$here/../releases/unpack.sh" d7b394f)
+RINGLET_PREVIOUS=$("$here/../releases/unpack.sh" 17eb2ff)
 export RINGLET_PREVIOUS
 python_with "$here/../python/requirements.txt" python
 PYTHONPATH=$here/.. exec "$python" -B -W ignore "$here/restart_test.py" "$@"

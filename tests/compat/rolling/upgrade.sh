@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# upgrade.sh: a ring of the real binary of release RINGLET_FROM (d7b394f) is upgraded to RINGLET_BINARY under load.
+# upgrade.sh: a ring of the real binary of release RINGLET_FROM (17eb2ff) is upgraded to RINGLET_BINARY under load.
 set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-: "${RINGLET_FROM:=d7b394f}"
+: "${RINGLET_FROM:=17eb2ff}"
 RINGLET_PREVIOUS=$("$here/../releases/build.sh" "$RINGLET_FROM")
 export RINGLET_FROM RINGLET_PREVIOUS
 python_with "$here/../python/requirements.txt" python

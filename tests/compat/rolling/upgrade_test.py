@@ -10,7 +10,7 @@ from mixed_load import MixedLoad
 from suite import BINARY, Node, done, refused, run_all, test
 
 PREVIOUS = os.environ["RINGLET_PREVIOUS"]
-PREVIOUS_FORMAT = {"c8fff28": 1, "f9065c6": 2, "d7b394f": 3}[os.environ["RINGLET_FROM"]]
+PREVIOUS_FORMAT = {"c8fff28": 1, "f9065c6": 2, "d7b394f": 3, "17eb2ff": 4}[os.environ["RINGLET_FROM"]]
 
 
 def restart_as_asked(ring, contact, *flags):

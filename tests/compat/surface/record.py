@@ -8,6 +8,7 @@ release does not support records nothing. Entries hold only what programs rely o
 """
 
 import contextlib
+import gzip
 import http.client
 import http.server
 import json
@@ -34,7 +35,7 @@ VOLATILE = re.compile(r"findings\[\]\.action\.|tasks\[\]|waiting_since_ms|troubl
                       r"|sites\[\]\.(state = \"(ok|unhealthy)|findings\[\]|newest_reading_ms:)|evaluated_ms$|\.states\.(ok|unhealthy)")
 # Paths that the binary assembles at run time, so that they are not among its strings.
 PATHS = ["/", "/metrics", "/healthz", "/readyz", "/api/v1/traces/0", "/write", "/api/v2/write", "/api/v3/write_lp", "/query", "/ping",
-         "/health", "/ready", "/api/v2/orgs", "/api/v2/buckets", "/api/v2/buckets/0", "/api/v2/query",
+         "/health", "/ready", "/livez", "/api/v1/openapi.json", "/api/v2/orgs", "/api/v2/buckets", "/api/v2/buckets/0", "/api/v2/query",
          *(f"/api/v1/{work}" for work in ("flush", "compact", "cleanup", "scrub", "upgrade", "verify", "timestamps", "repair"))]
 FLAG_VALUES = [*(f"--compaction {word}" for word in "on off true false 1 0 yes no TRUE Off y n t f enable disable 2 -1 ''".split()),
                "--telemetry=1", "--telemetry=off", "--shards +1", "--shards 0x1", "--shards ''",
@@ -86,12 +87,14 @@ def until(what, condition):
 
 @contextlib.contextmanager
 def receiver():
-    """Yields its URL, and the first body that each path has received."""
+    """Yields its URL, and the first body with content that each path has received."""
     messages = {}
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
-            messages.setdefault(self.path, self.rfile.read(int(self.headers["Content-Length"] or 0)))
+            body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+            if body := gzip.decompress(body) if self.headers["Content-Encoding"] == "gzip" else body:
+                messages.setdefault(self.path.partition("?")[0], body)
             self.send_response_only(204)
             self.end_headers()
 
@@ -486,6 +489,60 @@ class Recorder:
             self.command("hub leave --json")
             hub.command(f"site remove north --json {LOGIN}")
 
+    def use_overview_and_reports(self):
+        """Tiles, display links, reports and diagnoses, from 17eb2ff on."""
+        self.fetch("POST", "/write?db=plant&precision=s", "boiler,unit=a temp=50 1790000000\nboiler,unit=b temp=60.5 1790003600")
+        tile = {"name": "boiler", "keyspace": "plant", "table": "boiler", "columns": ["temp"]}
+        for body in ({**tile, "series": [{"key": {"series": "unit=a"}}]}, {**tile, "name": "chart", "kind": "chart", "group_by": "unit"},
+                     {"name": "boiler", "unit": "C", "change": True}, tile):
+            self.request("POST", "/api/v1/overview/tiles", body)
+        until("the tiles are read", lambda: all(each["read_ms"] for each in self.get("/api/v1/overview")["tiles"]))
+        token = self.request("POST", "/api/v1/overview/links", {"name": "hall"})["token"]
+        self.request("POST", "/api/v1/overview/display", {"token": token}, shown_body="TOKEN")
+        for method, path, body in (
+                ("GET", "overview", None), ("GET", "overview/tiles", None), ("GET", "overview/links", None), ("DELETE", "overview/links", {"name": "hall"}),
+                ("POST", "overview/display", {"token": "wrong"}), ("DELETE", "overview/tiles", {"name": "chart"}), ("GET", "diagnosis", None),
+                ("GET", "schema?keyspace=plant&tables=boiler", None), ("POST", "health/dismiss", {"code": "nonsense"})):
+            self.request(method, f"/api/v1/{path}", body)
+        for path in ("/livez", "/api/v1/openapi.json"):
+            self.entries.add(f"status `GET {path}` {self.fetch('GET', path)[0].status}")
+        body = '{"keyspace":"plant","table":"boiler","from":"2026-09-21","to":"2026-09-23"}'
+        self.entries.add(f"output `POST /api/v1/report {body}` {json.dumps(self.fetch('POST', '/api/v1/report', body)[1].decode())}")
+        self.command("report plant.boiler --from 2026-09-21 --to 2026-09-22 --every 12h --aggregate max --time-zone Europe/Berlin", output=True)
+        for line in ("report plant.missing --month last", "diagnose --json", "status --dismiss nonsense"):
+            self.command(line)
+
+    def use_sources_and_setups(self):
+        """MQTT sources, uplinks to a URL, setup files and roles, from 17eb2ff on. Nothing listens at the broker's port."""
+        broker = f"mqtt://127.0.0.1:{free_port()}"
+        self.command(f"mqtt source add plant --url {broker}", shown="mqtt source add plant --url URL")
+        for line in ("pause plant", "set plant --client-id mine --protocol 5", "list", "remove missing"):
+            self.command(f"mqtt source {line} --json")
+        self.request("POST", "/api/v1/mqtt/sources/change", {"name": "plant", "client_id": "other"})
+        self.request("GET", "/api/v1/mqtt/sources")
+        self.read_metrics()
+        self.request("DELETE", "/api/v1/mqtt/sources", {"name": "plant"})
+        with receiver() as (url, messages):
+            for form in ("json", "line-protocol"):
+                line = f"uplink add {form[:4]} --to URL/{form} --format {form} --table plant.boiler"
+                self.command(line.replace("URL", url), shown=line)
+            self.fetch("POST", "/write?db=plant&precision=s", "boiler,unit=a temp=51.5 1790000060")
+            until("both have posted the point", lambda: len(messages) == 2)
+            self.add_json("`change feed`", json.loads(messages["/json"].splitlines()[-1]))
+            self.entries.add(f"output `uplink as line protocol` {json.dumps(messages['/line-protocol'].decode())}")
+            for name in ("json", "line"):
+                self.command(f"uplink remove {name}")
+        setup = '[[alert]]\nname = "health"\nkind = "health"\n'
+        (self.folder / "setup.toml").write_text(setup)
+        for line in ("apply setup.toml --dry-run --json", "apply setup.toml --prune --json", "apply rows.csv", "export --json", "token"):
+            self.command(f"setup {line}")
+        self.request("GET", "/api/v1/setup")
+        self.request("POST", "/api/v1/setup", {"file": setup, "dry_run": True})
+        self.command("backup now --to /proc/self/cwd/elsewhere --name now --json")
+        for line in ("claim --new-password-file password", f"add app --new-password-file password {LOGIN}", f"list --json {LOGIN}",
+                     f"remove app {LOGIN}", f"remove missing {LOGIN}"):
+            self.command(f"role {line}")
+
     def roll_out(self):
         (self.folder / "update").write_bytes(unsigned_update())
         for line in ("offer update --sites south --max-failed 20", "list", "stop", "resume", "remove", "offer rows.csv --share 1"):
@@ -521,6 +578,10 @@ def record(binary):
                 recorder.use_devices_and_uploads()
                 recorder.use_alerts()
                 recorder.use_hub()
+        if "setup" in recorder.flags:
+            with recorder.node("plant"):
+                recorder.use_overview_and_reports()
+                recorder.use_sources_and_setups()
         return recorder.entries
 
 
