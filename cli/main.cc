@@ -73,7 +73,7 @@ int run(const std::vector<std::string_view>& words) {
 }  // namespace
 
 Usage usage_of(const CommandLine& line) {
-  Usage usage{"Ringlet is a Cassandra-compatible database for small machines, in one binary.",
+  Usage usage{"Ringlet stores sensor readings on small machines, and is a Cassandra-compatible database.",
               "ringlet " + std::string(build_info().version),
               {},
               {{"ringlet serve --data mydata", "start a node that accepts connections from this machine"},
@@ -85,7 +85,7 @@ Usage usage_of(const CommandLine& line) {
                     {"mqtt", "map MQTT topics to tables"},
                     {"alert", "send messages about readings, silent sensors and health"},
                     {"rollup", "aggregate a table by time window"},
-                    {"uplink", "forward writes to another cluster"},
+                    {"uplink", "forward writes to another database or to a URL"},
                     {"status", "show a node's health"},
                     {"log", "print a node's recent log lines"},
                     {"ring", "list, restart or rebalance the ring's nodes"},

@@ -155,7 +155,7 @@ def commands_page(commands: list[Json]) -> Iterator[str]:
 def configuration_page(serve: Json, sample: str) -> Iterator[str]:
     flags = {argument["names"][-1][2:]: argument for argument in serve["arguments"]}
     yield ("Each setting is both a flag of `ringlet serve` and a key in the TOML file given by `--config`. "
-           "It is also an [environment variable](containers.md#settings-from-the-environment), which overrides the file. A flag overrides both. "
+           "It is also an [environment variable](rings.md#settings-from-the-environment), which overrides the file. A flag overrides both. "
            "Settings are read at startup; an unknown or invalid one stops the node with exit code 2. "
            "`ringlet config` prints a file with all of them.")
     yield block("toml", 'data = "/var/lib/ringlet"\nmemory = "512M"   # the same as --memory 512M\ntelemetry = false')
@@ -225,7 +225,7 @@ HOST must be an IP address, `localhost`, the machine's own name or a name in `--
 
 With `--insecure-listen` and no `--http-listen`, the port is also open on the `--listen` address. Other machines can then reach only the \
 web console's files and the routes marked "yes" under Remote in the list below. Those marked "migrated" are added if the data \
-directory was migrated from the [single-node 0.1.0](upgrade-reference.md#from-010).
+directory was migrated from the [single-node 0.1.0](upgrade.md#from-010).
 
 ## Errors
 

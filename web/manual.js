@@ -1,9 +1,9 @@
 // The manual's view: a page, the table of contents, and search. It needs no login. A page is fetched when it is first opened, and all
 // pages when the user first searches.
 //
-// Addresses: #/manual, #/manual/PAGE, #/manual/PAGE/ANCHOR and #/manual?q=WORDS.
+// Addresses: #/manual, #/manual/PAGE, #/manual/PAGE/ANCHOR and #/manual?q=WORDS. Those of earlier releases lead to their present place.
 import { h, say } from "./elements.js";
-import { addressOf, contentsOf, contentsPage, search, sectionsOf, wordsOf } from "./manual_index.js";
+import { addressOf, contentsOf, contentsPage, movedTo, search, sectionsOf, wordsOf } from "./manual_index.js";
 import { idOf, render } from "./manual_render.js";
 import { parse, textOf } from "./markdown.js";
 
@@ -15,18 +15,32 @@ const timeoutMs = 10000,
 /** @type {Map<string, Promise<Branch[]>>} */
 const pages = new Map();
 
+/** @param {string} file */
+const download = (file) =>
+  fetch(`docs/${file}`, { signal: AbortSignal.timeout(timeoutMs) })
+    .then((response) => (response.ok ? response.text() : Promise.reject(new Error(`HTTP status ${response.status}`))))
+    .catch(() => {
+      throw new Error("The manual could not be loaded from the node. `ringlet manual` prints it in a terminal.");
+    });
+
 /** A failed request is not cached, so the next use retries it. @param {string} name */
 function load(name) {
   const page =
     pages.get(name) ??
-    fetch(`docs/${name}.md`, { signal: AbortSignal.timeout(timeoutMs) })
-      .then((response) => (response.ok ? response.text() : Promise.reject(new Error(`HTTP status ${response.status}`))))
-      .then(parse, () => {
-        pages.delete(name);
-        throw new Error("The manual could not be loaded from the node. `ringlet manual` prints it in a terminal.");
-      });
+    download(`${name}.md`).then(parse, (error) => {
+      pages.delete(name);
+      throw error;
+    });
   pages.set(name, page);
   return page;
+}
+
+/** Follows an address from an earlier release to its present place. @param {string} name @param {string} anchor @param {Entry[]} entries */
+async function placeOf(name, anchor, entries) {
+  const isPage = name === contentsPage || entries.some((entry) => entry.name === name);
+  if (isPage && (!anchor || (await load(name)).some((block) => block.id === anchor))) return { name, anchor };
+  const moves = await download("moved.txt");
+  return movedTo(moves, name, anchor) ?? movedTo(moves, name, "") ?? { name, anchor };
 }
 
 /** @param {ReturnType<typeof contentsOf>} groups @param {string} current */
@@ -123,10 +137,11 @@ async function scrollInto(article, anchor) {
 /** @param {string} path the address after "#/manual", decoded */
 export async function manualView(path) {
   const query = path.startsWith("?q=") ? path.slice(3) : "",
-    [page, anchor = ""] = path.startsWith("?") ? [] : path.split(/[/#]/),
-    name = page?.replace(/\.md$/, "") || contentsPage;
+    [page, section = ""] = path.startsWith("?") ? [] : path.split(/[/#]/),
+    asked = page?.replace(/\.md$/, "") || contentsPage;
   const groups = contentsOf(await load(contentsPage)),
     entries = groups.flatMap((group) => group.entries),
+    { name, anchor } = await placeOf(asked, section, entries),
     content = await pageOf(name, entries);
   const article = h("article", {}, query.trim() ? await resultsOf(query, entries) : content);
   const field = h("input", {
@@ -168,6 +183,7 @@ export async function manualView(path) {
     element: h("div", { class: "manual", onclick: beforeLeaving }, side, article),
     title: entries.find((entry) => entry.name === name)?.title,
     arrived: () => {
+      if (name !== asked || anchor !== section) history.replaceState(history.state, "", addressOf(name, anchor));
       const current = contents.querySelector("[aria-current]");
       if (current instanceof HTMLElement) contents.scrollTop = current.offsetTop - contents.clientHeight / 2;
       void scrollInto(article, anchor);

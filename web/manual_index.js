@@ -7,7 +7,7 @@ import { isHeading, textOf } from "./markdown.js";
 /** @typedef {{ page: string, pageTitle: string, anchor: string, title: string, text: string }} Section */
 
 export const contentsPage = "README";
-const referencePages = ["commands", "http-api"]; // they repeat the same flags and fields in many sections
+const referencePages = ["commands", "http-api", "specification"]; // search ranks the guides above them
 const resultsMax = 30,
   excerptBefore = 60,
   excerptLength = 220;
@@ -25,6 +25,18 @@ export function resolve(href, page) {
   if (/^[\w-]+\.(svg|png)$/.test(href)) return `docs/${href}`;
   const target = /^(?:([\w-]+)\.md)?(?:#(.*))?$/.exec(href);
   return target && addressOf(target[1] ?? page, target[2]);
+}
+
+/**
+ * The present page and anchor of a former page or section; null if it has not moved.
+ * @param {string} moves the text of docs/moved.txt @param {string} page @param {string} anchor
+ */
+export function movedTo(moves, page, anchor) {
+  const start = anchor ? `${page}#${anchor} ` : `${page} `,
+    line = moves.split("\n").find((one) => one.startsWith(start));
+  if (!line) return null;
+  const [name = "", section = ""] = line.slice(start.length).split("#");
+  return { name, anchor: section };
 }
 
 /** @param {Tree} tree @returns {Branch[]} */

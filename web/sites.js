@@ -448,7 +448,7 @@ export async function sitesView() {
     title,
     lead,
     button("Invite a site…", () => invite({ keyspaces: list.keyspaces() }), "main"),
-    link("manual/fleet", { class: "button" }, "Read more"),
+    link("manual/hub", { class: "button" }, "Read more"),
   );
   return {
     element: h("div", {}, top, sites.failure, review, list.element, rollouts.element, hub.element),

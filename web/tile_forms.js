@@ -190,7 +190,7 @@ export async function displayLinksDialog() {
       "p",
       {},
       "Anybody who has a link sees all tiles, and nothing else, without a login. ",
-      link("manual/overview/put-it-on-a-wall", { target: "_blank" }, "Read more"),
+      link("manual/console/put-it-on-a-wall", { target: "_blank" }, "Read more"),
     ),
     /** @type {{ state?: string }} */ (live.me).state === "open" &&
       h(

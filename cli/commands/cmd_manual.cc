@@ -63,13 +63,14 @@ std::vector<ManualMatch> search_manual(const std::string& phrase) {
   for (const std::string& name : http::manual_pages()) {
     const std::string page = page_for_reading(name).value_or("");
     const std::vector<http::ManualSection> sections = http::sections_of(page);
+    const size_t weight = name == "specification" || name == "commands" || name == "http-api" ? 1 : 2;  // guides first
     for (size_t i = 0; i < sections.size(); ++i) {
       const std::string_view text = sections[i].text, heading = text.substr(0, text.find('\n'));
       const std::string_view title = heading.substr(heading.find(' ') + 1);
       const size_t own =
           i + 1 < sections.size() ? static_cast<size_t>(sections[i + 1].text.data() - text.data()) : text.size();
       const bool has_that_title = sections[i].anchor == anchor;
-      const size_t points = points_of(lower_case(title), lower_case(text.substr(0, own)), wanted);
+      const size_t points = points_of(lower_case(title), lower_case(text.substr(0, own)), wanted) * weight;
       if (points == 0 && !has_that_title) continue;
       matches.push_back({i == 0 ? name : name + " " + sections[i].anchor, std::string(title), std::string(text), points,
                          has_that_title});
@@ -98,6 +99,16 @@ int show_matches(std::span<const ManualMatch> matches, const std::string& phrase
   return print(text);
 }
 
+int show_moved(const http::ManualPlace& place) {
+  const std::string page = page_for_reading(place.page).value_or("");
+  const std::vector<http::ManualSection> sections = http::sections_of(page);
+  const auto section = std::ranges::find(sections, place.anchor, &http::ManualSection::anchor);
+  std::string text(section == sections.end() ? std::string_view(page) : section->text);
+  if (!text.ends_with("\n\n")) text += "\n";
+  return print(text + "This is now at `ringlet manual " + place.page + (place.anchor.empty() ? "" : " ") +
+               place.anchor + "`.\n");
+}
+
 int show(Topic topic) {
   std::string section;
   for (const std::string& word : topic.words) section += (section.empty() ? "" : " ") + word;
@@ -114,6 +125,7 @@ int show(Topic topic) {
       anchors += (anchors.empty() ? "" : ", ") + one.anchor;
     }
   }
+  if (const auto place = http::moved_to(topic.page, anchor_for(section))) return show_moved(*place);
   const std::string phrase = section.empty() ? topic.page : topic.page + " " + section;
   const std::vector<ManualMatch> matches = search_manual(phrase);
   const bool is_title = !matches.empty() && matches.front().has_that_title;  // one that starts with the name of a page

@@ -95,7 +95,7 @@ constexpr SqlHabit kSqlHabits[] = {
      },
      "use DESCRIBE TABLES, DESCRIBE KEYSPACES or DESCRIBE TABLE name"},
     {[](Failed s) { return s.is_syntax_error() && s.begins({"SELECT"}) && s.has({"JOIN"}); },
-     "CQL has no JOIN: store the data together, or query each table; see `ringlet manual from-sql`"},
+     "CQL has no JOIN: store the data together, or query each table; see `ringlet manual queries from-sql`"},
     {[](Failed s) { return s.is_syntax_error() && s.has({"WHERE"}) && s.has({"OR"}); },
      "CQL has no OR: use column IN ('a', 'b') for one column, or run several queries"},
     {[](Failed s) { return s.says("input ',' expecting") && s.has({"VALUES"}) && s.has({")", ",", "("}); },
@@ -105,7 +105,7 @@ constexpr SqlHabit kSqlHabits[] = {
               (s.calls("DATE_TRUNC") || s.calls("TIME_BUCKET") || s.calls("DATE_BIN"));
      },
      "use floor(ts, 1h) to round a time down, and GROUP BY the partition key and floor(ts, 1h); see `ringlet manual "
-     "time-series`"},
+     "queries aggregate-by-time`"},
     {[](Failed s) {
        return s.says("between now() and") || (s.says("system.now (type timeuuid)") && s.says("(type timestamp)")) ||
               (s.is_syntax_error() && s.has({"INTERVAL", "'"}));
@@ -116,14 +116,14 @@ constexpr SqlHabit kSqlHabits[] = {
     {[](Failed s) { return s.says("Unknown type") && (s.says(".datetime ") || s.says(".timestamptz ")); },
      "the type for a date with a time is timestamp"},
     {[](Failed s) { return s.says("No PRIMARY KEY"); },
-     "every table needs a key, such as PRIMARY KEY (sensor, ts); see `ringlet manual from-sql`"},
+     "every table needs a key, such as PRIMARY KEY (sensor, ts); see `ringlet manual queries from-sql`"},
     {[](Failed s) { return s.has({"GROUP", "BY"}) && s.complains_of_alias(); },
      "an alias in GROUP BY needs ALLOW FILTERING: add that, or repeat the expression, as in GROUP BY sensor, floor(ts, "
      "1h)"},
     {[](Failed s) { return s.says("Group by "); },
      "add ALLOW FILTERING to group by any columns; without it, GROUP BY takes primary key columns in order, starting "
      "with the partition key, as in GROUP BY sensor, floor(ts, "
-     "1h); see `ringlet manual time-series`"},
+     "1h); see `ringlet manual queries aggregate-by-time`"},
     {[](Failed s) {
        return s.is_syntax_error() &&
               (s.has_duration_after({"DEFAULT_TIME_TO_LIVE", "="}) || s.has_duration_after({"TTL"}));

@@ -61,10 +61,10 @@ constexpr const char* kEnd =
 }  // namespace
 
 std::string man_page(const Usage& usage) {
-  std::string out = ".TH RINGLET 1 \"\" \"" + escaped(usage.version) + "\" \"Ringlet\"\n.SH NAME\nringlet \\- " +
-                    "a Cassandra\\-compatible database for small machines\n.SH SYNOPSIS\n" +
-                    "\\fBringlet\\fR \\fICOMMAND\\fR [\\fIARGUMENTS\\fR]\n.SH DESCRIPTION\n" + escaped(usage.help) +
-                    "\n";
+  std::string out =
+      ".TH RINGLET 1 \"\" \"" + escaped(usage.version) + "\" \"Ringlet\"\n.SH NAME\nringlet \\- " +
+      "a store for sensor readings on small machines, and a Cassandra\\-compatible database\n.SH SYNOPSIS\n" +
+      "\\fBringlet\\fR \\fICOMMAND\\fR [\\fIARGUMENTS\\fR]\n.SH DESCRIPTION\n" + escaped(usage.help) + "\n";
   append_examples(usage.examples, out);
   out += ".SH COMMANDS\n";
   for (const VerbUsage& verb : usage.verbs) {

@@ -87,7 +87,7 @@ std::string warning_about(const Json& uplinks) {
          "  4. Run `ringlet clock repair` here.\n"
          "  5. Run `ringlet uplink copy NAME`, and check with `ringlet compare`.\n"
          "If step 4 came first, do steps 1 to 3, then export the tables here and import\n"
-         "them again. See `ringlet manual timestamps`.";
+         "them again. See `ringlet manual specification tables-with-an-uplink`.";
 }
 
 // The uplinks are listed only on request, because that waits for the tables' locks.

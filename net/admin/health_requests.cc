@@ -163,7 +163,8 @@ void add_health_requests(Routes& routes, Reporter& reporter, HealthMonitor& moni
                    "`action`. `sites_unhealthy` has up to 100 `causes`, each with `subject`, `code`, `level` and the "
                    "site's untrusted `text`."),
       [&](const Call&, const Identity& who) { return show_health(reporter, who); });
-  routes.add(RouteSpec("GET", "/api/v1/diagnosis", Need::administrator, "Returns the node's [diagnosis](diagnose.md).")
+  routes.add(RouteSpec("GET", "/api/v1/diagnosis", Need::administrator,
+                       "Returns the node's [diagnosis](monitoring.md#diagnose-a-node).")
                  .returns("`report`, a text of at most 64 KiB."),
              [&](const Request&) { return show_diagnosis(node); });
   routes.add_for_caller(RouteSpec("POST", "/api/v1/health/dismiss", Need::administrator,

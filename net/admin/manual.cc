@@ -60,6 +60,18 @@ std::optional<std::string> manual_page(std::string_view name) {
   return file == nullptr ? std::nullopt : std::optional(file->content());
 }
 
+std::optional<ManualPlace> moved_to(std::string_view page, std::string_view anchor) {
+  if (page.ends_with(kExtension)) page.remove_suffix(kExtension.size());
+  const std::string moves = manual_file("moved.txt")->content();
+  const std::string start = "\n" + std::string(page) + (anchor.empty() ? "" : "#") + std::string(anchor) + " ";
+  const size_t found = moves.find(start);
+  if (found == std::string::npos) return std::nullopt;
+  const size_t begin = found + start.size();
+  const std::string place = moves.substr(begin, moves.find('\n', begin) - begin);
+  const size_t mark = place.find('#');
+  return ManualPlace{place.substr(0, mark), mark == std::string::npos ? "" : place.substr(mark + 1)};
+}
+
 std::vector<ManualSection> sections_of(std::string_view markdown) {
   const std::vector<Heading> headings = headings_of(markdown);
   std::vector<ManualSection> sections;

@@ -17,6 +17,12 @@ const EmbeddedFile* manual_file(std::string_view name);  // "cluster.md"; null i
 std::vector<std::string> manual_pages();                 // names without ".md"
 std::optional<std::string> manual_page(std::string_view name);
 
+// Where a former page, or a former section of any page, is now (web/docs/moved.txt). An empty anchor means the whole page.
+struct ManualPlace {
+  std::string page, anchor;
+};
+std::optional<ManualPlace> moved_to(std::string_view page, std::string_view anchor);
+
 struct ManualSection {
   std::string anchor;
   std::string_view text;  // from its heading to the next heading of the same or a higher level

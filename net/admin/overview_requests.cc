@@ -171,7 +171,8 @@ void add_overview_requests(Routes& routes, Node& node) {
                                  "not fit the schema."));
   add(act_on_tiles, new_tile_spec());
   add(show_overview,
-      RouteSpec("GET", "/api/v1/overview", Need::login, "Returns what the [Overview](overview.md) shows to the caller.")
+      RouteSpec("GET", "/api/v1/overview", Need::login,
+                "Returns what the [Overview](console.md#show-the-plant-on-one-page) shows to the caller.")
           .responds(field::object(kOverviewShape))
           .returns(
               "`now_ms` and `tiles`, each with `name`, `label`, `unit`, `read_ms` (null until it has been read), "

@@ -217,7 +217,7 @@ void add_ring_requests(Routes& routes, Node& node) {
                  .returns("The same as GET, with a `warning` if some sites have not reported which nodes they know."),
              [&node](const Call& call) { return let_go(call, node); });
   routes.add(RouteSpec("POST", "/api/v1/ring/rebalance", Need::administrator,
-                       "Starts to [even out](cluster.md#rebalance-a-ring) the nodes' shares of the rows.")
+                       "Starts to [even out](rings.md#rebalance-a-ring) the nodes' shares of the rows.")
                  .field("cancel", field::boolean, "Stop the rebalance instead. Completed moves are not undone.")
                  .example(R"({"cancel": true})")
                  .strict()

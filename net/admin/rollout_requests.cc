@@ -133,7 +133,8 @@ void add_rollout_requests(Routes& routes, Node& node) {
         spec, [&node, work](const Call& call, const Identity& who) { return rollout_response(work(call, node, who)); });
   };
   add(RouteSpec("GET", "/api/v1/rollouts", Need::login,
-                "Lists the [updates](gateway.md#update-from-a-hub) and [setups](fleet-setup.md) that this hub offers.")
+                "Lists the [updates](gateway.md#update-from-a-hub) and [setups](setup.md#set-up-sites-from-the-hub) "
+                "that this hub offers.")
           .responds(field::object(kRolloutsShape))
           .returns("`rollouts`, each with `board`, `version`, `id`, `bytes`, `share`, `listed`, `max_failed`, "
                    "`silent_s`, `stopped` (why, or empty), `counts` by state, and `sites`, worst first. A site has "

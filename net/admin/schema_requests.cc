@@ -145,7 +145,8 @@ Task<Response> show_schema(Node& node, const Call& call, const Identity& who) {
 void add_schema_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/schema", Need::login,
-                "Lists tables with their columns and the [description of their readings](series.md).")
+                "Lists tables with their columns and the [description of their "
+                "readings](languages.md#series-tags-and-fields).")
           .parameter("keyspace", field::string, "Only the tables of this keyspace.")
           .parameter("tables", field::string, "Only the tables with these names, separated by commas.")
           .parameter("from", field::string, "`next` of the previous page.")

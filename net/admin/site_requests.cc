@@ -233,7 +233,7 @@ Task<Response> answer_hub(const Call& call, HubClient* client) {
 }  // namespace
 
 void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keeper) {
-  routes.add(RouteSpec("GET", "/api/v1/sites", Need::administrator, "Lists a hub's [sites](fleet.md), worst first.")
+  routes.add(RouteSpec("GET", "/api/v1/sites", Need::administrator, "Lists a hub's [sites](hub.md), worst first.")
                  .parameter("find", field::string, "Part of the name.")
                  .parameter("count", field::integer, "The most sites to return.")
                  .responds(field::object(kSitesShape))
@@ -264,7 +264,7 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
           .returns("For `invite`: `name`, `token`, `expires_ms` and `addresses`."),
       [&node, &keeper](const Call& call) { return change_sites(call, node, keeper); });
   routes.add(RouteSpec("GET", "/api/v1/sites/diagnosis", Need::administrator,
-                       "Returns the last [diagnosis](diagnose.md) that a site has sent.")
+                       "Returns the last [diagnosis](monitoring.md#diagnose-a-node) that a site has sent.")
                  .parameter("name", field::string.required(), "The site.")
                  .returns("`waiting` (a request is open), `received_ms` (null without a report) and `report`, which is "
                           "untrusted text."),

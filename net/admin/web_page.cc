@@ -37,8 +37,10 @@ Task<Response> show(const EmbeddedFile& file, const Request& request) {
 
 Task<Response> show_manual(const Request& request) {
   const bool has_name = request.path.size() > kManualPath.size();
-  const EmbeddedFile* file =
-      manual_file(has_name ? request.path.substr(kManualPath.size()) : std::string(kManualContents) + ".md");
+  const std::string name = has_name ? request.path.substr(kManualPath.size()) : std::string(kManualContents) + ".md";
+  const EmbeddedFile* file = manual_file(name);
+  if (file == nullptr && name.ends_with(".md"))
+    if (const auto place = moved_to(name, "")) file = manual_file(place->page + ".md");
   if (file == nullptr) co_return refuse(404, "the manual has no such file; /docs lists its pages");
   Response response = file_response(*file, request);
   response.headers.emplace_back("Cache-Control", "no-cache");

@@ -1,7 +1,7 @@
 """A node's peak memory, as its --memory budget and its health count it.
 
 Linux also maps code that does not run, in amounts that depend on its page cache, and drops those pages when a cgroup needs them.
-The budget therefore counts at most 12 MiB of code (web/docs/storage-reference.md), and all other memory in full."""
+The budget therefore counts at most 12 MiB of code (web/docs/specification.md), and all other memory in full."""
 
 from pathlib import Path
 

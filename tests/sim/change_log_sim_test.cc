@@ -1,4 +1,4 @@
-// A table WITH cdc, and a consumer that follows its log by a cursor for each stream, as web/docs/cdc.md describes.
+// A table WITH cdc, and a consumer that follows its log by a cursor for each stream, as web/docs/indexes.md#change-data-capture describes.
 #include <doctest/doctest.h>
 
 #include <map>

@@ -70,5 +70,5 @@ endfunction()
 
 function(embed_web target)
   embed_files(${target} console_files "" web/*.html web/*.js web/*.css web/*.svg web/*.txt web/*.woff2)
-  embed_files(${target} manual_files docs web/docs/*.md web/docs/*.svg web/docs/sensor-*.png)  # console.png is only for the README
+  embed_files(${target} manual_files docs web/docs/*.md web/docs/*.txt web/docs/*.svg web/docs/sensor-*.png)  # console.png is only for the README
 endfunction()

@@ -35,7 +35,7 @@ Depends: passwd, init-system-helpers
 Recommends: ca-certificates
 Section: database
 Priority: optional
-Description: Cassandra-compatible database for servers and gateways
+Description: store for sensor readings, and Cassandra-compatible database
  One static binary with storage engine, TLS, web console and command line.
  Cassandra's drivers and cqlsh work with it unmodified.
 CONTROL

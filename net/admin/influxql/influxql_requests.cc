@@ -364,7 +364,7 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
                                    Queue{pace, QueryPlaces(node.memory_plan().request_bytes * node.info().shards)})](
                            const Request& request, const Identity& who) { return query(node, *queue, request, who); };
   routes.add_for_caller(
-      RouteSpec("GET", "/query", Need::login, "Reads with [InfluxQL](influxql.md), as InfluxDB 1 does.")
+      RouteSpec("GET", "/query", Need::login, "Reads with [InfluxQL](languages.md#influxql), as InfluxDB 1 does.")
           .parameter("q", field::string, "Statements, separated by `;`.")
           .parameter("db", field::string, "The keyspace.")
           .parameter("rp", field::string, "A retention policy.")
@@ -388,10 +388,10 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
   routes.add_for_caller(
       RouteSpec("POST", "/query", Need::login,
                 "The same, and deletes points, creates keyspaces or sets their retention.")
-          .parameter(
-              "q", field::string,
-              "Also [`DELETE`, `DROP SERIES` and `DROP MEASUREMENT`](influxql-delete.md), `CREATE DATABASE`, and "
-              "`CREATE` or `ALTER RETENTION POLICY`. Parameters may be fields of a form in the body.")
+          .parameter("q", field::string,
+                     "Also [`DELETE`, `DROP SERIES` and `DROP MEASUREMENT`](corrections.md#delete-with-influxql), "
+                     "`CREATE DATABASE`, and "
+                     "`CREATE` or `ALTER RETENTION POLICY`. Parameters may be fields of a form in the body.")
           .parses_own_input()
           .succeeds_with({{200}, {200, "text/csv"}})
           .returns("`results`.")

@@ -161,7 +161,7 @@ Status read_setup_section(const std::string& name, const toml::node& node, Setup
     const std::string shown = name.substr(0, 40), meant = nearest(shown, known);
     return error_in_line(
         line, "a setup file has no \"" + shown +
-                  "\": " + (meant.empty() ? "see `ringlet manual setup-file`" : "did you mean \"" + meant + "\"?"));
+                  "\": " + (meant.empty() ? "see `ringlet manual setup sections`" : "did you mean \"" + meant + "\"?"));
   }
   if (!node.is_array_of_tables()) return error_in_line(line, "begin each " + name + " with the line [[" + name + "]]");
   for (const toml::node& one : *node.as_array()) {

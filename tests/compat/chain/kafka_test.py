@@ -42,7 +42,7 @@ class Telegraf(Program):
         self.kafka = kafka
 
     def command(self) -> list[str]:
-        text = (ROOT / "web/docs/change-feed.md").read_text().split("```toml")[1].split("```")[0]
+        text = (ROOT / "web/docs/uplinks.md").read_text().split("```toml")[1].split("```")[0]
         text = text.replace(":8186", f":{self.port}").replace("kafka.example.com:9092", f"127.0.0.1:{self.kafka.port}")
         return ["telegraf", "--config", self.settings(text.replace("/var/lib/telegraf", str(self.folder)))]
 

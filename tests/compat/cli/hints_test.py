@@ -1,11 +1,12 @@
 """What leads a new user from a mistake to the next step: hints for SQL, the manual's search, and errors of usage. Run by cli_test.py."""
 
 import pathlib
+import re
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from suite import BINARY, HOST, HTTP_PORT, PORT, Folder, Node, done, refused, ringlet, test  # noqa: E402
+from suite import BINARY, HOST, HTTP_PORT, PORT, ROOT, Folder, Node, done, refused, ringlet, test  # noqa: E402
 
 INSERT = "INSERT INTO r (sensor, ts, value) VALUES "
 HABITS = [
@@ -15,7 +16,7 @@ HABITS = [
     ('SELECT * FROM r WHERE sensor = "a"', "single quotes"),
     (INSERT + '("a", 0, 1)', "single quotes"),
     ("SELECT * FROM r WHERE sensor = 'a' or sensor = 'b'", "IN ('a', 'b')"),
-    ("SELECT * FROM r a JOIN s b ON a.x = b.x", "ringlet manual from-sql"),
+    ("SELECT * FROM r a JOIN s b ON a.x = b.x", "ringlet manual queries from-sql"),
     (INSERT + "('a', 0, 1), ('b', 0, 1)", "one INSERT for each row"),
     ("SELECT * FROM r WHERE sensor = 'a' AND ts > now() - 1h", "currentTimestamp() - 1h"),
     ("SELECT * FROM r WHERE sensor = 'a' AND ts > NOW() - INTERVAL '1 hour'", "currentTimestamp() - 1h"),
@@ -49,11 +50,11 @@ def sql_habits():
 @test
 def manual_search():
     """The manual is found by a section's title and by the words that users search for, and it prints no comments."""
-    for words, section in (("expire old", "time-series expire-old-readings"), ("forgot password", "security recover-a-lost-password"),
-                           ("Firewall", "install ports-and-firewall"), ("size limit", "storage set-a-size-limit")):
+    for words, section in (("expire old", "retention expire-old-readings"), ("forgot password", "security recover-a-lost-password"),
+                           ("Firewall", "install ports-and-firewall"), ("size limit", "retention set-a-size-limit-for-the-disk")):
         assert f"ringlet manual {section} " in done(ringlet("manual", *words.split())).out, words
         done(ringlet("manual", *section.split()))
-    assert done(ringlet("manual", "retention")).out.startswith("# Retention\n")
+    assert done(ringlet("manual", "retention")).out.startswith("# Keep the disk from filling\n")
     assert done(ringlet("manual", "disk_full")).out.startswith("## disk_full\n")
     for words in (["storage", "When the disk is full"], ["storage", "when", "the", "disk", "is", "full"], ["When the disk is full"]):
         assert done(ringlet("manual", *words)).out.startswith("## When the disk is full\n"), words
@@ -61,6 +62,30 @@ def manual_search():
         assert "<!--" not in done(ringlet("manual", page)).out
     mistyped = ringlet("manual", "tutorail")
     assert mistyped.code == 2 and "did you mean tutorial?" in mistyped.err, mistyped
+
+
+@test
+def manual_questions():
+    """The words of users' questions find a guide first."""
+    for words, guide in (("redundancy", "cluster"), ("failover", "cluster"), ("high availability", "cluster"), ("second box", "cluster"),
+                         ("customer", "security"), ("nightly", "backup"), ("excel", "grafana")):
+        found = done(ringlet("manual", *words.split())).out
+        assert found.splitlines()[1].split()[2] == guide, found
+    assert done(ringlet("manual", "uninstall")).out.startswith("## Uninstall\n")
+
+
+@test
+def manual_former_addresses():
+    """Every page and anchor of release 0.4.0 prints that text's present section, and not a list of search results."""
+    docs = ROOT / "web/docs"
+    moves = dict(line.split() for line in (docs / "moved.txt").read_text().splitlines()[1:])
+    for page, *anchors in map(str.split, (ROOT / "tests/compat/manual/17eb2ff.txt").read_text().splitlines()):
+        for address in [page, *(f"{page}#{anchor}" for anchor in anchors)]:
+            present, _, anchor = moves.get(address, address).partition("#")
+            heading = done(ringlet("manual", address)).out.partition("\n")[0]
+            assert heading.startswith("#") and heading in (docs / f"{present}.md").read_text().splitlines(), (address, heading)
+            assert anchor.startswith(re.sub(r"[^\w -]", "", heading.lower()).strip().replace(" ", "-")) if anchor else heading.startswith("# "), (address, heading)
+    assert done(ringlet("manual", "witness")).out.endswith("This is now at `ringlet manual cluster two-boxes-and-a-witness`.\n")
 
 
 @test

@@ -1,4 +1,5 @@
 // The manual in the console: every page against a full Markdown parser, links, search, and the layout on a phone.
+import { readFileSync } from "node:fs";
 import { marked } from "marked";
 import { contentsOf, resolve, search, sectionsOf } from "./web/manual_index.js";
 import { parse } from "./web/markdown.js";
@@ -44,6 +45,47 @@ test("Every page of the manual shows what a full Markdown parser makes of it, fi
       targets.add(`#/manual/${name}/${id.replace("manual-", "")}`);
   }
   same([...links].filter((href) => !targets.has(href)), []);
+});
+
+test("Every page and anchor of release 0.4.0 opens at its present place", async () => {
+  const page = await open("/#/manual");
+  const addresses = readFileSync("web/17eb2ff.txt", "utf8").trim().split("\n").flatMap((line) => {
+    const [name, ...anchors] = line.split(" ");
+    return [name, ...anchors.map((anchor) => `${name}/${anchor}`)];
+  });
+  must(addresses.length > 900, `only ${addresses.length} addresses are listed`);
+  // The view's own lookup, without drawing a page for each address. A section must be found itself, not through its page.
+  const lost = await page.evaluate(async (all) => {
+    const script = performance.getEntriesByType("resource").map((entry) => entry.name).find((name) => name.endsWith("/manual_index.js"));
+    const [{ movedTo }, { parse: parsed }] = await Promise.all([import(script), import(new URL("markdown.js", script).href)]);
+    const text = async (file) => (await fetch(`docs/${file}`)).text(),
+      [moves, contents] = [await text("moved.txt"), await text("README.md")],
+      places = new Set();
+    for (const name of ["README", ...[...contents.matchAll(/^- \[.*?\]\(([\w-]+)\.md\)/gm)].map((found) => found[1])])
+      for (const block of [{}, ...parsed(await text(`${name}.md`))]) places.add(`${name}/${block.id ?? ""}`);
+    return all.filter((address) => {
+      const [name, anchor = ""] = address.split("/"),
+        place = movedTo(moves, name, anchor) ?? { name, anchor };
+      return !places.has(`${place.name}/${place.anchor}`);
+    });
+  }, await page.locator(".manual article h1").waitFor().then(() => addresses));
+  same(lost, []);
+  for (const [former, present, title] of [
+    ["witness", "cluster/two-boxes-and-a-witness", "Two boxes and a witness"],
+    ["storage/when-the-disk-is-full", "retention/when-the-disk-is-full", "When the disk is full"],
+    ["cluster/rebalance-a-ring", "rings/rebalance-a-ring", "Rebalance a ring"],
+  ]) {
+    await show(page, former);
+    same([await page.locator(".manual .target").textContent(), new URL(page.url()).hash], [title, `#/manual/${present}`]);
+  }
+  same(await markdownOf("witness"), await markdownOf("cluster"));
+});
+
+test("The words of users' questions find a guide first", async () => {
+  const entries = contentsOf(parse(await markdownOf("README"))).flatMap((group) => group.entries),
+    sections = (await Promise.all(entries.map(async (entry) => sectionsOf(entry, parse(await markdownOf(entry.name)))))).flat();
+  const guides = { redundancy: "cluster", failover: "cluster", "high availability": "cluster", "second box": "cluster", customer: "security", nightly: "backup", excel: "grafana", uninstall: "install" };
+  for (const [words, guide] of Object.entries(guides)) same([words, search(sections, words)[0]?.page], [words, guide]);
 });
 
 test("Markup and script addresses in a page of the manual stay text", async () => {

@@ -6,7 +6,7 @@ import { call, freePort, inspect, press, until, withNodes } from "./nodes.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
-const [, documented] = /```nginx\n([^`]+)```/.exec(readFileSync("web/reverse-proxy.md", "utf8"));
+const [, documented] = /```nginx\n([^`]+)```/.exec(readFileSync("web/security.md", "utf8"));
 const administrator = { name: "ada", password: "four words are good" };
 
 /** @type {(path: string, url: string) => string} */

@@ -18,6 +18,6 @@ python_with "$here/../alerts/requirements.txt" alerts
 export RINGLET_MAIL_PYTHON=$python RINGLET_MAIL_SERVER=$here/../alerts/mail_server.py
 mkdir -p web
 cp "$here"/*.mjs .
-cp "$root"/web/*.js "$root"/web/docs/{first-sensor,reverse-proxy}.md web/
+cp "$root"/web/*.js "$root"/web/docs/{first-sensor,security}.md "$root"/tests/compat/manual/17eb2ff.txt web/
 export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}  # for the node that is claimed
 exec node "${1:-suite.mjs}"

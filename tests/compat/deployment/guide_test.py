@@ -1,4 +1,4 @@
-"""Follows web/docs/three-servers.md, with its own code blocks. Each server has its own /etc and /var/lib; the test stands in for dpkg and systemd."""
+"""Follows "Three servers" in web/docs/rings.md, with its own code blocks. Each server has its own /etc and /var/lib; the test stands in for dpkg and systemd."""
 
 import re
 import shutil
@@ -8,7 +8,8 @@ from lan import Host, Lan, kill, new_lab, run
 from ring_client import request, wait_until
 from suite import BINARY, ROOT, ringlet, run_all, test
 
-SECRETS, SETTINGS, INSTALL, CONNECT, KEYSPACES = re.findall(r"^```\w+\n(.*?)^```$", (ROOT / "web/docs/three-servers.md").read_text(), re.M | re.S)
+GUIDE = (ROOT / "web/docs/rings.md").read_text().partition("\n## Three servers\n")[2].partition("\n## ")[0]
+SECRETS, SETTINGS, INSTALL, CONNECT, KEYSPACES = re.findall(r"^```\w+\n(.*?)^```$", GUIDE, re.M | re.S)
 [ARGUMENTS] = re.findall(r"^ExecStart=/usr/bin/ringlet (.*)", (ROOT / "toolchains/release/ringlet.service").read_text(), re.M)
 USER = 10001
 

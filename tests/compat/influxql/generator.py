@@ -1,4 +1,4 @@
-"""Seeded points and queries. It avoids the questions that InfluxDB answers by chance or wrongly, which web/docs/influxql.md lists."""
+"""Seeded points and queries. It avoids the questions that InfluxDB answers by chance or wrongly, which web/docs/languages.md lists."""
 
 import datetime
 import random

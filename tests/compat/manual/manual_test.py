@@ -13,6 +13,7 @@ from terminal import ExampleFailed, Terminal
 ROOT = Path(__file__).resolve().parents[3]
 TUTORIAL = ROOT / "web/docs/tutorial.md"
 WEBHOOK_PORTS = (8090, 9093)
+START_AGAIN = "<!-- The examples start again here. -->"
 
 
 class Webhook(BaseHTTPRequestHandler):
@@ -41,9 +42,18 @@ def preparation_for(page: Path) -> list[Step]:
     return tutorial_up_to("The examples of other pages start from here.")
 
 
-def page_works(page: Path) -> bool:
+def parts_of(page: Path) -> list[list[Step]]:
+    """The runs of examples that each begin with a fresh node. Steps keep their line numbers."""
+    parts, lines_before = [], 0
+    for text in page.read_text().split(START_AGAIN):
+        parts.append(steps_of("\n" * lines_before + text))
+        lines_before += text.count("\n")
+    return parts
+
+
+def part_works(page: Path, part: list[Step]) -> bool:
     with closing(Terminal(Path(os.environ["RINGLET_BINARY"]), Path(os.environ["RINGLET_DRIVERS"]))) as terminal:
-        for source, steps in ((TUTORIAL, preparation_for(page)), (page, steps_of(page.read_text()))):
+        for source, steps in ((TUTORIAL, preparation_for(page)), (page, part)):
             try:
                 for step in steps:
                     terminal.follow(step)
@@ -78,7 +88,7 @@ def main() -> int:
         chosen = []
     for port in WEBHOOK_PORTS if chosen else ():
         threading.Thread(target=HTTPServer(("127.0.0.1", port), Webhook).serve_forever, daemon=True).start()
-    results = [comparison_notices_differences(), *map(page_works, chosen)]
+    results = [comparison_notices_differences(), *(part_works(page, part) for page in chosen for part in parts_of(page))]
     print(f"{sum(results)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
 

@@ -35,7 +35,7 @@ WRITES = ((100, "INSERT INTO {} (p, c, v, f, m, e) VALUES (:p, :c, :text, :numbe
           (15, "DELETE FROM {} USING TIMESTAMP :at " + ROW),
           (6, "DELETE FROM {} USING TIMESTAMP :at WHERE p = :p AND c > :c AND c <= :last"),
           (1, "DELETE FROM {} USING TIMESTAMP :at WHERE p = :p"))
-# Each side gives a list's elements places of its own, so what both were told would be there twice (web/docs/migration.md).
+# Each side gives a list's elements places of its own, so what both were told would be there twice (web/docs/from-cassandra.md).
 WRITES_TO_ONE_SIDE = ((30, "UPDATE {} USING TIMESTAMP :at SET l = l + :numbers " + ROW),)
 
 

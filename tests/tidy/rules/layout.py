@@ -35,7 +35,7 @@ def check_readmes(tree):
 PATH = re.compile(r"(?<![\w./-])((?:\.ci|cli|core|firmware|net|tests|toolchains|web)/[\w./-]*)")
 
 
-MAP = "web/docs/development.md"
+MAP = "toolchains/DEVELOPMENT.md"
 
 
 def check_map(tree):
@@ -97,7 +97,7 @@ RULES = [
     Rule("every folder has a README.md", check_readmes, [{"core/cluster2/planted.cc": "\n"}, {"firmware2/planted.cc": "\n"}]),
     Rule("the docs name only what exists, and the map every top folder", check_map,
          [{"README.md": "see core/base/nowhere.cc\n"}, {MAP: "\nweb/ \nsee core/base/nowhere.cc\n"}, {MAP: "\nweb/ \n", "core/planted.cc": "\n"}],
-         {MAP: "\nweb/ the console, in web/docs\n"}),
+         {MAP: "\ntoolchains/ the scripts, and toolchains/DEVELOPMENT.md\n"}),
     Rule("the index of formats tells their versions", check_formats,
          [{"core/FORMATS.md": "| a | b | 7 | `core/planted.h` |\n", "core/planted.h": "// A, version 8\n"},
           {"core/FORMATS.md": "| a | 7 | `core/nowhere.h` |\n"}]),

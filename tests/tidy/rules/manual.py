@@ -1,4 +1,4 @@
-"""The manual holds together: links lead somewhere, every page is in the table of contents, and the README and task pages stay short."""
+"""The manual holds together: links lead somewhere, every page is in the table of contents, the addresses of released pages resolve, and the README stays short."""
 
 import posixpath
 import re
@@ -7,9 +7,10 @@ from collections import Counter
 from tree import Rule, Tree
 
 README_WORDS_MAX = 900
-TASK_WORDS_MAX = 900  # the aim is about 800
 CONTENTS = "web/docs/README.md"
 TROUBLESHOOTING = "web/docs/troubleshooting.md"
+MOVED = "web/docs/moved.txt"
+RELEASED = "tests/compat/manual/17eb2ff.txt"  # each line has a page of that commit, and its anchors
 
 FENCED = re.compile(r"^ *```.*?^ *```", re.MULTILINE | re.DOTALL)
 INLINE_CODE = re.compile(r"`[^`\n]*`")
@@ -61,17 +62,22 @@ def check_readme_length(tree: Tree) -> list[str]:
     return [f"README.md:1: {words} words: move the details to web/docs"] if words > README_WORDS_MAX else []
 
 
-def prose_words(text: str) -> int:
-    """Tables count, but commands and their output do not: the limit must never be a reason to cut an example."""
-    return sum(any(map(str.isalnum, word)) for word in without_blocks(text).split())
+def check_former_addresses(tree: Tree) -> list[str]:
+    anchors_by_page = {posixpath.basename(path).removesuffix(".md"): anchors_of(tree.texts[path] or "") for path in tree.paths(".md", under="web/docs/")}
 
+    def exists(address: str) -> bool:
+        page, _, anchor = address.partition("#")
+        return page in anchors_by_page and (not anchor or anchor in anchors_by_page[page])
 
-def check_task_lengths(tree: Tree) -> list[str]:
-    """The task pages are those that the table of contents lists before its section Reference."""
-    tasks = (tree.texts.get(CONTENTS) or "").partition("\n## Reference\n")[0]
-    pages = sorted({f"web/docs/{name}" for name in LINK.findall(tasks)})
-    return [f"{page}:1: {words} words of prose: keep the reasons, and move rare cases to a reference page" for page in pages
-            if (words := prose_words(tree.texts.get(page) or "")) > TASK_WORDS_MAX]
+    lines = [line.split() for line in (tree.texts.get(MOVED) or "").splitlines() if not line.startswith("#")]
+    moves = dict(line for line in lines if len(line) == 2)
+    found = [f"{MOVED}:1: '{' '.join(line)}' is not a former and a present address" for line in lines if len(line) != 2]
+    found += [f"{MOVED}:1: {old} leads to {new}, which does not exist" for old, new in moves.items() if not exists(new)]
+    found += [f"{MOVED}:1: {old} exists, so remove its line" for old in moves if exists(old)]
+    for page, *anchors in map(str.split, (tree.texts.get(RELEASED) or "").splitlines()):
+        found += [f"{MOVED}:1: the released address {old} needs a line '{old} PAGE#ANCHOR'"
+                  for old in [page, *(f"{page}#{anchor}" for anchor in anchors)] if old not in moves and not exists(old)]
+    return found
 
 
 def check_findings(tree: Tree) -> list[str]:
@@ -92,10 +98,10 @@ RULES = [
          {"web/docs/a.md": "\n", CONTENTS: "- [A](a.md): a page.\n"}),
     Rule(f"README.md has at most {README_WORDS_MAX} words", check_readme_length, [{"README.md": "word " * (README_WORDS_MAX + 1)}],
          {"README.md": "word " * README_WORDS_MAX}),
-    Rule(f"a task page of the manual has at most {TASK_WORDS_MAX} words of prose", check_task_lengths,
-         [{CONTENTS: "- [A](a.md): a task.\n", "web/docs/a.md": "word " * (TASK_WORDS_MAX + 1)}],
-         {CONTENTS: "- [A](a.md): a task.\n## Reference\n- [B](b.md): rules.\n", "web/docs/b.md": "word " * (TASK_WORDS_MAX + 1),
-          "web/docs/a.md": "| word " * TASK_WORDS_MAX + "\n```\noutput\n```\n"}),
+    Rule("every released page and anchor of the manual still resolves", check_former_addresses,
+         [{RELEASED: "a\n"}, {RELEASED: "a one\n", "web/docs/a.md": "# Two\n"}, {MOVED: "a b#one\n", "web/docs/b.md": "# Two\n"},
+          {MOVED: "b b#two\n", "web/docs/b.md": "# Two\n"}, {MOVED: "a\n"}],
+         {RELEASED: "a one\nb two\n", MOVED: "# Moves\na b\na#one b#two\n", "web/docs/b.md": "# Two\n"}),
     Rule("every health finding has a section in the manual", check_findings, [{"core/features/health/findings.cc": '{"a_b", a_b}\n'}, {}],
          {"core/features/health/findings.cc": '{"a_b", a_b, true}\n', TROUBLESHOOTING: "## a_b\n"}),
 ]

@@ -85,9 +85,9 @@ Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
       return fail(Errc::invalid, "the primary key of " + name + " has no column " + excerpt(key) +
                                      ", and cannot change: name a new table with --table, which the rule then creates");
     if (!series::describe(table).is_key(*column))
-      return fail(Errc::invalid,
-                  "the column " + excerpt(key) + " does not identify a series of " + name +
-                      ": create or alter that table with the option `series`, as `ringlet manual series` shows");
+      return fail(Errc::invalid, "the column " + excerpt(key) + " does not identify a series of " + name +
+                                     ": create or alter that table with the option `series`, as `ringlet manual "
+                                     "languages series-tags-and-fields` shows");
   }
   return {};
 }

@@ -97,9 +97,10 @@ void MqttIngest::warn_of_unmarked_bridge(const Publisher& publisher) {
   const Instant now = node_.env().clock.now();
   if (now < next_bridge_warning_) return;
   next_bridge_warning_ = now + kBetweenWarnings;
-  node_.env().log.warning("mqtt", "skipped retained messages that the bridge at " + publisher.writer.address +
-                                      " seems to have repeated. Equal readings that it had queued look the same: "
-                                      "use the settings in `ringlet manual mqtt`, which tell them apart");
+  node_.env().log.warning(
+      "mqtt", "skipped retained messages that the bridge at " + publisher.writer.address +
+                  " seems to have repeated. Equal readings that it had queued look the same: "
+                  "use the settings in `ringlet manual specification bridge-from-mosquitto`, which tell them apart");
 }
 
 void MqttIngest::warn_of_doubtful_unit(const Message& message, const MqttRule& rule) {
