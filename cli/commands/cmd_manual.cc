@@ -1,5 +1,6 @@
 // ringlet manual: prints a page or a section of the embedded manual as Markdown, or searches it. It needs no running node.
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <span>
 #include <tuple>
@@ -13,6 +14,9 @@ namespace ringlet::cli {
 namespace {
 
 constexpr size_t kMatchesShown = 15;
+// Search ranks the guides above these pages.
+constexpr std::array<std::string_view, 4> kRankedLower = {http::kManualContents, "commands", "http-api",
+                                                          "specification"};
 
 struct Topic {
   std::string page;
@@ -63,7 +67,7 @@ std::vector<ManualMatch> search_manual(const std::string& phrase) {
   for (const std::string& name : http::manual_pages()) {
     const std::string page = page_for_reading(name).value_or("");
     const std::vector<http::ManualSection> sections = http::sections_of(page);
-    const size_t weight = name == "specification" || name == "commands" || name == "http-api" ? 1 : 2;  // guides first
+    const size_t weight = std::ranges::find(kRankedLower, name) == kRankedLower.end() ? 2 : 1;
     for (size_t i = 0; i < sections.size(); ++i) {
       const std::string_view text = sections[i].text, heading = text.substr(0, text.find('\n'));
       const std::string_view title = heading.substr(heading.find(' ') + 1);

@@ -50,7 +50,7 @@ def sql_habits():
 @test
 def manual_search():
     """The manual is found by a section's title and by the words that users search for, and it prints no comments."""
-    for words, section in (("expire old", "retention expire-old-readings"), ("forgot password", "security recover-a-lost-password"),
+    for words, section in (("expire old", "retention expire-old-readings-with-a-ttl"), ("forgot password", "security recover-a-lost-password"),
                            ("Firewall", "install ports-and-firewall"), ("size limit", "retention set-a-size-limit-for-the-disk")):
         assert f"ringlet manual {section} " in done(ringlet("manual", *words.split())).out, words
         done(ringlet("manual", *section.split()))
