@@ -73,7 +73,7 @@ int run(const std::vector<std::string_view>& words) {
 }  // namespace
 
 Usage usage_of(const CommandLine& line) {
-  Usage usage{"Ringlet stores sensor readings on small machines, and is a Cassandra-compatible database.",
+  Usage usage{"Ringlet is a Cassandra-compatible store for sensor readings on small machines.",
               "ringlet " + std::string(build_info().version),
               {},
               {{"ringlet serve --data mydata", "start a node that accepts connections from this machine"},

@@ -12,7 +12,7 @@ from terminal import ExampleFailed, Terminal
 
 ROOT = Path(__file__).resolve().parents[3]
 TUTORIAL = ROOT / "web/docs/tutorial.md"
-WEBHOOK_PORTS = (8090, 9093)
+WEBHOOK_PORTS = (8090,)
 START_AGAIN = "<!-- The examples start again here. -->"
 
 
