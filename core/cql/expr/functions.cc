@@ -185,7 +185,8 @@ FunctionRef token_function(const Table& table) {
                                                     EvaluationContext&) -> Result<FunctionValue> {
     std::vector<BytesView> components;
     for (const auto& value : values) components.push_back(*value);
-    TRY(const Bytes key, make_partition_key(key_only, components));
+    Bytes key;  // no row has the empty key, but its token is the least one, and starts a scan
+    if (components.size() > 1 || !components[0].empty()) TRY_STATUS(append_partition_key(key_only, components, key));
     Bytes token;
     ByteWriter(token).big<int64_t>(token_of(key).raw);
     return token;

@@ -15,7 +15,10 @@ FunctionRef json_function(const std::string& name, const std::vector<ArgumentPro
     function->result = native_type(TypeKind::text);
     function->takes_nulls = true;
     function->body = [type = arguments[0].type](FunctionArguments a, EvaluationContext&) -> Result<FunctionValue> {
-      return a[0] ? to_json(*type, *a[0]) : Bytes("null");
+      // As in Cassandra's functions, a number or the like without bytes counts as null.
+      const bool is_string =
+          type->kind == TypeKind::text || type->kind == TypeKind::ascii || type->kind == TypeKind::blob;
+      return a[0] && (is_string || !a[0]->empty()) ? to_json(*type, *a[0]) : Bytes("null");
     };
     return function;
   }

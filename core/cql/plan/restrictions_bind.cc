@@ -91,8 +91,10 @@ class RestrictionsBinder {
       TRY(const Token token, token_value(r_.token_->value));
       return std::pair{token, token};
     }
+    bool starts_after_least = false;
     if (const auto& lower = r_.token_->lower) {
       TRY(bounds.first, token_value(lower->value));
+      starts_after_least = bounds.first.raw != kLeast;
       if (!lower->inclusive) {
         if (bounds.first.raw == kMost) return kNothing;
         ++bounds.first.raw;
@@ -100,7 +102,11 @@ class RestrictionsBinder {
     }
     if (const auto& upper = r_.token_->upper) {
       TRY(bounds.second, token_value(upper->value));
-      if (!upper->inclusive) {
+      // Drivers end the last range of the ring with the least token. Beside given keys, Cassandra takes it for the end
+      // only after a greater lower bound.
+      if (bounds.second.raw == kLeast && (r_.is_key_range_ || starts_after_least)) {
+        bounds.second.raw = kMost;
+      } else if (!upper->inclusive) {
         if (bounds.second.raw == kLeast) return kNothing;
         --bounds.second.raw;
       }

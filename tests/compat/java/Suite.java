@@ -130,6 +130,23 @@ public class Suite {
     equal(session.checkSchemaAgreement(), true, "schema agreement");
   }
 
+  // As DSBulk, Spark and Trino read a table. The range that wraps is split at the least token.
+  static void tokenRanges(CqlSession session) {
+    fresh(session, "scanned", "k int PRIMARY KEY");
+    List<Integer> keys = IntStream.range(0, 500).boxed().toList();
+    BatchStatementBuilder batch = BatchStatement.builder(BatchType.UNLOGGED);
+    for (int key : keys) batch.addStatement(newInstance("INSERT INTO scanned (k) VALUES (?)", key));
+    session.execute(batch.build());
+    PreparedStatement select = session.prepare("SELECT k FROM scanned WHERE token(k) > ? AND token(k) <= ?");
+    List<Integer> found = new ArrayList<>();
+    for (var range : session.getMetadata().getTokenMap().get().getTokenRanges())
+      for (var split : range.splitEvenly(3))
+        for (var part : split.unwrap())
+          for (Row row : session.execute(select.bind().setToken(0, part.getStart()).setToken(1, part.getEnd()))) found.add(row.getInt(0));
+    equal(found.size(), keys.size(), "rows in all ranges");
+    equal(found.stream().sorted().toList(), keys, "keys");
+  }
+
   static void schemaMetadata(CqlSession session) {
     session.execute("DROP TABLE IF EXISTS wide");
     session.execute("CREATE TABLE wide (p1 int, p2 text, c1 timeuuid, c2 int, s text static, v list<frozen<map<text, int>>>, "
@@ -401,6 +418,7 @@ public class Suite {
     tests.put("collections, frozen collections and vectors round-trip", s -> roundTrip(s, "collections", collectionValues()));
     tests.put("user types and tuples round-trip: nested and with nulls", Suite::userTypes);
     tests.put("10,000 rows come in pages, complete and without repetition", Suite::paging);
+    tests.put("the unwrapped token ranges hold every row once", Suite::tokenRanges);
     tests.put("an index is in the metadata, finds rows in pages, and is gone when it is dropped", Suite::indexes);
     tests.put("logged, unlogged and counter batches apply", Suite::batches);
     tests.put("conditional writes answer as applied, or with what is there", Suite::conditions);

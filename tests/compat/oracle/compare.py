@@ -129,6 +129,10 @@ class History:
             remarks += " -- the same values of a type that has grown"
         if outcomes[0].shown() != outcomes[1].shown() and with_floats_read(outcomes[0]) == with_floats_read(outcomes[1]) and re.search("JSON|to_json", statement.text):
             remarks += " -- the same floats"
+        if re.search(r"4\.9E-324|1\.4E-45|0\.0{323}49\b|0\.0{44}14\b", str(outcomes[0].shown())):
+            remarks += " -- the least float"
+        if "+292275056-" in str(outcomes[0].shown()):
+            remarks += " -- the least timestamp"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
         fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or known.fails_on_a_row(outcomes[1]))
         remarks += " -- on a table with indexes" if self.table.indexes else ""

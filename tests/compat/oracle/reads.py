@@ -112,8 +112,16 @@ class Reader:
 
     def token(self, b):
         names = ", ".join(c.name for c in self.table.partition)
-        value = f"token({', '.join(b.of(c) for c in self.table.partition)})" if b.chance(0.7) else str(self.rng.randrange(-2**63, 2**63))
-        return [f"token({names}) {self.rng.choice(SLICES)} {value}"]
+
+        def value():
+            if b.chance(0.5):
+                return f"token({', '.join(b.of(c) for c in self.table.partition)})"
+            if b.chance(0.2):
+                return "token(%s)" % ", ".join(f"blob_as_{c.type}(0x)" if c.type.kind in ("text", "int") else b.of(c) for c in self.table.partition)
+            return str(self.rng.choice([-2**63, -2**63, -2**63 + 1, 0, 2**63 - 1, self.rng.randrange(-2**63, 2**63)]))
+
+        sides = [SLICES] if b.chance(0.5) else [SLICES[:2], SLICES[2:]]
+        return [f"token({names}) {self.rng.choice(side)} {value()}" for side in sides]
 
     def indexed(self, b, index):
         """What the index is for, mostly."""

@@ -26,7 +26,7 @@ def varint(number):
 
 
 def vint(number):
-    """A zigzag number of a duration; those of the pools fit into 7, 14 or 56 bits."""
+    """A zigzag number of a duration."""
     number = number * 2 if number >= 0 else -number * 2 - 1
     if number < 0x80:
         return bytes([number])
@@ -83,7 +83,7 @@ def show_float32(data):
     number = struct.unpack(">f", data)[0]
     for digits in range(1, 10):
         short = float(f"%.{digits}g" % number) if number == number and abs(number) != float("inf") else number
-        if struct.pack(">f", short) == data or number != number:
+        if number != number or abs(short) < 3.4028236e38 and struct.pack(">f", short) == data:
             return show_float(short)
     return show_float(number)
 
@@ -168,6 +168,30 @@ SCALARS = {
     "tinyint": (0x14, ["0", "1", "-1", "127", "-128"], integer(1), show_integer),
     "duration": (0x15, list(DURATIONS), lambda s: b"".join(map(vint, DURATIONS[s])), show_duration),
 }
+# The ends of each type's range, with their bytes where the functions above cannot compute them. They are rare, so that the others still meet.
+EXTREMES = {
+    "ascii": ["'\x01'", "'\x7f'"],
+    "bigint": ["9223372036854775806", "-9223372036854775807"],
+    "blob": ["0x0000", "0x" + "ff" * 300],
+    "boolean": ["true"],
+    "decimal": ["1e308", "-1e-308", "-" + "9" * 60],
+    "double": ["-0.0", "-Infinity", "4.9e-324", "1.7976931348623157e308", "-1.7976931348623157e308"],
+    "float": ["-0.0", "Infinity", "1.4e-45", "3.4028235e38", "-3.4028235e38"],
+    "int": ["-2147483648"],
+    "timestamp": [(str(n), struct.pack(">q", n)) for n in (-2**63, 2**63 - 1, 0)],
+    "uuid": ["00000000-0000-0000-0000-000000000000", "ffffffff-ffff-ffff-ffff-ffffffffffff"],
+    "text": ["'\x01'", "'\uffff'", "'\U0010ffff'"],
+    "varint": [str(2**63), str(-2**63 - 1), str(-2**200)],
+    "timeuuid": ["00000000-0000-1000-8080-808080808080", "ffffffff-ffff-1fff-bf7f-7f7f7f7f7f7f"],
+    "inet": ["'0.0.0.0'", "'255.255.255.255'", "'::'", "'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff'"],
+    "date": [(f"'{n}'", struct.pack(">I", n)) for n in (0, 2**32 - 1)],
+    "time": ["'00:00:00.000000001'"],
+    "smallint": ["-32768"],
+    "tinyint": ["-127"],
+    "duration": [("0s", bytes(3)), *((f"{sign}2147483647mo2147483647d9223372036854775807ns",
+                                      b"".join(vint(int(sign + "1") * n) for n in (2**31 - 1, 2**31 - 1, 2**63 - 1))) for sign in ("", "-"))],
+}
+EXTREME_SHARE, EMPTY_SHARE = 0.1, 0.02  # a value of no bytes is not null, and not every type accepts one
 FIXED = {"bigint": 8, "boolean": 1, "double": 8, "float": 4, "int": 4, "timestamp": 8, "uuid": 16, "timeuuid": 16}  # within vectors
 
 
@@ -215,21 +239,28 @@ class Type:
         """Whether the type is stored as a cell for each element."""
         return not self.frozen and (bool(self.fields) or self.kind in ("list", "set", "map"))
 
-    def random(self, rng):
+    def random_scalar(self, rng, may_be_empty):
+        roll = rng.random()
+        if roll < EMPTY_SHARE and may_be_empty and self.kind not in ("ascii", "blob", "text"):  # these have a literal for it
+            return Value(f"blob_as_{self.kind}(0x)", b"", '""')
+        chosen = rng.choice(EXTREMES[self.kind] if roll > 1 - EXTREME_SHARE else SCALARS[self.kind][1])
+        literal, data = chosen if isinstance(chosen, tuple) else (chosen, SCALARS[self.kind][2](chosen))
+        text = unquoted(literal) if literal[0] == "'" else literal
+        bare = self.kind in JSON_BARE and len(text) < 20 and not re.search("[NI]", text)
+        return Value(literal, data, text if bare else json.dumps(text))
+
+    def random(self, rng, may_be_empty=True):
         """A Value of this type."""
         if self.kind == "counter":
             return Type("bigint").random(rng)
         if self.scalar:
-            literal = rng.choice(SCALARS[self.kind][1])
-            text = unquoted(literal) if literal[0] == "'" else literal
-            bare = self.kind in JSON_BARE and len(text) < 20 and not re.search("[NI]", text)
-            return Value(literal, SCALARS[self.kind][2](literal), text if bare else json.dumps(text))
+            return self.random_scalar(rng, may_be_empty)
         if self.kind == "map":
             return self.random_map(rng)
         if self.fields or self.kind == "tuple":
             values = [part.random(rng) if rng.random() < 0.85 else NULL for part in self.parts]
         else:
-            values = [self.parts[0].random(rng) for _ in range(self.size or rng.randrange(4))]
+            values = [self.parts[0].random(rng, not self.size) for _ in range(self.size or rng.randrange(4))]
         if self.kind == "set":
             values = list({value.literal: value for value in values}.values())
         several = any(value.several for value in values) or self.kind == "set" and len(values) > 1
