@@ -15,6 +15,7 @@ import pathlib
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 import members_test  # noqa: E402, F401
+import shards_test  # noqa: E402, F401
 from answers import until  # noqa: E402
 from box import Box  # noqa: E402
 from machine import PASSWORD  # noqa: E402
