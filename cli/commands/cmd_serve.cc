@@ -194,6 +194,12 @@ Result<ServeConfig> with_addresses(const ServeConfig& given, bool only_checks) {
   return resolved || resolved.error().code != Errc::not_found ? resolved : given;
 }
 
+Error with_export_advice(Error error, const ServeConfig& config) {
+  if (!config.export_only && !config.witness && holds_node(config.data) && is_read_only(config.data))
+    error.detail += ". To save its rows from the read-only disk, start it with `ringlet serve --export-only`";
+  return error;
+}
+
 // Returns the exit code, or none if the node must start again.
 std::optional<int> serve(const ServeConfig& given, bool only_checks, SelfRestart& restart) {
   tune_allocator();
@@ -218,15 +224,19 @@ std::optional<int> serve(const ServeConfig& given, bool only_checks, SelfRestart
   raise_descriptor_limit();
   const OsLog::Options log = log_options(config);
   config.data = absolute_path(config.data);  // a log is read from anywhere
-  const auto mended = look_at_data_directory(config.data, config.must_exist);
+  const bool only_reads = config.export_only && is_read_only(config.data);
+  if (only_reads) options->compaction = false;  // its files would fill the memory
+  const auto mended = only_reads ? Result<std::string>("the data directory is read-only, so nothing is written to it")
+                                 : look_at_data_directory(config.data, config.must_exist);
   if (!mended) return fail_to_serve(mended.error(), log.format);
   if (const Status ready = check_before_new(config); !ready) return fail_to_serve(ready.error(), log.format);
   store_crashes_in(crash_file_in(config.data));
-  auto machine = Machine::open(config.data, shard_count(config), log);
+  auto machine = Machine::open(config.data, shard_count(config), log, only_reads ? options->memory_bytes : 0);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);
   if (const Status migrated = migrate_at_start(**machine, signals); !migrated) {
-    if (migrated.error().code != Errc::cancelled) return fail_to_serve(migrated.error(), log.format);
+    if (migrated.error().code != Errc::cancelled)
+      return fail_to_serve(with_export_advice(migrated.error(), config), log.format);
     (*machine)->env().log.info("migration", migrated.error().detail);
     return kDone;
   }
@@ -249,7 +259,7 @@ std::optional<int> serve(const ServeConfig& given, bool only_checks, SelfRestart
                                : run_and_wait(first, server.start(*std::move(options)));
   if (waits && !started && started.error().code == Errc::stale_ring) return std::nullopt;
   if (waits && !started && started.error().code == Errc::cancelled) return kDone;
-  if (!started) return fail_to_serve(started.error(), log.format);
+  if (!started) return fail_to_serve(with_export_advice(started.error(), config), log.format);
   tell_ready(server, config);
   {
     const AddressWatch watch(given, config, [&](const std::string& why) {

@@ -2,6 +2,7 @@
 #include "cli/serve/data_directory.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -74,6 +75,13 @@ Result<std::string> shut_out_others(const std::string& path, struct stat about) 
 bool holds_node(const std::string& path) {
   constexpr const char* kNames[] = {"metadata.db", "schema.log", "sstables"};
   return has_log(path) || std::ranges::any_of(kNames, [&path](const char* name) { return has(path, name); });
+}
+
+// After an error, ext4 may reject writes without showing as read-only, so this opens a file for writing.
+bool is_read_only(const std::string& path) {
+  const int fd = open((path + "/metadata.db").c_str(), O_RDWR | O_CLOEXEC);
+  if (fd >= 0) close(fd);
+  return fd < 0 && (errno == EROFS || (access(path.c_str(), W_OK) != 0 && errno == EROFS));
 }
 
 Result<std::string> look_at_data_directory(const std::string& path, bool must_exist) {

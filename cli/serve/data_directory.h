@@ -19,4 +19,6 @@ Result<std::string> look_at_data_directory(const std::string& path, bool must_ex
 
 inline std::string crash_file_in(const std::string& path) { return path + "/crash-report"; }
 
+bool is_read_only(const std::string& path);  // the data directory's file system takes no writes
+
 }  // namespace ringlet::cli

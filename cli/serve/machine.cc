@@ -4,6 +4,7 @@
 #include "core/legacy/legacy_view.h"
 #include "core/os/crash_report.h"
 #include "core/os/io_ring.h"
+#include "core/os/overlay_disk.h"
 #include "core/os/resolver.h"
 
 namespace ringlet::cli {
@@ -25,11 +26,15 @@ void run_loop(LoopExecutor& loop, OsDisk& disk) {
 
 }  // namespace
 
-Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory, uint16_t shards, OsLog::Options log) {
+Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory, uint16_t shards, OsLog::Options log,
+                                               uint64_t overlay_bytes) {
   std::unique_ptr<Machine> machine(new Machine(log));
-  TRY(machine->disk_, OsDisk::open(data_directory));
+  TRY(machine->disk_, OsDisk::open(data_directory, {.is_read_only = overlay_bytes > 0}));
+  if (overlay_bytes > 0) {
+    TRY(machine->overlay_, OverlayDisk::over(*machine->disk_, overlay_bytes));
+  }
   machine->view_ =
-      std::make_unique<migrate::LegacyView>(*machine->disk_, migrate::LegacyView::Scope::snapshots_and_backups);
+      std::make_unique<migrate::LegacyView>(machine->disk(), migrate::LegacyView::Scope::snapshots_and_backups);
   machine->background_ = std::make_unique<WorkerExecutor>(machine->clock_, "background", ThreadPriority::low);
   machine->merges_ = std::make_unique<WorkerExecutor>(machine->clock_, "merges", ThreadPriority::idle);
   machine->local_ = std::make_unique<WorkerExecutor>(machine->clock_, "local");

@@ -23,12 +23,14 @@ namespace ringlet::cli {
 
 class Machine {
  public:
-  static Result<std::unique_ptr<Machine>> open(const std::string& data_directory, uint16_t shards, OsLog::Options log);
+  // With `overlay_bytes`, the data directory is only read, and that much memory takes its changes.
+  static Result<std::unique_ptr<Machine>> open(const std::string& data_directory, uint16_t shards, OsLog::Options log,
+                                               uint64_t overlay_bytes = 0);
   ~Machine();  // stops the loops and joins their threads; everything on them has ended by then
 
   Env& env() { return *env_; }
   const std::vector<LoopExecutor*>& loops() const { return loop_pointers_; }
-  OsDisk& disk() { return *disk_; }
+  Disk& disk() { return overlay_ ? *overlay_ : *disk_; }
   OsLog& log() { return log_; }
   PeerNet& peers() { return *net_; }               // alone until it is told who its peers are
   Executor& handshakes() { return *handshakes_; }  // of TLS: a millisecond of computing each, on small boards ten
@@ -43,7 +45,8 @@ class Machine {
   OsLog log_;
   std::atomic<bool> is_resolving_cancelled_{false};
   std::unique_ptr<OsDisk> disk_;
-  std::unique_ptr<Disk> view_;  // what the node sees: disk_, with snapshots and backups of release 49c4b78 converted
+  std::unique_ptr<Disk> overlay_;  // null unless the data directory is read-only
+  std::unique_ptr<Disk> view_;  // what the node sees: disk(), with snapshots and backups of release 49c4b78 converted
   std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_, transfers_;
   std::unique_ptr<WorkerExecutor> peer_names_;  // a member's name must not wait behind that of an unreachable uplink
   std::vector<std::unique_ptr<LoopExecutor>> loops_;

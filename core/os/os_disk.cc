@@ -83,7 +83,7 @@ Result<std::unique_ptr<OsDisk>> OsDisk::open(const std::string& root, Options op
 }
 
 OsDisk::OsDisk(std::string root, int root_fd, Options options)
-    : root_(std::move(root)), root_fd_(root_fd), threads_(options.io_threads) {}
+    : root_(std::move(root)), root_fd_(root_fd), is_read_only_(options.is_read_only), threads_(options.io_threads) {}
 
 OsDisk::~OsDisk() { close(root_fd_); }
 
@@ -197,8 +197,9 @@ Result<DiskSpace> OsDisk::space() {
 }
 
 Result<std::unique_ptr<DirectoryLock>> OsDisk::lock(const std::string& path) {
-  const int fd =
-      until_not_interrupted([&] { return openat(root_fd_, path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kFileMode); });
+  const int flags = O_CLOEXEC | (is_read_only_ ? O_RDONLY : O_RDWR | O_CREAT);
+  const int fd = until_not_interrupted([&] { return openat(root_fd_, path.c_str(), flags, kFileMode); });
+  if (fd < 0 && is_read_only_ && errno == ENOENT) return std::make_unique<DirectoryLock>();  // so nobody holds it
   if (fd < 0) return system_failure(errno, "open the lock file", full_path(path));
   if (until_not_interrupted([&] { return flock(fd, LOCK_EX | LOCK_NB); }) == 0) {
     write_holder(fd);

@@ -16,6 +16,7 @@ class OsDisk final : public Disk {
  public:
   struct Options {
     size_t io_threads = 2;
+    bool is_read_only = false;  // lock() writes nothing
   };
   static Result<std::unique_ptr<OsDisk>> open(const std::string& root, Options options);  // makes the directory
   static Result<std::unique_ptr<OsDisk>> open(const std::string& root) { return open(root, Options{}); }
@@ -50,6 +51,7 @@ class OsDisk final : public Disk {
 
   const std::string root_;
   const int root_fd_;
+  const bool is_read_only_;
   IoThreads threads_;
   std::atomic<uint64_t> failed_syncs_{0};
   std::atomic<bool> cached_reads_work_{true};  // cleared where the file system or the kernel has no RWF_NOWAIT
