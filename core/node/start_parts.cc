@@ -245,6 +245,16 @@ Task<Status> join_peers(NodeParts& node) {
   co_return Status{};
 }
 
+Task<void> stop_logins(NodeParts& node) {
+  node.logins->stop();
+  co_return;
+}
+
+Task<Status> join_logins(NodeParts& node) {
+  co_await node.logins->join();
+  co_return Status{};
+}
+
 // Completes the logged batches that a crash interrupted, before any client can read.
 Task<Status> complete_batches(NodeParts& node) {
   co_await node.left_batches->apply_once();
@@ -285,12 +295,15 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   // These two come first so that they stop last: every other service is told to stop before its proposals and calls fail.
   services.add_steps({.stop = [&node] { return stop_peers(node); }, .join = [&node] { return join_peers(node); }});
   services.add_steps({.stop = [&node] { return node.catalog->stop(); }});
+  services.add_steps({.stop = [&node] { return stop_logins(node); }, .join = [&node] { return join_logins(node); }});
 
   services.add(std::make_unique<CacheLoan>(node.env.clock, *node.shards, *node.large_rows, node.memory.cache_bytes,
                                            node.options.trim_heap));
   services.add_unowned(*node.clock_mark);
   node.features.add_to(services);
-  const auto split_files = [&node, &manifest] { return node.foreign_files->split_all(manifest.live); };
+  const auto split_files = [&node, &manifest] {  // an export reads them as they are, because its disk may be read-only
+    return node.foreign_files->split_all(node.info.is_export_only ? std::vector<ManifestFile>() : manifest.live);
+  };
   services.add_steps(*node.foreign_files, background_steps(node, *node.foreign_files, split_files));
   services.add_unowned(*node.auto_snapshots);
   services.add_unowned(*node.backups);

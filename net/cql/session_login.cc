@@ -37,7 +37,7 @@ void Session::take_login(const Frame& frame, BytesView message) {
   logging_in_ = true;
   arrival_.clear();  // the wait is ours now
   in_flight_.spawn(
-      log_in(frame.header, {Bytes(credentials->user), Bytes(credentials->password), client_.address, true}));
+      log_in(frame.header, {Bytes(credentials->user), Bytes(credentials->password), client_.address, true, &gone_}));
 }
 
 Task<void> Session::log_in(EnvelopeHeader header, LoginRequest credentials) {

@@ -44,8 +44,13 @@ Task<void> Connection::run() {
   stream_->end_write();
 }
 
+void Connection::abandon() {
+  is_abandoned_ = true;
+  close();
+}
+
 void Connection::check_deadlines() {
-  if (is_overdue()) close();
+  if (is_overdue()) abandon();
   if (is_logged_in() && !has_current_login()) end(Reason::not_authorized);
 }
 
@@ -130,6 +135,7 @@ Task<Reason> Connection::log_in(const Connect& connect) {
     if (!who) warn(who.error().detail);
   } else {
     LoginRequest request{std::string(connect.user), std::string(connect.password), publisher_.writer.address};
+    request.is_abandoned = &is_abandoned_;
     who = co_await node.logins().log_in(std::move(request));
   }
   if (!who && who.error().code == Errc::unauthorized) co_return Reason::not_authorized;

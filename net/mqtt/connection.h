@@ -1,6 +1,8 @@
 // Connection: one publisher at the listener, with its login and its session. receiver.h stores and acknowledges its messages.
 #pragma once
 
+#include <atomic>
+
 #include "net/mqtt/bridge_repeats.h"
 #include "net/mqtt/receiver.h"
 #include "net/transport/seldom.h"
@@ -24,6 +26,7 @@ class Connection final : public Receiver {
   Connection(ConnectionHost& host, std::unique_ptr<Stream> stream);
 
   Task<void> run();
+  void abandon();          // closes the connection, and ends its wait for a login
   void check_deadlines();  // call it about once a second
 
  private:
@@ -42,6 +45,7 @@ class Connection final : public Receiver {
   std::string token_;  // empty unless it logged in with one
   std::string session_key_;
   bool keeps_session_ = false;
+  std::atomic<bool> is_abandoned_{false};
   BridgeRepeats repeats_;
 };
 

@@ -35,7 +35,7 @@ Task<void> MqttServer::stop() {
   for (Connection& connection : connections_) connection.end(Reason::shutting_down);
   const Instant deadline = loop_.clock().now() + kStopWithin;
   while (!connections_.empty() && co_await host_.connection_ended.wait_until(deadline)) continue;
-  for (Connection& connection : connections_) connection.close();
+  for (Connection& connection : connections_) connection.abandon();
 }
 
 Task<void> MqttServer::accept_connections() {
@@ -54,7 +54,7 @@ bool MqttServer::make_room() {
   if (connections_.size() < connections_max_) return true;
   const auto stranger = std::ranges::find(connections_, false, &Connection::is_logged_in);
   if (stranger != connections_.end() && connections_.size() < connections_max_ + kClosingConnectionsMax) {
-    stranger->close();
+    stranger->abandon();
     connections_.splice(connections_.end(), connections_, stranger);
     return true;
   }

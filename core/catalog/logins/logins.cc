@@ -3,6 +3,7 @@
 #include "core/catalog/logins/logins.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
@@ -13,10 +14,16 @@
 namespace ringlet {
 namespace {
 
+static_assert(kQueuedLoginsMax == kStrangersMax);
+
 constexpr std::string_view kComponent = "audit";
 constexpr Duration kTellLoginsAgain = seconds(3600);
 constexpr uint64_t kRefusalsTold = 10;  // of one name from one address, each
 constexpr uint64_t kTurnMs = 500;
+constexpr Duration kCheckAbandonedEvery = millis(200);
+constexpr int kRenewalProposalsMax = 3;
+
+std::unexpected<Error> crowded() { return fail(Errc::overloaded, "too many concurrent logins: try again in a moment"); }
 
 std::unexpected<Error> wrong(const std::string& name) {
   return fail(Errc::bad_credentials, "Provided username " + name + " and/or password are incorrect");
@@ -96,7 +103,7 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
     env_.log.info(kComponent, who_is(request) + " logged in");
   }
   if (!is_sealed(same->password) && wants_new_hash(same->password, co_await rounds()))
-    co_await renew_hash(*role, request.password);
+    renew_later(*same, request.password);
   co_return Identity{same->id, same->name, now->version};
 }
 
@@ -123,9 +130,7 @@ Task<Result<bool>> Logins::check_within_limits(const LoginRequest& request, cons
   if (!co_await wait_for_turn(request))
     co_return fail(Errc::bad_credentials,
                    "too many wrong passwords " + blamed_for(request) + ": wait a minute, then try again");
-  CO_TRY(const bool right, co_await check(request, role, digest));
-  if (!right) note_wrong(request, digest);
-  co_return right;
+  co_return co_await check(request, role, digest);
 }
 
 Task<Result<bool>> Logins::check_for_witness(const LoginRequest& request) {
@@ -278,45 +283,71 @@ bool Logins::has_sealed_hashes() const {
 }
 
 Task<Result<bool>> Logins::check(const LoginRequest& request, const Role* role, Bytes digest) {
-  if (request.password.size() > kPasswordBytesMax || request.name.size() > kRoleNameBytesMax) co_return false;
-  std::string stored = role != nullptr ? role->password : std::string();
-  if (role != nullptr) {
-    const auto known = known_.find(role->id);
-    if (known != known_.end() && same_bytes(known->second, digest)) co_return true;
-  }
   const RoleId id = role != nullptr ? role->id : kNobody;
-  const bool is_remote = check_sealed_ && has_sealed_hashes();  // for unknown names too, which must look alike
-  CO_TRY(const bool right,
-         co_await (is_remote ? check_sealed_(request) : check_by_hashing(request, std::move(stored), digest)));
-  if (known_.size() >= kRolesMax) known_.clear();  // of roles that were dropped
-  if (right) known_[id] = digest;
+  if (const auto known = known_.find(id); known != known_.end() && same_bytes(known->second, digest)) co_return true;
+  bool right = false;
+  if (request.password.size() <= kPasswordBytesMax && request.name.size() <= kRoleNameBytesMax) {
+    const bool is_remote = check_sealed_ && has_sealed_hashes();  // for unknown names too, which must look alike
+    if (!is_remote) co_return co_await check_by_hashing(request, role, digest);
+    CO_TRY(right, co_await check_sealed_(request));
+  }
+  note_result(request, id, std::move(digest), right);
   co_return right;
 }
 
-Task<Result<bool>> Logins::check_by_hashing(const LoginRequest& request, std::string stored, const Bytes& digest) {
+void Logins::note_result(const LoginRequest& request, RoleId role, Bytes digest, bool is_right) {
+  if (!is_right) return note_wrong(request, std::move(digest));
+  if (known_.size() >= kRolesMax) known_.clear();  // of roles that were dropped
+  known_[role] = std::move(digest);
+}
+
+// The computation outlives a login that stops waiting, so a device that gives up and connects again keeps its place.
+Task<Result<bool>> Logins::check_by_hashing(const LoginRequest& request, const Role* role, const Bytes& digest) {
+  std::shared_ptr<Hashing> hashing;
   if (const auto same = in_flight_.find(digest); same != in_flight_.end()) {
-    const std::shared_ptr<Hashing> hashing = same->second;
-    while (!hashing->ended) co_await hashing->done.wait();
-    co_return hashing->right;
+    hashing = same->second;
+  } else {
+    const auto others = hashing_of_.find(request.address);
+    if (stopping_ || hashing_ >= kQueuedLoginsMax ||
+        (others != hashing_of_.end() && others->second >= kQueuedLoginsOfAddressMax))
+      co_return crowded();
+    hashing = in_flight_[digest] = std::make_shared<Hashing>();
+    tasks_.spawn(compute({request.name, request.password, request.address}, role != nullptr ? role->id : kNobody,
+                         role != nullptr ? role->password : std::string(), digest));
   }
-  const auto others = hashing_of_.find(request.address);
-  if (hashing_ >= kLoginsHashingMax || (others != hashing_of_.end() && others->second >= kLoginsHashingOfAddressMax))
-    co_return fail(Errc::overloaded, "too many concurrent logins: try again in a moment");
-  const auto hashing = std::make_shared<Hashing>();
-  in_flight_[digest] = hashing;
-  ++hashing_;
-  ++hashing_of_[request.address];
-  const uint32_t rounds_of_others = co_await rounds();
+  const Instant deadline = env_.clock.now() + seconds(kQueuedLoginSecondsMax);
+  while (!hashing->is_right) {
+    if (env_.clock.now() >= deadline || (request.is_abandoned != nullptr && *request.is_abandoned)) co_return crowded();
+    co_await hashing->done.wait_until(env_.clock.now() + kCheckAbandonedEvery);
+  }
+  co_return *hashing->is_right;
+}
+
+// A crowd passes the limits on wrong passwords before any of it is known to be wrong, so they apply again at its turn.
+Task<void> Logins::compute(LoginRequest request, RoleId role, std::string stored, Bytes digest) {
+  const std::shared_ptr<Hashing> hashing = in_flight_.at(digest);
+  const size_t of_all = ++hashing_, of_address = ++hashing_of_[request.address];
+  const bool is_in_crowd = of_all > kLoginsHashingMax || of_address > kLoginsHashingOfAddressMax;
   co_await turns_.take(request.address);
-  const auto compare = [&] { return is_password(request.password, stored, rounds_of_others); };
-  hashing->right = co_await run_on(env_.hashing, compare);
+  if (stopping_ || (is_in_crowd && !may_try(request))) {
+    hashing->is_right = crowded();
+  } else {
+    const uint32_t rounds_of_others = co_await rounds();
+    const auto compare = [&] { return is_password(request.password, stored, rounds_of_others); };
+    const bool is_right = co_await run_on(env_.hashing, compare);
+    note_result(request, role, digest, is_right);
+    hashing->is_right = is_right;
+  }
   turns_.pass_on();
-  --hashing_;
+  if (--hashing_ == 0) idle_.notify_all();
   if (--hashing_of_[request.address] == 0) hashing_of_.erase(request.address);
   in_flight_.erase(digest);
-  hashing->ended = true;
   hashing->done.notify_all();
-  co_return hashing->right;
+}
+
+void Logins::stop() {
+  stopping_ = true;
+  idle_.notify_all();
 }
 
 Task<Result<std::string>> Logins::hash(std::string password) {
@@ -333,16 +364,36 @@ Task<Result<std::string>> Logins::hash(std::string password) {
   co_return hashed;
 }
 
-// Now that the password is known for a moment. Where it does not succeed, the next login tries again.
-Task<void> Logins::renew_hash(const Role& role, std::string password) {
-  const auto hashed = co_await hash(std::move(password));
-  const SchemaRef schema = catalog_.schema();
-  const Role* now = schema->access->find(role.id);
-  if (!hashed || now == nullptr || now->password != role.password) co_return;
-  PutRole put{*now};
-  put.role.password = *hashed;
-  CatalogCommand command{schema->version, {std::move(put)}};
-  (void)co_await catalog_.propose(std::move(command));
+// Now that the password is known. A renewal that fails is repeated only after the next start.
+void Logins::renew_later(const Role& role, const std::string& password) {
+  if (stopping_ || renewals_.size() >= kQueuedRenewalsMax) return;
+  if (renewed_.size() >= kRolesMax && renewals_.empty()) renewed_.clear();  // of roles that were dropped
+  if (std::exchange(renewed_[role.id], role.password) == role.password) return;
+  renewals_.push_back({role.id, role.password, password});
+  if (renewals_.size() == 1) tasks_.spawn(renew_hashes());
+}
+
+Task<void> Logins::renew_hashes() {
+  for (; !renewals_.empty(); renewals_.pop_front()) {
+    while (hashing_ > 0 && !stopping_) co_await idle_.wait();
+    if (!stopping_) co_await renew(renewals_.front());
+  }
+}
+
+Task<void> Logins::renew(const Renewal& renewal) {
+  const auto hashed = co_await hash(renewal.password);
+  for (int tries = 0; hashed && !stopping_ && tries < kRenewalProposalsMax; ++tries) {
+    const SchemaRef schema = catalog_.schema();
+    const Role* now = schema->access->find(renewal.role);
+    if (now == nullptr || now->password != renewal.stored) break;  // a person or another node has changed it
+    PutRole put{*now};
+    put.role.password = *hashed;
+    Bytes digest = digest_of({now->name, renewal.password, ""}, &put.role);
+    CatalogCommand command{schema->version, {std::move(put)}};
+    const auto proposed = co_await catalog_.propose(std::move(command));
+    if (proposed) known_[renewal.role] = std::move(digest);
+    if (proposed || proposed.error().code != Errc::schema_conflict) break;
+  }
 }
 
 // Measured once, at the first password.

@@ -2,6 +2,8 @@
 //
 // Always holds
 //   - a password is hashed on Env::hashing, never on a shard's thread; a bounded number waits for it, of each address a smaller one
+//   - a crowd of logins waits its turn instead of being refused, but gets no more guesses than a few logins would
+//   - a weak hash is renewed once, after the answer and while no login waits
 //   - an unknown name, a role without a password and a wrong password take as long, and are answered alike
 //   - wrong passwords are limited for a name from an address, and more generously for an address and for a name: who has logged in from
 //     where he is before is bound by the first limit alone, so that nobody locks out a role that logs in from elsewhere. Who shares an
@@ -11,6 +13,8 @@
 // Everything on the executor that it was made on; calls come from any and resume there.
 #pragma once
 
+#include <atomic>
+#include <deque>
 #include <list>
 #include <map>
 #include <memory>
@@ -20,14 +24,21 @@
 #include "core/catalog/logins/hashing_turns.h"
 #include "core/env/env.h"
 #include "core/env/event.h"
+#include "core/env/task_group.h"
 
 namespace ringlet {
 
 struct LoginRequest {
   std::string name, password;
-  std::string address;  // of the peer, without its port
-  bool is_cql = false;  // sites log in nowhere else
+  std::string address;                              // of the peer, without its port
+  bool is_cql = false;                              // sites log in nowhere else
+  const std::atomic<bool>* is_abandoned = nullptr;  // its connection is closed: the login stops waiting
 };
+
+// The logins that wait for a hash. Each is a stranger's connection, so there are as many as kStrangersMax. Beyond a limit: Overloaded.
+inline constexpr size_t kQueuedLoginsMax = 1024, kQueuedLoginsOfAddressMax = 512;
+inline constexpr int64_t kQueuedLoginSecondsMax = 300;
+inline constexpr size_t kQueuedRenewalsMax = 256;  // the others are left to a later login
 
 class SiteLogins;
 
@@ -54,6 +65,10 @@ class Logins {
 
   SiteLogins& sites() { return *sites_; }  // on the executor that this was made on
 
+  // On the executor that this was made on. Logins that wait for a hash fail, and renewals end. REQUIRES: both, after any login.
+  void stop();
+  Task<void> join() { return tasks_.join(); }
+
   // For a role that is made or changed.
   Task<Result<std::string>> hash(std::string password);
 
@@ -68,7 +83,11 @@ class Logins {
   };
   struct Hashing {  // one computation, for all that ask the same
     Event done;
-    bool right = false, ended = false;
+    std::optional<Result<bool>> is_right;
+  };
+  struct Renewal {
+    RoleId role;
+    std::string stored, password;
   };
 
   Task<Result<Identity>> log_in_here(const LoginRequest& request);
@@ -77,9 +96,13 @@ class Logins {
   bool has_sealed_hashes() const;
   Bytes digest_of(const LoginRequest& request, const Role* role) const;
   Task<Result<bool>> check(const LoginRequest& request, const Role* role, Bytes digest);
-  Task<Result<bool>> check_by_hashing(const LoginRequest& request, std::string stored, const Bytes& digest);
+  void note_result(const LoginRequest& request, RoleId role, Bytes digest, bool is_right);
+  Task<Result<bool>> check_by_hashing(const LoginRequest& request, const Role* role, const Bytes& digest);
+  Task<void> compute(LoginRequest request, RoleId role, std::string stored, Bytes digest);
   Task<uint32_t> rounds();
-  Task<void> renew_hash(const Role& role, std::string password);
+  void renew_later(const Role& role, const std::string& password);
+  Task<void> renew_hashes();
+  Task<void> renew(const Renewal& renewal);
   Source& source_of(const LoginRequest& request);
   Source& source(std::string key);
   bool may_try(Source& source, uint32_t wrong_most) const;
@@ -106,6 +129,11 @@ class Logins {
   const std::shared_ptr<SiteLogins> sites_;
   SealedCheck check_sealed_;
   uint32_t rounds_ = 0;
+  std::deque<Renewal> renewals_;           // the first one is being made
+  std::map<RoleId, std::string> renewed_;  // the stored hash whose renewal was last begun
+  Event idle_;                             // no login waits for a hash, or stopping_
+  bool stopping_ = false;
+  TaskGroup tasks_;
   Semaphore one_change_{1};  // of a password: those who log in wait for one at most
 };
 

@@ -8,6 +8,7 @@ extern "C" {  // it forgets to say so itself
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <charconv>
 #include <optional>
 
@@ -97,8 +98,10 @@ std::optional<Stored> parse(std::string_view text) {
 bool is_password_hash(std::string_view stored) { return parse(stored) || is_bcrypt_hash(stored, kBcryptCostMost); }
 
 bool wants_new_hash(std::string_view stored, uint32_t rounds) {
-  const auto parsed = parse(stored);
-  return !parsed || parsed->rounds < rounds / 2;
+  if (const auto parsed = parse(stored)) return parsed->rounds < rounds / 2;
+  // A guess at bcrypt's cost 10 takes about as long as one at kHashRoundsLeast, and each step doubles that.
+  constexpr int kCostOfLeastRounds = 10;
+  return is_bcrypt_hash(stored, kCostOfLeastRounds - 1 + static_cast<int>(std::bit_width(rounds / kHashRoundsLeast)));
 }
 
 bool same_bytes(BytesView a, BytesView b) {
@@ -112,13 +115,15 @@ Bytes hmac_sha256(BytesView key, BytesView text) {
 }
 
 uint32_t measured_hash_rounds(const Clock& clock) {
-  constexpr uint32_t kSample = 4000;
-  constexpr Duration kNoClock =
-      micros(100);  // no processor is that fast: this is a simulated clock, which stands still
-  const Instant begun = clock.now();
-  (void)pbkdf2("measured", "0123456789abcdef", kSample);
-  const Duration took = clock.now() - begun;
-  if (took < kNoClock) return kHashRoundsLeast;
+  constexpr uint32_t kSample = 1000, kSamples = 16;
+  constexpr Duration kNoClock = micros(25);  // no processor is that fast: this is a simulated clock, which stands still
+  Duration took = kHashTime;
+  for (uint32_t i = 0; i < kSamples; ++i) {  // the fastest sample is one that no other thread or CPU limit interrupted
+    const Instant begun = clock.now();
+    (void)pbkdf2("measured", "0123456789abcdef", kSample);
+    took = std::min(took, clock.now() - begun);
+    if (took < kNoClock) return kHashRoundsLeast;
+  }
   const int64_t rounds = kSample * kHashTime.nanos / took.nanos / 1000 * 1000;
   return static_cast<uint32_t>(std::clamp<int64_t>(rounds, kHashRoundsLeast, kHashRoundsMost));
 }

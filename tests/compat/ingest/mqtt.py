@@ -1,5 +1,6 @@
 """The MQTT listener: rules, payloads, acknowledgements, sessions and logins."""
 
+import contextlib
 import json
 import socket
 import subprocess
@@ -316,6 +317,21 @@ def after_a_restore():
         with Publisher(new, login=(token, None)) as publisher:
             publisher.publish("plant/a/x", "1")
         assert count(new, "plant.readings") == 1 and "of-existing-role" not in done(new.command("token")).out
+
+
+@test
+def crowd_of_logins():
+    """Devices with their own passwords that connect at once all get in on their first connection, and the node then shuts down cleanly."""
+    imported = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"  # of U*U
+    names = [f"device{number}" for number in range(100)]
+    with Server(passwords=True) as node, contextlib.ExitStack() as stack:
+        node.rows(";".join(f"CREATE ROLE {name} WITH LOGIN = true AND HASHED PASSWORD = '{imported}'" for name in names))
+        connections = [stack.enter_context(socket.create_connection((node.host, node.mqtt_port), PATIENCE)) for _ in names]
+        for connection, name in zip(connections, names, strict=True):
+            connection.sendall(mqtt_packet(0x10, mqtt_string("MQTT") + b"\4\xc2\0\0" + 2 * mqtt_string(name) + mqtt_string("U*U")))
+        assert [connection.recv(4, socket.MSG_WAITALL) for connection in connections] == [b"\x20\2\0\0"] * len(names)
+        node.process.terminate()
+        assert node.process.wait(PATIENCE) == 0 and "stopped cleanly" in node.log(), node.log()
 
 
 @test

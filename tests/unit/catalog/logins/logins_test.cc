@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "core/base/limits.h"
+#include "core/catalog/logins/password_hash.h"
 #include "core/env/task_group.h"
 #include "tests/sim/sim_world.h"
 
@@ -12,6 +13,9 @@ using namespace ringlet;
 namespace {
 
 constexpr const char* kHere = "10.0.0.7";
+constexpr const char* kImportedHash = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";  // of U*U
+
+LoginRequest device(int number) { return {"device" + std::to_string(number), "U*U", kHere}; }
 
 struct Door {
   sim::SimWorld& world;
@@ -36,6 +40,16 @@ struct Door {
     co_await all.join();
     co_return counts;
   }
+  Task<void> import_devices(int count) {
+    REQUIRE((co_await logins.make_administrator("admin", "secret")).has_value());
+    for (int i = 0; i < count; ++i) {
+      const SchemaRef schema = catalog.schema();
+      Role role{.id = schema->access->next_role, .name = device(i).name, .login = true, .password = kImportedHash};
+      CatalogCommand command{schema->version, {PutRole{std::move(role)}}};
+      REQUIRE((co_await catalog.propose(std::move(command))).has_value());
+    }
+  }
+  std::string stored_hash(int number) const { return catalog.schema()->access->find(device(number).name)->password; }
   Task<void> pass(Duration time) {
     Event nothing;
     co_await nothing.wait_until(world.clock.now() + time);
@@ -52,6 +66,8 @@ void with_logins(const std::function<Task<void>(Door&)>& work) {
     Logins logins(world.env, **catalog, true);
     Door door{world, **catalog, logins};
     co_await work(door);
+    logins.stop();
+    co_await logins.join();
     CHECK((co_await (*local)->close()).has_value());
   };
   sim::run_sim(1, scenario);
@@ -206,15 +222,103 @@ TEST_SUITE("logins") {
     });
   }
 
-  TEST_CASE("a hundred connections that log in alike share one hash; those with other names wait in a short queue") {
+  TEST_CASE("a hundred connections that log in alike share one hash; a crowd of other names gets few guesses") {
     with_logins([](Door& door) -> Task<void> {
       REQUIRE((co_await door.logins.make_administrator("admin", "secret")).has_value());
       const auto alike = co_await door.log_in_at_once(100, [](int) { return LoginRequest{"admin", "secret", kHere}; });
-      CHECK_EQ(alike.in, 100);  // each with a hash of its own, most would have been sent away
+      CHECK_EQ(alike.in, 100);
       const auto other = [](int i) { return LoginRequest{"name" + std::to_string(i), "x", kHere}; };
       const auto flood = co_await door.log_in_at_once(100, other);
-      CHECK_EQ(flood.wrong, kLoginsHashingOfAddressMax);
-      CHECK_EQ(flood.overloaded, 100 - kLoginsHashingOfAddressMax);
+      CHECK_LE(flood.wrong, kWrongPasswordsOfAddressMax + 1);
+      CHECK_EQ(flood.overloaded, 100 - flood.wrong);
+    });
+  }
+
+  TEST_CASE("devices with their own passwords all wait for their turn, and no renewal delays them") {
+    with_logins([](Door& door) -> Task<void> {
+      constexpr int kDevices = kLoginsHashingMax + 6;
+      co_await door.import_devices(kDevices);
+      const SchemaVersion before = door.catalog.schema()->version;
+      CHECK_EQ((co_await door.log_in_at_once(kDevices, device)).in, kDevices);
+      CHECK_EQ(door.catalog.schema()->version, before);
+    });
+  }
+
+  TEST_CASE("an imported hash is renewed once, after its logins are answered, and they stay valid") {
+    with_logins([](Door& door) -> Task<void> {
+      co_await door.import_devices(1);
+      const SchemaVersion before = door.catalog.schema()->version;
+      const auto first = co_await door.logins.log_in(device(0));
+      REQUIRE(first.has_value());
+      CHECK_EQ(door.stored_hash(0), kImportedHash);
+      CHECK_EQ((co_await door.log_in_at_once(60, [](int) { return device(0); })).in, 60);
+      co_await door.logins.join();
+      CHECK(door.stored_hash(0).starts_with("$pbkdf2"));
+      CHECK(is_password("U*U", door.stored_hash(0), kHashRoundsLeast));
+      CHECK(is_current(*first, *door.catalog.schema()));
+      CHECK((co_await door.logins.log_in(device(0))).has_value());
+      co_await door.logins.join();
+      CHECK_EQ(door.catalog.schema()->version.raw, before.raw + 1);
+    });
+  }
+
+  TEST_CASE("a renewal does not undo a change of password") {
+    with_logins([](Door& door) -> Task<void> {
+      co_await door.import_devices(1);
+      REQUIRE((co_await door.logins.log_in(device(0))).has_value());
+      PutRole put{*door.catalog.schema()->access->find(device(0).name)};
+      put.role.password = door.catalog.schema()->access->find("admin")->password;
+      CatalogCommand command{door.catalog.schema()->version, {std::move(put)}};
+      const bool is_changed = (co_await door.catalog.propose(std::move(command))).has_value();
+      co_await door.logins.join();
+      REQUIRE(is_changed);
+      CHECK_FALSE((co_await door.logins.log_in(device(0))).has_value());
+    });
+  }
+
+  TEST_CASE("a hash is never renewed to one that is quicker to guess") {
+    const auto with_cost = [](const char* cost) { return std::string(kImportedHash).replace(4, 2, cost); };
+    CHECK(wants_new_hash(with_cost("10"), kHashRoundsLeast));
+    CHECK_FALSE(wants_new_hash(with_cost("11"), kHashRoundsLeast));
+    CHECK_FALSE(wants_new_hash(with_cost("12"), 399000));
+    CHECK(wants_new_hash(with_cost("12"), 400000));
+    const std::string own = "$pbkdf2-sha256$i=400000$" + std::string(32, '0') + "$" + std::string(64, '0');
+    CHECK_FALSE(wants_new_hash(own, kHashRoundsLeast));
+    CHECK(wants_new_hash(own, 900000));
+  }
+
+  TEST_CASE("pauses of the thread do not change the measured rounds") {
+    struct ThrottledClock final : Clock {  // a sample takes 0.5 ms, and all but each fifth include a pause
+      mutable int64_t nanos = 0, calls = 0;
+      Instant now() const override { return {nanos += ++calls % 10 == 0 ? 500'000 : 80'000'000}; }
+      Timestamp wall() const override { return {}; }
+      uint64_t boot() const override { return 0; }
+    };
+    CHECK_EQ(measured_hash_rounds(ThrottledClock()), 500000);
+  }
+
+  TEST_CASE("a closed connection stops waiting for its hash, and its wrong password still counts") {
+    with_logins([](Door& door) -> Task<void> {
+      co_await door.import_devices(1);
+      const std::atomic<bool> is_closed{true};
+      const auto guess = [&](int i) { return LoginRequest{"device0", std::to_string(i), kHere, true, &is_closed}; };
+      CHECK_EQ((co_await door.log_in_at_once(kWrongPasswordsMax + 2, guess)).overloaded, kWrongPasswordsMax + 2);
+      co_await door.logins.join();
+      const Instant began = door.world.clock.now();
+      (void)co_await door.logins.log_in(device(0));
+      CHECK_GE((door.world.clock.now() - began).nanos, seconds(kWrongPasswordSeconds).nanos);
+    });
+  }
+
+  TEST_CASE("the queue of logins has a limit, and a stop ends it") {
+    with_logins([](Door& door) -> Task<void> {
+      co_await door.import_devices(0);
+      const std::atomic<bool> is_closed{true};
+      const auto fill = [&](int i) { return LoginRequest{std::to_string(i), "x", kHere, true, &is_closed}; };
+      co_await door.log_in_at_once(kQueuedLoginsOfAddressMax, fill);
+      const auto beyond = co_await door.logins.log_in({"admin", "secret", kHere});
+      CHECK((!beyond && beyond.error().code == Errc::overloaded));
+      CHECK((co_await door.logins.log_in({"admin", "secret", "10.0.0.8"})).has_value());
     });
   }
 }
