@@ -1,13 +1,11 @@
-// Tables that have the same replicas are assessed together, so the cost grows with the number of replication settings, not of tables.
+// Each assessment walks the token ranges of the groups of table_groups.h.
 #include "core/membership/data_safety.h"
 
 #include <algorithm>
 
 #include "core/base/must.h"
-#include "core/catalog/data_set_note.h"
-#include "core/data/change_log.h"
 #include "core/data/identifier.h"
-#include "core/data/own_telemetry.h"
+#include "core/membership/table_groups.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/replication/rules/placement.h"
 
@@ -19,42 +17,6 @@ using Replication = std::map<std::string, std::string>;
 
 constexpr size_t kNamesMax = 20;
 constexpr size_t kAdvisedReplicas = 3;
-
-struct TableGroup {
-  std::vector<Replication> replications;  // the current one first
-  NodeSet without_copy;                   // nodes that a data set was not loaded on
-  std::vector<TableRef> tables;
-};
-
-bool is_user_table(const Table& table) {
-  return !table.is_virtual && !is_system_keyspace(table.keyspace) && !is_change_log(table.id) &&
-         !is_telemetry_table(table) && !is_waiting(table);
-}
-
-std::vector<TableGroup> table_groups(const RingState& state) {
-  std::vector<TableGroup> groups;
-  for (const auto& [name, keyspace] : state.schema->keyspaces) {
-    std::vector<Replication> replications{keyspace->replication};
-    if (const auto earlier = state.unrepaired.find(name); earlier != state.unrepaired.end())
-      replications.insert(replications.end(), earlier->second.begin(), earlier->second.end());
-    for (const auto& [table_name, table] : keyspace->tables) {
-      if (!is_user_table(*table)) continue;
-      const NodeSet without_copy = nodes_left_out(*table, *state.ring);
-      auto group = std::ranges::find_if(groups, [&](const TableGroup& known) {
-        return known.replications == replications && known.without_copy == without_copy;
-      });
-      if (group == groups.end()) group = groups.insert(group, {replications, without_copy, {}});
-      group->tables.push_back(table);
-    }
-  }
-  return groups;
-}
-
-NodeSet set_of(std::span<const NodeIndex> nodes) {
-  NodeSet set;
-  for (const NodeIndex node : nodes) set.set(node.raw);
-  return set;
-}
 
 template <class Predicate>
 NodeSet nodes_where(const Ring& ring, Predicate holds) {
@@ -68,20 +30,6 @@ std::vector<std::string> addresses_of(const Ring& ring, const NodeSet& nodes) {
   for (size_t i = 0; i < ring.nodes().size(); ++i)
     if (nodes[i]) addresses.push_back(ring.nodes()[i].address);
   return addresses;
-}
-
-// Calls visit(replicas, share of all tokens) for each range that has replicas. A node that replaces the only replica stands for it.
-template <class Visit>
-void visit_ranges(const RingRef& ring, const Replication& replication, const NodeSet& without_copy, Visit visit) {
-  const Placement placement(ring, replication);
-  double start = -0x1p63;
-  for (const Placement::Range& range : placement.ranges()) {
-    const ReplicaNodes nodes = placement.replicas_of(range);
-    const NodeSet replicas = set_of(nodes.owners.empty() ? nodes.joining : nodes.owners) & ~without_copy;
-    const auto end = static_cast<double>(range.last.raw);
-    if (replicas.any()) visit(replicas, (end - start) / 0x1p64);
-    start = end;
-  }
 }
 
 // Ranges whose replicas are all `gone`, and of which at least one is among `blamed`.

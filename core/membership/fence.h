@@ -46,6 +46,9 @@ class Fence final : public PeerFence {
   Task<void> announce_progress() override;
   bool has_current_status(const NodeId& peer) const override { return current_status(peer) != nullptr; }
 
+  bool is_outnumbered() const override { return is_outnumbered_.load(std::memory_order_relaxed); }
+  void set_outnumbered(bool is_outnumbered) { is_outnumbered_ = is_outnumbered; }
+
   void report_version(const NodeVersion& own) { own_version_ = &own; }  // it outlives the fence
   std::optional<NodeVersion> version_of(const NodeId& peer) const;      // none without a current status
   bool has_failing_log(const NodeId& peer) const;                       // or this node
@@ -154,6 +157,7 @@ class Fence final : public PeerFence {
   std::vector<Gate> gates_;  // by shard, each used on its shard's executor
   Semaphore publishing_{1};
   std::atomic<int64_t> lease_end_us_{INT64_MAX};  // by the machine's wall clock, which also counts a suspend
+  std::atomic<bool> is_outnumbered_{false};
   Event checked_;
   std::optional<std::pair<NodeId, CheckIn>> deferred_rejection_;  // until the other peers have replied too
   std::optional<Instant> had_leader_at_;

@@ -5,6 +5,7 @@
 
 #include "core/catalog/member_names.h"
 #include "core/env/run_on.h"
+#include "core/membership/member_poll.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
@@ -16,13 +17,8 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kQuickPollPause = millis(500), kSlowPollPause = seconds(3), kQuickPollsFor = seconds(30);
-constexpr Duration kReportTimeout = seconds(4), kEntryTimeout = seconds(20), kRivalPollPause = seconds(15);
+constexpr Duration kEntryTimeout = seconds(20), kRivalPollPause = seconds(15);
 constexpr Duration kFormedCheckPause = millis(100), kReasonLogPause = seconds(3);
-
-Task<void> take_time_from(PeerPort& port, const PolledMember& member) {
-  if (member.report && !member.address.empty())
-    co_await port.set_clock_from(member.address, JoinToken{.fingerprint = member.report->authority});
-}
 
 }  // namespace
 
@@ -78,41 +74,22 @@ Task<MemberReport> Formation::own_report() {
 }
 
 Task<Bytes> Formation::answer(PeerRequest request) {
+  if (parts_.members.names.empty()) co_return co_await membership_.invitations().answer(std::move(request));
+  if (const std::optional<Bytes> nonce = decode_summary_request(request.bytes)) {
+    const auto summarize = [this] { return own_summary(); };
+    const RingSummary summary = co_await run_on(*parts_.env.shards.front(), summarize);
+    co_return encode_ring_summary(summary, parts_.members.secret, *nonce);
+  }
   const std::optional<Bytes> nonce = decode_report_request(request.bytes);
-  if (!nonce || parts_.members.names.empty()) co_return co_await membership_.invitations().answer(std::move(request));
+  if (!nonce) co_return co_await membership_.invitations().answer(std::move(request));
   const auto describe = [this] { return own_report(); };
   const MemberReport report = co_await run_on(*parts_.env.shards.front(), describe);
   co_return encode_member_report(report, parts_.members.secret, *nonce);
 }
 
-Task<void> Formation::poll_member(GuestNet& net, PolledMember& member) {
-  const size_t colon = member.name.rfind(':');
-  member.report = fail(Errc::not_found, "its name does not resolve");
-  const auto hosts = co_await net.resolve(member.name.substr(0, colon));
-  if (!hosts) co_return;
-  for (const std::string& host : *hosts) {
-    if (is_stopped_) co_return;
-    member.address = host + member.name.substr(colon);
-    const Bytes nonce = parts_.env.rng.secret(kReportNonceBytes);
-    const auto bytes = co_await net.ask_as_guest(member.address, {}, encode_report_request(nonce),
-                                                 parts_.env.clock.now() + kReportTimeout);
-    if (bytes)
-      member.report = decode_member_report(*bytes, parts_.members.secret, nonce);
-    else if (&host == &hosts->front())
-      member.report = fail(Errc::unavailable, "no response at " + member.address);
-    if (member.report && member.report->name == member.name) co_return;
-  }
-}
-
 Task<MemberPoll> Formation::poll(GuestNet& net, const std::vector<std::string>& names) {
-  const MemberReport own = co_await own_report();
-  MemberPoll members;
-  for (const std::string& name : names) members.push_back({name, {}, own});
-  TaskGroup asking;
-  for (PolledMember& member : members)
-    if (member.name != own.name) asking.spawn(poll_member(net, member));
-  co_await asking.join();
-  co_return members;
+  const MemberPoller poller{parts_.env, net, parts_.members.secret, is_stopped_};
+  co_return co_await poller.poll(names, co_await own_report());
 }
 
 // --- an empty node ---------------------------------------------------------------------------------------------------
@@ -194,28 +171,20 @@ Task<Result<Admission>> Formation::ask_member(PeerPort& port, const PolledMember
 
 // --- a node that had data before it had the list ---------------------------------------------------------------------
 
-// A ring that has all listed members sends nothing.
-Task<void> Formation::find_rivals() {
-  RingRef ring = co_await parts_.catalog.ring();
-  const std::vector<std::string> outside =
-      ring ? missing_members(*ring, *parts_.catalog.entries(), parts_.members.names) : parts_.members.names;
-  const MemberPoll members = co_await poll(*net_, outside);
-  ring = co_await parts_.catalog.ring();
-  const MemberReport own = co_await own_report();
-  rivals_ = rival_members(own, ring.get(), members);
-}
-
 Task<Status> Formation::watch_for_rivals(PeerPort& port) {
   if (parts_.members.names.empty() || std::exchange(net_, &port.guest_net()) != nullptr) co_return Status{};
+  co_await load_listed_since();
   while (membership_.is_alone()) {
     co_await find_rivals();
-    if (rivals_.empty()) break;
-    wait_because("this standalone node has data, and so has " + name_list(rivals_) +
+    if (split_.rivals.empty()) break;
+    wait_because("this standalone node has data, and so has " + name_list(split_.rivals) +
                  ". Only one can begin the ring. Save the other's rows with `ringlet serve --export-only`, start it "
                  "with another --data, and import them");
     CO_TRY_STATUS(co_await pause(kSlowPollPause));
   }
-  if (!is_stopped_) rival_watch_.start(PeriodicTask::FirstRun::after_pause);
+  if (is_stopped_) co_return Status{};
+  rival_watch_.start(PeriodicTask::FirstRun::after_pause);
+  membership_.ring_keeper().on_stranger([this] { rival_watch_.wake(); });
   co_return Status{};
 }
 

@@ -24,9 +24,14 @@ class Formation final : public PeerService {
   Task<Status> enter(PeerPort& port);
   // Returns when the ring has formed, or has rejected this node. Errc::stale_ring: the ring was abandoned; start the node again.
   Task<Status> wait_until_formed(PeerPort& port);
-  // A standalone node waits here while another listed member has data too. Afterwards every node only reports such members.
+  // A standalone node waits here while another listed member has data too. Afterwards every node keeps looking for such members,
+  // and rejects writes while they outnumber its own ring.
   Task<Status> watch_for_rivals(PeerPort& port);
-  const std::vector<std::string>& rivals() const { return rivals_; }
+  Task<void> find_rivals_unless_in_majority();  // before the node serves its first write
+  const MemberSplit& split() const { return split_; }
+  // What ran under the name of this silent member at the last poll: a node of another ring, or an empty one.
+  bool is_rival(const RingNode& member) const;
+  bool is_empty(const RingNode& member) const;
   void stop();
   Task<void> wait_until_stopped() { return rival_watch_.join(); }
 
@@ -39,8 +44,6 @@ class Formation final : public PeerService {
  private:
   Task<MemberReport> own_report();
   Task<MemberPoll> poll(GuestNet& net, const std::vector<std::string>& names);
-  Task<void> find_rivals();
-  Task<void> poll_member(GuestNet& net, PolledMember& member);
   Task<Status> found(PeerPort& port, const MemberPoll& members);
   Task<Status> join(PeerPort& port, const MemberPoll& members);
   Task<Result<Admission>> ask_member(PeerPort& port, const PolledMember& member);
@@ -48,6 +51,13 @@ class Formation final : public PeerService {
   Task<Status> check_not_abandoned(GuestNet& net);
   void wait_because(std::string reason);
   Task<Status> pause(Duration time);
+
+  // formation_rivals.cc
+  Task<void> load_listed_since();
+  Task<RingSummary> own_summary();
+  std::vector<std::string> names_in_doubt(const Ring& ring) const;
+  size_t responding_members() const;
+  Task<void> find_rivals();
 
   const Membership::Parts& parts_;
   Membership& membership_;
@@ -58,7 +68,9 @@ class Formation final : public PeerService {
   std::function<void(const std::string&)> on_wait_;
   Event stopped_;
   GuestNet* net_ = nullptr;
-  std::vector<std::string> rivals_;
+  Timestamp listed_since_{};  // when this directory first served with --members
+  MemberSplit split_;
+  std::vector<std::string> empty_members_;
   PeriodicTask rival_watch_;
 };
 

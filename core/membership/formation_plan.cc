@@ -46,6 +46,14 @@ bool has_same_reports(const MemberPoll& one, const MemberPoll& other) {
   return std::ranges::equal(one, other, {}, report, report);
 }
 
+// A node that was removed, or has just joined, still shares members with the ring. The CA proves less, because a ring that has taken
+// over from another has that ring's CA.
+bool are_of_one_ring(const PolledMember& one, const PolledMember& other) {
+  if (!one.summary || !other.summary) return one.report->authority == other.report->authority;
+  return std::ranges::any_of(one.summary->members,
+                             [&](const NodeId& member) { return other.summary->members.contains(member); });
+}
+
 // Without its name, a member that is down could be the former self of the node that asks.
 Status check_is_new_member(const RingState& state, const CatalogEntries& entries, const AskEntry& entry) {
   for (size_t i = 0; i < state.ring->nodes().size(); ++i) {
@@ -94,14 +102,25 @@ bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::se
   return 2 * surviving <= voters.size();
 }
 
-// A node that was removed, or has just joined, has this ring's CA.
-std::vector<std::string> rival_members(const MemberReport& own, const Ring* ring, const MemberPoll& poll) {
-  std::vector<std::string> rivals;
-  for (const PolledMember& member : members_in_state(poll, Reported::formed))
-    if (member.name != own.name &&
-        (ring == nullptr || (!ring->find(member.report->node) && member.report->authority != own.authority)))
-      rivals.push_back(member.name);
-  return rivals;
+MemberSplit find_split(const MemberReport& own, const RingSummary& summary, size_t responding, const MemberPoll& poll) {
+  const PolledMember self{own.name, {}, own, summary};
+  MemberPoll rivals = members_in_state(poll, Reported::formed);
+  std::erase_if(rivals, [&](const PolledMember& member) {
+    return summary.members.contains(member.report->node) || are_of_one_ring(self, member);
+  });
+  MemberSplit split{.own = summary};
+  for (const PolledMember& rival : rivals) {
+    split.rivals.push_back(rival.name);
+    const auto is_ally = [&](const PolledMember& other) { return &other == &rival || are_of_one_ring(rival, other); };
+    split.is_outnumbered |= static_cast<size_t>(std::ranges::count_if(rivals, is_ally)) > responding;
+    if (!rival.summary) continue;
+    RingSummary& other = split.other ? *split.other : split.other.emplace();
+    other.members.insert(rival.summary->members.begin(), rival.summary->members.end());
+    other.age_seconds = std::max(other.age_seconds, rival.summary->age_seconds);
+    other.tables = std::max(other.tables, rival.summary->tables);
+    other.bytes = std::max(other.bytes, rival.summary->bytes);
+  }
+  return split;
 }
 
 std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries& entries,

@@ -16,6 +16,7 @@ struct PolledMember {
   std::string name;     // NAME:PORT, as it is listed
   std::string address;  // HOST:PORT at which it responded
   Result<MemberReport> report;
+  std::optional<RingSummary> summary = {};  // only the search for rivals asks for it
 };
 using MemberPoll = std::vector<PolledMember>;  // every listed member, including this node, sorted by name
 
@@ -31,8 +32,15 @@ FormationStep plan_formation(const MemberReport& own, const MemberPoll& poll, co
 // Whether a ring that is still forming has lost its majority to erased disks, so that this member must start again as an empty node.
 bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::set<NodeId>& voters);
 
-// The polled members that have data of another ring. `ring` is this node's, or null if it is standalone.
-std::vector<std::string> rival_members(const MemberReport& own, const Ring* ring, const MemberPoll& poll);
+// Listed members that have data of another ring.
+struct MemberSplit {
+  std::vector<std::string> rivals;   // NAME:PORT; empty: there is no split
+  RingSummary own;                   // of this node
+  std::optional<RingSummary> other;  // the highest figures among the rivals; none if they run release 0.4.0
+  bool is_outnumbered = false;       // more members respond for one other ring than for this node's
+};
+// `responding` counts the members of this node's ring that respond, including this node.
+MemberSplit find_split(const MemberReport& own, const RingSummary& summary, size_t responding, const MemberPoll& poll);
 
 // The listed members that have not finished joining.
 std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries& entries,

@@ -40,7 +40,9 @@ Task<Status> Membership::run_join_sequence(PeerPort& port, std::string token) {
   CO_TRY_STATUS(co_await formation_->wait_until_formed(port));
   CO_TRY_STATUS(co_await formation_->watch_for_rivals(port));
   if (is_alone()) co_return Status{};
-  co_return co_await wait_for_schema(parts_.env.clock.now() + kSchemaTimeout);
+  CO_TRY_STATUS(co_await wait_for_schema(parts_.env.clock.now() + kSchemaTimeout));
+  co_await formation_->find_rivals_unless_in_majority();
+  co_return Status{};
 }
 
 Task<Status> Membership::get_admitted(PeerPort& port, std::string token) {

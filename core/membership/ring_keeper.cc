@@ -90,6 +90,10 @@ std::string RingKeeper::note_refused(const RingNode& guest) {
 // Told once, until it answers.
 void RingKeeper::note_lost(const RingNode& node) {
   if (std::exchange(sights_[node.id].has_lost_data, true)) return;
+  if (on_stranger_) on_stranger_();
+  if (!secret_.empty())  // that node may have the real data, which only a poll of the member list shows
+    return env_.log.error("ring", "a different node is running in the place of node " + node.address +
+                                      ": `ringlet status` says what to do");
   env_.log.error("ring", "node " + node.address +
                              " appears to have lost its data: a different node is running at its address. " +
                              how_to_replace(node.address));

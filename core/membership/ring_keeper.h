@@ -74,6 +74,9 @@ class RingKeeper {
   // Called when a peer answers for the first time since this node started, or since the peer was down.
   void on_return(std::function<Task<void>(NodeId)> listener) { on_return_ = std::move(listener); }
 
+  // Called when a different node turns up in the place of a member that is down.
+  void on_stranger(std::function<void()> listener) { on_stranger_ = std::move(listener); }
+
   // A leaving node waits while this returns true: it has rows of a former replication, which its transfer would not send.
   void stay_while(std::function<bool()> must_stay) { must_stay_ = std::move(must_stay); }
 
@@ -172,7 +175,7 @@ class RingKeeper {
   bool bringing_ = false;
   bool placing_ = false, told_of_conflict_ = false;  // of an entry
   std::optional<Instant> alone_since_;               // no majority answers
-  std::function<void()> on_fetching_;
+  std::function<void()> on_fetching_, on_stranger_;
   std::function<bool()> must_stay_;
   std::function<Task<void>(NodeId)> on_return_;
   std::set<NodeId> returned_;

@@ -10,7 +10,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kReportMark = 0x4d;
+constexpr uint8_t kReportMark = 0x4d, kSummaryKind = 2;
 constexpr size_t kReportHashBytes = 32, kSecretFingerprintBytes = 16;
 constexpr size_t kRingSecretBytesMin = 32, kDistinctBytesMin = 8;
 
@@ -33,6 +33,18 @@ void member_report_fields(Fields& f, MemberReport& report) {
   f(report.name, report.node);
   f.choice(report.state, MemberReport::State::formed);
   f(report.is_witness, report.format, report.list, report.key, report.authority);
+}
+
+void summary_request_fields(Fields& f, Bytes& nonce) {
+  f.version(kReportMark);
+  f.version(kSummaryKind);
+  f.exactly(nonce, kReportNonceBytes);
+}
+
+void ring_summary_fields(Fields& f, RingSummary& summary) {
+  f.version(kReportMark);
+  f.version(kSummaryKind);
+  f(summary.members, summary.age_seconds, summary.tables, summary.bytes);
 }
 
 }  // namespace
@@ -74,6 +86,27 @@ Result<MemberReport> decode_member_report(BytesView bytes, BytesView secret, Byt
   if (!same_bytes(bytes.substr(fields.size()), keyed_hash(secret, {"ringlet report", nonce, fields})))
     return fail(Errc::unauthorized, "the node there has a different ring secret");
   return report;
+}
+
+Bytes encode_summary_request(const Bytes& nonce) { return encode_record(nonce, summary_request_fields); }
+
+std::optional<Bytes> decode_summary_request(BytesView bytes) {
+  auto nonce = decode_record<Bytes>(bytes, summary_request_fields, "a request");
+  return nonce ? std::optional(*std::move(nonce)) : std::nullopt;
+}
+
+Bytes encode_ring_summary(const RingSummary& summary, BytesView secret, BytesView nonce) {
+  const Bytes fields = encode_record(summary, ring_summary_fields);
+  return fields + keyed_hash(secret, {"ringlet summary", nonce, fields});
+}
+
+std::optional<RingSummary> decode_ring_summary(BytesView bytes, BytesView secret, BytesView nonce) {
+  if (bytes.size() <= kReportHashBytes) return std::nullopt;
+  const BytesView fields = bytes.substr(0, bytes.size() - kReportHashBytes);
+  auto summary = decode_record<RingSummary>(fields, ring_summary_fields, "its summary");
+  if (!summary || !same_bytes(bytes.substr(fields.size()), keyed_hash(secret, {"ringlet summary", nonce, fields})))
+    return std::nullopt;
+  return *std::move(summary);
 }
 
 Bytes join_proof(BytesView secret, const std::string& member_key, AskEntry entry) {

@@ -7,9 +7,11 @@
 //
 // Request, version 1: u8 0x4d, u8 version, 16 bytes nonce. The first byte sets it apart from the questions of core/peer/admission.h.
 // Report, version 1: u8 0x4d, u8 version, the fields of MemberReport in order (core/base/fields.h), 32 bytes keyed hash.
+// A RingSummary is requested and sent in the same way, with 2 in the place of the version. Release 0.4.0 rejects that request.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +39,14 @@ struct MemberReport {
   bool operator==(const MemberReport&) const = default;
 };
 
+// What a member says about its ring, so that an operator can tell two rings apart.
+struct RingSummary {
+  std::set<NodeId> members;
+  uint64_t age_seconds = 0;        // for which the member is known to have been in that ring
+  uint64_t tables = 0, bytes = 0;  // the users' tables, and their size on the member
+  bool operator==(const RingSummary&) const = default;
+};
+
 Status check_ring_secret(BytesView secret);  // Errc::config if it is short or plainly not random
 Bytes secret_fingerprint(BytesView secret);
 Bytes list_digest(const std::vector<std::string>& names);
@@ -45,6 +55,11 @@ Bytes encode_report_request(const Bytes& nonce);
 std::optional<Bytes> decode_report_request(BytesView bytes);  // its nonce
 Bytes encode_member_report(const MemberReport& report, BytesView secret, BytesView nonce);
 Result<MemberReport> decode_member_report(BytesView bytes, BytesView secret, BytesView nonce);
+
+Bytes encode_summary_request(const Bytes& nonce);
+std::optional<Bytes> decode_summary_request(BytesView bytes);  // its nonce
+Bytes encode_ring_summary(const RingSummary& summary, BytesView secret, BytesView nonce);
+std::optional<RingSummary> decode_ring_summary(BytesView bytes, BytesView secret, BytesView nonce);
 
 // Takes the place of an invitation's secret in `entry`, for the member that has `member_key`.
 Bytes join_proof(BytesView secret, const std::string& member_key, AskEntry entry);

@@ -101,6 +101,13 @@ void Coordinator::count_hop(const Placement* placement, Token token) {
 
 Status Coordinator::can_write(uint32_t replication_factor, Consistency level) const {
   if (is_read_only_) return fail(Errc::invalid, "this node runs with --export-only and accepts no changes");
+  if (replicas_ != nullptr && replicas_->member().fence->is_outnumbered()) [[unlikely]] {
+    auto rejected = unavailable(level, 1, 0);
+    rejected.error().detail =
+        "this node accepts no writes, because most of the listed members belong to another ring: `ringlet status` "
+        "names the way out";
+    return rejected;
+  }
   return check_write(level, replication_factor, alive());
 }
 

@@ -26,6 +26,9 @@ class PeerFence {
   virtual Task<void> verify_with(NodeId peer, Instant deadline) = 0;  // tries to
   virtual Task<void> announce_progress() = 0;
 
+  // Whether more listed members belong to another ring than to this node's. It then accepts no writes.
+  virtual bool is_outnumbered() const = 0;
+
   // Only on shard 0: whether the periodic check-ins with the peer carry heartbeats, and none has failed or is overdue.
   virtual bool has_current_status(const NodeId& peer) const = 0;
 };

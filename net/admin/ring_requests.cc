@@ -10,6 +10,7 @@
 #include "core/features/jobs/ring_jobs.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/change_blockers.h"
+#include "core/membership/formation.h"
 #include "core/membership/invitations.h"
 #include "core/membership/membership.h"
 #include "core/membership/peers.h"
@@ -101,6 +102,8 @@ Task<Response> show_ring(Node& node, std::string warning = "") {
       json["since_ms"] = sight.since.raw / 1000;
       if (sight.has_lost_data)
         json["trouble"] = "it appears to have lost its data: a different node responds at its address";
+      if (!sight.answers && node.membership().formation().is_rival(entry))
+        json["trouble"] = "a node of another ring runs in its place: `ringlet status` names the way out";
       if (sight.is_full) json["trouble"] = "its disk is full";
       if (entry.state == RingNode::State::dead) json["trouble"] = "it is being removed";
       if (sight.answers && entry.is_moving()) json["progress"] = has_all ? 1.0 : sight.progress;

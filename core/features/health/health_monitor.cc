@@ -13,6 +13,7 @@
 #include "core/features/health/disk_forecast.h"
 #include "core/features/health/gateway_advice.h"
 #include "core/features/health/member_findings.h"
+#include "core/membership/formation.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
@@ -331,7 +332,10 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
       // A new node is in the ring before it listens.
       const bool is_new = (other.state == RingNode::State::joining || other.is_witness()) && !sight.is_logged_as_down;
       if (is_new && !sight.has_lost_data && node_.env().clock.now() < sight.changed_at + seconds(30)) continue;
-      facts.silent_nodes.push_back(other.address + (sight.has_lost_data ? ", which has lost its data" : ""));
+      const bool is_rival = node_.membership().formation().is_rival(other);
+      facts.silent_nodes.push_back(other.address + (is_rival              ? ", where a node of another ring runs"
+                                                    : sight.has_lost_data ? ", which has lost its data"
+                                                                          : ""));
     }
     if (const Repairs* repairs = node_.repairs();
         repairs != nullptr && !facts.has_left_ring && ring->nodes().size() > 1)

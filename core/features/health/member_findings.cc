@@ -1,6 +1,9 @@
 // Each finding follows from the catalog, so it survives a restart.
 #include "core/features/health/member_findings.h"
 
+#include <algorithm>
+
+#include "core/base/numbers.h"
 #include "core/catalog/member_names.h"
 #include "core/catalog/reminder_entry.h"
 #include "core/membership/formation.h"
@@ -38,16 +41,27 @@ std::optional<Finding> find_ring_secret_retired(Node& node) {
                  .is_local = false};
 }
 
+std::string describe_ring(const RingSummary& ring) {
+  return "is at least " + rough_span(static_cast<double>(ring.age_seconds)) + " old, and has " +
+         counted(ring.tables, "table") + " with " + byte_size(ring.bytes) + " on a node.";
+}
+
 std::optional<Finding> find_members_split(Node& node) {
-  const std::vector<std::string>& rivals = node.membership().formation().rivals();
-  if (rivals.empty()) return {};
-  return Finding{.level = HealthLevel::bad,
-                 .title = "The listed members belong to different rings.",
-                 .means = "These have data of their own, and never get this node's writes: " + name_list(rivals) + ".",
-                 .todo =
-                     "Choose the ring to keep. Save the other nodes' rows with `ringlet serve --export-only`, start "
-                     "them with another `--data`, and import the rows.",
-                 .is_local = false};
+  const MemberSplit& split = node.membership().formation().split();
+  if (split.rivals.empty()) return {};
+  return Finding{
+      .level = HealthLevel::bad,
+      .title = "The listed members belong to different rings.",
+      .means = "These have data of their own, and never get this node's writes: " + name_list(split.rivals) +
+               ". This node's ring " + describe_ring(split.own) + " Theirs " +
+               (split.other ? describe_ring(*split.other) : "runs an earlier release, which reports no age or size.") +
+               (split.is_outnumbered ? " This node is in the minority, and accepts no writes." : ""),
+      .todo =
+          "Choose the ring that has the data you need, and stop every node of the other. Save their rows with `ringlet "
+          "serve --export-only` if you need them too. Then start those nodes with their original disks if these were "
+          "not mounted, or else with an empty `--data`.",
+      .stops_writes = split.is_outnumbered,
+      .is_local = false};
 }
 
 constexpr const char* kEnlargeDisk =
@@ -92,12 +106,15 @@ std::optional<Finding> find_address_changed(Node& node) {
 
 // Empty unless exactly one member is down, and an empty node runs in its place.
 std::string advice_for_empty_member(Node& node, const Ring& ring) {
-  std::vector<NodeId> down;
+  std::vector<const RingNode*> down;
   for (const RingNode& member : ring.nodes())
-    if (!node.ring_keeper().sight_of(member.id).answers) down.push_back(member.id);
-  if (down.size() != 1 || !node.ring_keeper().sight_of(down.front()).has_lost_data) return {};
-  const std::string name = member_name(*node.catalog().entries(), down.front());
+    if (!node.ring_keeper().sight_of(member.id).answers) down.push_back(&member);
+  if (down.size() != 1 || !node.ring_keeper().sight_of(down.front()->id).has_lost_data) return {};
+  const std::string name = member_name(*node.catalog().entries(), down.front()->id);
   if (name.empty() || !node.membership().has_member_list() || !node.catalog().leader()) return {};
+  if (!node.membership().formation().is_empty(*down.front()))
+    return "A different node runs at " + name +
+           ", and has not confirmed that it is empty. Check its log, its `--members` and its ring secret.";
   return "A node without that member's data runs at " + name +
          ", and its log says why it waits. If its disk is not mounted, mount it. If the data is lost, run `ringlet "
          "invite --replace " +
@@ -111,10 +128,18 @@ void advise_for_members(Node& node, Verdict& verdict) {
   const auto own = ring ? ring->find(node.info().host_id) : std::nullopt;
   if (!own) return;
   const std::string for_empty = advice_for_empty_member(node, *ring);
+  const bool is_split = !node.membership().formation().split().rivals.empty();
+  // Its remedy comes first, because the other findings about the ring only follow from it.
+  if (is_split)
+    std::ranges::stable_partition(verdict.findings, [](const Finding& one) { return one.code == "members_split"; });
   for (Finding& finding : verdict.findings) {
     const std::string_view code = finding.code;
     if (code == "disk_full" && is_receiving_rows(ring->node(*own))) finding.todo = kEnlargeDisk;
-    if ((code == "nodes_silent" || code == "data_unavailable") && !for_empty.empty()) finding.todo = for_empty;
+    const bool is_about_down_nodes = code == "nodes_silent" || code == "data_unavailable";
+    if (is_about_down_nodes && !for_empty.empty()) finding.todo = for_empty;
+    if (is_split && (is_about_down_nodes || code == "majority_lost" || code == "one_current_copy" ||
+                     code == "takeover_blocked" || code == "address_changed"))
+      finding.todo = "Follow the advice about the two rings first. Until then, do not replace or remove any node.";
   }
 }
 
