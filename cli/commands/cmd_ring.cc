@@ -46,11 +46,14 @@ void print_ring(const Json& ring) {
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
                   printable(node.at("trouble").get<std::string>()).c_str());
-  for (const Json& address : ring.value("waits_for", Json::array()))
-    std::printf(
-        "The topology change waits for %s, which is down. Start it, or remove it with `ringlet decommission "
-        "ADDRESS`.\n",
-        printable(address.get<std::string>()).c_str());
+  for (const Json& entry : ring.value("waits_for", Json::array())) {
+    const std::string address = printable(entry.get<std::string>());
+    const std::string remedy =
+        ring.value("stalled_replacement", false)
+            ? "give up its data with `ringlet invite --replace " + address + " --accept-data-loss`"
+            : "remove it with `ringlet decommission ADDRESS`";
+    std::printf("The topology change waits for %s, which is down. Start it, or %s.\n", address.c_str(), remedy.c_str());
+  }
   if (ring.value("rebalancing", false)) std::puts("A rebalance is running. It pauses while a node is down or full.");
   print_format(ring);
 }

@@ -11,15 +11,16 @@ namespace {
 
 using State = RingNode::State;
 
-NodeSet blockers_of_range(const Ring& ring, const ReplicaNodes& nodes, const NodeSet& down) {
+NodeSet blockers_of_range(const Ring& ring, const ReplicaNodes& nodes, const NodeSet& down, const NodeSet& given_up) {
   NodeSet sources, needed;
   for (const NodeIndex node : nodes.owners) sources[node.raw] = ring.node(node).state != State::dead;
+  sources &= ~(given_up & down);
   if (2 * (sources & down).count() >= sources.count()) needed = sources;
   for (const NodeIndex node : nodes.joining) needed[node.raw] = sources.any();
   return needed & down;
 }
 
-std::vector<std::string> blockers_of_ring(const RingState& state, const RingNode* newcomer) {
+NodeSet blockers_of_ring(const RingState& state, const RingNode* newcomer, const NodeSet& given_up) {
   NodeSet blockers;
   const auto is_telemetry = [](const auto& table) { return is_telemetry_table(*table.second); };
   for (const auto& [name, keyspace] : state.schema->keyspaces) {
@@ -28,8 +29,12 @@ std::vector<std::string> blockers_of_ring(const RingState& state, const RingNode
     const bool needs_any_range = newcomer != nullptr && placement.factors().in(newcomer->data_center) > 0;
     for (const Placement::Range& range : placement.ranges())
       if (needs_any_range || range.joining > 0)
-        blockers |= blockers_of_range(*state.ring, placement.replicas_of(range), state.down);
+        blockers |= blockers_of_range(*state.ring, placement.replicas_of(range), state.down, given_up);
   }
+  return blockers;
+}
+
+std::vector<std::string> addresses_of_blockers(const RingState& state, const NodeSet& blockers) {
   std::vector<std::string> addresses;
   for (size_t i = 0; i < state.ring->nodes().size(); ++i)
     if (blockers[i]) addresses.push_back(state.ring->nodes()[i].address);
@@ -38,7 +43,13 @@ std::vector<std::string> blockers_of_ring(const RingState& state, const RingNode
 
 }  // namespace
 
-std::vector<std::string> change_blockers(const RingState& state) { return blockers_of_ring(state, nullptr); }
+NodeSet blocking_nodes(const RingState& state, const NodeSet& given_up) {
+  return blockers_of_ring(state, nullptr, given_up);
+}
+
+std::vector<std::string> change_blockers(const RingState& state, const NodeSet& given_up) {
+  return addresses_of_blockers(state, blocking_nodes(state, given_up));
+}
 
 Status check_change_can_finish(const RingState& state, const RingNode& node, State change) {
   RingState planned = state;
@@ -51,7 +62,8 @@ Status check_change_can_finish(const RingState& state, const RingNode& node, Sta
     planned.down.reset(i);
   }
   TRY(planned.ring, Ring::make(state.ring->version(), std::move(nodes)));
-  const std::vector<std::string> blockers = blockers_of_ring(planned, change == State::joining ? &node : nullptr);
+  const std::vector<std::string> blockers =
+      addresses_of_blockers(planned, blockers_of_ring(planned, change == State::joining ? &node : nullptr, {}));
   if (blockers.empty()) return {};
   std::string message = "node " + node.address + " cannot ";
   message += change == State::joining ? "join" : change == State::leaving ? "leave" : "be replaced";

@@ -11,8 +11,9 @@
 
 namespace ringlet {
 
-// The addresses of the down nodes that the running change waits for.
-std::vector<std::string> change_blockers(const RingState& state);
+// The down nodes that the running change waits for, and their addresses. `given_up`: see stalled_replacement.h.
+NodeSet blocking_nodes(const RingState& state, const NodeSet& given_up);
+std::vector<std::string> change_blockers(const RingState& state, const NodeSet& given_up = {});
 
 // Errc::invalid, naming the down nodes, if `node` could not get through the state `change`: joining, replacing or leaving.
 // A joining node has no tokens yet, so it may need any range.

@@ -6,6 +6,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
+#include "core/membership/stalled_replacement.h"
 #include "core/replication/rpc/earlier_releases.h"
 #include "core/time/client_clock.h"
 #include "core/time/time_service.h"
@@ -76,6 +77,8 @@ void Fence::start(Replicas& replicas) {
 }
 
 bool Fence::may_send_raft(const NodeId& peer) const { return is_open(ShardId{0}, peer) && !member_.has_diverged; }
+
+NodeSet Fence::given_up(const Ring& ring) const { return given_up_nodes(ring, *catalog_.entries()); }
 
 void Fence::stop() {
   task_.stop();

@@ -47,6 +47,7 @@ class Fence final : public PeerFence {
   bool has_current_status(const NodeId& peer) const override { return current_status(peer) != nullptr; }
 
   bool is_outnumbered() const override { return is_outnumbered_.load(std::memory_order_relaxed); }
+  NodeSet given_up(const Ring& ring) const override;
   void set_outnumbered(bool is_outnumbered) { is_outnumbered_ = is_outnumbered; }
 
   void report_version(const NodeVersion& own) { own_version_ = &own; }  // it outlives the fence

@@ -9,6 +9,7 @@
 #include "core/env/run_on.h"
 #include "core/membership/change_blockers.h"
 #include "core/membership/rebalance.h"
+#include "core/membership/stalled_replacement.h"
 #include "core/peer/admission.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/replication/rules/ring_plan.h"
@@ -47,34 +48,6 @@ const RingNode* RingKeeper::find_node(const Ring& ring, const std::string& which
   const auto is_meant = [&](const RingNode& node) { return node.address == which || to_string(node.id) == which; };
   const auto found = std::ranges::find_if(ring.nodes(), is_meant);
   return found == ring.nodes().end() ? find_named(ring, *catalog_.entries(), which) : &*found;
-}
-
-Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
-  const RingRef ring = co_await catalog_.ring();
-  const RingNode* lost = ring ? find_node(*ring, which) : nullptr;
-  if (lost == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
-  if (lost->id == info_.host_id || replicas_ == nullptr || !replicas_->health().is_down(lost->id))
-    co_return fail(Errc::invalid, "node " + lost->address + " is up: only a node that is down can be replaced");
-  CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), *lost, State::replacing));
-  returned_.erase(lost->id);  // it may go down and return between two looks
-  co_return lost->id;
-}
-
-Task<Status> RingKeeper::check_replacement_is_lossless(std::string which, Replications unrepaired) {
-  CO_TRY(const NodeId lost, co_await find_lost(which));
-  const RingRef ring = co_await catalog_.ring();
-  const auto index = ring->find(lost);
-  if (!index) co_return fail(Errc::invalid, "the ring has no node " + which);
-  co_return check_removal_is_lossless(state_of(ring, std::move(unrepaired)), *index, Removal::replace);
-}
-
-Task<Status> RingKeeper::accept_loss_of(std::string which) {
-  const SchemaVersion base = catalog_.schema()->version;
-  CO_TRY(const NodeId lost, co_await find_lost(std::move(which)));
-  const RingRef ring = co_await catalog_.ring();
-  if (is_only_current_copy(*ring, lost))
-    CO_TRY_STATUS(co_await catalog_.propose({base, give_up_current_copy(*ring, lost)}));
-  co_return Status{};
 }
 
 std::string RingKeeper::note_refused(const RingNode& guest) {
@@ -363,6 +336,10 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
   const bool is_newest = co_await catalog_.ring() == ring;
   NodeSet usable = usable_for_rebalance(*ring, replicas_->health());
   if (const auto own = ring->find(info_.host_id); own && replicas_->member().space.full()) usable.reset(own->raw);
+  if (CatalogCommand forget{base, forget_given_up(*ring, *catalog_.entries())}; is_newest && !forget.changes.empty()) {
+    std::ignore = co_await catalog_.propose(std::move(forget));  // or at the next look
+    co_return pause;
+  }
   if (is_newest && co_await step_rebalance(env_, catalog_, ring, base, usable)) co_return Duration{};
   const auto is_settled = [](const RingNode& node) { return node.state == State::normal || node.is_witness(); };
   if (!is_newest || std::ranges::all_of(ring->nodes(), is_settled)) co_return pause;
@@ -433,9 +410,7 @@ Task<void> RingKeeper::bring(RingRef ring) {
                               partner_of(*ring, moving.id) == nullptr;
     env_.log.warning("ring",
                      "streaming data to its new replicas failed and will be retried: " + brought.error().detail +
-                         (may_be_stuck ? ". If another node is permanently down, stop this node, remove both with "
-                                         "`ringlet decommission ADDRESS`, and add new nodes"
-                                       : ""));
+                         (may_be_stuck ? ". If another node is permanently down, follow `ringlet status`" : ""));
   }
   bringing_ = false;
   if (const auto own = ring_->find(info_.host_id); own && ring_->node(*own).state == State::normal && brought)
@@ -462,9 +437,12 @@ Status RingKeeper::make_way(const Ring& ring, const RingNode& changing, CatalogC
                   "node " + other.address +
                       " is being removed: wait until `ringlet ring` shows that it has finished. If node " +
                       changing.address + " is also dead, remove it too");
-    else if (other.state == State::replacing && is_dead)
-      return fail(Errc::invalid, "node " + other.address + " is streaming its data: if it cannot finish without node " +
-                                     changing.address + ", stop it and remove it first");
+    else if (other.state == State::replacing && is_dead && replicas_->health().is_down(other.id))
+      return fail(Errc::invalid, "node " + other.address +
+                                     " is down and has not finished streaming its data: start it, or remove it first");
+    else if (other.state == State::replacing)
+      return fail(Errc::invalid, "node " + other.address +
+                                     " is streaming its data: wait until `ringlet ring` shows that it has finished");
     else
       return fail(Errc::invalid, "node " + other.address +
                                      " is joining or leaving: wait until `ringlet ring` shows that it has finished");
@@ -508,6 +486,7 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
     if (found->id != info_.host_id && !found->is_witness() && !replicas_->health().is_down(found->id))
       co_return fail(Errc::invalid, "node " + found->address +
                                         " is up: decommission it through that node, with --host " + found->address);
+    CO_TRY_STATUS(check_stalls_nothing(state_of(ring, unrepaired), found->id));
     const bool is_self = found->id == info_.host_id;
     const bool cannot_fetch = found->state == State::replacing && !is_self && is_another_down(*ring, found->id);
     if (found->state == State::replacing && !cannot_fetch)

@@ -60,6 +60,7 @@ class RingKeeper {
   // Errc::invalid if that node cannot be replaced, or stores the last replica of any rows. `unrepaired`: see RingState.
   Task<Status> check_replacement_is_lossless(std::string which, Replications unrepaired);
   // If that node is down and has the only current copy, makes its partner current instead (core/replication/rules/current_copies.h).
+  // If a replacement waits for it, lets that finish without it (stalled_replacement.h).
   Task<Status> accept_loss_of(std::string which);
   // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.
   std::string note_refused(const RingNode& guest);
@@ -147,6 +148,7 @@ class RingKeeper {
   Task<void> tell_stranger(NodeId missed, std::string address);
   Status replace(const RingRef& ring, const NodeId& lost, RingNode& guest, CatalogCommand& command) const;
   Status make_way(const Ring& ring, const RingNode& changing, CatalogCommand& command) const;
+  Status check_stalls_nothing(const RingState& state, const NodeId& node) const;  // see stalled_replacement.h
   bool is_another_down(const Ring& ring, const NodeId& beside) const;
   void tell(RingEvent::What what, const RingNode& node);
   void tell_of_service(const RingNode& node, bool serves);

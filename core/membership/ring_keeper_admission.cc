@@ -4,6 +4,7 @@
 #include "core/membership/change_blockers.h"
 #include "core/membership/formation_plan.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/stalled_replacement.h"
 #include "core/replication/rules/current_copies.h"
 
 namespace ringlet {
@@ -15,6 +16,49 @@ Task<void> probe_until_known(Replicas& replicas, NodeId node) {
 }
 
 }  // namespace
+
+Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
+  const RingRef ring = co_await catalog_.ring();
+  const RingNode* lost = ring ? find_node(*ring, which) : nullptr;
+  if (lost == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
+  if (lost->id == info_.host_id || replicas_ == nullptr || !replicas_->health().is_down(lost->id))
+    co_return fail(Errc::invalid, "node " + lost->address + " is up: only a node that is down can be replaced");
+  const RingState state = state_of(ring, {});
+  const NodeSet excused = stalling_nodes(state, *catalog_.entries()) | given_up_nodes(*ring, *catalog_.entries());
+  if (!excused[ring->find(lost->id)->raw])
+    CO_TRY_STATUS(check_change_can_finish(state, *lost, RingNode::State::replacing));
+  returned_.erase(lost->id);  // it may go down and return between two looks
+  co_return lost->id;
+}
+
+Task<Status> RingKeeper::check_replacement_is_lossless(std::string which, Replications unrepaired) {
+  CO_TRY(const NodeId lost, co_await find_lost(which));
+  const RingRef ring = co_await catalog_.ring();
+  const auto index = ring->find(lost);
+  if (!index) co_return fail(Errc::invalid, "the ring has no node " + which);
+  const RingState state = state_of(ring, std::move(unrepaired));
+  CO_TRY_STATUS(check_stalls_nothing(state, lost));
+  co_return check_removal_is_lossless(state, *index, Removal::replace);
+}
+
+Task<Status> RingKeeper::accept_loss_of(std::string which) {
+  const SchemaVersion base = catalog_.schema()->version;
+  CO_TRY(const NodeId lost, co_await find_lost(std::move(which)));
+  const RingRef ring = co_await catalog_.ring();
+  if (is_only_current_copy(*ring, lost))
+    CO_TRY_STATUS(co_await catalog_.propose({base, give_up_current_copy(*ring, lost)}));
+  if (!check_stalls_nothing(state_of(ring, {}), lost)) {
+    CatalogCommand command{base, {give_up(*ring, lost)}};
+    CO_TRY_STATUS(co_await catalog_.propose(std::move(command)));
+  }
+  co_return Status{};
+}
+
+Status RingKeeper::check_stalls_nothing(const RingState& state, const NodeId& node) const {
+  const auto index = state.ring->find(node);
+  if (!index || !stalling_nodes(state, *catalog_.entries())[index->raw]) return {};
+  return fail(Errc::invalid, advice_for_stall(state, *index));
+}
 
 // An erased node can be back before its former self, or another replica, counts as down.
 Task<void> RingKeeper::refresh_health() {
@@ -119,6 +163,7 @@ Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& gu
   const RingNode& node = ring->node(*at);
   if (!replicas_->health().is_down(lost))
     return fail(Errc::invalid, "node " + node.address + " is up: only a node that is down can be replaced");
+  TRY_STATUS(check_stalls_nothing(state_of(ring, {}), lost));
   command.changes.emplace_back(DropNode{lost});
   if (node.state == RingNode::State::joining || node.is_witness()) return {};  // it had no rows
   if (node.state != RingNode::State::normal && node.state != RingNode::State::replacing)

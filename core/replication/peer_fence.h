@@ -4,6 +4,7 @@
 #pragma once
 
 #include "core/base/types.h"
+#include "core/catalog/ring.h"
 #include "core/env/net.h"
 
 namespace ringlet {
@@ -31,6 +32,8 @@ class PeerFence {
 
   // Only on shard 0: whether the periodic check-ins with the peer carry heartbeats, and none has failed or is overdue.
   virtual bool has_current_status(const NodeId& peer) const = 0;
+  // Only on shard 0: the nodes of `ring` that an operator has given up, so that the running replacement need not wait for them.
+  virtual NodeSet given_up(const Ring& ring) const = 0;
 };
 
 }  // namespace ringlet

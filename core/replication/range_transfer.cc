@@ -12,6 +12,7 @@
 #include "core/data/token_range.h"
 #include "core/replication/page_digest.h"
 #include "core/replication/page_merge.h"
+#include "core/replication/peer_fence.h"
 #include "core/replication/quorum_page.h"
 #include "core/replication/repair/copy_writes.h"
 
@@ -26,6 +27,15 @@ constexpr const char* kMarksSetting = "transfer-marks";
 
 bool is_dead(const Placement& placement, NodeIndex node) {
   return placement.ring().node(node).state == RingNode::State::dead;
+}
+
+// The owners, except those that are down and that an operator has given up.
+std::vector<NodeIndex> remaining_owners(const Replicas& replicas, const Ring& ring, std::span<const NodeIndex> owners) {
+  const NodeSet given_up = replicas.member().fence->given_up(ring);
+  std::vector<NodeIndex> remaining(owners.begin(), owners.end());
+  std::erase_if(remaining,
+                [&](NodeIndex node) { return given_up[node.raw] && replicas.health().is_down(ring.node(node).id); });
+  return remaining;
 }
 
 // So many that no write which was acknowledged by most of them is missed.
@@ -140,8 +150,10 @@ Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placeme
     const bool was_fetched = earlier.done || first < earlier.next;
     of_next_ = (static_cast<double>(first.raw) + 0x1p63) / 0x1p64;
     if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
-    const ReplicaNodes nodes = placement->replicas_of(tokens);
+    ReplicaNodes nodes = placement->replicas_of(tokens);
     if (nodes.joining.empty()) continue;
+    const std::vector<NodeIndex> remaining = remaining_owners(replicas, ring, nodes.owners);
+    nodes.owners = remaining;
     if (is_telemetry && (is_any_down(replicas, ring, nodes.owners) || is_any_down(replicas, ring, nodes.joining)))
       continue;
     const auto lives = [&](NodeIndex node) { return !is_dead(*placement, node); };
@@ -211,7 +223,8 @@ Task<Status> RangeTransfer::bring_agreements(Replicas& replicas, PlacementRef pl
     if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
     const ReplicaNodes nodes = placement->replicas_of(tokens);
     if (nodes.joining.empty()) continue;
-    std::vector<NodeIndex> owners = replicas.in_order(placement->ring(), nodes.owners);
+    std::vector<NodeIndex> owners =
+        replicas.in_order(placement->ring(), remaining_owners(replicas, placement->ring(), nodes.owners));
     std::erase_if(owners, [&](NodeIndex node) { return is_dead(*placement, node); });
     size_t missing = owners.empty() ? 0 : owners.size() / 2 + 1;
     Status problem;

@@ -17,6 +17,7 @@
 #include "core/membership/rebalance.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/stalled_replacement.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/replication/rules/token_allocator.h"
 #include "net/admin/answers.h"
@@ -123,7 +124,9 @@ Task<Response> show_ring(Node& node, std::string warning = "") {
   Json body = {{"nodes", std::move(nodes)}, {"copies", usual.copies}, {"format", format}};
   body["imbalance"] = imbalance(placement);
   body["rebalancing"] = is_rebalance_wanted(node.catalog()) || ring->token_mover() != nullptr;
-  body["waits_for"] = change_blockers(state);
+  const CatalogEntriesRef entries = node.catalog().entries();
+  body["waits_for"] = change_blockers(state, given_up_nodes(*ring, *entries));
+  body["stalled_replacement"] = stalling_nodes(state, *entries).any();
   if (!warning.empty()) body["warning"] = warning;
   co_return Response{.body = dump(body)};
 }
@@ -201,7 +204,7 @@ void add_ring_requests(Routes& routes, Node& node) {
               "`votes` and, where they apply, `advertised_name`, `progress`, `moves_tokens` and `trouble`. A ring of "
               "several nodes has "
               "`imbalance` (the largest relative distance from an even share), `rebalancing` and `waits_for` (the down "
-              "nodes that hold up a topology change). "
+              "nodes that hold up a topology change), and `stalled_replacement` if that change is a replacement. "
               "Its nodes have `witness` (true or false), and its data nodes `copy` (`current`, `stale` or "
               "`catching_up`). "
               "A node whose release is known has `version` and `format_supported`. The responding node adds "

@@ -7,7 +7,9 @@
 #include "core/catalog/member_names.h"
 #include "core/catalog/reminder_entry.h"
 #include "core/membership/formation.h"
+#include "core/membership/last_copies.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/stalled_replacement.h"
 #include "core/node/node.h"
 
 namespace ringlet {
@@ -104,11 +106,47 @@ std::optional<Finding> find_address_changed(Node& node) {
       .is_local = false};
 }
 
+// A pair's last copy is the normal state during a restart, and has findings of its own. So do unavailable rows and a lost majority.
+Task<std::vector<Finding>> survey_last_copy(Node& node, const HealthFacts& facts) {
+  constexpr size_t kCopiesMin = 3;
+  std::vector<Finding> found;
+  const RingRef& ring = node.ring_keeper().ring();
+  if (!ring || facts.ring.down.empty() || facts.ring.fewest_live_replicas != 1 || !facts.ring.has_majority ||
+      facts.has_diverged)
+    co_return found;
+  const RingState state = node.ring_keeper().state_of(ring, {});
+  const std::vector<std::string> tables = tables_on_last_copy(state, state.down, kCopiesMin);
+  if (tables.empty()) co_return found;
+  found.push_back({.code = "last_copy",
+                   .level = HealthLevel::bad,
+                   .title = "Some rows are down to their last copy.",
+                   .means = "Only one replica is up for some rows of " + name_list(tables) +
+                            ". Requests for them at QUORUM fail, and they are lost if that node is lost too.",
+                   .todo = "Start the nodes that are down, or check their network.",
+                   .is_local = false});
+  co_return found;
+}
+
+// Empty unless a replacement is streaming while another node is down. That node can be neither replaced nor removed meanwhile.
+std::string advice_during_replacement(Node& node, const RingRef& ring) {
+  const RingState state = node.ring_keeper().state_of(ring, {});
+  const CatalogEntriesRef entries = node.catalog().entries();
+  if (state.down.none() || !node.catalog().leader()) return {};
+  const NodeSet stalling = stalling_nodes(state, *entries);
+  for (NodeIndex index{0}; index.raw < ring->nodes().size(); ++index.raw)
+    if (stalling[index.raw]) return "The replacement " + advice_for_stall(state, index) + ".";
+  if ((given_up_nodes(*ring, *entries) & state.down) != state.down) return {};
+  return "Keep the other nodes running until `ringlet ring` shows that the streaming has finished.";
+}
+
 // Empty unless exactly one member is down, and an empty node runs in its place.
 std::string advice_for_empty_member(Node& node, const Ring& ring) {
   std::vector<const RingNode*> down;
   for (const RingNode& member : ring.nodes())
     if (!node.ring_keeper().sight_of(member.id).answers) down.push_back(&member);
+  if (std::ranges::count(ring.nodes(), RingNode::State::replacing, &RingNode::state) > 0 && down.size() == 1 &&
+      down.front()->state != RingNode::State::replacing)
+    return {};
   if (down.size() != 1 || !node.ring_keeper().sight_of(down.front()->id).has_lost_data) return {};
   const std::string name = member_name(*node.catalog().entries(), down.front()->id);
   if (name.empty() || !node.membership().has_member_list() || !node.catalog().leader()) return {};
@@ -127,7 +165,12 @@ void advise_for_members(Node& node, Verdict& verdict) {
   const RingRef& ring = node.ring_keeper().ring();
   const auto own = ring ? ring->find(node.info().host_id) : std::nullopt;
   if (!own) return;
-  const std::string for_empty = advice_for_empty_member(node, *ring);
+  std::string for_down = advice_during_replacement(node, ring);
+  if (for_down.empty()) for_down = advice_for_empty_member(node, *ring);
+  if (const auto silent = std::ranges::find(verdict.findings, "nodes_silent", &Finding::code);
+      silent != verdict.findings.end())
+    for (Finding& finding : verdict.findings)
+      if (finding.code == "last_copy") finding.todo = silent->todo;
   const bool is_split = !node.membership().formation().split().rivals.empty();
   // Its remedy comes first, because the other findings about the ring only follow from it.
   if (is_split)
@@ -135,8 +178,8 @@ void advise_for_members(Node& node, Verdict& verdict) {
   for (Finding& finding : verdict.findings) {
     const std::string_view code = finding.code;
     if (code == "disk_full" && is_receiving_rows(ring->node(*own))) finding.todo = kEnlargeDisk;
-    const bool is_about_down_nodes = code == "nodes_silent" || code == "data_unavailable";
-    if (is_about_down_nodes && !for_empty.empty()) finding.todo = for_empty;
+    const bool is_about_down_nodes = code == "nodes_silent" || code == "data_unavailable" || code == "last_copy";
+    if (is_about_down_nodes && !for_down.empty()) finding.todo = for_down;
     if (is_split && (is_about_down_nodes || code == "majority_lost" || code == "one_current_copy" ||
                      code == "takeover_blocked" || code == "address_changed"))
       finding.todo = "Follow the advice about the two rings first. Until then, do not replace or remove any node.";
@@ -148,7 +191,9 @@ FeatureHealth member_health() {
                        {"ring_secret_retired", find_ring_secret_retired, true},
                        {"members_split", find_members_split, true},
                        {"member_lacks_space", find_member_lacks_space, true},
-                       {"address_changed", find_address_changed}}};
+                       {"address_changed", find_address_changed},
+                       {"last_copy", nullptr, true}},
+          .survey = survey_last_copy};
 }
 
 }  // namespace ringlet
