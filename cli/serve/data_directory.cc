@@ -73,7 +73,7 @@ Result<std::string> shut_out_others(const std::string& path, struct stat about) 
 
 // Whatever a start writes first, or a rebuild begins from.
 bool holds_node(const std::string& path) {
-  constexpr const char* kNames[] = {"metadata.db", "schema.log", "sstables"};
+  constexpr const char* kNames[] = {"metadata.db", "schema.log", "sstables", "set-aside"};
   return has_log(path) || std::ranges::any_of(kNames, [&path](const char* name) { return has(path, name); });
 }
 

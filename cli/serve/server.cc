@@ -27,6 +27,7 @@
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/drain.h"
+#include "core/node/set_aside.h"
 #include "core/os/crash_report.h"
 #include "net/admin/relay_message.h"
 #include "net/client/alert_sender.h"
@@ -78,7 +79,10 @@ Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl
 Task<Status> Server::start(NodeOptions options, WaitingPort* waiting) {
   CO_TRY(proxy_, proxy_of(config_));
   machine_.env().clock.vouch(config_.clock_trusted);
-  CO_TRY(node_, co_await start_node(machine_.env(), std::move(options)));
+  auto node = co_await start_node(machine_.env(), options);
+  if (!node && node.error().code == kMembershipLost && waiting != nullptr)
+    co_return co_await set_directory_aside(std::move(options), std::move(node).error(), *waiting);
+  CO_TRY(node_, std::move(node));
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
   const std::string crash = dated_crash(crash_file_in(config_.data));
   if (!crash.empty()) machine_.env().log.error("node", "the previous run crashed: " + crash);
@@ -88,7 +92,38 @@ Task<Status> Server::start(NodeOptions options, WaitingPort* waiting) {
   co_return started;
 }
 
+// Ends with Errc::stale_ring, so that the node starts again as an empty one. The lock keeps the directory as the failed start found it.
+Task<Status> Server::set_directory_aside(NodeOptions options, Error cause, WaitingPort& waiting) {
+  Env& env = machine_.env();
+  CO_TRY(const auto lock, env.disk.lock("LOCK"));
+  const std::string& problem = cause.detail;
+  Readmission readmission(env, peer_port_, options.members, options.info, options.versions.supported);
+  const auto explain = [&](const std::string& reason) {
+    waiting.set_reason(problem + ". It keeps its data directory until the ring admits it again, but " + reason);
+    env.log.warning("ring", "waiting for the ring: " + waiting.reason());
+  };
+  readmission_ = &readmission;
+  const Status admitted = co_await readmission.wait(explain);
+  readmission_ = nullptr;
+  co_await machine_.peers().stop();
+  if (!admitted && admitted.error().code == Errc::not_found)
+    co_return fail(Errc::config,
+                   problem + ". It does not rejoin by itself, because " + admitted.error().detail +
+                       ". `serve --export-only` reads its rows. To join again, start it with an empty --data");
+  CO_TRY_STATUS(admitted);
+  CO_TRY_STATUS(begin_setting_aside(env.disk));
+  CO_TRY_STATUS(finish_setting_aside(env.disk));
+  env.log.warning("ring", problem + ". It has moved its files into " + config_.data + "/" + kSetAsideFolder +
+                              ", and returns as an empty member");
+  co_return fail(Errc::stale_ring, problem);
+}
+
 Task<void> Server::cancel_join() {
+  if (Readmission* const readmission = std::exchange(readmission_, nullptr)) {
+    machine_.cancel_peer_lookups();
+    readmission->stop();
+    co_await machine_.peers().stop();  // ends a request
+  }
   if (!std::exchange(is_joining_, false)) co_return;
   node_->membership().cancel_join();
   machine_.cancel_peer_lookups();

@@ -9,6 +9,7 @@
 #include "cli/serve/mqtt_listener.h"
 #include "cli/serve/serve_config.h"
 #include "cli/serve/uploads.h"
+#include "core/membership/readmission.h"
 #include "core/os/os_host_probe.h"
 #include "net/cql/server.h"
 
@@ -34,6 +35,7 @@ class Server {
   const HttpListeners& http() const { return *http_; }
 
  private:
+  Task<Status> set_directory_aside(NodeOptions options, Error cause, WaitingPort& waiting);
   Task<Status> start_services(const std::string& crash, WaitingPort* waiting);
   Task<Status> start_certificates();
   Status bind_ports();
@@ -59,7 +61,8 @@ class Server {
   std::unique_ptr<http::AdminApi> admin_;
   std::unique_ptr<HttpListeners> http_;
   std::unique_ptr<MqttListener> mqtt_;
-  std::unique_ptr<Uploads> uploads_;  // null on a witness
+  std::unique_ptr<Uploads> uploads_;    // null on a witness
+  Readmission* readmission_ = nullptr;  // while start() waits for it
   bool is_joining_ = false, is_cql_closed_ = false;
   TaskGroup closing_cql_;  // while the node keeps running
 };

@@ -52,7 +52,7 @@ Status copy_file(Disk& disk, const std::string& from_path, const std::string& to
 bool belongs_to_copy(std::string_view path) {
   const std::string_view skipped[] = {kNewFile,     kCopyPrefix,    "LOCK",      "reserve",
                                       "system.log", "crash-report", "firmware/", "update.download",
-                                      "hub.txt",    "lost+found/"};
+                                      "hub.txt",    "lost+found/",  "set-aside/"};
   return std::ranges::none_of(skipped, [path](std::string_view prefix) { return path.starts_with(prefix); });
 }
 

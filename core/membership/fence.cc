@@ -358,11 +358,16 @@ Task<void> Fence::follow_epoch(NodeId peer, const CheckIn& message) {
 Task<void> Fence::stop_serving(const CheckIn& reply) {
   if (!stop_reason_.empty()) co_return;
   stop_reason_ = reason_to_stop(reply, member_.info.is_witness);
+  is_removed_ = reply.standing != Standing::clone;
   member_.was_let_go = true;
   env_.log.error("ring", stop_reason_);
   co_await publish();
-  // If this fails, the peers say the same after the next start.
-  if (reply.standing != Standing::clone) (void)co_await local_.set_setting(kRemovedSetting, stop_reason_);
+  std::ignore = co_await store_removal();  // if this fails, the peers say the same after the next start
+}
+
+Task<bool> Fence::store_removal() {
+  if (!is_removed_) co_return false;
+  co_return (co_await local_.set_setting(kRemovedSetting, stop_reason_)).has_value();
 }
 
 Task<void> Fence::publish() {

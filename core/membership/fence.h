@@ -65,6 +65,7 @@ class Fence final : public PeerFence {
   const Epoch& epoch() const { return epoch_; }
   const std::string& stop_reason() const { return stop_reason_; }  // with the remedy; empty while this node is a member
   std::vector<std::string> rejections() const;                     // of other processes, in the last hour
+  Task<bool> store_removal();  // false unless the node was removed, and the next start will know
   const HistoryGuard& history() const { return history_; }
   // A node that has lately shown that a recovery made two rings of one.
   struct Rival {
@@ -166,7 +167,7 @@ class Fence final : public PeerFence {
   Instant announce_again_at_{};
   const NodeVersion* own_version_ = nullptr;
   Instant calm_from_ = kNever;
-  bool announces_ = false;
+  bool announces_ = false, is_removed_ = false;
   std::string stop_reason_;
   std::map<std::string, Instant> reports_;  // when each was last true
   PeriodicTask task_;

@@ -12,6 +12,10 @@ namespace {
 constexpr Duration kProbeTimeout = millis(500), kReportLasts = seconds(3600);
 constexpr size_t kReportsMax = 16;
 
+std::string rejection_of(const std::string& address) {
+  return "Node " + address + " has returned and was rejected, because ";
+}
+
 }  // namespace
 
 bool Fence::intercepts(ShardId shard, const PeerRequest& request) const {
@@ -47,6 +51,8 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
       report("A clone of node " + twin + " was started at " + asked->address + " and was rejected");
     } else {
       twin = std::exchange(peers_[node].clone_address, {});
+      // The rejected node no longer runs there, and the advice to erase it would now hit a member.
+      std::erase_if(reports_, [&](const auto& known) { return known.first.starts_with(rejection_of(asked->address)); });
       compare_histories(node, *asked);
       peers_[node].one_way_replies = 0;
       // Its last reply is outdated, and a takeover must not wait for the next periodic one.
@@ -75,7 +81,7 @@ Bytes Fence::reject(const NodeId& node, const CheckIn& request, bool is_known) {
   if (request.run != 0 && standing == Standing::lost && rejected && std::ranges::count(epoch_.ids, *rejected) > 0)
     rival_ = {request.address, false, env_.clock.now()};
   else if (request.run != 0 && (standing == Standing::lost || (standing == Standing::removed && is_known)))
-    report("Node " + request.address + " has returned and was rejected, because " +
+    report(rejection_of(request.address) +
            (standing == Standing::lost ? "the ring was recovered without it" : "it was removed from the ring"));
   CheckIn reply = own_message(CheckIn::Kind::reply, node);
   reply.standing = standing;

@@ -7,6 +7,7 @@
 #include "core/env/run_on.h"
 #include "core/membership/member_poll.h"
 #include "core/membership/peers.h"
+#include "core/membership/readmission.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
@@ -55,7 +56,7 @@ Task<MemberReport> Formation::own_report() {
   const RingRef ring = co_await parts_.catalog.ring();
   const NodeInfo& info = parts_.info;
   State state = State::formed;
-  if (is_entering_)
+  if (is_entering_ || (has_set_aside_ && membership_.entry().has_to_ask()))
     state = State::entering;
   else if (membership_.entry().has_to_ask())
     state = State::empty;
@@ -99,6 +100,8 @@ Task<Status> Formation::enter(PeerPort& port) {
   using Kind = FormationStep::Kind;
   if (std::ranges::count(parts_.members.names, peer_address(parts_.info.advertised_name, parts_.info.peer_port)) == 0)
     co_return fail(Errc::config, "--members does not list this empty node: add it, or correct --advertise-name");
+  const auto look = [this] { return parts_.env.disk.exists(kSetAsideFolder); };
+  CO_TRY(has_set_aside_, co_await run_on(parts_.env.local, look));
   CO_TRY_STATUS(co_await port.store_node_key());
   CO_TRY(own_keys_, co_await port.issue_certificate(parts_.info.host_id, true));
   membership_.invitations().speak_for(own_keys_.current);
@@ -108,7 +111,10 @@ Task<Status> Formation::enter(PeerPort& port) {
     MemberPoll members = co_await poll(port.guest_net(), parts_.members.names);
     CO_TRY_STATUS(co_await pause(Duration{}));
     const MemberReport own = co_await own_report();
-    FormationStep step = plan_formation(own, members, previous);
+    FormationStep step = has_set_aside_ ? plan_readmission(members) : plan_formation(own, members, previous);
+    if (has_set_aside_ && step.kind == Kind::wait)
+      step.reason += std::string(". Its former directory is in the folder ") + kSetAsideFolder +
+                     "; to begin a new ring, move that out of the data directory and restart";
     is_entering_ = step.kind == Kind::found || step.kind == Kind::join;
     if (step.kind == Kind::wait) wait_because(std::move(step.reason));
     if (step.kind == Kind::found) CO_TRY_STATUS(co_await found(port, members));

@@ -1,7 +1,7 @@
 // Formation: carries out the decisions of formation_plan.h on a node with --members, and reports this node's state to the others.
 //
 // Always holds
-//   - a node never reports that it is empty while it is founding a ring or asking for admission
+//   - a node never reports that it is empty while it is founding a ring or asking for admission, or if it has set a directory aside
 //   - its waits have no deadline, because a node that gave up would only be started again. They end with stop(), and say their reason
 // Used on shard 0's executor, except answer().
 #pragma once
@@ -62,7 +62,7 @@ class Formation final : public PeerService {
   const Membership::Parts& parts_;
   Membership& membership_;
   HeldKeys own_keys_;  // until the node has those of its ring
-  bool is_entering_ = false, is_stopped_ = false;
+  bool is_entering_ = false, is_stopped_ = false, has_set_aside_ = false;
   std::string reason_, logged_reason_;
   Instant log_from_{INT64_MIN};
   std::function<void(const std::string&)> on_wait_;

@@ -91,6 +91,14 @@ FormationStep plan_formation(const MemberReport& own, const MemberPoll& poll, co
   return {.kind = has_same_reports(poll, previous) ? FormationStep::Kind::found : FormationStep::Kind::confirm};
 }
 
+FormationStep plan_readmission(const MemberPoll& poll) {
+  if (MemberPoll members = members_in_state(poll, Reported::formed); !members.empty())
+    return plan_join(std::move(members));
+  return {.reason =
+              "no listed member that has a ring responds: start one. This node founds no ring, because it has the data "
+              "of one. If that is the last copy, save its rows with `ringlet serve --export-only`"};
+}
+
 bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::set<NodeId>& voters) {
   if (own.state != Reported::forming || voters.empty()) return false;
   size_t surviving = 0;
@@ -134,7 +142,7 @@ std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries&
 }
 
 Result<std::optional<NodeId>> plan_return(const RingState& state, const CatalogEntries& entries, const AskEntry& entry,
-                                          const std::set<NodeId>& approved) {
+                                          const std::set<NodeId>& approved, bool is_empty) {
   const Ring& ring = *state.ring;
   const RingNode* const former = find_named(ring, entries, entry.name, entry.node.peer_port);
   if (former == nullptr) {
@@ -146,9 +154,10 @@ Result<std::optional<NodeId>> plan_return(const RingState& state, const CatalogE
     return fail(Errc::busy, "the member " + entry.name + " is up at " + former->address +
                                 ". If this lasts, give each node a name of its own");
   if (approved.contains(former->id) || entries.contains(kFormingEntry)) return former->id;
-  const std::string situation =
-      "this node is empty, but " + entry.name +
-      " is a member. If its disk is not mounted, mount it and restart. It does not replace that member, because ";
+  const std::string situation = is_empty ? "this node is empty, but " + entry.name +
+                                               " is a member. If its disk is not mounted, mount it and restart. It "
+                                               "does not replace that member, because "
+                                         : "it cannot replace the member " + entry.name + " yet, because ";
   std::vector<std::string> down;
   for (size_t i = 0; i < ring.nodes().size(); ++i)
     if (state.down[i] && i != index.raw && !ring.nodes()[i].tokens.empty()) down.push_back(ring.nodes()[i].address);

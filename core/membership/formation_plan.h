@@ -29,6 +29,9 @@ struct FormationStep {
 // For an empty node. `previous` is a poll that had ended before this one began, or empty.
 FormationStep plan_formation(const MemberReport& own, const MemberPoll& poll, const MemberPoll& previous);
 
+// For a node that has, or has set aside, a directory of a ring. It only ever waits or joins.
+FormationStep plan_readmission(const MemberPoll& poll);
+
 // Whether a ring that is still forming has lost its majority to erased disks, so that this member must start again as an empty node.
 bool must_abandon(const MemberReport& own, const MemberPoll& poll, const std::set<NodeId>& voters);
 
@@ -47,8 +50,8 @@ std::vector<std::string> missing_members(const Ring& ring, const CatalogEntries&
                                          const std::vector<std::string>& names);
 
 // The member that an empty node with the ring's secret replaces, or none if it is a new member. An error says why it must wait.
-// An operator has agreed to the replacement of the `approved` nodes.
+// An operator has agreed to the replacement of the `approved` nodes. `is_empty` is false for a node that asks before it sets its directory aside.
 Result<std::optional<NodeId>> plan_return(const RingState& state, const CatalogEntries& entries, const AskEntry& entry,
-                                          const std::set<NodeId>& approved);
+                                          const std::set<NodeId>& approved, bool is_empty = true);
 
 }  // namespace ringlet

@@ -154,6 +154,11 @@ Task<Result<std::optional<NodeId>>> Invitations::use_exclusively(const AskEntry&
 }
 
 Task<Bytes> Invitations::answer(PeerRequest question) {
+  if (auto entry = decode_readmission_request(question.bytes)) {
+    const auto check = [&] { return answer_readmission(*std::move(entry)); };
+    const AdmissionAnswer answer = co_await run_on(home_, check);
+    co_return encode_answer(answer);
+  }
   auto asked = decode_question(question.bytes);
   if (!asked) co_return encode_answer(asked.error());
   const auto decide = [&] { return answer_here(*std::move(asked)); };
@@ -190,18 +195,26 @@ bool Invitations::has_ring_secret(const AskEntry& entry) const {
 }
 
 // An open invitation to replace a member is the operator's approval, so a node whose settings cannot change needs no token.
-Task<Result<RingRef>> Invitations::add_by_secret(const AskEntry& entry) {
+Task<Result<RingRef>> Invitations::add_by_secret(const AskEntry& entry, bool only_checks) {
   if (!keys_.is_signer()) co_return fail(Errc::unauthorized, "it holds no signing key");
   CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
   CO_TRY_STATUS(keys_.check_joining(entry));
   CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_, ""));
   CO_TRY(const std::vector<Invitation> all, co_await load());
-  RingKeeper::Permit permit{.has_secret = true};
+  RingKeeper::Permit permit{.has_secret = true, .only_checks = only_checks};
   for (const Invitation& invitation : all)
     if (invitation.replaced) permit.approved.insert(*invitation.replaced);
   if (const Repairs* const repairs = membership_.repairs())
     permit.unrepaired = [repairs] { return repairs->unrepaired_replications(); };
   co_return co_await keeper_.let_in(entry, std::move(permit));
+}
+
+Task<AdmissionAnswer> Invitations::answer_readmission(AskEntry entry) {
+  if (!has_ring_secret(entry)) co_return Error{Errc::unauthorized, "it has a different ring secret"};
+  if (!keeper_.has_member_named(entry.name, entry.node.peer_port)) co_return StillMissed{false};
+  const auto checked = co_await add_by_secret(entry, true);
+  if (!checked) co_return checked.error();
+  co_return StillMissed{true};
 }
 
 // The token is checked twice, because this node may learn of a removal or a new CA only while it changes the ring.

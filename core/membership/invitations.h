@@ -60,7 +60,8 @@ class Invitations final : public PeerService {
   Task<void> revoke_replacements_of(NodeId node);
   Task<Status> store(const std::vector<Invitation>& invitations);
   bool has_ring_secret(const AskEntry& entry) const;
-  Task<Result<RingRef>> add_by_secret(const AskEntry& entry);
+  Task<Result<RingRef>> add_by_secret(const AskEntry& entry, bool only_checks = false);
+  Task<AdmissionAnswer> answer_readmission(AskEntry entry);
   Task<Result<RingRef>> add_by_token(const AskEntry& entry);
   Task<Result<Admission>> admit(const AskEntry& entry);
   Task<AdmissionAnswer> answer_here(AdmissionQuestion question);

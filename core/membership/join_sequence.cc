@@ -40,7 +40,11 @@ Task<Status> Membership::run_join_sequence(PeerPort& port, std::string token) {
   CO_TRY_STATUS(co_await formation_->wait_until_formed(port));
   CO_TRY_STATUS(co_await formation_->watch_for_rivals(port));
   if (is_alone()) co_return Status{};
-  CO_TRY_STATUS(co_await wait_for_schema(parts_.env.clock.now() + kSchemaTimeout));
+  const Status caught_up = co_await wait_for_schema(parts_.env.clock.now() + kSchemaTimeout);
+  // The next start asks whether the node was replaced (readmission.h).
+  if (!caught_up && has_member_list() && co_await peers_->fence().store_removal())
+    co_return fail(Errc::stale_ring, caught_up.error().detail);
+  CO_TRY_STATUS(caught_up);
   co_await formation_->find_rivals_unless_in_majority();
   co_return Status{};
 }

@@ -7,6 +7,7 @@
 #include "core/membership/invitations.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
+#include "core/membership/readmission.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/ring_secret.h"
@@ -18,6 +19,20 @@
 namespace ringlet {
 
 constexpr Duration kPropagationTimeout = seconds(2);
+
+static Error why_not_member(bool was_rebuilt, bool is_listed) {
+  const std::string problem =
+      was_rebuilt ? "this node has lost its host ID, because its metadata.db was corrupt and had to be rebuilt"
+                  : "this node has left its ring, and never rejoins it by itself";
+  if (was_rebuilt && is_listed) return {kMembershipLost, problem};
+  const char* const admission =
+      is_listed     ? "--members"
+      : was_rebuilt ? "a token from `ringlet invite`, with --replace if the ring still lists its address"
+                    : "a token from `ringlet invite`";
+  return {Errc::config,
+          problem + ". `serve --export-only` reads its rows. To join again, start it with an empty --data and " +
+              admission};
+}
 
 Membership::Membership(Parts parts, RingEntry entry)
     : parts_(std::move(parts)),
@@ -42,17 +57,19 @@ Membership::~Membership() = default;
 
 Task<Status> Membership::start() {
   if (parts_.info.is_export_only) co_return Status{};
-  CO_TRY_STATUS(co_await check_not_removed(parts_.local));
+  const Status member = co_await check_not_removed(parts_.local);
+  if (!member && member.error().code == Errc::config && has_member_list())
+    co_return fail(kMembershipLost, "this node was removed from its ring while it was unreachable");
+  CO_TRY_STATUS(member);
   // A node that joins is no longer the empty stranger that the ring found here, so its CQL port opens again.
   const bool joins = entry_.has_to_ask() || entry_.is_let_in();
   CO_TRY_STATUS(co_await (joins ? missed_node_->forget() : missed_node_->load()));
   co_await keys_->follow_catalog();
   RingRef ring = co_await parts_.catalog.ring();
-  if (ring && is_released(*ring, parts_.catalog.members(), parts_.info.host_id))
-    co_return fail(Errc::config,
-                   "this node has left its ring, or has a new host ID because its metadata.db was rebuilt. `serve "
-                   "--export-only` reads its rows. To join again, start it with an empty --data and a token from "
-                   "`ringlet invite`, with --replace if the ring still lists its address");
+  if (ring && is_released(*ring, parts_.catalog.members(), parts_.info.host_id)) {
+    CO_TRY(const auto was_in_ring, co_await parts_.local.setting(kInRingSetting));  // a rebuild loses the settings
+    co_return fail(why_not_member(!was_in_ring, has_member_list()));
+  }
   if (!ring && entry_.is_let_in()) CO_TRY_STATUS(co_await take_part_in_admitting_ring());
   co_return co_await follow_ring(std::move(ring));
 }

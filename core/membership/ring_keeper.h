@@ -50,11 +50,13 @@ class RingKeeper {
   struct Permit {
     std::optional<NodeId> replaced = {};  // by its token
     bool has_secret = false;
+    bool only_checks = false;                       // whether the node could replace its former self (readmission.h)
     std::set<NodeId> approved = {};                 // see plan_return()
     std::function<Replications()> unrepaired = {};  // see RingState
   };
   // Puts a node into the ring: without tokens, or in the place of a member that has lost its data. Returns the ring as it is then.
   Task<Result<RingRef>> let_in(AskEntry entry, Permit permit);
+  bool has_member_named(const std::string& name, uint16_t peer_port) const;
   // Whose place an invitation may promise, by address or id: it is in the ring, and does not answer.
   Task<Result<NodeId>> find_lost(std::string which);
   // Errc::invalid if that node cannot be replaced, or stores the last replica of any rows. `unrepaired`: see RingState.

@@ -15,6 +15,11 @@ Task<void> probe_until_known(Replicas& replicas, NodeId node) {
     if (co_await replicas.detector().heartbeat(node)) co_return;
 }
 
+SetEntry replacement_reminder(const std::string& member, const std::string& what) {
+  const Reminder reminder{member, member + " " + what};
+  return {reminder_name(kMemberReplaced, reminder), encode_reminder(reminder)};
+}
+
 }  // namespace
 
 Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
@@ -69,6 +74,10 @@ Task<void> RingKeeper::refresh_health() {
   co_await probes.join();
 }
 
+bool RingKeeper::has_member_named(const std::string& name, uint16_t peer_port) const {
+  return ring_ && find_named(*ring_, *catalog_.entries(), name, peer_port) != nullptr;
+}
+
 Task<Result<RingRef>> RingKeeper::let_in(AskEntry entry, Permit permit) {
   if (entry.node.is_witness()) CO_TRY_STATUS(require_format(catalog_.format(), kWitnessFormat, "a witness"));
   if (ring_ && find_named(*ring_, *catalog_.entries(), entry.name) != nullptr) co_await refresh_health();
@@ -78,7 +87,14 @@ Task<Result<RingRef>> RingKeeper::let_in(AskEntry entry, Permit permit) {
     if (permit.has_secret) CO_TRY_STATUS(check_secret(ring, entry));
     if (ring && ring->find(entry.node.id)) co_return ring;
     CO_TRY(CatalogCommand command, plan_admission(ring, entry, permit));
+    // A check commits only its reminder, which proves that the ring has a majority and that this node's catalog is current.
+    if (permit.only_checks) {
+      if (!has_member_named(entry.name, entry.node.peer_port))
+        co_return fail(Errc::busy, "the member " + entry.name + " has been removed");
+      command.changes = {replacement_reminder(entry.name, "is setting its data directory aside")};
+    }
     const auto done = co_await catalog_.propose(std::move(command));
+    if (done && permit.only_checks) co_return ring;
     if (!done && done.error().code != Errc::schema_conflict) co_return fail(done.error());
   }
 }
@@ -105,7 +121,7 @@ Result<std::optional<NodeId>> RingKeeper::choose_replaced(const RingRef& ring, c
   if (!ring || permit.replaced) return permit.replaced;
   if (permit.has_secret)
     return plan_return(state_of(ring, permit.unrepaired ? permit.unrepaired() : Replications{}), *catalog_.entries(),
-                       entry, permit.approved);
+                       entry, permit.approved, !permit.only_checks);
   // Running nodes may share a name, as gateways do that keep their default. note_refused() explains a known address.
   const RingNode* const former = find_named(*ring, *catalog_.entries(), entry.name, entry.node.peer_port);
   if (former == nullptr || sight_of(former->id).answers || former->address == entry.node.address) return std::nullopt;
@@ -147,10 +163,8 @@ Result<CatalogCommand> RingKeeper::plan_admission(const RingRef& ring, const Ask
   else if (!listing.name.empty())
     command.changes.emplace_back(member_entry(guest.id, listing));
   if (permit.replaced) retire_secrets_of({ring->node(*ring->find(*replaced))}, *entries, command);
-  if (permit.has_secret && guest.state == RingNode::State::replacing && !entries->contains(kFormingEntry)) {
-    const Reminder reminder{entry.name, entry.name + " returned empty and replaced its former self"};
-    command.changes.emplace_back(SetEntry{reminder_name(kMemberReplaced, reminder), encode_reminder(reminder)});
-  }
+  if (permit.has_secret && guest.state == RingNode::State::replacing && !entries->contains(kFormingEntry))
+    command.changes.emplace_back(replacement_reminder(entry.name, "returned empty and replaced its former self"));
   return command;
 }
 

@@ -10,7 +10,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kReportMark = 0x4d, kSummaryKind = 2;
+constexpr uint8_t kReportMark = 0x4d, kSummaryKind = 2, kReadmissionKind = 3;
 constexpr size_t kReportHashBytes = 32, kSecretFingerprintBytes = 16;
 constexpr size_t kRingSecretBytesMin = 32, kDistinctBytesMin = 8;
 
@@ -107,6 +107,18 @@ std::optional<RingSummary> decode_ring_summary(BytesView bytes, BytesView secret
   if (!summary || !same_bytes(bytes.substr(fields.size()), keyed_hash(secret, {"ringlet summary", nonce, fields})))
     return std::nullopt;
   return *std::move(summary);
+}
+
+Bytes encode_readmission_request(const AskEntry& entry) {
+  return Bytes{kReportMark, kReadmissionKind} + encode_question(entry);
+}
+
+std::optional<AskEntry> decode_readmission_request(BytesView bytes) {
+  const Bytes head{kReportMark, kReadmissionKind};
+  if (!bytes.starts_with(head)) return std::nullopt;
+  auto question = decode_question(bytes.substr(head.size()));
+  auto* const entry = question ? std::get_if<AskEntry>(&*question) : nullptr;
+  return entry == nullptr ? std::nullopt : std::optional(std::move(*entry));
 }
 
 Bytes join_proof(BytesView secret, const std::string& member_key, AskEntry entry) {

@@ -8,6 +8,7 @@
 // Request, version 1: u8 0x4d, u8 version, 16 bytes nonce. The first byte sets it apart from the questions of core/peer/admission.h.
 // Report, version 1: u8 0x4d, u8 version, the fields of MemberReport in order (core/base/fields.h), 32 bytes keyed hash.
 // A RingSummary is requested and sent in the same way, with 2 in the place of the version. Release 0.4.0 rejects that request.
+// Request for readmission (readmission.h), which it rejects too: u8 0x4d, u8 3, an AskEntry as core/peer/admission.h encodes it.
 #pragma once
 
 #include <optional>
@@ -60,6 +61,9 @@ Bytes encode_summary_request(const Bytes& nonce);
 std::optional<Bytes> decode_summary_request(BytesView bytes);  // its nonce
 Bytes encode_ring_summary(const RingSummary& summary, BytesView secret, BytesView nonce);
 std::optional<RingSummary> decode_ring_summary(BytesView bytes, BytesView secret, BytesView nonce);
+
+Bytes encode_readmission_request(const AskEntry& entry);
+std::optional<AskEntry> decode_readmission_request(BytesView bytes);
 
 // Takes the place of an invitation's secret in `entry`, for the member that has `member_key`.
 Bytes join_proof(BytesView secret, const std::string& member_key, AskEntry entry);

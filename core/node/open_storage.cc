@@ -9,7 +9,9 @@
 #include "core/catalog/member_names.h"
 #include "core/data/value_index.h"
 #include "core/membership/peers.h"
+#include "core/membership/readmission.h"
 #include "core/node/node_parts.h"
+#include "core/node/set_aside.h"
 #include "core/node/startup/commit_log_recovery.h"
 #include "core/node/startup/host_id.h"
 #include "core/node/unused_directory.h"
@@ -57,6 +59,7 @@ Task<Result<std::unique_ptr<DirectoryLock>>> lock_directory(Env& env) {
 Task<Status> open_metadata(NodeParts& node) {
   Env& env = node.env;
   const bool joins = !node.options.join.through.empty() || !node.options.members.names.empty();
+  CO_TRY_STATUS(finish_setting_aside(env.disk));
   CO_TRY_STATUS(finish_emptying(env.disk));
   CO_TRY_STATUS(VersionGate::open_directory(env, node.info, node.options.versions.supported, joins));
   for (const char* folder : {"commitlog", "sstables", "hints", "snapshots", "backups", "certs"})
@@ -64,7 +67,10 @@ Task<Status> open_metadata(NodeParts& node) {
   // A node that was killed after it created a table's folder may have left the folder's name unsynced.
   CO_TRY_STATUS(env.disk.sync_directory("sstables"));
   CO_TRY_STATUS(clear_half_snapshots(env.disk));
-  CO_TRY(node.local, co_await open_or_rebuild(env, node.rebuild_report));
+  auto opened = co_await open_or_rebuild(env, node.rebuild_report);
+  if (!opened && opened.error().code == Errc::corrupt && !node.options.members.names.empty())
+    opened.error().code = kMembershipLost;
+  CO_TRY(node.local, std::move(opened));
   co_return Status{};
 }
 

@@ -26,6 +26,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   MUST(!decode_member_report(bytes, "a secret that no input knows", "nonce"));  // it decodes the fields first
   if (const auto nonce = decode_summary_request(bytes)) MUST(encode_summary_request(*nonce) == bytes);
   MUST(!decode_ring_summary(bytes, "a secret that no input knows", "nonce"));
+  if (const auto entry = decode_readmission_request(bytes))
+    MUST(decode_readmission_request(encode_readmission_request(*entry)).has_value());
   if (const auto text = decode_key_message(bytes)) MUST(encode_key_message(*text).size() <= size);
   if (const auto listed = decode_listed_secrets_key(bytes))
     MUST(decode_listed_secrets_key(encode_listed_secrets_key(*listed)) == *listed);

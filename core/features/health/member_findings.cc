@@ -6,8 +6,10 @@
 #include "core/base/numbers.h"
 #include "core/catalog/member_names.h"
 #include "core/catalog/reminder_entry.h"
+#include "core/env/run_on.h"
 #include "core/membership/formation.h"
 #include "core/membership/last_copies.h"
+#include "core/membership/readmission.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/stalled_replacement.h"
 #include "core/node/node.h"
@@ -23,9 +25,12 @@ std::optional<Finding> find_member_replaced(Node& node) {
   return Finding{
       .level = HealthLevel::warn,
       .title = "A member lost its data and was replaced.",
-      .means = means + "Writes at ONE that only its old disk had are missing, and so is its uplinks' backlog.",
+      .means = means +
+               "Writes at ONE that only its old disk had are missing, and so are its uplinks' backlog and its local "
+               "snapshots. Its incremental backups are off, unless its settings turn them on.",
       .todo =
-          "If the old data directory still exists, save its rows with `ringlet serve --export-only`. If it may have "
+          "If it had incremental backups, run `ringlet backup on` there. If the old data directory still exists, as in "
+          "that node's folder `set-aside`, save its rows with `ringlet serve --export-only`. If it may have "
           "been stolen, change the ring's secret. Then run `ringlet status --dismiss member_replaced`.",
       .is_local = false,
       .is_dismissible = true};
@@ -106,24 +111,45 @@ std::optional<Finding> find_address_changed(Node& node) {
       .is_local = false};
 }
 
+// The folder takes space until an operator removes it, also after member_replaced was dismissed.
+Task<std::optional<Finding>> find_directory_set_aside(Node& node) {
+  if (!node.membership().has_member_list()) co_return std::nullopt;
+  const auto list = [&node] { return node.env().disk.list(kSetAsideFolder).value_or(std::vector<std::string>()); };
+  std::vector<std::string> folders = co_await run_on(node.env().local, list);
+  if (folders.empty()) co_return std::nullopt;
+  for (std::string& folder : folders) folder = node.env().disk.place() + "/" + kSetAsideFolder + "/" + folder;
+  co_return Finding{.level = HealthLevel::note,
+                    .title = "This node keeps its former data directory.",
+                    .means = "The ring could not use it any more, so the node moved it to " + name_list(folders) +
+                             ". It takes disk space, and the node never deletes it.",
+                    .todo =
+                        "If you need writes that only this node had, export them from that folder with `ringlet serve "
+                        "--export-only`. Then delete the folder `set-aside`.",
+                    .is_local = false};
+}
+
 // A pair's last copy is the normal state during a restart, and has findings of its own. So do unavailable rows and a lost majority.
-Task<std::vector<Finding>> survey_last_copy(Node& node, const HealthFacts& facts) {
+std::optional<Finding> find_last_copy(Node& node, const HealthFacts& facts) {
   constexpr size_t kCopiesMin = 3;
-  std::vector<Finding> found;
   const RingRef& ring = node.ring_keeper().ring();
   if (!ring || facts.ring.down.empty() || facts.ring.fewest_live_replicas != 1 || !facts.ring.has_majority ||
       facts.has_diverged)
-    co_return found;
+    return {};
   const RingState state = node.ring_keeper().state_of(ring, {});
   const std::vector<std::string> tables = tables_on_last_copy(state, state.down, kCopiesMin);
-  if (tables.empty()) co_return found;
-  found.push_back({.code = "last_copy",
-                   .level = HealthLevel::bad,
-                   .title = "Some rows are down to their last copy.",
-                   .means = "Only one replica is up for some rows of " + name_list(tables) +
-                            ". Requests for them at QUORUM fail, and they are lost if that node is lost too.",
-                   .todo = "Start the nodes that are down, or check their network.",
-                   .is_local = false});
+  if (tables.empty()) return {};
+  return Finding{.level = HealthLevel::bad,
+                 .title = "Some rows are down to their last copy.",
+                 .means = "Only one replica is up for some rows of " + name_list(tables) +
+                          ". Requests for them at QUORUM fail, and they are lost if that node is lost too.",
+                 .todo = "Start the nodes that are down, or check their network.",
+                 .is_local = false};
+}
+
+Task<std::vector<Finding>> survey_members(Node& node, const HealthFacts& facts) {
+  std::vector<Finding> found;
+  add_finding(found, "last_copy", find_last_copy(node, facts));
+  add_finding(found, "directory_set_aside", co_await find_directory_set_aside(node));
   co_return found;
 }
 
@@ -171,10 +197,10 @@ void advise_for_members(Node& node, Verdict& verdict) {
       silent != verdict.findings.end())
     for (Finding& finding : verdict.findings)
       if (finding.code == "last_copy") finding.todo = silent->todo;
-  const bool is_split = !node.membership().formation().split().rivals.empty();
-  // Its remedy comes first, because the other findings about the ring only follow from it.
-  if (is_split)
-    std::ranges::stable_partition(verdict.findings, [](const Finding& one) { return one.code == "members_split"; });
+  const auto split = std::ranges::find(verdict.findings, "members_split", &Finding::code);
+  const bool is_split = split != verdict.findings.end();
+  // It comes first, because the other findings about the ring only follow from it.
+  if (is_split) std::rotate(verdict.findings.begin(), split, split + 1);
   for (Finding& finding : verdict.findings) {
     const std::string_view code = finding.code;
     if (code == "disk_full" && is_receiving_rows(ring->node(*own))) finding.todo = kEnlargeDisk;
@@ -192,8 +218,9 @@ FeatureHealth member_health() {
                        {"members_split", find_members_split, true},
                        {"member_lacks_space", find_member_lacks_space, true},
                        {"address_changed", find_address_changed},
-                       {"last_copy", nullptr, true}},
-          .survey = survey_last_copy};
+                       {"last_copy", nullptr, true},
+                       {"directory_set_aside", nullptr}},
+          .survey = survey_members};
 }
 
 }  // namespace ringlet
