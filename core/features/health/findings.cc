@@ -348,10 +348,10 @@ Found left_ring(Facts facts) {
     return against_writes(make_finding(HealthLevel::bad, "This node has left its ring.",
                                        "Requests to it fail, because " + facts.stop_reason.substr(0, end + 1),
                                        "Stop this node." + facts.stop_reason.substr(end + 1) + "."));
-  return make_finding(
-      HealthLevel::bad, "This node has left its ring.",
-      "It owns no data, and requests to it fail. The other nodes serve the ring's data.",
-      "Stop this node. To rejoin the ring, start it with an empty data directory and a new invitation.");
+  return against_writes(
+      make_finding(HealthLevel::bad, "This node has left its ring.",
+                   "It owns no data, and requests to it fail. The other nodes serve the ring's data.",
+                   "Stop this node. To rejoin the ring, start it with an empty data directory and a new invitation."));
 }
 
 Found ring_looks_here(Facts facts) {
