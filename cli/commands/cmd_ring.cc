@@ -7,6 +7,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/ring_finalize.h"
+#include "cli/commands/ring_health.h"
 #include "cli/commands/ring_rebalance.h"
 #include "cli/commands/ring_recover.h"
 #include "cli/rolling/rolling_command.h"
@@ -46,6 +47,7 @@ void print_ring(const Json& ring) {
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
                   printable(node.at("trouble").get<std::string>()).c_str());
+  print_ring_health(ring, ShownNodes::all);
   for (const Json& entry : ring.value("waits_for", Json::array())) {
     const std::string address = printable(entry.get<std::string>());
     const std::string remedy =
@@ -75,7 +77,9 @@ int rebalance(const RingWork& work) {
 }
 
 int list(const RingWork& work) {
-  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/ring"), work.admin.json, print_ring);
+  const AdminAddress& address = work.admin.address;
+  return print_answer(with_ring_health(ask_admin(address, "GET", "/api/v1/ring"), address), work.admin.json,
+                      print_ring);
 }
 
 struct Inviting {

@@ -1,4 +1,4 @@
-// ringlet status: the node as a whole. Exit code 0: it is healthy; 1: it is not, or could not be asked.
+// ringlet status: the node as a whole. Exit code 0: it is healthy; 1: it is not, could not be asked, or a peer's fault endangers rows.
 #include <cstdio>
 
 #include "cli/client/task_lines.h"
@@ -7,6 +7,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/ring_finalize.h"
+#include "cli/commands/ring_health.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 
@@ -60,15 +61,17 @@ void print_storage(const Json& status) {
 }
 
 // The verdict first: it is what most people ask for.
-void print_health(const Json& health) {
+void print_health(const Json& health, const Json& status) {
   const Json& findings = health.at("findings");
   const auto text = [](const Json& finding, const char* name) {
     return printable(finding.at(name).get<std::string>());
   };
   const std::string worst = findings.empty() ? "note" : text(findings.front(), "level");
-  std::puts(worst == "bad"    ? "The node is unhealthy."
-            : worst == "warn" ? "The node is healthy, but needs attention."
-                              : "The node is healthy.");
+  std::puts(worst == "bad"                ? "The node is unhealthy."
+            : has_endangered_rows(status) ? "The ring is unhealthy."
+            : worst == "warn"             ? "The node is healthy, but needs attention."
+            : has_troubled_peer(status)   ? "The node is healthy, but another node needs attention."
+                                          : "The node is healthy.");
   for (const Json& finding : findings) {
     std::printf("%s\n  %s\n  %s\n", text(finding, "title").c_str(), text(finding, "means").c_str(),
                 text(finding, "todo").c_str());
@@ -105,9 +108,10 @@ void print_compaction(const CompactionView& view) {
 
 void print_status(const Json& status) {
   if (status.contains("health"))
-    print_health(status.at("health"));
+    print_health(status.at("health"), status);
   else
     print_problems_without_health(status);
+  print_ring_health(status, ShownNodes::peers);
   if (status.contains("format") && status.at("format").at("pending") == true) {
     print_format(status);
     std::printf("\n");
@@ -132,11 +136,11 @@ void print_status(const Json& status) {
 int judged(const Result<std::string>& status, int told) {
   const Json json = told == kDone ? Json::parse(*status, nullptr, false) : Json();
   const bool sick = json.is_object() && json.contains("health") && !json["health"].value("healthy", true);
-  return sick ? kFailed : told;
+  return sick || has_endangered_rows(json) ? kFailed : told;
 }
 
 int run_status(const AdminOptions& options) {
-  const auto status = ask_admin(options.address, "GET", "/api/v1/status");
+  const auto status = with_ring_health(ask_admin(options.address, "GET", "/api/v1/status"), options.address);
   if (!status || options.json) return judged(status, print_answer(status, options.json, print_status));
   const auto compaction = ask_admin(options.address, "GET", "/api/v1/compaction");
   if (!compaction) return fail_with(compaction.error());
@@ -161,7 +165,7 @@ void add_status(CommandLine& line) {
     if (dismissed->empty()) return run_status(*options);
     const std::string body = Json{{"code", printable(*dismissed)}}.dump();
     return print_answer(ask_admin(options->address, "POST", "/api/v1/health/dismiss", body), options->json,
-                        print_health);
+                        [](const Json& health) { print_health(health, Json::object()); });
   });
 }
 

@@ -21,6 +21,7 @@
 #include "net/admin/rejection_requests.h"
 #include "net/admin/remote_backup_requests.h"
 #include "net/admin/report/report_requests.h"
+#include "net/admin/ring_health.h"
 #include "net/admin/ring_requests.h"
 #include "net/admin/rollout_requests.h"
 #include "net/admin/rollup_requests.h"
@@ -89,6 +90,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_job_requests(routes_, node, relay_);
   routes_.begin_section("Ring");
   add_ring_requests(routes_, node);
+  add_ring_health_requests(routes_, relay_.routes(), reporter_, health);
   add_restart_lock(routes_, node);
   add_restart_requests(routes_, node, health, process_);
   relay_.add_to(routes_);

@@ -1,0 +1,20 @@
+// The worst finding of every node, for `ringlet status` and `ringlet ring list`. A node of an earlier release reports none.
+#pragma once
+
+#include <string>
+
+#include "cli/client/admin_client.h"
+#include "cli/commands/answer.h"
+
+namespace ringlet::cli {
+
+// `answer` with the response of GET /api/v1/ring/health as its member `ring_health`, if the node gives one.
+Result<std::string> with_ring_health(Result<std::string> answer, const AdminAddress& address);
+
+// The other functions take such an answer. Nodes with the same finding share a line.
+enum class ShownNodes : uint8_t { all, peers };
+void print_ring_health(const Json& answer, ShownNodes shown);
+bool has_endangered_rows(const Json& answer);
+bool has_troubled_peer(const Json& answer);  // with a warning or worse about that node itself
+
+}  // namespace ringlet::cli

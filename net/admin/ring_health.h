@@ -1,0 +1,16 @@
+// The worst finding of every node of the ring, which `ringlet status` and `ringlet ring list` show.
+//
+// Always holds
+//   - all peers that are up are asked concurrently and have one second, so a paused or hung node delays the response no longer
+//   - the node that is asked never waits for its own disk, and a peer whose disk hangs responds with that finding
+#pragma once
+
+#include "net/admin/node_report.h"
+#include "net/admin/routes.h"
+
+namespace ringlet::http {
+
+// `for_peers` are the routes of relay.h.
+void add_ring_health_requests(Routes& routes, Routes& for_peers, Reporter& reporter, const HealthMonitor& monitor);
+
+}  // namespace ringlet::http
