@@ -185,6 +185,7 @@ Task<void> RingKeeper::greet_all(const Ring& ring) {
     replicas_->member().own_disk = disk_level(info_.guardrails, disk_usage_.percent());
   }
   show_disks();
+  record_absences();
   search_by_name(ring);
   look_elsewhere(ring);
 }
@@ -297,12 +298,23 @@ NodeSet RingKeeper::who_answers(const Ring& ring) const {
   return answering;
 }
 
+// After a start every peer counts as up, so only a response ends an absence.
+void RingKeeper::record_absences() {
+  const raft::Members& members = catalog_.members();
+  if (members.learners.empty() || task_.is_stopping()) return;
+  std::map<NodeId, bool> is_down;
+  for (const NodeId& voter : members.voters)
+    if (const bool down = replicas_->health().is_down(voter); down || returned_.contains(voter)) is_down[voter] = down;
+  running_.spawn(absence_.record(std::move(is_down)));
+}
+
 NodeSet RingKeeper::long_dead(const Ring& ring) const {
   constexpr Duration kLongDeadAfter = seconds(300);  // longer than a reboot
   NodeSet dead;
   for (size_t i = 0; i < ring.nodes().size(); ++i)
     if (const auto sight = sights_.find(ring.nodes()[i].id); sight != sights_.end())
-      dead[i] = !sight->second.answers && env_.clock.now() >= sight->second.changed_at + kLongDeadAfter;
+      dead[i] = !sight->second.answers &&
+                std::max(env_.clock.now() - sight->second.changed_at, absence_.of(sight->first)) >= kLongDeadAfter;
   return dead;
 }
 

@@ -20,6 +20,7 @@
 #include "core/membership/data_safety.h"
 #include "core/membership/name_search.h"
 #include "core/membership/ring_event.h"
+#include "core/membership/voter_absence.h"
 #include "core/peer/admission.h"
 #include "core/query/disk_usage.h"
 #include "core/replication/range_transfer.h"
@@ -43,6 +44,7 @@ class RingKeeper {
         through_(std::move(through)),
         listener_(std::move(listener)),
         secret_(std::move(secret)),
+        absence_(env.clock, local),
         dice_(env.rng.stream("ring")),
         task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
 
@@ -124,6 +126,7 @@ class RingKeeper {
   void show_disks();
   NodeSet who_answers(const Ring& ring) const;
   bool waits_for_votes(const Ring& ring) const;
+  void record_absences();
   NodeSet long_dead(const Ring& ring) const;
   const RingNode* find_node(const Ring& ring, const std::string& which) const;  // by address, ID or name
   Result<std::optional<NodeId>> choose_replaced(const RingRef& ring, const AskEntry& entry, const Permit& permit) const;
@@ -163,6 +166,7 @@ class RingKeeper {
   const RingListener listener_;
   const Bytes secret_;
   RangeTransfer transfer_;
+  VoterAbsence absence_;
   const std::unique_ptr<Rng> dice_;
   Replicas* replicas_ = nullptr;  // null: this node is alone
   RingRef ring_;                  // the newest that is in force here
