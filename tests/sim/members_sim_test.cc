@@ -8,6 +8,7 @@
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/version_gate.h"
+#include "core/node/set_aside.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 
@@ -244,6 +245,33 @@ TEST_SUITE("members_sim") {
     });
   }
 
+  TEST_CASE("sim: after a second lost disk, one consent lets both nodes stream from the survivor") {
+    for (const uint64_t seed : seeds(3))
+      run_members(seed, 3, [](Members ring) -> Task<void> {
+        co_await ring.form();
+        CHECK(co_await ring.cluster.query(2, "INSERT INTO k.t (k, v) VALUES (2, 2) IF NOT EXISTS"));
+        ring.options(0).info.transfer_bytes_per_second = 1;
+        co_await ring.erase(0, "room 0");
+        CHECK(co_await ring.within(seconds(30), [&] {
+          return ring.cluster.serves(0) &&
+                 ring.node(2).catalog().members().voters.contains(ring.node(0).info().host_id);
+        }));
+        co_await ring.erase(1, "room 1");
+        ring.options(0).info.transfer_bytes_per_second = 0;
+        co_await ring.restart(0);
+        co_await ring.pass(seconds(30));
+        CHECK(co_await ring.waits_with(1, "`ringlet invite --replace node 1 --accept-data-loss`"));
+        CHECK(co_await ring.cluster.ask(2, [](Node& node) { return node.ring_keeper().accept_loss_of("node 1"); }));
+        co_await settle(ring.cluster, 3);
+        CHECK(entries_under(*ring.node(2).catalog().entries(), "ring/given-up/").empty());
+        co_await ring.cluster.crash(2);
+        CHECK(co_await ring.has_row(0));
+        CHECK(co_await ring.has_row(1));
+        const auto rows = co_await ring.cluster.query(0, "SELECT v FROM k.t WHERE k = 2", Consistency::serial);
+        CHECK((rows && std::get<RowsResult>(rows->body).row_count == 1));
+      });
+  }
+
   TEST_CASE("sim: an erased member that had the last copy of rows waits for an operator") {
     run_members(1, 3, [](Members ring) -> Task<void> {
       co_await ring.form(1);
@@ -410,6 +438,48 @@ TEST_SUITE("members_sim") {
       co_await ring.pass(seconds(10));
       CHECK(co_await ring.cluster.query(voters.at(2), "CREATE TABLE k.u (k int PRIMARY KEY)"));
     });
+  }
+
+  TEST_CASE("sim: the vote of a long-dead node moves although the others restart every two minutes") {
+    run_members(1, 4, [](Members ring) -> Task<void> {
+      co_await ring.form();
+      size_t dead = 0;
+      while (!ring.node(0).catalog().members().voters.contains(ring.node(dead).info().host_id)) ++dead;
+      const NodeId id = ring.node(dead).info().host_id;
+      const auto still_votes = [&] { return ring.node((dead + 1) % 4).catalog().members().voters.contains(id); };
+      co_await ring.cluster.crash(dead);
+      for (int round = 0; round < 2; ++round) {
+        co_await ring.pass(seconds(120));
+        for (const size_t m : {0, 1, 2, 3})
+          if (m != dead) co_await ring.restart(m);
+      }
+      co_await ring.pass(seconds(20));
+      CHECK(still_votes());
+      CHECK(co_await ring.within(seconds(90), [&] { return !still_votes(); }));
+    });
+  }
+
+  TEST_CASE("sim: a power cut while a directory is set aside loses no file, and leaves the old node or an empty one") {
+    for (uint64_t cut = 1; cut <= 70; ++cut)
+      run_sim(cut, [cut](SimWorld& world) -> Task<void> {
+        const std::vector<std::string> files{"FORMAT", "metadata.db", "schema.log", "sstables/1.sst", "certs/peer.key"};
+        for (const char* folder : {"sstables", "certs"}) require_ok(world.disk.make_directory(folder));
+        for (const std::string& file : files) CHECK(world.disk.open(file, OpenMode::create));
+        for (const char* folder : {"", "sstables", "certs"}) require_ok(world.disk.sync_directory(folder));
+        world.disk.plan({.nth = cut});
+        const bool is_done = begin_setting_aside(world.disk) && finish_setting_aside(world.disk);
+        CHECK((is_done || cut < 70));
+        world.disk.crash();
+        world.disk.clear_faults();
+        world.restart(cut);
+        require_ok(finish_setting_aside(world.disk));
+        const bool has_moved = is_done || world.disk.exists("set-aside/1").value_or(false);
+        for (const std::string& file : files) {
+          CHECK_EQ(world.disk.exists(file).value_or(false), !has_moved);
+          CHECK_EQ(world.disk.exists("set-aside/1/" + file).value_or(false), has_moved);
+        }
+        co_return;
+      });
   }
 
   TEST_CASE("sim: a node that holds only telemetry joins, and one that has tables keeps them and is joined") {

@@ -5,6 +5,7 @@
 #include "core/membership/missed_node.h"
 #include "core/membership/peer_port.h"
 #include "core/membership/peers.h"
+#include "core/membership/readmission.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "tests/sim/cql_client.h"
@@ -167,7 +168,9 @@ Task<void> SimCluster::run_node(Machine& machine) {
   co_await machine.world.shards.front()->hop();
   machine.node.options().info.address = machine.world.net.address();
   const Status started = co_await machine.node.start(machine.shards);
-  if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
+  const bool is_no_member =
+      !started && (started.error().code == Errc::config || started.error().code == kMembershipLost);
+  if (!machine.may_have_left || !is_no_member) require_ok(started);
   if (ring_) require_ok(co_await machine.node.node().membership().take_part(ring_));
   machine.wants_restart = false;
   machine.is_waiting =

@@ -11,6 +11,7 @@ import operator_test  # noqa: F401
 import safety_test  # noqa: F401
 import service_test  # noqa: F401
 import small_site_test  # noqa: F401
+import states_test  # noqa: F401
 import truth_test  # noqa: F401
 from cassandra import ConsistencyLevel
 from load import Load, Witness, ids

@@ -19,6 +19,50 @@ MemberPoll poll_of(const std::vector<MemberReport::State>& states) {
 }  // namespace
 
 TEST_SUITE("formation") {
+  TEST_CASE(
+      "a ring's summary and a request for readmission have these bytes, and release 0.4.0 rejects both requests") {
+    const Bytes nonce(kReportNonceBytes, 'n');
+    const Bytes asked = encode_summary_request(nonce, "secret");
+    CHECK_EQ(to_hex(asked),
+             "4d02" + to_hex(nonce) + "d10279cc6ec49320f36955e1b0f3b491c209d7871313ef764a476a2514eef36c");
+    CHECK((decode_summary_request(asked, "secret") == nonce));
+    CHECK_FALSE(decode_summary_request(asked, "another"));
+    const RingSummary summary{{NodeId{}}, 3, 4, 5};
+    const Bytes bytes = encode_ring_summary(summary, "secret", nonce);
+    CHECK_EQ(to_hex(bytes), "4d0201" + std::string(32, '0') + "030405" +
+                                "be8e72895f52c5dee9530be1ea8f41015f341beaa9e272d9b49cb8b90711b1a3");
+    CHECK((decode_ring_summary(bytes, "secret", nonce) == summary));
+    CHECK_FALSE(decode_ring_summary(bytes, "another", nonce));
+    CHECK_FALSE(decode_ring_summary(bytes, "secret", Bytes(kReportNonceBytes, 'm')));
+    const AskEntry entry{.secret = Bytes(kInvitationSecretBytes, 's'),
+                         .node = {.address = "a", .state = RingNode::State::joining},
+                         .format = kNewestFormat,
+                         .key = std::string(64, '0'),
+                         .name = "db-0"};
+    CHECK_EQ(encode_readmission_request(entry), "\x4d\x03" + encode_question(entry));
+    CHECK_EQ(decode_readmission_request(encode_readmission_request(entry)).value_or(AskEntry{}).name, "db-0");
+    for (const Bytes& request : {asked, encode_readmission_request(entry)}) {
+      CHECK_FALSE(decode_report_request(request));
+      CHECK_FALSE(decode_question(request));
+    }
+  }
+
+  TEST_CASE("rings that share no member are rivals even with one CA, and only the smaller side is outnumbered") {
+    using enum MemberReport::State;
+    MemberPoll poll = poll_of({formed, formed, formed});
+    const MemberReport own = *poll[0].report;
+    const RingSummary summary{.members = {own.node, random_uuid(2, 1), random_uuid(2, 2)}};
+    CHECK(find_split(own, summary, 1, poll).rivals.empty());  // release 0.4.0, with this node's CA
+    for (const size_t i : {1, 2}) poll[i].summary = {{poll[1].report->node, poll[2].report->node}, 10 * i, 1, 7};
+    const MemberSplit split = find_split(own, summary, 1, poll);
+    CHECK((split.rivals.size() == 2 && split.is_outnumbered && split.other->age_seconds == 20));
+    CHECK_FALSE(find_split(own, summary, 2, poll).is_outnumbered);
+    for (const size_t i : {1, 2}) poll[i].summary->members = {poll[i].report->node};
+    CHECK_FALSE(find_split(own, summary, 1, poll).is_outnumbered);  // three rings of one
+    for (const size_t i : {1, 2}) poll[i].summary->members.insert(random_uuid(2, 1));
+    CHECK(find_split(own, summary, 1, poll).rivals.empty());  // they have replaced members of this ring
+  }
+
   TEST_CASE("a member's report has these bytes, and counts only with its secret and its nonce") {
     const MemberReport report{"a:1", {}, MemberReport::State::formed, true, FormatVersion{4}, "l", "k", "c"};
     const Bytes nonce(kReportNonceBytes, 'n');
