@@ -76,7 +76,7 @@ Task<MemberReport> Formation::own_report() {
 
 Task<Bytes> Formation::answer(PeerRequest request) {
   if (parts_.members.names.empty()) co_return co_await membership_.invitations().answer(std::move(request));
-  if (const std::optional<Bytes> nonce = decode_summary_request(request.bytes)) {
+  if (const std::optional<Bytes> nonce = decode_summary_request(request.bytes, parts_.members.secret)) {
     const auto summarize = [this] { return own_summary(); };
     const RingSummary summary = co_await run_on(*parts_.env.shards.front(), summarize);
     co_return encode_ring_summary(summary, parts_.members.secret, *nonce);

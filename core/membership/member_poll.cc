@@ -30,8 +30,9 @@ Task<void> ask_for_report(const MemberPoller& poller, PolledMember& member) {
 // A member that does not respond counts as silent, so that it is not judged by its CA alone as release 0.4.0 is.
 Task<void> ask_for_summary(const MemberPoller& poller, PolledMember& member) {
   const Bytes nonce = poller.env.rng.secret(kReportNonceBytes);
-  const auto bytes = co_await poller.net.ask_key_holder(
-      member.address, member.report->key, encode_summary_request(nonce), poller.env.clock.now() + kReportTimeout);
+  const auto bytes = co_await poller.net.ask_key_holder(member.address, member.report->key,
+                                                        encode_summary_request(nonce, poller.secret),
+                                                        poller.env.clock.now() + kReportTimeout);
   if (bytes)
     member.summary = decode_ring_summary(*bytes, poller.secret, nonce);
   else

@@ -88,11 +88,16 @@ Result<MemberReport> decode_member_report(BytesView bytes, BytesView secret, Byt
   return report;
 }
 
-Bytes encode_summary_request(const Bytes& nonce) { return encode_record(nonce, summary_request_fields); }
+Bytes encode_summary_request(const Bytes& nonce, BytesView secret) {
+  return encode_record(nonce, summary_request_fields) + keyed_hash(secret, {"ringlet summary request", nonce});
+}
 
-std::optional<Bytes> decode_summary_request(BytesView bytes) {
-  auto nonce = decode_record<Bytes>(bytes, summary_request_fields, "a request");
-  return nonce ? std::optional(*std::move(nonce)) : std::nullopt;
+std::optional<Bytes> decode_summary_request(BytesView bytes, BytesView secret) {
+  if (bytes.size() <= kReportHashBytes) return std::nullopt;
+  auto nonce =
+      decode_record<Bytes>(bytes.substr(0, bytes.size() - kReportHashBytes), summary_request_fields, "a request");
+  if (!nonce || !same_bytes(bytes, encode_summary_request(*nonce, secret))) return std::nullopt;
+  return *std::move(nonce);
 }
 
 Bytes encode_ring_summary(const RingSummary& summary, BytesView secret, BytesView nonce) {

@@ -7,7 +7,8 @@
 //
 // Request, version 1: u8 0x4d, u8 version, 16 bytes nonce. The first byte sets it apart from the questions of core/peer/admission.h.
 // Report, version 1: u8 0x4d, u8 version, the fields of MemberReport in order (core/base/fields.h), 32 bytes keyed hash.
-// A RingSummary is requested and sent in the same way, with 2 in the place of the version. Release 0.4.0 rejects that request.
+// A RingSummary is requested and sent in the same way, with 2 in the place of the version. That request ends with a keyed hash too,
+// so that strangers do not learn the size of the data. Release 0.4.0 rejects it.
 // Request for readmission (readmission.h), which it rejects too: u8 0x4d, u8 3, an AskEntry as core/peer/admission.h encodes it.
 #pragma once
 
@@ -57,8 +58,8 @@ std::optional<Bytes> decode_report_request(BytesView bytes);  // its nonce
 Bytes encode_member_report(const MemberReport& report, BytesView secret, BytesView nonce);
 Result<MemberReport> decode_member_report(BytesView bytes, BytesView secret, BytesView nonce);
 
-Bytes encode_summary_request(const Bytes& nonce);
-std::optional<Bytes> decode_summary_request(BytesView bytes);  // its nonce
+Bytes encode_summary_request(const Bytes& nonce, BytesView secret);
+std::optional<Bytes> decode_summary_request(BytesView bytes, BytesView secret);  // its nonce
 Bytes encode_ring_summary(const RingSummary& summary, BytesView secret, BytesView nonce);
 std::optional<RingSummary> decode_ring_summary(BytesView bytes, BytesView secret, BytesView nonce);
 

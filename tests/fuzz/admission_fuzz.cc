@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto retired = decode_retired_secrets(bytes)) MUST(retired->size() <= size);
   if (const auto nonce = decode_report_request(bytes)) MUST(encode_report_request(*nonce) == bytes);
   MUST(!decode_member_report(bytes, "a secret that no input knows", "nonce"));  // it decodes the fields first
-  if (const auto nonce = decode_summary_request(bytes)) MUST(encode_summary_request(*nonce) == bytes);
+  MUST(!decode_summary_request(bytes, "a secret that no input knows"));
   MUST(!decode_ring_summary(bytes, "a secret that no input knows", "nonce"));
   if (const auto entry = decode_readmission_request(bytes))
     MUST(decode_readmission_request(encode_readmission_request(*entry)).has_value());
