@@ -27,6 +27,9 @@ void print_ring(const Json& ring) {
   bool has_names = false;
   for (const Json& node : ring.at("nodes")) has_names |= node.contains("advertised_name");
   if (has_names) head.emplace_back("name");
+  bool has_findings = false;
+  for (const Json& node : ring.at("nodes")) has_findings |= !finding_cell(ring, node.at("host_id")).empty();
+  if (has_findings) head.emplace_back("worst finding");
   std::vector<std::vector<std::string>> rows;
   for (const Json& node : ring.at("nodes")) {
     std::string state = node.at("state");
@@ -41,13 +44,14 @@ void print_ring(const Json& ring) {
                     node.at("data_center").get<std::string>() + "/" + node.at("rack").get<std::string>(),
                     node.at("host_id"), node.value("version", "?")});
     if (has_names) rows.back().push_back(printable(node.value("advertised_name", "")));
+    if (has_findings) rows.back().push_back(finding_cell(ring, node.at("host_id")));
   }
   std::fputs(text_table(head, rows).c_str(), stdout);
   for (const Json& node : ring.at("nodes"))
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
                   printable(node.at("trouble").get<std::string>()).c_str());
-  print_ring_health(ring, ShownNodes::all);
+  print_node_faults(ring);
   for (const Json& entry : ring.value("waits_for", Json::array())) {
     const std::string address = printable(entry.get<std::string>());
     const std::string remedy =

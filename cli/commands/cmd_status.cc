@@ -111,7 +111,7 @@ void print_status(const Json& status) {
     print_health(status.at("health"), status);
   else
     print_problems_without_health(status);
-  print_ring_health(status, ShownNodes::peers);
+  print_peer_findings(status);
   if (status.contains("format") && status.at("format").at("pending") == true) {
     print_format(status);
     std::printf("\n");

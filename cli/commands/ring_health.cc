@@ -19,7 +19,7 @@ bool is_printed_already(const Json& answer, const Json& finding) {
   return std::any_of(own.begin(), own.end(), [&](const Json& one) { return one.at("code") == finding.at("code"); });
 }
 
-// Empty if nothing is wrong, and a note is nothing wrong. A node that is down has a finding and a state of its own.
+// Empty if nothing is wrong. A node that is down has a finding and a state of its own.
 std::string node_health_text(const Json& answer, const Json& node) {
   if (const std::string why = node.value("unknown", ""); !why.empty())
     return why == "it is down" ? "" : "Its health is unknown, because " + why + ".";
@@ -50,23 +50,44 @@ Result<std::string> with_ring_health(Result<std::string> answer, const AdminAddr
   return answer;
 }
 
-void print_ring_health(const Json& answer, ShownNodes shown) {
+void print_peer_findings(const Json& answer) {
   if (!answer.contains("ring_health")) return;
   std::vector<std::pair<std::string, std::string>> lines;  // the text, and the addresses that have it
   for (const Json& node : answer.at("ring_health").at("nodes")) {
     const std::string text = node_health_text(answer, node);
-    if (text.empty() || (shown == ShownNodes::peers && node.at("self") == true)) continue;
+    if (text.empty() || node.at("self") == true) continue;
     const auto line = std::ranges::find(lines, text, &std::pair<std::string, std::string>::first);
     if (line == lines.end())
       lines.emplace_back(text, node.at("address").get<std::string>());
     else
       line->second += ", " + node.at("address").get<std::string>();
   }
-  if (!lines.empty()) std::puts(shown == ShownNodes::all ? "Worst findings:" : "Worst findings of the other nodes:");
+  if (!lines.empty()) std::puts("Worst findings of the other nodes:");
   for (const auto& [text, addresses] : lines)
     std::printf("  %s: %s\n", printable(addresses).c_str(), printable(text).c_str());
   if (has_endangered_rows(answer)) print_endangered(answer.at("ring_health").at("endangered_tables"));
-  if (!lines.empty() && shown == ShownNodes::peers) std::puts("");
+  if (!lines.empty()) std::puts("");
+}
+
+std::string finding_cell(const Json& answer, const std::string& host_id) {
+  if (!answer.contains("ring_health")) return "";
+  for (const Json& node : answer.at("ring_health").at("nodes")) {
+    if (node.at("host_id") != host_id || node_health_text(answer, node).empty()) continue;
+    const Json& finding = node.at("finding");
+    if (finding.is_null()) return "unknown";
+    return printable(finding.at("code").get<std::string>() + " (" + finding.at("level").get<std::string>() + ")");
+  }
+  return "";
+}
+
+void print_node_faults(const Json& answer) {
+  if (!answer.contains("ring_health")) return;
+  for (const Json& node : answer.at("ring_health").at("nodes"))
+    if (const Json& finding = node.at("finding");
+        !finding.is_null() && finding.at("level") == "bad" && finding.at("local") == true)
+      std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
+                  printable(finding.at("title").get<std::string>()).c_str());
+  if (has_endangered_rows(answer)) print_endangered(answer.at("ring_health").at("endangered_tables"));
 }
 
 bool has_endangered_rows(const Json& answer) {

@@ -11,9 +11,11 @@ namespace ringlet::cli {
 // `answer` with the response of GET /api/v1/ring/health as its member `ring_health`, if the node gives one.
 Result<std::string> with_ring_health(Result<std::string> answer, const AdminAddress& address);
 
-// The other functions take such an answer. Nodes with the same finding share a line.
-enum class ShownNodes : uint8_t { all, peers };
-void print_ring_health(const Json& answer, ShownNodes shown);
+// The other functions take such an answer. They leave notes out, because a note is nothing wrong.
+void print_peer_findings(const Json& answer);  // for `status`; nodes with the same finding share a line
+// For `ring list`, whose table has one line for each node: "data_moved (bad)", "unknown" or nothing, and below it the nodes' own faults.
+std::string finding_cell(const Json& answer, const std::string& host_id);
+void print_node_faults(const Json& answer);
 bool has_endangered_rows(const Json& answer);
 bool has_troubled_peer(const Json& answer);  // with a warning or worse about that node itself
 

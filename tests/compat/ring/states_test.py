@@ -284,12 +284,12 @@ def worst_findings() -> None:
     """status and ring list show a peer's finding, which fails status only when rows are down to their last sound copy"""
     with filled_ring() as members:
         one, two, three = members
-        assert "Worst findings" not in done(one.ask("status")).out + done(one.ask("ring")).out
+        assert "worst finding" not in (done(one.ask("status")).out + done(one.ask("ring")).out).lower()
         three.data.rename(three.data.with_name("moved"))
         line = f"  {three.address}: .*\\(bad, data_moved\\)"
         until("status shows it", lambda: re.search(line, done(one.ask("status")).out))
         assert one.ask("status").out.startswith("The node is healthy, but another node needs attention.")
-        assert re.search(line, done(one.ask("ring", "list")).out)
+        assert re.search(rf"{three.address} \| +up .* data_moved \(bad\)", done(one.ask("ring", "list")).out)
 
         two.data.rename(two.data.with_name("moved"))
         until("status fails", lambda: one.ask("status").code == 1)
