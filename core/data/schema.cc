@@ -71,10 +71,24 @@ TableRef Schema::table(std::string_view keyspace_name, std::string_view name) co
   return found == in->tables.end() ? nullptr : found->second;
 }
 
+// Work on one table looks it up many times in a row. So a thread remembers the name that its last long search has found, and tries that first.
 TableRef Schema::table(const TableId& id) const {
+  constexpr size_t kLongSearch = 32;
+  struct Hint {
+    TableId id{};
+    std::string keyspace, name;
+  };
+  thread_local Hint hint;
+  if (const KeyspaceRef in = hint.id == id ? keyspace(hint.keyspace) : nullptr)
+    if (const auto found = in->tables.find(hint.name); found != in->tables.end() && found->second->id == id)
+      return found->second;
+  size_t steps = 0;
   for (const auto& [name, keyspace] : keyspaces) {
     for (const auto& [table_name, table] : keyspace->tables) {
-      if (table->id == id) return table;
+      ++steps;
+      if (table->id != id) continue;
+      if (steps > kLongSearch) hint = {id, name, table_name};
+      return table;
     }
   }
   return nullptr;

@@ -5,6 +5,7 @@
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/token_range.h"
 #include "core/membership/former_replicas.h"
@@ -16,6 +17,8 @@ constexpr Duration kLookEvery = seconds(60), kLookSoon = seconds(5);  // soon: w
 constexpr uint64_t kPartBytes = 4u << 20;
 constexpr Duration kPauseMax = seconds(20);   // a part holds whole partitions, so it can take hours
 constexpr Duration kStoreEvery = seconds(5);  // a kill or a power cut repeats so much of a repair, and a part
+constexpr size_t kMarksPerStore = 256;        // with more tables, that time grows in proportion
+constexpr size_t kStoresPerPass = 16;         // while all tables are repaired one after another
 constexpr int64_t kClockStepSeconds = 3600;   // backwards; less than what hints may bring late is taken off every mark
 static_assert(kClockStepSeconds < kHintSecondsMax);
 
@@ -52,6 +55,11 @@ void Repairs::stop() {
   interrupted_.notify_all();
 }
 
+Task<void> Repairs::join() {
+  co_await schedule_.join();
+  if (unstored_ > 0) (void)co_await store_marks();
+}
+
 void Repairs::cancel() {
   cancelled_ = task_.has_value();
   for (const TableId& table : std::exchange(expected_, {}))
@@ -63,6 +71,7 @@ void Repairs::look_soon() { schedule_.run_by(env_.clock.now() + kLookSoon); }
 
 void Repairs::want(const TableId& table) {
   marks_[table] = {};
+  ++unstored_;
   spread_without_.erase(table);
   wanted_again_ |= task_ && task_->table == table;
   look_soon();
@@ -83,8 +92,10 @@ Task<void> Repairs::expect(std::vector<TableRef> tables) {
     if (const auto mark = marks_.find(table->id); mark != marks_.end() && mark->second.began.raw == 0) {
       mark->second.began = now();
       expected_.insert(table->id);
+      ++unstored_;
     }
-  (void)co_await store_marks();
+  // A client that repairs table by table calls this for each of them.
+  if (tables.size() > 1 || is_store_due()) (void)co_await store_marks();
 }
 
 // Old writes may bring rows back whose deletions are forgotten. While a range moves, its deletions have yet to reach who takes it over.
@@ -117,6 +128,26 @@ Task<void> Repairs::ask_for_old_writes() {
     warn_of_old_writes_at_ = env_.clock.now() + seconds(86400);
 }
 
+// If this fails, a start repeats some of the work.
+Task<Status> Repairs::store_marks() {
+  unstored_ = 0;
+  store_at_ = kNever;
+  return local_.set_setting("repair-marks", encode_repair_marks(marks_));
+}
+
+bool Repairs::is_store_due() const {
+  return (unstored_ > 0 && unstored_ * kStoresPerPass >= marks_.size()) || env_.clock.now() >= store_at_;
+}
+
+// Storing the marks and telling the engines both take time in proportion to all tables, so several tables share them.
+Task<void> Repairs::note_table_ended(bool is_done, bool is_last_expected) {
+  const bool stores = is_store_due() || (unstored_ > 0 && schedule_.is_stopping());
+  if (stores) (void)co_await store_marks();
+  if (!stores && !is_last_expected) co_return;
+  if (is_done) co_await ask_for_old_writes();
+  co_await tell_engines();
+}
+
 // The marks first: after a power cut in between, a change of a replication is noticed once more.
 Task<Status> Repairs::store() {
   CO_TRY_STATUS(co_await store_marks());
@@ -142,6 +173,10 @@ Task<void> Repairs::look() {
     failed_[id] = env_.clock.now();
     break;
   }
+  if (unstored_ == 0) co_return;
+  (void)co_await store_marks();
+  co_await ask_for_old_writes();
+  co_await tell_engines();
 }
 
 // The most overdue first, but those last that have failed.
@@ -323,13 +358,18 @@ Task<void> Repairs::tell_engines() {
   const Seconds latest{now().raw + kClockStepSeconds};
   const SchemaRef schema = shards_[ShardId{0}].schema;
   bool has_news = note_replications(*schema);
-  for (const auto& [name, keyspace] : schema->keyspaces)
-    for (const auto& [table_name, table] : keyspace->tables)
-      if (!is_data_set(table->id) && is_shared(*table)) {
-        RepairMark& mark = marks[table->id] = marks_[table->id];
-        if (std::max(mark.through, mark.began) > latest) mark = {};
-      }
+  for (const auto& [name, keyspace] : schema->keyspaces) {
+    std::optional<bool> are_shared;  // the tables of a keyspace have one placement
+    for (const auto& [table_name, table] : keyspace->tables) {
+      if (is_data_set(table->id) || is_change_log(table->id)) continue;
+      if (!are_shared) are_shared = is_shared(*table);
+      if (!*are_shared) break;
+      RepairMark& mark = marks[table->id] = marks_[table->id];
+      if (std::max(mark.through, mark.began) > latest) mark = {};
+    }
+  }
   marks_ = std::move(marks);
+  table_bytes_.clear();
   has_news |= drop_repaired_replications(*schema);
   std::erase_if(failed_, [this](const auto& failed) { return !marks_.contains(failed.first); });
   auto repaired = std::make_shared<Engine::RepairedThrough>();
@@ -380,14 +420,12 @@ Task<Status> Repairs::repair_in_turn(TableRef table, IfAway if_away, RepairRepor
                       .kind = "repair",
                       .began = env_.clock.now()};
   cancelled_ = wanted_again_ = false;
-  expected_.erase(table->id);
-  store_at_ = env_.clock.now() + kStoreEvery;
+  const bool is_last_expected = expected_.erase(table->id) > 0 && expected_.empty();
   Status done = co_await run(table, report);
   task_.reset();
   shards_[ShardId{0}].engine.show_repair({});
-  if (done || report.parts > 0) (void)co_await store_marks();  // where that fails, a start repeats some of the work
-  if (done) co_await ask_for_old_writes();
-  co_await tell_engines();
+  if (done || report.parts > 0) ++unstored_;
+  co_await note_table_ended(done.has_value(), is_last_expected);
   co_return done;
 }
 
@@ -455,6 +493,8 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
     CO_TRY_STATUS(may_go_on());
     const Token end = end_of_part(mark.next, last, width_);
     const Instant began = env_.clock.now();
+    const auto stores = static_cast<int64_t>(marks_.size() / kMarksPerStore + 1);
+    store_at_ = std::min(store_at_, began + Duration{kStoreEvery.nanos * stores});
     CO_TRY_STATUS(co_await repair_part(placement, mark.next, end, report));
     done = end == last;
     if (end.raw != INT64_MAX) mark.next = Token{end.raw + 1};
@@ -462,25 +502,23 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
     show(mark.next);
     ++report.parts;
     const Instant ended = env_.clock.now();
-    if (ended >= store_at_) {
-      store_at_ = ended + kStoreEvery;
-      (void)co_await store_marks();
-    }
+    if (ended >= store_at_) (void)co_await store_marks();
     if (may_go_on()) (void)co_await interrupted_.wait_until(ended + std::min(ended - began, kPauseMax));
   }
   co_return Status{};
 }
 
 Task<uint64_t> Repairs::bytes_of(TableId table) {
-  uint64_t bytes = 0;
-  auto count = [&](Shard& shard) -> Task<void> {
-    const auto counts = shard.engine.table_counts();
-    if (const auto found = counts.find(table); found != counts.end())
-      bytes += found->second.sstable_bytes + found->second.memtable_bytes;
+  if (table_bytes_.contains(table)) co_return table_bytes_[table];
+  std::map<TableId, uint64_t> bytes;
+  auto count = [&bytes](Shard& shard) -> Task<void> {
+    for (const auto& [id, counts] : shard.engine.table_counts())
+      bytes[id] += counts.sstable_bytes + counts.memtable_bytes;
     co_return;
   };
   co_await shards_.visit_all(count);
-  co_return bytes;
+  table_bytes_ = std::move(bytes);
+  co_return table_bytes_[table];
 }
 
 }  // namespace ringlet

@@ -13,6 +13,8 @@
 //   - a table counts as repaired when all of its ranges here are, as of the repair's beginning; only what was deleted before, and before
 //     what hints may still bring, may be forgotten (Engine::set_repaired)
 //   - nor is such a deletion forgotten before every node of the ring, replica or not, has said since that it holds no old writes (ring_member.h)
+//   - the cost is linear in the tables. The marks of all tables are one record, so with more tables it is stored less often. A kill
+//     then repeats up to a sixteenth of them
 // On shard 0's executor.
 #pragma once
 
@@ -43,7 +45,7 @@ class Repairs {
   Task<Status> open();
   void start() { schedule_.start(PeriodicTask::FirstRun::after_pause); }
   void stop();
-  Task<void> join() { return schedule_.join(); }
+  Task<void> join();
 
   // Waits for its turn. Where a replica is away, it ends with Errc::unavailable or timeout, or continues with the others and reports
   // that. In both cases the next repair goes on from there.
@@ -94,7 +96,9 @@ class Repairs {
   Task<Status> repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report);
   Task<uint64_t> bytes_of(TableId table);
   void show(Token next);
-  Task<Status> store_marks() { return local_.set_setting("repair-marks", encode_repair_marks(marks_)); }
+  Task<Status> store_marks();
+  bool is_store_due() const;
+  Task<void> note_table_ended(bool is_done, bool is_last_expected);
 
   Env& env_;
   LocalStore& local_;
@@ -112,11 +116,13 @@ class Repairs {
   RangeTransfer transfer_;
   Seconds no_old_writes_at_{0};  // on any node of the ring
   Instant warn_of_old_writes_at_ = kNever;
-  std::set<TableId> expected_;       // and not begun yet
-  Instant store_at_;                 // how far task_ is
-  std::optional<StorageTask> task_;  // what runs
-  uint64_t width_ = 0;               // of its parts, in tokens
-  IfAway if_away_ = IfAway::stop;    // of task_
+  std::set<TableId> expected_;               // and not begun yet
+  size_t unstored_ = 0;                      // changes of marks_ since they were stored
+  Instant store_at_ = kNever;                // when the progress of repairs is stored at the latest
+  std::map<TableId, uint64_t> table_bytes_;  // measured for all tables at once; tell_engines() discards it
+  std::optional<StorageTask> task_;          // what runs
+  uint64_t width_ = 0;                       // of its parts, in tokens
+  IfAway if_away_ = IfAway::stop;            // of task_
   bool cancelled_ = false;
   bool wanted_again_ = false;  // the table of task_, whose marks count for nothing then
   Event interrupted_;          // ends the pause between two parts of a repair

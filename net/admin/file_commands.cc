@@ -150,10 +150,14 @@ Result<std::vector<TableRef>> FileCommands::tables_of(const Json& json) const {
   if (keyspace.empty() && !table.empty()) return fail(Errc::invalid, "\"table\" requires \"keyspace\"");
   std::vector<TableRef> tables;
   const SchemaRef schema = node_.catalog().schema();
+  if (!table.empty()) {
+    const KeyspaceRef named = schema->keyspace(keyspace);
+    if (named && named->tables.contains(table)) return std::vector{named->tables.at(table)};
+    return fail(Errc::not_found, "there is no table " + keyspace + "." + table);
+  }
   for (const auto& [name, candidate] : schema->keyspaces)
     for (const auto& [table_name, ref] : candidate->tables)
-      if ((keyspace.empty() || name == keyspace) && (table.empty() || table_name == table)) tables.push_back(ref);
-  if (tables.empty() && !table.empty()) return fail(Errc::not_found, "there is no table " + keyspace + "." + table);
+      if (keyspace.empty() || name == keyspace) tables.push_back(ref);
   if (tables.empty() && !keyspace.empty() && !schema->keyspace(keyspace))
     return fail(Errc::not_found, "there is no keyspace " + keyspace);
   return tables;

@@ -1,14 +1,16 @@
-// Repair of a partition that has many pages.
+// Repair of a partition that has many pages, and of many tables.
 #include <doctest/doctest.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/env/clock.h"
 #include "core/env/task.h"
 #include "core/env/task_group.h"
+#include "core/membership/repairs.h"
 #include "core/replication/rules/consistency.h"
 #include "tests/sim/statement_scene.h"
 #include "tests/sim/storm.h"
@@ -58,6 +60,34 @@ TEST_CASE("sim: a repair that has spent minutes on one partition does not then i
     co_await repairing.join();
     for (const size_t machine : {0, 1})
       co_await scene.expect(machine, "SELECT count(*) FROM k.wide", {kWideRows}, Consistency::one);
+  });
+}
+
+TEST_CASE("sim: a repair of many equal tables writes a few KiB for each, and is not repeated after a restart") {
+  in_ring({.machines = 2, .factor = 2}, [](StatementScene& scene) -> Task<void> {
+    constexpr size_t kTables = 150;
+    for (size_t i = 1; i < kTables; ++i)
+      co_await scene.run(0, "CREATE TABLE k.t" + std::to_string(i) + " (k int PRIMARY KEY)");
+    const auto written = [&] { return scene.cluster.node(0).node().local().written_bytes(); };
+    const auto as_the_command_does = [](Node& node) -> Task<Status> {
+      std::vector<TableRef> tables;
+      for (const auto& [name, table] : node.catalog().schema()->keyspace("k")->tables) tables.push_back(table);
+      co_await node.repairs()->expect(tables);
+      for (const TableRef& table : tables) {
+        co_await node.repairs()->expect({table});
+        CO_TRY_STATUS(co_await node.repairs()->repair(table));
+      }
+      co_return Status{};
+    };
+    const uint64_t before = written();
+    require_ok(co_await scene.cluster.ask(0, as_the_command_does));
+    CHECK_LT(written() - before, kTables * 6 * 1024);
+    co_await scene.cluster.shut_down(0);
+    co_await scene.cluster.heal();
+    Node& node = scene.cluster.node(0).node();
+    CHECK_FALSE(node.repairs()->has_unfinished());
+    for (const auto& [name, table] : node.catalog().schema()->keyspace("k")->tables)
+      CHECK(node.repairs()->was_repaired(table->id));
   });
 }
 
