@@ -21,8 +21,8 @@ constexpr const char* kWorstFindingPath = "/api/v1/health/worst";
 
 // Whether the node's replicas may lack rows, or take no new ones.
 bool impairs_replicas(const Finding& finding) {
-  constexpr std::string_view kCodes[] = {"damaged_files", "data_moved", "disk_silent",
-                                         "flush_fails",   "log_holes",  "lost_files"};
+  constexpr std::string_view kCodes[] = {"damaged_files", "data_moved", "disk_silent", "flush_fails",
+                                         "healing",       "log_holes",  "lost_files"};
   return finding.is_local && finding.level == HealthLevel::bad &&
          (finding.stops_writes || std::ranges::count(kCodes, finding.code) > 0);
 }
