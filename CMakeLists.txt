@@ -69,8 +69,9 @@ ringlet_folder(core/features/overview LINKS core/features/alerts)
 ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/setup core/features/fleet/intake core/features/jobs core/features/rollup
                                                    thirdparty::mbedtls)
 ringlet_folder(core/features/backup LINKS core/features/spec core/features/jobs core/features/stores thirdparty::sodium)
+ringlet_folder(core/features/verify LINKS core/features/backup)
 ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/alerts core/features/rollup core/features/fleet core/features/backup core/features/dataset
-                                              core/features/health core/features/influxql core/features/overview)
+                                              core/features/health core/features/influxql core/features/overview core/features/verify)
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
 ringlet_folder(net/loop LINKS core/env)

@@ -129,6 +129,8 @@ void print_status(const Json& status) {
   line("clients", grouped(number(status.at("clients"), "connections")) + " connected, " +
                       grouped(number(status.at("clients"), "requests")) + " requests");
   print_storage(status);
+  for (const Json& check : status.value("health", Json::object()).value("checks", Json::array()))
+    if (check.at(0) == "Verification") line("verification", check.at(1).get<std::string>());
   print_work(status.at("work"));
 }
 

@@ -79,6 +79,12 @@ static Status check_device_subnet(const ServeConfig& config) {
   return subnet ? Status{} : fail(Errc::config, "--device-subnet " + subnet.error().detail);
 }
 
+Result<uint64_t> verify_every_seconds(const ServeConfig& config) {
+  if (config.verify_every == "0") return 0;
+  const auto every = parse_seconds(config.verify_every);
+  return every ? every : fail(Errc::config, "--verify-every " + every.error().detail);
+}
+
 Result<client::Proxy> proxy_of(const ServeConfig& config) {
   TRY(client::Proxy proxy, client::parse_proxy(config.proxy, config.proxy_bypass));
   if (config.proxy_password_file.empty()) return proxy;
@@ -94,6 +100,7 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   TRY_STATUS(check_ports(config));
   TRY_STATUS(check_device_subnet(config));
   TRY_STATUS(proxy_of(config));
+  TRY_STATUS(verify_every_seconds(config));
   if (!config.hub_setup_key.empty()) TRY_STATUS(public_key_pem(config.hub_setup_key));
   TRY_STATUS(read_member_list(config));
   if (!holds_node(config.data)) TRY_STATUS(check_is_listed(config));

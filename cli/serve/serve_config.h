@@ -41,6 +41,7 @@ struct ServeConfig {
   std::string transfer_rate = "0";       // the same of rows that go to new owners
   std::string flash_write_budget = "0";  // bytes a day that compaction keeps to; 0: no bound
   std::string incremental_backups;       // on, off, or empty: as they were switched last
+  std::string verify_every = "30d";      // between background verifications; 0: there are none
   uint32_t finalize_after_hours = kFinalizeAfterHours;
   uint32_t auto_snapshot_hours = 24;  // that what DROP and TRUNCATE took away is kept for; 0: it is not
   uint32_t tombstone_warn_threshold = kTombstoneWarn, tombstone_failure_threshold = kTombstoneFail;
@@ -71,6 +72,7 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
 bool yield_default_peer_port(ServeConfig& config);
 void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& options);
 Result<NodeOptions> node_options(const ServeConfig& config);
+Result<uint64_t> verify_every_seconds(const ServeConfig& config);
 Result<client::Proxy> proxy_of(const ServeConfig& config);  // reads the password file
 uint16_t shard_count(const ServeConfig& config);
 // Lowers the default of --memory to fit the process's cgroup. Returns a warning if --memory exceeds that limit, and otherwise "".

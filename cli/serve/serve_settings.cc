@@ -112,6 +112,8 @@ constexpr Setting kSettings[] = {
     {kKept, "auto-snapshot-hours", &C::auto_snapshot_hours, "HOURS",
      "hours to retain automatic snapshots, such as those of DROP and TRUNCATE, while disk space allows; 0 disables "
      "them"},
+    {kKept, "verify-every", &C::verify_every, "DURATION",
+     "time between background verifications of the node's files, such as 7d; 0 disables them"},
     {kKept, "finalize-after-hours", &C::finalize_after_hours, "HOURS",
      "running time after an upgrade at which a lone node finalizes it, which ends the way back to the previous "
      "release; "

@@ -150,6 +150,7 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
     return std::optional(HealthMonitor::Certificate{shown.node.valid_until, shown.brought});
   };
   const std::string update_key = read_whole_file(kTrustedKeyFile).value_or("");
+  CO_TRY(const uint64_t verify_every, verify_every_seconds(config_));
   add_services(*node_, {.probe = probe_,
                         .telemetry = config_.telemetry,
                         .certificate = certificate,
@@ -161,7 +162,8 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
                         .hub_setup_key = public_key_pem(config_.hub_setup_key).value_or(""),
                         .allows_hub_diagnosis = config_.hub_diagnose,
                         .shown_settings = shown_settings(config_),
-                        .broker_client = network_broker_client(machine_, proxy_)});
+                        .broker_client = network_broker_client(machine_, proxy_),
+                        .verify_every_seconds = verify_every});
   node_->service<HealthMonitor>().note_crash(crash);
   if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,

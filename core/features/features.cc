@@ -21,6 +21,7 @@
 #include "core/features/setup/setup_spec.h"
 #include "core/features/uplink/uplink_feature.h"
 #include "core/features/uplink/uplink_spec.h"
+#include "core/features/verify/verify_spec.h"
 #include "core/node/offline/recover_role.h"
 
 namespace ringlet {
@@ -33,6 +34,7 @@ constexpr FeatureSpec (*kFeatures[])() = {
     rollup_spec,
     data_set_spec,
     backup_spec,  // after those that watch restores
+    verify_spec,
     alerts::alerts_spec,
     ingest::ingest_spec,
     influxql_spec,

@@ -6,6 +6,7 @@
 #include "core/env/run_on.h"
 #include "core/storage/compaction/plan_inputs.h"
 #include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/uncovered_keys.h"
 
 namespace ringlet {
 namespace {
@@ -149,8 +150,10 @@ Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned
     ++report.rewritten;
     report.bytes_in += file.bytes;
     if (!salvage.damaged()) continue;
-    report.damage.push_back(outcome_of(salvage));
+    const UncoveredKeys uncovered = co_await find_uncovered_keys(shard_, store, salvage.gaps);
+    report.damage.push_back(uncovered.tokens + outcome_of(salvage));
     shard_.env.log.error("storage", "scrub of " + store->name() + ": " + report.damage.back());
+    report.damage.back() += uncovered.keys;
   }
   for (const auto& file : *store->files)
     if (what == FileWork::scrub && shard_.is_foreign(*file) && store->damaged.contains(file->id()))

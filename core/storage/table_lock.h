@@ -82,6 +82,7 @@ class [[nodiscard]] TableLock {
   explicit operator bool() const { return held_; }
   Mode mode() const { return mode_; }
   const StoreRef& store() const { return store_; }
+  ShardStore& shard() const { return *shard_; }
 
  private:
   ShardStore* shard_ = nullptr;

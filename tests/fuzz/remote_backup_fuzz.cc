@@ -10,6 +10,7 @@
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/features.h"
 #include "core/features/jobs/ring_job.h"
+#include "core/features/verify/verify_schedule.h"
 
 using namespace ringlet;
 
@@ -42,6 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto schedule = decode_backup_schedule(bytes)) std::ignore = seconds_until_due(*schedule, {}, Timestamp{1});
   std::ignore = decode_backup_outcome(bytes);
   std::ignore = decode_schedule_ages(bytes);
+  if (const auto progress = decode_verify_progress(bytes)) std::ignore = is_pass_due(*progress, 1, Timestamp{1});
   std::ignore = decode_follow(bytes);
   std::ignore = decode_saved_ca(bytes);
   std::ignore = decode_saved_listeners(bytes);

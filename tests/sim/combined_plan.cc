@@ -81,6 +81,7 @@ std::vector<Dimension> setting_dimensions() {
       {kSetting, "transfer-rate", {kUnset, "'2M'"}},
       {kSetting, "flash-write-budget", {kUnset, "'10M'"}},
       {kSetting, "auto-snapshot-hours", {kUnset, "0", "1"}},
+      {kSetting, "verify-every", {kUnset, "'0'", "'5m'"}},
       {kSetting, "incremental-backups", {kUnset, "'on'", "'off'"}},
       {kSetting, "telemetry", {kUnset, "false", "false"}},
       {kSetting, "clock-trusted", {kUnset, "true"}},

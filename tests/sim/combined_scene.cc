@@ -89,6 +89,7 @@ void Scene::configure(size_t m) {
   settings.options.info.advertised_name = driver.options().info.advertised_name;
   driver.options() = settings.options;
   driver.enable_services().telemetry = settings.has_telemetry;
+  driver.enable_services().verify_every_seconds = settings.verify_every_seconds;
   cluster.set_shards(m, settings.shards);
   cluster.world(m).clock.vouch(settings.is_clock_trusted);
   const LogOptions& log = settings.options.log;

@@ -19,6 +19,7 @@ struct MachineSettings {
   NodeOptions options;
   size_t shards = 1;
   bool has_telemetry = false, is_clock_trusted = false;
+  uint64_t verify_every_seconds = 0;
 };
 using ReadSettings = std::function<MachineSettings(const std::string& toml)>;
 using Work = std::function<Task<Status>(Node&)>;

@@ -28,7 +28,8 @@ MachineSettings read_as_serve_does(const std::string& toml) {
   require_ok(cli::read_settings(toml, "the drawn settings", config));
   auto options = cli::node_options(config);
   require_ok(options ? Status{} : fail(options.error()));
-  return {*std::move(options), config.shards, config.telemetry, config.clock_trusted};
+  return {*std::move(options), config.shards, config.telemetry, config.clock_trusted,
+          cli::verify_every_seconds(config).value()};
 }
 
 // The names that CREATE TABLE asks for, without those of ScyllaDB that it only ignores.

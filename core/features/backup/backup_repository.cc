@@ -10,6 +10,7 @@
 #include "core/snapshot/snapshot_folder.h"
 #include "core/storage/metadata/disk_reserve.h"
 #include "core/storage/sstable/sstable.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 namespace {
@@ -420,11 +421,11 @@ Task<Result<BackupCounts>> BackupRepository::upload(const BackupJob& job, NodeId
 // --- downloading --------------------------------------------------------------------------------------------------------
 
 // A file gets its name when it is complete and synced, so a restart continues with the next file.
-Task<Status> BackupRepository::download_file(std::string path, std::vector<Piece> pieces, BackupCounts& counts) {
+Task<Status> BackupRepository::download_file(std::string path, std::string partial, std::vector<Piece> pieces,
+                                             BackupCounts& counts) {
   Disk& disk = parts_.env.disk;
   CO_TRY(const bool is_there, disk.exists(path));
   if (is_there) co_return Status{};
-  const std::string partial = path + ".partial";
   CO_TRY_STATUS(disk.make_directory(path.substr(0, path.rfind('/'))));
   CO_TRY(const auto local, disk.open(partial, OpenMode::create_or_open));
   const Sink write = [&](uint64_t offset, BytesView content) {
@@ -443,13 +444,40 @@ Task<Status> BackupRepository::download_file(std::string path, std::vector<Piece
   co_return disk.rename(partial, path);
 }
 
+Task<Result<BackupPart>> BackupRepository::find_file(BackupHead head, NodeId node, TableId table, FileId id) {
+  if (std::ranges::count(head.nodes, node) == 0) co_return fail(Errc::not_found, "the backup is of other nodes");
+  CO_TRY(const BackupPart part, co_await part_of(head, node));
+  size_t next_object = 0;
+  for (const SnapshotFile& file : part.snapshot.files) {
+    const std::vector<Piece> pieces = pieces_of(part, file, next_object);
+    if (file.table != table || file.id != id || pieces.empty()) continue;
+    BackupPart found{.backup = part.backup, .node = node, .snapshot = {.files = {file}}};
+    for (const Piece& piece : pieces) found.objects.push_back(piece.object);
+    co_return found;
+  }
+  co_return fail(Errc::not_found, "the backup does not have the file");
+}
+
+Task<Status> BackupRepository::fetch_file(const BackupPart& found, std::string path) {
+  const SnapshotFile& file = found.snapshot.files.front();
+  CO_TRY(const DiskSpace space, parts_.env.disk.space());
+  if (space.free_bytes <= file.bytes)
+    co_return fail(Errc::no_space, "the file needs " + byte_size(file.bytes) + " of free space");
+  size_t next_object = 0;
+  BackupCounts counts;
+  const std::string partial = path + std::string(kUnfinishedSuffix);  // which a start removes
+  const Status fetched = co_await download_file(path, partial, pieces_of(found, file, next_object), counts);
+  if (!fetched) std::ignore = parts_.env.disk.remove(partial);
+  co_return fetched;
+}
+
 // With --incomplete a file that cannot be downloaded stays in the manifest, and the restore reports it as missing.
 Task<Status> BackupRepository::download_part(std::string snapshot, const BackupPart& part, const BackupJob& job,
                                              BackupCounts& counts) {
   size_t next_object = 0;
   for (const SnapshotFile& file : part.snapshot.files) {
-    const Status fetched = co_await download_file(snapshot_file_path(snapshot, file.table, file.id),
-                                                  pieces_of(part, file, next_object), counts);
+    const std::string path = snapshot_file_path(snapshot, file.table, file.id);
+    const Status fetched = co_await download_file(path, path + ".partial", pieces_of(part, file, next_object), counts);
     if (!fetched && !is_lost(fetched.error())) co_return fetched;
     if (!fetched && !job.request.incomplete)
       co_return fail(Errc::corrupt, fetched.error().detail + "; use --incomplete to restore the other files");

@@ -63,6 +63,10 @@ class BackupRepository {
   Task<Result<BackupCounts>> download(const BackupJob& job, NodeId node);
   Task<Result<BackupCounts>> verify(const BackupJob& job);  // reads every byte
 
+  // The node's part of a backup, reduced to one sstable. Errc::not_found: the backup does not have it.
+  Task<Result<BackupPart>> find_file(BackupHead head, NodeId node, TableId table, FileId id);
+  Task<Status> fetch_file(const BackupPart& found, std::string path);  // what find_file() found, to a new local file
+
  private:
   using Sink = std::function<Status(uint64_t offset, BytesView content)>;
   struct Inventory {                      // of one node's directory, after it was cleaned
@@ -93,7 +97,7 @@ class BackupRepository {
   Status put_piece(File& file, const Piece& piece);
   Status read_piece(const Piece& piece, const Sink& sink);
   Task<Status> download_part(std::string snapshot, const BackupPart& part, const BackupJob& job, BackupCounts& counts);
-  Task<Status> download_file(std::string path, std::vector<Piece> pieces, BackupCounts& counts);
+  Task<Status> download_file(std::string path, std::string partial, std::vector<Piece> pieces, BackupCounts& counts);
 
   static std::vector<Piece> pieces_of(const BackupPart& part, const SnapshotFile& file, size_t& next_object);
   Status check_running() const;

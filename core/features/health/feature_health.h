@@ -22,6 +22,7 @@ struct FeatureHealth {
   std::vector<FeatureFinding> findings = {};
   // For findings that share one report, must wait for it, or depend on the node's facts.
   Task<std::vector<Finding>> (*survey)(Node&, const HealthFacts&) = nullptr;
+  HealthCheck (*check)(Node&) = nullptr;  // its line in the short list
 };
 
 void add_finding(std::vector<Finding>& findings, const char* code, std::optional<Finding> found);  // if there is one

@@ -199,6 +199,8 @@ Task<Result<Verdict>> HealthMonitor::look() {
     for (Finding& found : surveyed) of_features.push_back(std::move(found));
   }
   Verdict verdict = judge(known, std::move(of_features));
+  for (const FeatureHealth& feature : features_)
+    if (feature.check != nullptr) verdict.checks.push_back(feature.check(node_));
   const auto is_gateway = [this] { return node_.env().disk.exists("firmware/status").value_or(false); };
   if (!verdict.findings.empty() && co_await run_on(node_.env().local, is_gateway)) advise_for_gateway(verdict);
   advise_for_members(node_, verdict);

@@ -35,6 +35,7 @@ struct ServiceOptions {
   bool allows_hub_diagnosis = false;
   std::string shown_settings = {};  // of the process, without secrets, for a diagnosis
   std::function<Task<void>(Node&, ingest::HeldSource&)> broker_client = {};  // an ingest::BrokerClient
+  std::optional<uint64_t> verify_every_seconds = {};  // 0: no background verification; nullopt: the default
 };
 
 struct FeatureContext {

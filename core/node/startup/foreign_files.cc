@@ -47,7 +47,7 @@ Task<Status> ForeignFiles::scrub_in_turn(TableId table, FileWorkReport& report) 
     if (!done && done.error().code == Errc::not_found) continue;  // the table was truncated or dropped
     CO_TRY_STATUS(done);
     if (!salvage.damaged()) continue;
-    report.damage.push_back(outcome_of(salvage));
+    report.damage.push_back(uncovered_tokens(salvage.gaps) + outcome_of(salvage));
     if (const TableRef owner = shards_[ShardId{0}].schema->table(table))
       env_.log.error("storage", "scrub of " + owner->keyspace + "." + owner->name + ": " + report.damage.back());
   }

@@ -67,6 +67,18 @@ class SalvageStream final : public FragmentStream {
     if (report_.first_damage.empty()) report_.first_damage = error.detail;
   }
 
+  // The gap lasts until take_block() has the next entry.
+  void open_gap() {
+    if (std::exchange(is_in_gap_, true)) return;
+    if (report_.gaps.size() < kGapsMax) report_.gaps.push_back({.after = last_key_});
+    report_.gaps.back().before.clear();
+  }
+
+  void lose_entries(const BlockPlace& place, const Error& error) {
+    lose(place, error);
+    open_gap();
+  }
+
   // A disk that fails while the index is read ends the work: all behind that place would be given up. A data block is read once more, and
   // lost if its sectors fail again.
   Status read_block() {
@@ -81,7 +93,7 @@ class SalvageStream final : public FragmentStream {
     visited_to_ = end_of(entry.place);
     Status taken = take_block(entry);
     if (!taken && taken.error().code == Errc::io) taken = take_block(entry);
-    if (!taken) lose(entry.place, taken.error());
+    if (!taken) lose_entries(entry.place, taken.error());
     return go_on();
   }
 
@@ -96,10 +108,12 @@ class SalvageStream final : public FragmentStream {
     lose(damaged, error);
     if (damaged.offset < visited_to_ ||
         damaged.offset <= damaged_index_at_) {  // not an index block, or no other than before
+      open_gap();
       end();
       return {};
     }
     damaged_index_at_ = damaged.offset;
+    searched_to_ = visited_to_;
     search_.emplace(*file_.file, file_.footer.seed, visited_to_);
     return {};
   }
@@ -107,13 +121,15 @@ class SalvageStream final : public FragmentStream {
   Status find_block_without_index() {
     TRY(const auto found, search_->next());
     if (!found || found->place.offset >= damaged_index_at_) {
+      if (searched_to_ < damaged_index_at_) open_gap();
       search_.reset();
       return go_on();
     }
+    searched_to_ = end_of(found->place);
     if (found->kind != BlockKind::data) return {};
     visited_to_ = end_of(found->place);
     const Status taken = take_block({.place = found->place});
-    if (!taken) lose(found->place, taken.error());
+    if (!taken) lose_entries(found->place, taken.error());
     return {};
   }
 
@@ -126,6 +142,7 @@ class SalvageStream final : public FragmentStream {
     if (found && found->kind == BlockKind::data) taken = take_block({.place = found->place});
     if (!taken && taken.error().code == Errc::io) return taken;
     if (found && found->kind == BlockKind::properties) count_rows(found->place);
+    if (!found || !taken) open_gap();
     if (!found || !taken || found->kind == BlockKind::properties) end();  // they follow the last rows
     return {};
   }
@@ -160,6 +177,7 @@ class SalvageStream final : public FragmentStream {
       if (prefix != BytesView(prefix_)) begin_partition(prefix, inside ? entry.partition_deletion : Deletion{});
       if (inside && rest.size() >= 2) meet(rest, entry.open);
       if (!take_entry(rest, cursor.value())) return bad();
+      if (std::exchange(is_in_gap_, false)) report_.gaps.back().before = key;
       last_key_ = key;
       last_rest_ = rest;
     }
@@ -246,6 +264,7 @@ class SalvageStream final : public FragmentStream {
   }
 
   static constexpr char kRow = '\x01', kMarker = '\x00';
+  static constexpr size_t kGapsMax = 8;
   SstableFile file_;
   SalvageReport& report_;
   SstableSource source_;
@@ -253,11 +272,12 @@ class SalvageStream final : public FragmentStream {
   std::optional<BlockSearch> search_;  // instead of the index, or of a block of it
   uint64_t visited_to_ = 0;            // the end of the last data block that was read, or lost
   uint64_t damaged_index_at_ = 0;      // the last index block that was
+  uint64_t searched_to_ = 0;           // the end of the last block that was found in its stead
   std::deque<Piece> pieces_;
   Piece unwanted_{Fragment::Kind::partition, {}};
   Bytes last_key_, last_rest_, prefix_, skipped_;
   Deletion open_;
-  bool ended_ = false;
+  bool ended_ = false, is_in_gap_ = false;
 };
 
 }  // namespace
@@ -310,7 +330,18 @@ Result<Salvage> open_salvage(Disk& disk, const std::string& path, FileId id, con
   auto beginning = salvage_beginning(disk, path, id, made_by, report);
   if (!beginning && beginning.error().code == Errc::io) return fail(beginning.error());
   report.all_lost = !beginning;
+  if (report.all_lost) report.gaps.emplace_back();
   return Salvage{nullptr, beginning ? apply_own_deletions(*std::move(beginning), false) : merge_streams({}, false)};
+}
+
+std::string uncovered_tokens(const std::vector<SalvageGap>& gaps) {
+  const auto token = [](const Bytes& key, int64_t open) {
+    return std::to_string(key.empty() ? open : token_of_prefix(key).raw);
+  };
+  std::string text;
+  for (const SalvageGap& gap : gaps)
+    text += (text.empty() ? "" : ", ") + token(gap.after, INT64_MIN) + " to " + token(gap.before, INT64_MAX);
+  return text.empty() ? "" : "deleted rows may be back at tokens " + text + ", and ";
 }
 
 // known_damage.cc keeps the part before the semicolon, which says how much is lost.

@@ -16,13 +16,19 @@
 
 namespace ringlet {
 
+// Keys (core/data/keys.h) between which the entries of a file, and so its tombstones, could not be read. Empty: there is no bound.
+struct SalvageGap {
+  Bytes after, before;
+};
+
 struct SalvageReport {
   uint64_t rows = 0, rows_read = 0;          // in the file, as it says itself, and in the stream
   uint64_t lost_blocks = 0, lost_bytes = 0;  // on flash
   std::string first_damage;
-  bool all_lost = false;  // the file could not even be opened
-  bool missing = false;   // the file is not there
-  bool end_lost = false;  // it was read up to some damage, and nobody knows how many rows it had
+  bool all_lost = false;         // the file could not even be opened
+  bool missing = false;          // the file is not there
+  bool end_lost = false;         // it was read up to some damage, and nobody knows how many rows it had
+  std::vector<SalvageGap> gaps;  // ascending; if there are many, the last one spans the rest
   bool damaged() const { return !first_damage.empty(); }
 };
 std::string loss_of(const SalvageReport& report);  // "4 of 20,000 rows could not be read (1 block of 4.0 KiB)"
@@ -43,5 +49,7 @@ Result<Salvage> open_salvage(Disk& disk, const std::string& path, FileId id, con
                              SalvageReport& report);
 // For the operator: what was lost, and where the file is now.
 std::string outcome_of(const SalvageReport& report);
+// What precedes that outcome: "deleted rows may be back at tokens -5 to 17, and ". Empty without gaps.
+std::string uncovered_tokens(const std::vector<SalvageGap>& gaps);
 
 }  // namespace ringlet
