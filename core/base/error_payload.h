@@ -1,6 +1,6 @@
 // The typed data that an Error can carry in addition to its code and message. Code that needs to know more than the code
 // reads the payload and never the message, so that a message can be reworded freely.
-// Payloads stay within the process: peer messages carry only the code and the message.
+// Payloads stay within the process: peer messages carry only the code, the message and CannotVouch.
 //
 //   return fail(Errc::unprepared, message, Unprepared{id});
 //   if (const auto* timeout = error.payload.get<Timeout>()) ...
@@ -40,6 +40,11 @@ struct Unavailable {
 
 // Errc::unavailable: the host was reached, and nothing listens on its port.
 struct ConnectionRefused {};
+
+// Errc::unavailable: a replica has refused a request because it may lack writes that it has acknowledged.
+struct CannotVouch {
+  bool is_older_copy = false;  // otherwise it has a gap (core/storage/gap.h)
+};
 
 // Errc::already_exists. `table` is empty for a keyspace.
 struct AlreadyExists {
@@ -82,7 +87,7 @@ struct Advice {
 
 struct ErrorPayload::Value {
   std::variant<Timeout, Unavailable, AlreadyExists, Unprepared, FunctionFailure, SyntaxPosition, AnswerTooLarge,
-               NeedsFiltering, SpaceNeeded, Advice, ConnectionRefused>
+               NeedsFiltering, SpaceNeeded, Advice, ConnectionRefused, CannotVouch>
       held;
 };
 

@@ -44,7 +44,8 @@ struct ReadRange {
   // The slices of the first partition of the range where they differ: how a page resumes.
   std::optional<std::vector<Slice>> slices_of_first;
   bool static_row = true;
-  bool reversed = false;  // rows inside each partition; partitions always ascend
+  bool reversed = false;      // rows inside each partition; partitions always ascend
+  bool despite_gaps = false;  // a replica that may lack rows here returns what it has (core/storage/gap.h)
   // Rows that meet all of these are enough; empty: all. Who has no index for them yields others, too.
   std::vector<ValueCondition> values;
   ReadCounts* counts = nullptr;  // not traced

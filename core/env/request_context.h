@@ -115,6 +115,8 @@ struct RequestContext {
   const std::atomic<bool>* has_large_answer =
       nullptr;                         // of a SELECT: set once its answer holds memory that others may wait for
   LargeRowGate* large_rows = nullptr;  // null: the caller has accounted for them
+  // Set by a read at ONE that had to use a replica with a gap (core/storage/gap.h). Null: the caller cannot warn, so such a read fails.
+  std::atomic<bool>* read_despite_gaps = nullptr;
 
   bool holds_answer_memory() const {
     return has_large_answer != nullptr && has_large_answer->load(std::memory_order_relaxed);

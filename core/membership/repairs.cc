@@ -9,6 +9,7 @@
 #include "core/data/data_set.h"
 #include "core/data/token_range.h"
 #include "core/membership/former_replicas.h"
+#include "core/storage/gap.h"
 
 namespace ringlet {
 namespace {
@@ -239,9 +240,11 @@ bool Repairs::has_unfinished() const {
   return std::ranges::any_of(marks_, [](const auto& known) { return known.second.began.raw != 0; });
 }
 
-bool Repairs::was_repaired(const TableId& table) const {
+bool Repairs::was_repaired(const TableId& table) const { return repaired_through(table).raw != 0; }
+
+Seconds Repairs::repaired_through(const TableId& table) const {
   const auto mark = marks_.find(table);
-  return mark != marks_.end() && mark->second.through.raw != 0;
+  return mark == marks_.end() ? Seconds{0} : mark->second.through;
 }
 
 bool Repairs::has_repaired_replications() const {
@@ -474,6 +477,7 @@ Task<Status> Repairs::repair_part(const PlacementRef& placement, Token first, To
     return true;
   };
   if (!report.away.empty()) std::erase_if(live, is_left_out);
+  const Instant healed_by = env_.clock.now() + seconds(60);
   while (live.size() > 1) {
     const auto part = co_await repair_range(replicas_, placement, {.owners = live}, task_->table,
                                             range_of_tokens(first, last), check);
@@ -481,6 +485,13 @@ Task<Status> Repairs::repair_part(const PlacementRef& placement, Token first, To
       report.differed += part->differed ? 1 : 0;
       report.writes += part->writes;
       break;
+    }
+    // A replica heals a corrupt file by itself, and a repair that somebody asked for waits for that.
+    const bool is_healing = part.error().code == Errc::corrupt || is_gap_refusal(part.error());
+    if (is_healing && if_away_ == IfAway::go_on && env_.clock.now() < healed_by) {
+      (void)co_await interrupted_.wait_until(env_.clock.now() + seconds(1));
+      CO_TRY_STATUS(may_go_on());
+      continue;
     }
     if (std::erase_if(live, is_left_out) == 0) co_return fail(part.error());
   }

@@ -63,9 +63,10 @@ class Repairs {
   // Called when has_to_hand_over() may have changed.
   void on_hand_overs_changed(std::function<void()> listener) { on_hand_overs_changed_ = std::move(listener); }
   Task<void> ring_changed(RingRef before, RingRef after);
-  bool has_unfinished() const;                    // a repair has begun, or was asked for
-  bool was_repaired(const TableId& table) const;  // since it was created or restored, or its replication changed
-  bool has_repaired_replications() const;         // this node's own part, whatever former replicas still have to send
+  bool has_unfinished() const;                           // a repair has begun, or was asked for
+  bool was_repaired(const TableId& table) const;         // since it was created or restored, or its replication changed
+  Seconds repaired_through(const TableId& table) const;  // when its last complete repair began; 0: there was none
+  bool has_repaired_replications() const;  // this node's own part, whatever former replicas still have to send
   // The earlier replications of keyspaces that this node has not repaired since they changed, or whose replicas have not all handed their
   // rows over. Their new replicas may lack rows.
   const Replications& unrepaired_replications() const { return unrepaired_; }

@@ -19,6 +19,7 @@
 #include "core/node/startup/clock_mark.h"
 #include "core/node/startup/foreign_files.h"
 #include "core/node/startup/known_damage.h"
+#include "core/node/startup/known_gaps.h"
 #include "core/node/startup/start_story.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/peer/node_services.h"
@@ -68,6 +69,7 @@ struct NodeParts {
   std::shared_ptr<CompactionBudget> compaction_budget;
   std::unique_ptr<ByteSemaphore> large_rows;
   std::unique_ptr<Backups> backups;
+  std::unique_ptr<KnownGaps> gaps;
   std::unique_ptr<Shards> shards;
   std::unique_ptr<KnownDamage> known_damage;
   EarlyFeatures features;

@@ -93,6 +93,13 @@ Task<Status> open_directory(NodeParts& node) {
   co_return co_await open_metadata(node);
 }
 
+Task<Status> draw_counter_epoch(NodeParts& node) {
+  const auto dice = node.env.rng.stream("counter-epoch");
+  const uint64_t high = dice->next(), low = dice->next();
+  node.info.counter_epoch = random_uuid(high, low);
+  co_return co_await node.local->set_setting(kCounterEpochSetting, Bytes(node.info.counter_epoch.bytes()));
+}
+
 // After an unclean shutdown the last counter increments are unknown, so this run counts into new counter shards.
 Task<Status> begin_counter_epoch(NodeParts& node) {
   CO_TRY(const auto ended, co_await node.local->setting(kCleanEndSetting));
@@ -101,10 +108,7 @@ Task<Status> begin_counter_epoch(NodeParts& node) {
   if ((node.start_facts.ended_in_order || PLANTED(counter_epoch_used_again)) && stored && stored->size() == 16) {
     node.info.counter_epoch = uuid_from_bytes(*stored);
   } else {
-    const auto dice = node.env.rng.stream("counter-epoch");
-    const uint64_t high = dice->next(), low = dice->next();
-    node.info.counter_epoch = random_uuid(high, low);
-    CO_TRY_STATUS(co_await node.local->set_setting(kCounterEpochSetting, Bytes(node.info.counter_epoch.bytes())));
+    CO_TRY_STATUS(co_await draw_counter_epoch(node));
   }
   co_return co_await node.local->set_setting(kCleanEndSetting, "no");
 }
@@ -173,6 +177,8 @@ void make_shards(NodeParts& node) {
   }});
   node.backups = std::make_unique<Backups>(node.env, *node.local);
   node.clock_mark = std::make_unique<ClockMark>(node.env, *node.local, node.info.built);
+  node.gaps =
+      std::make_unique<KnownGaps>(node.env, *node.local, *node.catalog, node.info.host_id, node.info.is_export_only);
 
   EngineOptions engine;
   engine.memtable_bytes = node.memory.memtable_bytes;
@@ -187,6 +193,7 @@ void make_shards(NodeParts& node) {
   engine.time = &node.clock_mark->time();
   engine.with_flush = [&node] { return node.clock_mark->with_flush(); };
   engine.watch = [&node](const TableRef& table) { return watch_guardrails(table, node.info.guardrails, node.env.log); };
+  engine.before_loss = [&node](TableId table, const Gap& gap) { return node.gaps->add(table, gap); };
   engine.format = [&node] { return node.catalog->format().raw; };
   std::vector<std::unique_ptr<Shard>> shards;
   shards.reserve(count);
@@ -232,7 +239,8 @@ Status open_tables(NodeParts& node, const ManifestState& manifest) {
 Task<Status> open_observers(NodeParts& node, const ManifestState& manifest) {
   const SchemaRef schema = node.catalog->schema();
   CO_TRY_STATUS(co_await node.features.open());
-  node.known_damage = std::make_unique<KnownDamage>(node.env, *node.local);
+  node.known_damage = std::make_unique<KnownDamage>(node.env, *node.local, *node.gaps);
+  CO_TRY_STATUS(co_await node.gaps->load(*node.shards));
   CO_TRY_STATUS(co_await node.known_damage->load(*node.shards));
   co_return co_await node.backups->open(manifest, schema, node.shards->count(), node.options.incremental_backups);
 }
@@ -260,6 +268,7 @@ Task<Status> open_log(NodeParts& node, const ManifestState& manifest) {
                        manifest,           table_ids(*node.catalog->schema()),
                        node.replay_report, node.start_facts.replayed_writes};
   recovery.tables.insert(paxos_table()->id);
+  recovery.record_holes = [&node] { return node.gaps->add_log_holes(node.replay_report.holes); };
   const LogOptions options = log_options(node.memory, node.options.log);
   if (options.mode == LogMode::periodic)
     node.env.log.warning(
@@ -270,6 +279,8 @@ Task<Status> open_log(NodeParts& node, const ManifestState& manifest) {
   node.log->on_pressure(
       [&node](TableId table, ShardId shard) { node.tasks.spawn(flush_for_log(*node.shards, table, shard)); });
   node.services.add_steps({.join = [&node] { return close_log(node); }});
+  // As after an unclean shutdown, this node's last increments may be gone.
+  if (!node.gaps->entries().empty() && node.start_facts.ended_in_order) co_return co_await draw_counter_epoch(node);
   co_return Status{};
 }
 

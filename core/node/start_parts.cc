@@ -8,6 +8,7 @@
 #include "core/node/upkeep/cache_loan.h"
 #include "core/node/upkeep/disk_failover.h"
 #include "core/node/upkeep/file_watch.h"
+#include "core/node/upkeep/healer.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/coverage.h"
 
@@ -74,6 +75,10 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                        .manifest = manifest,
                        .on_full_snapshot = [&node] { return node.known_damage->accept_losses(); },
                        .on_restored = [&node](TableId table) { return node.known_damage->restored(table); },
+                       .wait_until_healed =
+                           [&node](std::vector<TableRef> tables) {
+                             return node.services.find<Healer>()->wait_until_healed(std::move(tables));
+                           },
                        .cover_files = std::bind_front(&ClockMark::cover_files, node.clock_mark.get()),
                        .announce = [&node](const SchemaChange& change) { node.client_events.announce(change); },
                        .split =
@@ -323,6 +328,9 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
 
   services.add_steps({.start = [&node] { return report_start(node); }});
   services.add_unowned(*node.known_damage);
+  services.add(std::make_unique<Healer>(Healer::Parts{node.env, *node.local, *node.catalog, *node.log, *node.shards,
+                                                      *node.membership, *node.coordinators.front(), *node.foreign_files,
+                                                      *node.known_damage, *node.gaps}));
   services.add(std::make_unique<FileWatch>(node.env, *node.log, *node.shards, *node.backups));
   services.add(std::make_unique<DiskFailover>(node.env, *node.log, *node.catalog, *node.coordinators.front(),
                                               node.membership->ring_keeper()));

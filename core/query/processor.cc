@@ -22,6 +22,7 @@
 #include "core/query/processor_impl.h"
 #include "core/replication/replicas.h"
 #include "core/replication/stamp_gossip.h"
+#include "core/storage/gap.h"
 #include "core/time/data_clock.h"
 
 namespace ringlet {
@@ -289,7 +290,9 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
   CO_TRY(const cql::BoundSelect bound, plan.bind(evaluation, options.page_size));
   if (who.site) CO_TRY_STATUS(authorize_site_read(bound, *schema(), *who.site));
   const Guardrails* const guardrails = guardrails_for(who);
-  const RequestContext own = with_timeout(context, bound.timeout_ns);
+  std::atomic<bool> read_despite_gaps{false};
+  RequestContext own = with_timeout(context, bound.timeout_ns);
+  own.read_despite_gaps = &read_despite_gaps;
   CO_TRY(const TableRef table, table_to_read(plan.table(), options.paging_state, *schema()));
   const SelectRequest request{plan,
                               bound,
@@ -335,6 +338,7 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
     home().requests.of(plan.table()->id).add_read(size.rows, size.tombstones);
     if (std::string gap = services_.coordinator.gap_warning(*table); !gap.empty())
       result.warnings.push_back(std::move(gap));
+    if (read_despite_gaps) result.warnings.emplace_back(kGapWarning);
   }
   auto& rows = std::get<RowsResult>(result.body);
   rows.metadata_renewed = rows.metadata->id != statement.first_result_id;

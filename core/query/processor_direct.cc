@@ -6,6 +6,7 @@
 #include "core/query/guardrail_checks.h"
 #include "core/query/processor_impl.h"
 #include "core/query/read_limits.h"
+#include "core/storage/gap.h"
 
 namespace ringlet {
 namespace {
@@ -154,7 +155,10 @@ Task<Result<QueryResult>> Processor::continue_read(DirectWaiter& waiter, const C
   const PreparedStatement& statement = point->statement();
   Result<QueryResult> done = QueryResult{RowsResult{}, {}};
   auto& rows = std::get<RowsResult>(done->body);
-  if (Status read = co_await complete_read(*point, waiter, rows, context); !read) {
+  std::atomic<bool> read_despite_gaps{false};
+  RequestContext own = context;
+  own.read_despite_gaps = &read_despite_gaps;
+  if (Status read = co_await complete_read(*point, waiter, rows, own); !read) {
     done = read_failure(std::move(read).error(), statement.text, point->range().first_prefix);
     if (was_truncated_meanwhile(statement, done)) co_return unprepared(statement.id);
     home().requests.statements.add_failure(StatementKind::select, counted_code(done.error()));
@@ -166,6 +170,7 @@ Task<Result<QueryResult>> Processor::continue_read(DirectWaiter& waiter, const C
           tombstone_warning(rows.row_count, point->tombstones(), statement.text, point->range().first_prefix));
     if (std::string gap = services_.coordinator.gap_warning(*point->plan().table()); !gap.empty())
       done->warnings.push_back(std::move(gap));
+    if (read_despite_gaps) done->warnings.emplace_back(kGapWarning);
   }
   waiter.read->give_back(std::move(point));
   co_return done;

@@ -117,6 +117,7 @@ Task<void> Generations::store_progress(LocalStore& local) {
 // A node that fetches what it lacks keeps its new generation alone, which lies above all that peers know.
 Task<void> Generations::keep_up(LocalStore& local) {
   if (env_.clock.now() >= store_progress_at_) co_await store_progress(local);
+  if (must_forget_epoch_ && co_await local.set_setting("counter-epoch", {})) must_forget_epoch_ = false;
   const bool begins_anew = is_fetching_, begins = begins_anew || env_.clock.now() >= next_begins_;
   if (!begins && (is_stored_ || now_.own.empty())) co_return;
   if (begins_anew && !co_await local.set_setting("counter-epoch", {})) co_return;  // the next start draws another
@@ -197,6 +198,11 @@ void Generations::hear_of_lack(Timestamp known) {
   if (!is_outcome_stored()) store_progress_at_ = env_.clock.now();
   has_to_fetch_ = !is_fetching_;
   if (epoch_salt_ == 0) epoch_salt_ = dice_->next() | 1;
+}
+
+void Generations::change_counter_epoch() {
+  epoch_salt_ = dice_->next() | 1;
+  must_forget_epoch_ = true;
 }
 
 Uuid Generations::counter_epoch() const {

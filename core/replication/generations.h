@@ -68,6 +68,7 @@ class Generations {
   bool has_to_fetch() const { return has_to_fetch_.load(std::memory_order_relaxed); }
   void is_fetching();  // the ring says so
   Uuid counter_epoch() const;
+  void change_counter_epoch();  // for good: this node has lost some of its counts
 
  private:
   Task<void> store_progress(LocalStore& local);
@@ -81,6 +82,7 @@ class Generations {
   Timestamp stored_lacking_{0};
   Instant store_progress_at_ = kNever;
   bool is_fetching_ = false, is_stored_ = true, has_earlier_run_ = false;
+  bool must_forget_epoch_ = false;  // the stored one
   std::atomic<bool> has_to_fetch_{false};
   std::atomic<uint64_t> epoch_salt_{0};  // 0: nobody has told of a lack
 };

@@ -11,6 +11,8 @@
 #include "core/replication/page_digest.h"
 #include "core/replication/page_merge.h"
 #include "core/replication/repair/copy_writes.h"
+#include "core/replication/rules/gap_sources.h"
+#include "core/storage/gap.h"
 
 namespace ringlet {
 namespace {
@@ -24,6 +26,7 @@ struct Round {
   std::vector<ReplicaPage> pages{};  // and which
   std::vector<PageDigest> digests{};
   size_t failures = 0;
+  NodeSet gapped{};           // they refused because they may lack rows
   bool outdated = false;      // a replica knows a newer ring, or this node does by now
   bool is_too_large = false;  // a page, for the memory that the caller has
   std::string problem{};      // the first
@@ -45,6 +48,7 @@ Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from, bool dige
     if (answer.error().code == Errc::stale_ring || !replicas.view().is_current(*round->placement))
       round->outdated = true;
     if (answer.error().code == Errc::would_block) round->is_too_large = true;
+    round->gapped[from.raw] = is_gap_refusal(answer.error());
     round->quorum.failed(from, answer.error().code);
     ++round->failures;
     if (round->problem.empty()) round->problem = answer.error().detail;
@@ -230,9 +234,27 @@ std::unexpected<Error> too_few(const Round& round) {
   auto late = round.quorum.timed_out(
       round.placement->ring(), std::to_string(received) + " of " + std::to_string(required) + " replicas responded",
       round.problem);
+  if (round.gapped.any()) late = fail(too_few_intact(round.quorum, round.placement->ring(), round.gapped));
   if (round.is_too_large) late.error().code = Errc::would_block;
   if (round.outdated) late.error().code = Errc::stale_ring;
   return late;
+}
+
+bool may_read_despite_gaps(Consistency level, const PageCommand& command, const RequestContext& context) {
+  return (level == Consistency::one || level == Consistency::local_one) && context.read_despite_gaps != nullptr &&
+         !command.range.despite_gaps;
+}
+
+// No sound replica has answered, so one of those that refused for a gap gives what it has.
+Task<Result<ReplicaPage>> read_despite_gaps(Replicas& replicas, const Round& round, Consistency level,
+                                            const RequestContext& context) {
+  std::vector<NodeIndex> owners;
+  for (uint16_t node = 0; node < round.placement->ring().nodes().size(); ++node)
+    if (round.gapped[node]) owners.push_back(NodeIndex{node});
+  PageCommand command = round.command;
+  command.range.despite_gaps = true;
+  *context.read_despite_gaps = true;
+  co_return co_await read_quorum_page(replicas, round.placement, {.owners = owners}, level, command, context);
 }
 
 }  // namespace
@@ -274,10 +296,13 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
       command.traffic == Traffic::data && needs_one_more(replicas, *placement, nodes, level, command.table);
   const std::span<const NodeIndex> joining = one_more ? nodes.joining : std::span<const NodeIndex>();
   bool digests = true;
-  NodeSet unwritable;          // asked no more, where the others are enough
-  size_t outdated_rounds = 0;  // by the retention horizon
-  size_t slow_rounds = 0;      // each doubles the patience with repairs
-  for (size_t rounds = 0; rounds < kPeerReadRoundsMax + unwritable.count() + slow_rounds + outdated_rounds; ++rounds) {
+  NodeSet unwritable;                // asked no more, where the others are enough
+  size_t outdated_rounds = 0;        // by the retention horizon
+  size_t slow_rounds = 0;            // each doubles the patience with repairs
+  std::optional<NodeIndex> excused;  // it has a gap, and the others give the right answer without it
+  for (size_t rounds = 0;
+       rounds < kPeerReadRoundsMax + unwritable.count() + slow_rounds + outdated_rounds + excused.has_value();
+       ++rounds) {
     Quorum quorum = (one_more ? Quorum::of_write : Quorum::of_read)(level, *placement, nodes, replicas.data_center());
     const NodeSet alive = replicas.health().alive(placement->ring());
     CO_TRY_STATUS(quorum.check_alive(alive));
@@ -291,9 +316,18 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
           std::erase(owners, node);
           round->quorum.failed(node, Errc::io);
         }
+    if (excused && std::erase(owners, *excused) > 0) round->quorum.answered(*excused);
     const Timestamp horizon = replicas.horizon_of(command.table);
     co_await ask(replicas, round, in_order(replicas, *round, owners, joining, slow), digests, patience);
-    if (round->quorum.verdict() != Quorum::Verdict::done) co_return too_few(*round);
+    if (round->quorum.verdict() != Quorum::Verdict::done) {
+      if (round->gapped.none() || round->outdated || round->is_too_large || excused) co_return too_few(*round);
+      if (may_read_despite_gaps(level, command, context))
+        co_return co_await read_despite_gaps(replicas, *round, level, context);
+      excused = replica_to_excuse(round->quorum, nodes, round->gapped);
+      if (!excused) co_return too_few(*round);
+      digests = false;
+      continue;
+    }
     if (replicas.horizon_of(command.table) != horizon && round->pages.size() > 1) {
       if (replicas.now() >= deadline) break;
       ++outdated_rounds;

@@ -5,6 +5,7 @@
 //   - one replica sends its rows, the others a digest; all send rows only where those differ
 //   - a replica that does not answer costs what the table's `speculative_retry` says, and the next reads nothing. So does one that is slow at
 //     taking what it lacks, where another can be asked in its place
+//   - a replica with a gap (core/storage/gap.h) adds no rows, except at ONE when no other answers and the request can carry a warning
 //   - where replicas find rows by their values, each by its own indexes, and differ, those rows are read again from all of them: one may
 //     have a newer row without the value, and says nothing of it
 #pragma once

@@ -252,6 +252,13 @@ Task<Status> RangeTransfer::send_paxos_state(Replicas& replicas, RingRef ring, N
   co_return Status{};
 }
 
+Task<Status> RangeTransfer::fetch_paxos_state(Replicas& replicas, const Placement& placement, NodeIndex from,
+                                              PageCommand command) {
+  const SchemaRef schema = replicas.context().shard().schema;
+  const NodeIndex self = *placement.ring().find(replicas.member().info.host_id);
+  co_return co_await teach_from(replicas, placement, from, {&self, 1}, *schema, std::move(command));
+}
+
 Task<Status> RangeTransfer::teach_from(Replicas& replicas, const Placement& placement, NodeIndex from,
                                        std::span<const NodeIndex> pupils, const Schema& schema, PageCommand command) {
   const auto concerns = [&](const paxos::Request& lesson) {

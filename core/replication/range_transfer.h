@@ -29,6 +29,8 @@ class RangeTransfer {
   Task<Status> give_to_all_owners(Replicas& replicas, TableId table);
   // Sends this node's Paxos state of every keyspace with several replicas to the other of two data nodes.
   Task<Status> send_paxos_state(Replicas& replicas, RingRef ring, NodeIndex to, Token first, Token last);
+  // Learns what the acceptors of `from` know of the keyspaces with this placement. `command` reads paxos_table().
+  Task<Status> fetch_paxos_state(Replicas& replicas, const Placement& placement, NodeIndex from, PageCommand command);
   void stop() { stopping_ = true; }
   double done() const {
     return wanted_ == 0 ? 0 : (static_cast<double>(brought_) + of_next_) / static_cast<double>(wanted_);

@@ -8,6 +8,7 @@
 #include "core/data/keys.h"
 #include "core/data/timestamps.h"
 #include "core/replication/counted.h"
+#include "core/replication/generations.h"
 #include "core/replication/remote_read.h"
 #include "core/replication/rpc/shard_batches.h"
 
@@ -223,14 +224,18 @@ static ReadCommand rows_under(const Mutation& mutation) {
   return command;
 }
 
-// The lock is held until the count is on this node's medium: the next increment begins there.
-Task<Result<Mutation>> Replica::count(Mutation increments, const Uuid& replica, const RequestContext& context) {
-  const ReadCommand command = rows_under(increments);
+// The lock is held until the count is on this node's medium: the next increment begins there. A gap does no harm, because it has
+// changed the counter epoch before any count was lost, and the epoch is taken after the read.
+Task<Result<Mutation>> Replica::count(Mutation increments, const Generations& generations,
+                                      const RequestContext& context) {
+  ReadCommand command = rows_under(increments);
+  command.range.despite_gaps = true;
   auto work = [&](Shard& shard) -> Task<Result<Mutation>> {
     CO_TRY(const auto guard, co_await shard.locks.lock(lock_order(command.table, command.range.first_prefix), context));
     const Timestamp now = shard.timestamps.next_for(command.token, std::nullopt);
     CO_TRY(const FragmentPage before, co_await read_rows(shard.engine, command, context));
-    Mutation all = counted(increments, before, replica, std::max(now, Timestamp{newest_in(before).raw + 1}));
+    Mutation all =
+        counted(increments, before, generations.counter_epoch(), std::max(now, Timestamp{newest_in(before).raw + 1}));
     all.stamp = {.at = newest_timestamp(all), .by = StampedBy::owner};
     shard.timestamps.place(all);
     CO_TRY_STATUS(co_await shard.engine.apply_borrowed(all, context, false));

@@ -17,6 +17,7 @@
 
 namespace ringlet {
 
+class Generations;
 class Resend;
 
 // Rows of one partition, for a write that depends on them.
@@ -125,8 +126,8 @@ class Replica {
                                          const RequestContext& context);
   Task<void> unlock(PartitionLock& lock);  // releases it if held; cannot fail
 
-  // Makes increments part of this node's count, which is `replica`'s, and returns what all replicas have to know then.
-  Task<Result<Mutation>> count(Mutation increments, const Uuid& replica, const RequestContext& context);
+  // Makes increments part of this node's count, and returns what all replicas have to know then.
+  Task<Result<Mutation>> count(Mutation increments, const Generations& generations, const RequestContext& context);
 
   // One page of what this node holds of a range. `home` is the caller's shard.
   Task<Result<ReplicaPage>> read_page(ShardId home, const PageCommand& command, const RequestContext& context);

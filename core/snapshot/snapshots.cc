@@ -111,6 +111,7 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
         "names that begin with dropped-, truncated-, replaced-, deleted-TIME or expired-TIME are reserved for "
         "automatic snapshots: choose a name other than " +
             name);
+  (void)co_await parts_.wait_until_healed(tables_in(scope).value_or(std::vector<TableRef>{}));
   co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   CO_TRY(const auto tables, tables_in(scope));
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", name));
@@ -255,7 +256,7 @@ Task<Status> Snapshots::collect(std::vector<TableRef> tables, std::vector<Snapsh
                            .bytes = file.bytes,
                            .shard = file.shard,
                            .shard_count = file.shard_count,
-                           .damaged = damaged.contains(file.id)});
+                           .damaged = damaged.contains(file.id) || shard.engine.has_gap(table->id)});
       co_return Status{};
     };
     const Status asked = co_await parts_.shards.run_on_all(ask);

@@ -114,6 +114,7 @@ class Snapshots {
     Uuid manifest;
     std::function<Task<void>()> on_full_snapshot;  // a person has taken one of every table
     std::function<Task<void>(TableId)> on_restored;
+    std::function<Task<bool>(std::vector<TableRef>)> wait_until_healed;          // see core/node/upkeep/healer.h
     std::function<Task<Status>(std::vector<Timestamp>, Timestamp)> cover_files;  // ClockMark::cover_files()
     std::function<void(const SchemaChange&)> announce;
     std::function<void(std::vector<ManifestFile>)> split;  // files of another number of shards

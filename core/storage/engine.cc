@@ -241,6 +241,21 @@ EngineCounts Engine::counts() const {
   return counts;
 }
 
+void Engine::set_gap(const TableId& table, std::optional<TokenSpan> tokens) {
+  shard_->must_be_home();
+  if (const StoreRef store = shard_->find(table)) store->gap = tokens;
+}
+
+bool Engine::has_gap(const TableId& table) const {
+  const StoreRef store = shard_->find(table);
+  return store && store->gap;
+}
+
+Timestamp Engine::oldest_unflushed(const TableId& table) const {
+  const StoreRef store = shard_->find(table);
+  return store ? store->oldest_unflushed() : Timestamp{INT64_MAX};
+}
+
 std::map<TableId, std::set<FileId>> Engine::damaged_files() const {
   shard_->must_be_home();
   std::map<TableId, std::set<FileId>> all;

@@ -187,7 +187,11 @@ class Engine {
   // How far each of them is repaired: younger deletions stay. A table that is not in it is this node's alone.
   using RepairedThrough = std::map<TableId, Seconds>;
   void set_repaired(std::shared_ptr<const RepairedThrough> repaired);
-  void show_repair(std::optional<StorageTask> task);             // among tasks()
+  // Reads that touch these tokens are refused (gap.h); nullopt ends that. It may be called before run(), too.
+  void set_gap(const TableId& table, std::optional<TokenSpan> tokens);
+  bool has_gap(const TableId& table) const;
+  Timestamp oldest_unflushed(const TableId& table) const;  // the lowest timestamp in its memtables; INT64_MAX: none
+  void show_repair(std::optional<StorageTask> task);       // among tasks()
   std::shared_ptr<WriteJournal>& journal() { return journal_; }  // records every write; null except in a witness ring
   std::shared_ptr<WriteObserver>& observer() { return observer_; }  // null unless an alert rule watches a table
 

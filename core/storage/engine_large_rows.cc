@@ -54,7 +54,8 @@ Task<Status> Engine::check_growth(const Mutation& mutation, const RequestContext
   const StoreRef store = shard_->find(mutation.table);
   if (!store || store->row_bytes_at_most() + mutation.bytes() <= shard_->options.row_bytes_max) co_return Status{};
   const TableRef table = store->table;
-  const ReadRange range = rows_that_may_grow(mutation, *table);
+  ReadRange range = rows_that_may_grow(mutation, *table);
+  range.despite_gaps = true;
   if (!range.static_row && range.slices.empty()) co_return Status{};
   const auto was_full = [&] { return std::ranges::count(store->full_partitions, mutation.token) != 0; };
   if (!was_full()) {

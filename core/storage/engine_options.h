@@ -16,6 +16,7 @@
 namespace ringlet {
 
 class ByteSemaphore;
+struct Gap;
 
 // Gives the files that flushes make a second name, for incremental backups (core/snapshot/backups.h).
 class FlushedFileKeeper {
@@ -41,7 +42,8 @@ struct EngineOptions {
   const TimeService* time = nullptr;    // outlives the engine; null: the wall clock, whatever it does
   std::function<std::pair<std::string, Bytes>()> with_flush;  // a setting, committed with each flush; null: none
   std::function<PartitionWatch(const TableRef&)> watch;  // for each file of a user's table, on any thread; null: none
-  std::function<uint32_t()> format = [] { return 1u; };  // the active format version; called on any thread
+  std::function<Task<Status>(TableId, const Gap&)> before_loss;  // awaited before a scrub commits; null: none
+  std::function<uint32_t()> format = [] { return 1u; };          // the active format version; called on any thread
 };
 
 }  // namespace ringlet

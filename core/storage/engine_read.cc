@@ -4,9 +4,11 @@
 #include "core/base/checksum.h"
 #include "core/base/limits.h"
 #include "core/base/murmur3.h"
+#include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/shard_of.h"
 #include "core/storage/engine.h"
+#include "core/storage/gap.h"
 #include "core/storage/index/index_lookup.h"
 #include "core/storage/read_admission.h"
 #include "core/storage/retention/cut_stream.h"
@@ -74,6 +76,8 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   shard_->must_be_home();
   const StoreRef store = shard_->find(table);
   if (!store) return fail(Errc::invalid, "the table was dropped or truncated during the read");
+  if (store->gap && !range.despite_gaps && touches(range, *store->gap) && !PLANTED(gap_ignored)) [[unlikely]]
+    return fail(gap_refusal(store->name()));
   ++shard_->counts.reads;
   std::unique_ptr<EngineRead> read(new EngineRead(*this, last_));
   pins_.push_back(last_);

@@ -16,6 +16,7 @@ const char* name_of(FileWork what) {
     case FileWork::cleanup:
       return "cleanup";
     case FileWork::scrub:
+    case FileWork::scrub_corrupt:
       return "scrub";
     case FileWork::verify:
       return "verify";
@@ -129,7 +130,10 @@ Task<Status> FileMaintenance::lower_timestamps(StoreRef store, FileWorkReport& r
 // Rewrites the table's files one by one. It skips foreign files, which core/node/startup/foreign_files.h splits and scrubs.
 Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned& owned, FileWorkReport& report) {
   CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
+  const std::set<FileId> corrupt = store->damaged_files();
+  const bool scrubs = what == FileWork::scrub || what == FileWork::scrub_corrupt;
   for (const PlanFile& file : plan_files(shard_, *store)) {
+    if (what == FileWork::scrub_corrupt && !corrupt.contains(file.id)) continue;
     ++report.files;
     // A plain upgrade has nothing to do, because no open file is in a format older than the one that this version writes.
     const bool due = what == FileWork::cleanup ? !lies_within(file, owned) : what != FileWork::upgrade;
@@ -141,7 +145,7 @@ Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned
     how.waited_for = true;
     how.bytes_written = &report.bytes_out;
     if (what == FileWork::cleanup) how.keep = owned;
-    if (what == FileWork::scrub) {
+    if (scrubs) {
       how.salvage = &salvage;
       context.gc_before = Seconds{INT64_MIN};
     }
@@ -156,7 +160,7 @@ Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned
     report.damage.back() += uncovered.keys;
   }
   for (const auto& file : *store->files)
-    if (what == FileWork::scrub && shard_.is_foreign(*file) && store->damaged.contains(file->id()))
+    if (scrubs && shard_.is_foreign(*file) && store->damaged.contains(file->id()))
       co_return fail(Errc::invalid, sstable_path(store->table->id, file->id()) +
                                         " is corrupt, and all shards read it: run `ringlet scrub` again");
   co_return Status{};

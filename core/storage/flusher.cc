@@ -51,6 +51,15 @@ bool awaits_change_log(const TableStore& store) {
 // A table that has to wait for a sync or for another flush begins a round of its own.
 bool may_join_round(const TableStore& store) { return !is_change_log(store.table->id) && !awaits_change_log(store); }
 
+// None for a table without other replicas. During the replay of the log, the engine does not know yet which tables have some.
+std::optional<Arrival> arrival_of(const ShardStore& shard, const TableId& table, const Memtable& memtable) {
+  const bool is_shared = shard.repaired && shard.repaired->contains(table);
+  if (!is_shared && shard.home != nullptr) return std::nullopt;
+  Seconds now = to_seconds(shard.env.clock.wall());
+  if (shard.options.time != nullptr) now = std::max(now, shard.options.time->purge_until());
+  return Arrival{table, now, memtable.min_timestamp(), is_shared ? shard.repaired->at(table) : Seconds{0}};
+}
+
 // Commits a flush. A change log's expiry span goes with it, so that no change can be dropped before its span is durable.
 Task<Status> commit_with_expiry(ShardStore& shard, StoreRef store, ManifestEdit edit) {
   if (!store->unrecorded_expiry) co_return co_await shard.local.edit_manifest(std::move(edit));
@@ -356,6 +365,7 @@ Task<Status> Flusher::commit(const Round& round) {
     edit.added.push_back(manifest_file(table, *written.file));
     if (written.index_file) edit.added.push_back(manifest_file(memtable.values()->table()->id, *written.index_file));
     edit.settings.insert(edit.settings.end(), written.settings.begin(), written.settings.end());
+    if (const auto arrival = arrival_of(shard_, table, memtable)) edit.arrivals.push_back(*arrival);
     if (const LogPosition through = memtable.log_through(); through != LogPosition{})
       edit.flushed.push_back({table, shard_.id.raw, shard_.shard_count, through.segment.raw, through.offset});
   }

@@ -4,6 +4,7 @@
 #include "core/base/error_payload.h"
 #include "core/env/run_on.h"
 #include "core/storage/engine.h"
+#include "core/storage/gap.h"
 #include "core/storage/metadata/disk_plan.h"
 
 namespace ringlet {
@@ -66,6 +67,15 @@ void ShardStore::mark_damaged(TableStore& store, FileId file, const Error& error
   if (!store.damaged.insert(file).second) return;
   const char* advice = error.payload.get<Advice>() != nullptr ? "" : ": `ringlet scrub` recovers its readable rows";
   env.log.error("storage", error.detail + "; compactions of " + store.name() + " skip the file" + advice);
+}
+
+// The file counts as damaged until the commit removes it, so that nobody fills the gap before the rows are gone.
+Task<Status> ShardStore::announce_loss(StoreRef store, FileId file, const SalvageReport& salvage) {
+  if (!options.before_loss) co_return Status{};
+  store->damaged.insert(file);
+  const auto reader = std::ranges::find(*store->files, file, [](const auto& each) { return each->id(); });
+  const Gap gap = gap_of(file, salvage, reader == store->files->end() ? nullptr : &(*reader)->statistics());
+  co_return co_await options.before_loss(store->table->id, gap);
 }
 
 // One write takes at most three quarters of the row size limit, so smaller rows than a quarter need no check.

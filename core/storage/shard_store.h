@@ -22,6 +22,8 @@
 
 namespace ringlet {
 
+struct SalvageReport;
+
 struct ShardStore {
   ShardStore(Env& environment, ShardId shard, uint16_t shards, LocalStore& local_store, EngineOptions engine_options);
 
@@ -45,6 +47,8 @@ struct ShardStore {
   void request_compaction(TableStore& store);
   // Excludes an unreadable file from compactions, and logs that once.
   void mark_damaged(TableStore& store, FileId file, const Error& error);
+  // Before the commit of a scrub that gives up a part of the file. After an error the scrub must not commit.
+  Task<Status> announce_loss(StoreRef store, FileId file, const SalvageReport& salvage);
   // Call it when a memtable of the table has got a larger row, and after each change of the table's files.
   void note_large_rows(const TableStore& store);
   // Waits until no TRUNCATE has the table closed, the table is dropped, or the engine stops.

@@ -65,6 +65,12 @@ std::set<FileId> TableStore::damaged_files() const {
   return ids;
 }
 
+Timestamp TableStore::oldest_unflushed() const {
+  Timestamp oldest = active->min_timestamp();
+  for (const auto& memtable : frozen) oldest = std::min(oldest, memtable->min_timestamp());
+  return oldest;
+}
+
 size_t TableStore::memtable_bytes() const {
   size_t bytes = active->bytes();
   for (const auto& memtable : frozen) bytes += memtable->bytes();

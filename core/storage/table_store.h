@@ -13,6 +13,7 @@
 #include "core/storage/change_rows.h"
 #include "core/storage/compaction/compaction_reads.h"
 #include "core/storage/compaction/merge_backlog.h"
+#include "core/storage/compaction/storage_task.h"
 #include "core/storage/engine_counts.h"
 #include "core/storage/index/index_files.h"
 #include "core/storage/memtable/memtable.h"
@@ -67,6 +68,7 @@ struct TableStore {
   std::vector<FileId> file_ids() const;    // a written but uncommitted flush included
   std::set<FileId> damaged_files() const;  // `damaged`, and the files in which a read met corruption
   size_t memtable_bytes() const;
+  Timestamp oldest_unflushed() const;
   // An upper bound on the size of any row. Pieces below kLargeBlockBytes count only after a compaction has joined them.
   size_t row_bytes_at_most() const;
   size_t largest_row_bytes() const {  // in any one memtable or file; 0: none has kLargeRowBytes
@@ -119,9 +121,10 @@ struct TableStore {
   CompactionState compaction;
   IndexFiles index_files;
   TableRetention retention;
-  std::set<FileId> damaged;     // unreadable files, excluded from compactions until a scrub or a successful verify
-  std::set<FileId> lost;        // files that another process deleted and that are not rewritten yet
-  size_t unmeasured_bytes = 0;  // written since a row was last measured (engine_large_rows.cc)
+  std::set<FileId> damaged;      // unreadable files, excluded from compactions until a scrub or a successful verify
+  std::optional<TokenSpan> gap;  // see gap.h
+  std::set<FileId> lost;         // files that another process deleted and that are not rewritten yet
+  size_t unmeasured_bytes = 0;   // written since a row was last measured (engine_large_rows.cc)
   std::vector<Token> full_partitions;  // those in which a row rejected a write, oldest first
   TableCounts counts;
   DatedBytes at_start{.newest = kNoTimestamp};  // all of dated_bytes() together

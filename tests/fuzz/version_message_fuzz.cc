@@ -1,4 +1,4 @@
-// Any bytes as a peer's version message or check-in, or as a waiting password. The checksum is made to hold, or nothing behind it would be reached.
+// Any bytes as a peer's version message or check-in, or as a small record of metadata.db. The checksum is made to hold, or nothing behind it would be reached.
 #include <cstdint>
 
 #include "core/base/must.h"
@@ -6,7 +6,9 @@
 #include "core/membership/check_in.h"
 #include "core/membership/ring_split.h"
 #include "core/membership/version_messages.h"
+#include "core/node/startup/known_gaps.h"
 #include "core/peer/peer_envelope.h"
+#include "core/storage/metadata/arrivals.h"
 
 using namespace ringlet;
 
@@ -25,5 +27,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_stored_progress(encode_stored_progress(*progress)).value() == *progress);
   if (const auto history = CatalogHistory::decode(input))
     MUST(CatalogHistory::decode(history->encode()).value().encode() == history->encode());
+  if (const auto gaps = decode_gaps(input))
+    MUST(encode_gaps(decode_gaps(encode_gaps(*gaps)).value()) == encode_gaps(*gaps));
+  const Arrivals arrivals = decode_arrivals(input);
+  MUST(decode_arrivals(encode_arrivals(arrivals)) == arrivals);
   return 0;
 }

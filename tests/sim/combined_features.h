@@ -9,6 +9,7 @@ namespace ringlet::sim::combined {
 
 using FeatureRef = std::unique_ptr<Feature>;  // null: the plan has not drawn it
 FeatureRef table_feature(Scene& scene, Writers& writers);
+FeatureRef corruption_feature(Scene& scene, Writers& writers);
 FeatureRef alerts_feature(Scene& scene, Writers& writers);
 FeatureRef rollup_feature(Scene& scene, Writers& writers);
 FeatureRef uplink_feature(Scene& scene, Writers& writers);

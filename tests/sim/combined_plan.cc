@@ -153,6 +153,9 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "short retention", {kUnset, kUnset, "undone"}},
 
       // Only for three nodes.
+      {kScene,
+       "corruption",
+       {kUnset, kUnset, "bits of the log", "truncated log", "a bit of an sstable", "truncated sstable"}},
       {kScene, "names", {kUnset, "advertised", "--members"}},  // with names, a start may change the address
       {kScene, "last replication factor", {"1", "1", "2", "3"}},
       {kScene, "exchanged nodes", {"1", "1", "2"}},

@@ -5,10 +5,11 @@
 namespace ringlet::sim::combined {
 namespace {
 
-// In the order of their steps and audits. The table comes first, because it creates k.t.
+// In the order of their steps and audits. Audits wait until a corrupt node has healed. Then comes the table, because it creates k.t.
 constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {
-    table_feature, rollup_feature,       uplink_feature,  url_uplink_feature, backup_feature, undo_feature,
-    meter_feature, housekeeping_feature, devices_feature, source_feature,     alerts_feature, overview_feature};
+    corruption_feature, table_feature,  rollup_feature,  uplink_feature,       url_uplink_feature,
+    backup_feature,     undo_feature,   meter_feature,   housekeeping_feature, devices_feature,
+    source_feature,     alerts_feature, overview_feature};
 
 constexpr int64_t kIdleSeconds[] = {0, 0, 1, 4, 15, 70, 200, 900};
 constexpr size_t kShardsDrawnMax = 2;

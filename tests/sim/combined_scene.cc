@@ -145,6 +145,7 @@ Task<void> Scene::keep_watch(const TaskGroup& story) {
         cluster.move(m, "address " + std::to_string(cluster.scheduler.steps()));
       configure(m);
       cluster.world(m).disk.clear_faults();
+      for (const auto& hook : before_node_starts) hook(m);
       co_await cluster.wake(m, dice.below(100));
     }
   }

@@ -94,6 +94,7 @@ class Scene {
   Model model;
   TaskGroup background;  // the operator's work beside the writes; it ends before time is skipped or the schema changes
   std::vector<std::function<void(Node&)>> before_node_ends;
+  std::vector<std::function<void(size_t m)>> before_node_starts;
   Limits limits;
   int64_t highest_horizon = INT64_MIN;
   bool purges_early = false;            // tombstones may have been purged within the seed's time

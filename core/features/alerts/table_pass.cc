@@ -136,10 +136,12 @@ class Reader {
 
   Task<Status> run_scan() {
     const Clock& clock = pass_.node.env().clock;
+    std::atomic<bool> read_despite_gaps{false};  // rules go on with the rows that are left, and health reports the gap
     const RequestContext context{.clock = clock,
                                  .deadline = clock.now() + kReadTimeout,
                                  .cancelled = &pass_.is_stopping,
-                                 .priority = Priority::background};
+                                 .priority = Priority::background,
+                                 .read_despite_gaps = &read_despite_gaps};
     CO_TRY(const auto read,
            co_await read_series(pass_.node.coordinator(ShardId{0}), table_, scan_, options_, &fallback_, context));
     Status status;

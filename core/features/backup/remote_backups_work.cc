@@ -8,6 +8,7 @@
 #include "core/features/backup/restore_mapping.h"
 #include "core/membership/repairs.h"
 #include "core/node/node.h"
+#include "core/node/upkeep/healer.h"
 #include "core/replication/rules/placement.h"
 #include "core/snapshot/restore_verdict.h"
 #include "core/snapshot/ring_snapshots.h"
@@ -153,7 +154,12 @@ Task<Status> RemoteBackups::take_snapshot(const BackupJob& job) {
 Task<Result<BackupCounts>> RemoteBackups::transfer(const BackupJob& job) {
   const NodeId self = node_.info().host_id;
   const bool cleans = job.stage == BackupJob::Stage::clean;
-  if (!cleans && job.kind == BackupKind::backup) CO_TRY_STATUS(co_await take_snapshot(job));
+  const bool uploads = !cleans && job.kind == BackupKind::backup;
+  Healer& healer = node_.service<Healer>();
+  const std::vector<TableRef> tables =
+      node_.snapshots().tables_in({job.request.keyspace, job.request.table}).value_or(std::vector<TableRef>{});
+  const bool is_whole = !uploads || co_await healer.wait_until_healed(tables);
+  if (uploads) CO_TRY_STATUS(co_await take_snapshot(job));
   BackupCounts counts;
   size_t parts = 0;
   const RepositoryWork work = [&](BackupRepository& repository) {
@@ -162,6 +168,14 @@ Task<Result<BackupCounts>> RemoteBackups::transfer(const BackupJob& job) {
     return store_in(counts, job.kind == BackupKind::restore ? repository.download(job, self) : repository.verify(job));
   };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, work));
+  // Where the peers can replace a corrupt file, the node starts over once. What it has uploaded is not sent again.
+  if (uploads && counts.corrupt_files > 0 && co_await healer.verify_and_heal(tables)) {
+    CO_TRY_STATUS(co_await node_.snapshots().remove(job.snapshot_name()));
+    CO_TRY_STATUS(co_await take_snapshot(job));
+    CO_TRY_STATUS(co_await with_repository(job.target, Use::job, work));
+  } else if (!is_whole && counts.corrupt_files == 0) {
+    counts.corrupt_files = 1;  // the files are readable, but lack rows, so the backup must not count as complete
+  }
   co_return counts;
 }
 

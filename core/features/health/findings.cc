@@ -2,6 +2,7 @@
 #include "core/features/health/findings.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/base/numbers.h"
 #include "core/env/clock.h"
@@ -138,6 +139,25 @@ Found damaged_files(Facts facts) {
       "Reads that need the corrupt parts fail. All other data is intact.",
       "Run `ringlet verify` to list the corrupt files and `ringlet scrub` to salvage the readable rows. A "
       "snapshot may have the rest.");
+}
+
+Found healing(Facts facts) {
+  constexpr size_t kNamesMax = 3;
+  if (facts.healing.empty()) return {};
+  std::string names;
+  for (const std::string& name : facts.healing | std::views::take(kNamesMax))
+    names += (names.empty() ? "" : ", ") + name;
+  if (facts.healing.size() > kNamesMax) names += " and " + std::to_string(facts.healing.size() - kNamesMax) + " more";
+  const bool is_stuck = !facts.healing_problem.empty();
+  return make_finding(
+      is_stuck ? HealthLevel::bad : HealthLevel::warn, "This node is recovering from corruption.",
+      "It may lack rows of " + names +
+          ", and is fetching them from its peers. Until then, reads of those rows use the other replicas." +
+          (is_stuck ? " Its last attempt failed: " + facts.healing_problem + "." : ""),
+      is_stuck
+          ? "Start the nodes that are down, or remove one that is gone for good with `ringlet decommission ADDRESS`. "
+            "This node keeps trying, and the finding clears by itself."
+          : "This finding clears by itself. If it returns, replace the memory card or disk.");
 }
 
 Found log_holes(Facts facts) {
@@ -388,6 +408,7 @@ constexpr FindingKind kUrgentFindings[] = {
     {"flush_fails", flush_fails},
     {"damaged_files", damaged_files},
     {"data_unavailable", data_unavailable, true, "every row has a live replica again"},
+    {"healing", healing},
     {"log_holes", log_holes},
     {"scrub_losses", scrub_losses},
     {"certificate_ends", certificate_ends, true},

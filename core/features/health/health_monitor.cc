@@ -23,9 +23,11 @@
 #include "core/membership/ring_keys.h"
 #include "core/node/startup/known_damage.h"
 #include "core/node/upkeep/flash_meter.h"
+#include "core/node/upkeep/healer.h"
 #include "core/query/trouble_log.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/snapshot/backups.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 namespace {
@@ -297,7 +299,8 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   facts.memory_resident = probe_.process_rss_bytes_now();
   const std::optional<FlashCard> card = probe_.flash_card_now();
   if (const auto there = node_.env().disk.exists("quarantine"); there && *there)
-    facts.quarantined_files = node_.env().disk.list("quarantine").value_or(std::vector<std::string>{}).size();
+    for (const std::string& name : node_.env().disk.list("quarantine").value_or(std::vector<std::string>{}))
+      facts.quarantined_files += name.ends_with(kHealedSuffix) ? 0 : 1;
   co_await home.hop();
   if (card) {
     facts.card_used_percent = card->used_percent;
@@ -363,6 +366,9 @@ uint64_t HealthMonitor::failed_syncs() {
 
 // What scrub lost of a table is told while there is that table: one that was dropped or emptied has another id, or none.
 void HealthMonitor::ask_losses(HealthFacts& facts) const {
+  Healer::Progress healing = node_.service<Healer>().progress();
+  facts.healing = std::move(healing.gaps);
+  facts.healing_problem = std::move(healing.problem);
   for (const DataLoss& loss : node_.known_damage().losses()) {
     if (loss.kind == DataLoss::Kind::log_hole) {
       facts.log_holes.push_back(loss.what);

@@ -37,6 +37,8 @@ struct HealthFacts {
   std::string flush_error;        // why memtables do not become files; empty: they do
 
   uint64_t damaged_files = 0;          // that count, and cannot be read whole
+  std::vector<std::string> healing;    // the tables with a gap (core/storage/gap.h)
+  std::string healing_problem;         // why the last attempt to fill one failed
   uint64_t quarantined_files = 0;      // that lie there now
   bool partition_was_damaged = false;  // as a gateway's start has noted
   // What scrub could not read of a table's damaged files, and nobody has restored since: [table, how much, in words].

@@ -48,7 +48,9 @@ Status swap_files(Disk& disk, const ManifestFile& file) {
   TRY(const bool is_there, disk.exists(path));
   if (is_there) TRY_STATUS(quarantine_copy(disk, path));
   TRY_STATUS(disk.rename(staged_path(file), path));
-  return disk.sync_directory(sstable_folder(file.table));
+  TRY_STATUS(disk.sync_directory(sstable_folder(file.table)));
+  if (is_there) std::ignore = mark_as_healed(disk, file.table, {file.id});  // otherwise health keeps naming the file
+  return {};
 }
 
 }  // namespace

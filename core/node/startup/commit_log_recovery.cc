@@ -111,6 +111,7 @@ Task<Result<std::unique_ptr<CommitLog>>> recover_commit_log(LogRecovery recovery
     return owner;
   };
   LogReplayRoom room;
+  room.record_holes = std::move(recovery.record_holes);
   room.wanted = [&shards] {
     for (uint16_t s = 0; s < shards.count(); ++s)
       if (shards[ShardId{s}].engine.replay_full()) return true;

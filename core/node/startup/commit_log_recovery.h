@@ -23,6 +23,7 @@ struct LogRecovery {
   std::set<TableId> tables;  // writes to any other table are skipped, because it was dropped
   LogReplayReport& report;
   uint64_t& replayed_writes;
+  std::function<Task<void>()> record_holes = {};  // see LogReplayRoom
 };
 
 Task<Result<std::unique_ptr<CommitLog>>> recover_commit_log(LogRecovery recovery, LogOptions options);

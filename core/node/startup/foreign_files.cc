@@ -6,6 +6,7 @@
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
 #include "core/storage/compaction/split_run.h"
+#include "core/storage/shard_store.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/sstable/stray_files.h"
 #include "core/storage/table_removals.h"
@@ -101,8 +102,12 @@ Task<Status> ForeignFiles::split_held(ManifestFile foreign, SalvageReport* salva
     edit.added.push_back(manifest_file(foreign.table, *part));
     written_bytes_ += part->statistics().file_bytes;
   }
-  const auto mark = [&] { mark_removal(*held_.front().store(), std::to_string(foreign.id.raw), edit); };
-  if (salvage != nullptr && salvage->damaged()) co_await run_on(shards_[ShardId{0}].executor, mark);
+  auto mark = [&](Shard&) {
+    const TableLock& lock = held_.front();
+    mark_removal(*lock.store(), std::to_string(foreign.id.raw), edit);
+    return lock.shard().announce_loss(lock.store(), foreign.id, *salvage);
+  };
+  if (salvage != nullptr && salvage->damaged()) CO_TRY_STATUS(co_await shards_.run_on(ShardId{0}, mark));
   // A failed commit may turn out to have happened: then the parts count. If not, the next start unlinks them.
   CO_TRY_STATUS(co_await local_.edit_manifest(std::move(edit)));
   Executor& home = *Executor::current();

@@ -6,6 +6,7 @@
 #include "core/base/checksum.h"
 #include "core/base/fields.h"
 #include "core/base/numbers.h"
+#include "core/node/startup/known_gaps.h"
 #include "core/storage/write_journal.h"
 
 namespace ringlet {
@@ -49,8 +50,8 @@ DamagedFiles decode_damaged_files(BytesView bytes) { return readable_items(bytes
 Bytes encode_losses(const std::vector<DataLoss>& losses) { return encode_record(losses, losses_fields); }
 std::vector<DataLoss> decode_losses(BytesView bytes) { return readable_items(bytes, losses_fields); }
 
-KnownDamage::KnownDamage(Env& env, LocalStore& local)
-    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now), env_(env), local_(local) {}
+KnownDamage::KnownDamage(Env& env, LocalStore& local, KnownGaps& gaps)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now), env_(env), local_(local), gaps_(gaps) {}
 
 Task<Status> KnownDamage::load(Shards& shards) {
   shards_ = &shards;
@@ -71,27 +72,36 @@ Task<void> KnownDamage::add_losses(const LogReplayReport& log, const RebuildRepo
   const Timestamp now = env_.clock.wall();
   std::vector<DataLoss> found;
   if (!rebuild.why.empty()) found.push_back({DataLoss::Kind::rebuild, now, rebuild.why});
-  for (const std::string& hole : log.holes) found.push_back({DataLoss::Kind::log_hole, now, hole});
-  co_await add(std::move(found));
+  if (!found.empty() || !log.holes.empty()) co_await change_loss_mark(env_, local_);
+  if (!gaps_.covers_log_holes())
+    for (const std::string& hole : log.holes) found.push_back({DataLoss::Kind::log_hole, now, hole});
+  (void)co_await add(std::move(found));  // after a failure it is reported only in this run
 }
 
 Task<void> KnownDamage::add_scrub(TableId table, const std::vector<std::string>& damage) {
   if (damage.empty()) co_return;
+  co_await change_loss_mark(env_, local_);
+  if (co_await gaps_.has_other_replicas(table)) co_return;
   std::string what;
   for (size_t i = 0; i < std::min(damage.size(), kFilesTold); ++i)
     what +=
         (i == 0 ? "" : ", ") + damage[i].substr(0, damage[i].find(';'));  // how much is lost; then, where the file is
   if (damage.size() > kFilesTold) what += ", and more in " + counted(damage.size() - kFilesTold, "other file");
-  co_await add({{DataLoss::Kind::scrub, env_.clock.wall(), std::move(what), table}});
+  (void)co_await add({{DataLoss::Kind::scrub, env_.clock.wall(), std::move(what), table}});
 }
 
-Task<void> KnownDamage::add(std::vector<DataLoss> found) {
-  if (!found.empty()) co_await change_loss_mark(env_, local_);
+Task<Status> KnownDamage::add_doubt(DataLoss loss) {
+  std::erase_if(losses_,
+                [&loss](const DataLoss& known) { return known.table == loss.table && known.what == loss.what; });
+  co_return co_await add({std::move(loss)});
+}
+
+Task<Status> KnownDamage::add(std::vector<DataLoss> found) {
   const size_t before = losses_.size();
   for (DataLoss& loss : found)
     if (losses_.size() < kDataLossesKept) losses_.push_back(std::move(loss));
-  // After a failure it is told in this life alone.
-  if (losses_.size() > before) (void)co_await local_.set_setting(kLosses, encode_losses(losses_));
+  if (losses_.size() == before) co_return Status{};
+  co_return co_await local_.set_setting(kLosses, encode_losses(losses_));
 }
 
 Task<void> KnownDamage::accept_losses() {
@@ -128,6 +138,7 @@ Task<void> KnownDamage::run() {
     co_return Status{};
   };
   if (!co_await shards_->run_on_all(ask) || now == files_) co_return;
+  if (!now.empty()) on_damaged_files_();
   co_await change_loss_mark(env_, local_);
   if (co_await local_.set_setting(kFiles, encode_damaged_files(now))) files_ = std::move(now);
 }

@@ -64,7 +64,7 @@ std::vector<TokenSpanShare> first_part(const std::vector<TokenSpanShare>& ranges
 
 Task<Result<uint64_t>> count_live(Shard& shard, TableId table, TokenSpanShare span, Seconds now,
                                   const RequestContext& context) {
-  ReadRange range;
+  ReadRange range{.despite_gaps = true};
   append_token_prefix(span.after, range.first_prefix);
   if (span.last.raw != INT64_MIN) append_token_prefix(span.last, range.last_prefix);
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(table, range, context));

@@ -6,6 +6,7 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/env/large_message.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 namespace {
@@ -67,6 +68,13 @@ const TableId& state_table() {
 
 size_t accepted_bytes(const Stored& stored) {
   return stored.acceptor.accepted ? stored.acceptor.accepted->update.bytes() : 0;
+}
+
+// An acceptor that may have lost state neither promises nor accepts, unless it is the only one. It still learns what was decided.
+bool relies_on_state(const Shard& shard, const paxos::Request& request) {
+  if (request.kind >= paxos::Request::Kind::commit || PLANTED(acceptor_with_gap_promises)) return false;
+  const TableRef table = shard.schema->table(request.proposal.update.table);
+  return !table || ReplicationFactors::of(shard.schema->keyspace(table->keyspace)->replication).total > 1;
 }
 
 enum class Effect : uint8_t { rejected, already_stored, changed };
@@ -209,6 +217,7 @@ const Bytes& Acceptors::position_of(const TableId& table) {
 const ReadRange& Acceptors::range_of(const Mutation& partition, const paxos::RowSelection* rows) {
   range_.first_prefix.clear();
   append_partition_prefix(partition.token, partition.partition_key, range_.first_prefix);
+  range_.despite_gaps = false;
   range_.static_row = rows != nullptr && rows->static_row;
   if (rows != nullptr) {
     range_.slices = rows->slices;
@@ -302,7 +311,9 @@ Task<Result<paxos::Answer>> Acceptors::take(Shard& shard, const PaxosMedium& med
       co_return fail(Errc::timeout, "timed out waiting for another write to the same partition");
   const Seconds time = now(medium, context.clock);
   if (!partition->stored || std::abs(time.raw - partition->read_at.raw) > kCachedSecondsMax) {
-    std::optional<FragmentPage> page = try_read(shard, state_table(), range_of(update, nullptr));
+    (void)range_of(update, nullptr);
+    range_.despite_gaps = shard.engine.has_gap(state_table()) && !relies_on_state(shard, request);
+    std::optional<FragmentPage> page = try_read(shard, state_table(), range_);
     if (!page) {
       CO_TRY(page, co_await read_all(shard, state_table(), range_, SIZE_MAX, context));
     }

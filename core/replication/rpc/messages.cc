@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/error_payload.h"
 #include "core/data/keys.h"
 #include "core/data/reading_block.h"
 #include "core/peer/peer_envelope.h"
@@ -52,6 +53,8 @@ constexpr size_t kAddressBytesMax = 300;
 constexpr Errc kCodes[] = {Errc::io,         Errc::corrupt,      Errc::no_space,   Errc::timeout,
                            Errc::overloaded, Errc::invalid,      Errc::stale_ring, Errc::tombstones,
                            Errc::cancelled,  Errc::unauthorized, Errc::unavailable};
+constexpr uint8_t kGapCode = 11, kOlderCopyCode = 12;
+static_assert(std::size(kCodes) == kGapCode);
 
 template <class Body>
 Bytes message(Kind kind, const KnownVersions& known, Body body) {
@@ -134,12 +137,17 @@ Result<CountCommand> read_count(ByteReader& in) {
 
 void write_refusal(const Error& error, ByteWriter& out) {
   const auto* code = std::ranges::find(kCodes, is_conflict(error.code) ? Errc::stale_ring : error.code);
-  out.u8(static_cast<uint8_t>(code == std::end(kCodes) ? 0 : code - std::begin(kCodes)));
+  if (const auto* cause = error.payload.get<CannotVouch>())
+    out.u8(cause->is_older_copy ? kOlderCopyCode : kGapCode);
+  else
+    out.u8(static_cast<uint8_t>(code == std::end(kCodes) ? 0 : code - std::begin(kCodes)));
   out.sized_bytes(error.detail);
 }
 
 Error read_refusal(ByteReader& in) {
   const uint8_t code = in.u8();
+  if (code == kGapCode || code == kOlderCopyCode)
+    return {Errc::unavailable, std::string(in.sized_bytes()), CannotVouch{.is_older_copy = code == kOlderCopyCode}};
   return {code < std::size(kCodes) ? kCodes[code] : kCodes[0], std::string(in.sized_bytes()), {}};
 }
 

@@ -8,7 +8,7 @@
 //               4 a digest is enough), sized first prefix, sized last prefix, slices, [slices of the first partition], values, vint rows; 0 with a digest: of all of the range
 //   3 done      nothing: a write is durable
 //   4 page      u8 flags (bit 0 reversed, 1 there is more), signed vint newest timestamp that a clock has made, fragments (fragment_page.cc)
-//   5 refused   u8 code, sized detail
+//   5 refused   u8 code, sized detail. Code 11 is a gap, which releases before 0.5.0 take for a disk error; 12 is an older copy, from format version 5 on
 //   6 greeting  [generations (generations.h)]
 //   7 digest    8 bytes, little-endian: of a page (page_digest.h)
 //   8 count     8 bytes id, little-endian, u8 consistency level, a mutation with increments (counted.h): done once the level is met
@@ -167,7 +167,7 @@ Bytes encode_welcome(const KnownVersions& known, Welcome welcome);
 Bytes encode_owing(const KnownVersions& known);
 Bytes encode_digest(const KnownVersions& known, PageDigest digest);
 Bytes encode_page(const KnownVersions& known, const ReplicaPage& page, bool reversed);
-Bytes encode_refusal(const KnownVersions& known, const Error& error);  // without its payload
+Bytes encode_refusal(const KnownVersions& known, const Error& error);  // of the payloads, only CannotVouch is sent
 
 Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them);
 Bytes with_trace(Bytes message, const std::optional<Uuid>& session);  // unchanged without a session

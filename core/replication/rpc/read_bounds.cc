@@ -6,6 +6,7 @@
 namespace ringlet {
 
 constexpr uint8_t kOnePartition = 1, kStaticRow = 2, kReversed = 4, kFirstApart = 8, kDigest = 16;  // of a read
+constexpr uint8_t kDespiteGaps = 32;  // only to a node that has refused for a gap, so never to a release before 0.5.0
 
 void write_slices(const std::vector<Slice>& slices, ByteWriter& out) {
   out.unsigned_vint(slices.size());
@@ -65,7 +66,7 @@ Result<std::vector<ValueCondition>> read_conditions(ByteReader& in) {
 void write_range(const ReadRange& range, bool wants_digest, ByteWriter& out) {
   out.u8(static_cast<uint8_t>((range.one_partition ? kOnePartition : 0) | (range.static_row ? kStaticRow : 0) |
                               (range.reversed ? kReversed : 0) | (range.slices_of_first ? kFirstApart : 0) |
-                              (wants_digest ? kDigest : 0)));
+                              (wants_digest ? kDigest : 0) | (range.despite_gaps ? kDespiteGaps : 0)));
   out.sized_bytes(range.first_prefix);
   out.sized_bytes(range.last_prefix);
   write_slices(range.slices, out);
@@ -78,6 +79,7 @@ Result<bool> read_range(ByteReader& in, ReadRange& range) {
   range.one_partition = (flags & kOnePartition) != 0;
   range.static_row = (flags & kStaticRow) != 0;
   range.reversed = (flags & kReversed) != 0;
+  range.despite_gaps = (flags & kDespiteGaps) != 0;
   range.first_prefix = in.sized_bytes();
   range.last_prefix = in.sized_bytes();
   TRY(range.slices, read_slices(in));
@@ -85,7 +87,7 @@ Result<bool> read_range(ByteReader& in, ReadRange& range) {
     TRY(range.slices_of_first, read_slices(in));
   }
   TRY(range.values, read_conditions(in));
-  if (in.bad() || flags >= 2 * kDigest) return fail(Errc::corrupt, "malformed peer message: invalid read request");
+  if (in.bad() || flags >= 2 * kDespiteGaps) return fail(Errc::corrupt, "malformed peer message: invalid read request");
   const size_t prefix_bytes = partition_prefix_bytes(range.first_prefix);
   if (range.one_partition && (prefix_bytes == 0 || prefix_bytes != range.first_prefix.size()))
     return fail(Errc::corrupt, "malformed peer message: a read request has no valid partition key");

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/catalog/catalog.h"
 #include "core/data/keys.h"
 #include "core/env/large_message.h"
 #include "core/replication/blocks/block_copy.h"
@@ -22,6 +24,8 @@
 
 namespace ringlet {
 namespace {
+
+constexpr FormatVersion kCannotVouchFormat{5};
 
 std::unexpected<Error> table_is_gone() { return fail(Errc::invalid, "the table was dropped or truncated"); }
 
@@ -128,7 +132,11 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
     if (!fence.is_verified_with(context_.home, request.from))
       co_return refuse({Errc::unavailable, "this node has just started and cannot reach the requesting node", {}});
     if (context_.member.generations.has_to_fetch())
-      if (const Status counts = view_.check_counts(Consistency::quorum); !counts) co_return refuse(counts.error());
+      if (Status counts = view_.check_counts(Consistency::quorum); !counts) {
+        if (context_.member.catalog.format() >= kCannotVouchFormat)
+          counts.error().payload = CannotVouch{.is_older_copy = true};
+        co_return refuse(counts.error());
+      }
   }
   if (PLANTED(older_schema_is_good_enough)) sender.schema = std::min(sender.schema, view_.known().schema);
   if (view_.is_behind(sender)) co_await view_.catch_up(sender, request.deadline);
@@ -312,7 +320,7 @@ Task<Result<Mutation>> ReplicaService::increment(CountCommand command, const Req
     co_return fail(Errc::timeout, "this counter update was already received");
   };
   CO_TRY_STATUS(co_await context_.shards.run_on(owner, reject_duplicate));
-  co_return co_await replica_.count(std::move(command.increments), member.generations.counter_epoch(), request);
+  co_return co_await replica_.count(std::move(command.increments), member.generations, request);
 }
 
 // --- logged batches and repair ---------------------------------------------------------------------------------------

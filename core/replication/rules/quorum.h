@@ -42,6 +42,7 @@ class Quorum {
   Verdict verdict() const;
 
   // For the bodies of errors.
+  Consistency level() const { return level_; }
   uint32_t required() const;
   uint32_t received() const;  // at most what is required
 

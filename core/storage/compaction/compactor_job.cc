@@ -65,7 +65,9 @@ Task<Status> Compactor::run(StoreRef store, const CompactionJob& job, const Plan
 
   const bool lost_rows = options.salvage != nullptr && options.salvage->damaged();
   if (lost_rows) {
-    if (const Status kept = co_await quarantine(table, job.inputs.front()); !kept) {
+    Status kept = co_await shard_.announce_loss(store, job.inputs.front(), *options.salvage);
+    if (kept) kept = co_await quarantine(table, job.inputs.front());
+    if (!kept) {
       files_.unlink_in_background(table, outputs);
       co_return kept;
     }

@@ -63,9 +63,7 @@ PlanContext plan_context(const ShardStore& shard, const TableStore& store) {
   const TimeService* time = shard.options.time;
   plan.now = time != nullptr ? time->purge_until() : to_seconds(shard.env.clock.wall());
   plan.gc_before = purge_tombstones_before(shard, *store.table, plan.now);
-  plan.memtable_min_timestamp = store.active->min_timestamp();
-  for (const auto& memtable : store.frozen)
-    plan.memtable_min_timestamp = std::min(plan.memtable_min_timestamp, memtable->min_timestamp());
+  plan.memtable_min_timestamp = store.oldest_unflushed();
   plan.file_bytes_max = shard.options.file_bytes_max;
   plan.is_counter = store.table->is_counter;
   plan.flush_bytes = usual_flush_bytes(shard, store);

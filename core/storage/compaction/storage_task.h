@@ -42,12 +42,13 @@ inline constexpr size_t kFinishedTasksKept = 100;  // the newest of each shard, 
 
 // The work on a table's files that an operator may ask for, beside flush and compact.
 enum class FileWork : uint8_t {
-  cleanup,      // leave out partitions that this node does not own
-  scrub,        // write anew what can still be read, and set damaged files aside
-  upgrade,      // write anew what an older version wrote
-  upgrade_all,  // write everything anew: under today's compression, filters and cut
-  verify,       // check every promise of the format; changes nothing
-  timestamps,   // bring those from the future down to now
+  cleanup,        // leave out partitions that this node does not own
+  scrub,          // write anew what can still be read, and set damaged files aside
+  scrub_corrupt,  // the same, but only for the files that are known to be corrupt
+  upgrade,        // write anew what an older version wrote
+  upgrade_all,    // write everything anew: under today's compression, filters and cut
+  verify,         // check every promise of the format; changes nothing
+  timestamps,     // bring those from the future down to now
 };
 
 struct FileWorkReport {

@@ -49,6 +49,7 @@ class IndexedStream final : public FragmentStream {
         }
         if (step != Step::fragment) return step;
         scan_.reset();
+        wanted_.despite_gaps = range_.despite_gaps;
         TRY(rows_, engine_.read(table_, wanted_));
       }
       TRY(const Step step, rows_->stream().next(out));

@@ -83,12 +83,19 @@ Task<Result<std::optional<SegmentId>>> NodeCommitLog::replay(Replay replay, LogR
                                                              LogReplayRoom room) {
   CO_TRY(const std::optional<LogList> list, co_await stored_log_list(local_));
   LogReplayWork work{env_.disk, leader_.files(), list, std::move(replay), room.wanted, {}, report};
-  work.make_room = [this, &room]() { return room.make(*this); };
+  const auto record_holes = [&]() -> Task<void> {
+    if (room.record_holes && !report.holes.empty()) co_await room.record_holes();
+  };
+  work.make_room = [&]() -> Task<Status> {
+    co_await record_holes();
+    co_return co_await room.make(*this);
+  };
   if (room.make) {
     work.local = &local_;
     work.unlink_below = [this](SegmentId end) { return leader_.unlink_replayed(end); };
   }
   CO_TRY(const LogReplayed found, co_await replay_log(work));
+  co_await record_holes();
   leader_.continue_after(found.end);
   found_ = found.end;
   // The last segment with records may have been released, just after its successor was made.

@@ -92,6 +92,8 @@ class CommitLog;
 struct LogReplayRoom {
   std::function<bool()> wanted;
   std::function<Task<Status>(CommitLog& log)> make;
+  std::function<Task<void>()>
+      record_holes;  // awaited once the report has a hole, before its evidence can go; may be empty
 };
 
 class CommitLog {

@@ -27,6 +27,8 @@ Status drop_table(SqliteDatabase& database, const TableId& table) {
   TRY_STATUS(insert.blob(table.bytes()).run());
   TRY(auto remove, database.query("DELETE FROM sstables WHERE table_id = ?"));
   TRY_STATUS(remove.blob(table.bytes()).run());
+  TRY(auto unset, database.query("DELETE FROM settings WHERE name = ?"));
+  TRY_STATUS(unset.text(arrivals_setting(table)).run());
   TRY(auto forget, database.query("DELETE FROM flushed WHERE table_id = ?"));
   return forget.blob(table.bytes()).run();
 }
@@ -38,6 +40,15 @@ Status note_flushed(SqliteDatabase& database, const FlushedThrough& flushed) {
                      "WHERE (excluded.segment, excluded.position) > (segment, position)"));
   upsert.blob(flushed.table.bytes()).number(flushed.shard).number(flushed.shard_count);
   return upsert.number(flushed.segment).number(flushed.offset).run();
+}
+
+Status note_arrival(SqliteDatabase& database, const Arrival& arrival) {
+  const std::string name = arrivals_setting(arrival.table);
+  TRY(const auto stored, setting(database, name));
+  Arrivals arrivals = decode_arrivals(stored.value_or(Bytes()));
+  add_arrival(arrivals, arrival);
+  const Bytes bytes = encode_arrivals(arrivals);
+  return bytes == stored ? Status{} : set_setting(database, name, bytes);
 }
 
 }  // namespace
@@ -83,6 +94,7 @@ Status edit_manifest(SqliteDatabase& database, const ManifestEdit& edit) {
     for (const ManifestFile& file : edit.added) TRY_STATUS(add_file(database, file));
     for (const FileId file : edit.removed) TRY_STATUS(remove_file(database, file));
     for (const FlushedThrough& flushed : edit.flushed) TRY_STATUS(note_flushed(database, flushed));
+    for (const Arrival& arrival : edit.arrivals) TRY_STATUS(note_arrival(database, arrival));
     for (const TableId& table : edit.dropped_tables) TRY_STATUS(drop_table(database, table));
     for (const auto& [name, value] : edit.settings) TRY_STATUS(set_setting(database, name, value));
     TRY(auto number, database.query("UPDATE identity SET edits = ? WHERE edits < ?"));

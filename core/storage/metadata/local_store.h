@@ -20,6 +20,7 @@
 #include "core/base/types.h"
 #include "core/base/uuid.h"
 #include "core/env/env.h"
+#include "core/storage/metadata/arrivals.h"
 #include "core/storage/metadata/disk_reserve.h"
 
 namespace ringlet {
@@ -54,6 +55,7 @@ struct ManifestEdit {
   std::vector<TableId> dropped_tables;  // all their files are dead
   bool outlives = false;                // `flushed` goes to schema.log too: what lies below must never come back
   std::vector<std::pair<std::string, Bytes>> settings;  // and what was remembered
+  std::vector<Arrival> arrivals;                        // of flushes
 };
 
 struct ManifestState {

@@ -77,6 +77,19 @@ Status quarantine_copy(Disk& disk, const std::string& path) {
   return disk.sync_directory("");
 }
 
+Status mark_as_healed(Disk& disk, const TableId& table, const std::set<FileId>& files) {
+  TRY(const auto names, disk.list("quarantine"));
+  for (const FileId file : files) {
+    std::string base = sstable_path(table, file);
+    std::ranges::replace(base, '/', '_');
+    for (const std::string& name : names) {
+      if (!name.starts_with(base) || name.ends_with(kHealedSuffix)) continue;
+      TRY_STATUS(disk.rename("quarantine/" + name, "quarantine/" + name + std::string(kHealedSuffix)));
+    }
+  }
+  return disk.sync_directory("quarantine");
+}
+
 Result<StrayReport> clear_strays(Disk& disk, const ManifestState& manifest) {
   StrayReport report;
   std::set<FileId> live;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ struct StrayReport {
 
 std::optional<FileId> sstable_id_of(std::string_view name);   // of a name inside a table's folder
 Status quarantine_copy(Disk& disk, const std::string& path);  // a second name for it there; blocks
+// Renames the table's quarantined files with these IDs, because all of their rows are back. Health does not report such a name. Blocks.
+inline constexpr std::string_view kHealedSuffix = ".healed";
+Status mark_as_healed(Disk& disk, const TableId& table, const std::set<FileId>& files);
 // Blocks. What went away stays away, also after a power cut, once this returns. What cannot be unlinked keeps no node from starting.
 Result<StrayReport> clear_strays(Disk& disk, const ManifestState& manifest);
 

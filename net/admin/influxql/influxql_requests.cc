@@ -14,6 +14,7 @@
 #include "core/query/trouble_log.h"
 #include "core/replication/rules/node_info.h"
 #include "core/replication/series/level_fallback.h"
+#include "core/storage/gap.h"
 #include "core/storage/log/commit_log.h"
 #include "core/storage/shard/statement_run.h"
 #include "net/admin/answers.h"
@@ -243,6 +244,8 @@ class QueryRequest final : influxql::ResultSink {
     StatementRun counted(&counts(), clock_, text_);
     counted.is(StatementKind::select);
     Status done = context_.check();
+    read_despite_gaps_ = false;
+    if (!style_.is_csv) context_.read_despite_gaps = &read_despite_gaps_;  // CSV cannot carry a warning
     for (int retries = 0; done; ++retries) {
       done = co_await influxql::run(node_, statement, options_, *this, context_);
       if (done || done.error().code != Errc::schema_conflict || retries == kRetriesMax || !encoder_.discard_statement())
@@ -257,6 +260,8 @@ class QueryRequest final : influxql::ResultSink {
         done.error().detail +=
             ". CSV cannot carry a warning: add consistency=one to accept a result that may lack points";
     }
+    context_.read_despite_gaps = nullptr;
+    if (read_despite_gaps_) warning_ = kGapWarning;
     if (!done && done.error().code == Errc::timeout && clock_.now() >= context_.deadline)
       done.error().detail = "query-timeout limit exceeded (" + std::to_string(kInfluxqlSecondsMax) +
                             " seconds): select a shorter time range, or query a roll-up";
@@ -344,6 +349,7 @@ class QueryRequest final : influxql::ResultSink {
   RequestContext context_;
   ResponsePipe pipe_;
   std::string text_, warning_;
+  std::atomic<bool> read_despite_gaps_{false};
   LevelFallback fallback_;  // unless the client asks for a level
   Duration waited_{};       // for the client, in this turn
   Response response_;

@@ -297,7 +297,10 @@ Task<Status> Ingest::separate(Batch& batch, Batch::Lookup& lookup, const Writer&
 Task<Result<FragmentPage>> Ingest::read(const ReadCommand& command, Consistency level, const RequestContext& context) {
   Coordinator& coordinator = node_.coordinator(kHome);
   PartitionLock lock;
-  Result<ReadAnswer> answer = co_await coordinator.lock_and_read(command, level, lock, context);
+  std::atomic<bool> read_despite_gaps{false};  // like a corrupt file, a gap keeps no reading out
+  RequestContext own = context;
+  own.read_despite_gaps = &read_despite_gaps;
+  Result<ReadAnswer> answer = co_await coordinator.lock_and_read(command, level, lock, own);
   co_await coordinator.unlock(lock);
   if (answer) co_return std::move(answer->page);
   const Errc code = answer.error().code;

@@ -127,9 +127,10 @@ Result<bool> fill_page(FragmentStream& stream, TablePageReader& reader, std::opt
 }  // namespace
 
 Task<Result<std::optional<TableCursor>>> read_table_page(Shard& shard, const Clock& clock, TablePage page) {
-  const ReadRange range = page.is_static_row
-                              ? ReadRange{.first_prefix = page.from.prefix, .one_partition = true, .slices = {}}
-                              : range_from(page.from);
+  ReadRange range = page.is_static_row
+                        ? ReadRange{.first_prefix = page.from.prefix, .one_partition = true, .slices = {}}
+                        : range_from(page.from);
+  range.despite_gaps = true;  // the rows that fill a gap are new writes here
   const RequestContext context{.clock = clock, .deadline = clock.now() + kPageWithin, .priority = Priority::background};
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(page.mapper.table()->id, range, context));
   TablePageReader reader(page);
