@@ -1,4 +1,4 @@
-// The limits of InfluxQL. web/docs/influxql.md lists them by the names that errors use.
+// The limits of InfluxQL. web/docs/limits.md lists them by the names that errors use.
 #pragma once
 
 #include "core/base/numbers.h"

@@ -1,7 +1,7 @@
 // Description: what the columns of a table mean as readings. Every part that reads or writes series takes it from here. Pure.
 //
 // describe() infers it from the columns' names, kinds and types, and the table option `series` (series_option.h) corrects it.
-// web/docs/series.md states the rules for users.
+// web/docs/languages.md states the rules for users.
 //
 // Always holds
 //   - each column of the primary key is `time`, `nanos`, or in exactly one of `key`, `buckets`, `ties` and `undecided`

@@ -1,4 +1,4 @@
-// A row as the JSON lines of the change feed, which web/docs/change-feed.md describes. Pure.
+// A row as the JSON lines of the change feed, which web/docs/uplinks.md describes. Pure.
 //
 // Always holds
 //   - each line has one write timestamp, so a reader that keeps the highest one of each cell can take lines twice and in any order
