@@ -88,7 +88,7 @@ inline constexpr uint32_t kLoginRefusalsMax = 3;          // of one connection: 
 inline constexpr size_t kPasswordBytesMax = 1024;         // Invalid, or wrong
 inline constexpr size_t kClaimPasswordBytesLeast = 10;    // of an administrator who is made over the network
 inline constexpr size_t kRoleNameBytesMax = 255;          // Invalid, or wrong
-inline constexpr size_t kLoginsHashingMax = 64;           // that wait for a hash to be computed: Overloaded
+inline constexpr size_t kLoginsHashingMax = 64;           // waiting for a hash; more are a crowd (logins.cc)
 inline constexpr size_t kLoginsHashingOfAddressMax = 16;  // of them from one address: the same
 // Different wrong passwords for one name from one address: so many at once, then one in so many seconds. Who has to wait for that
 // waits for a while, and is refused then.
