@@ -18,6 +18,7 @@
 #include "core/replication/coordinator.h"
 #include "core/replication/repair/hint_sender.h"
 #include "core/replication/ring_member.h"
+#include "core/storage/metadata/store_timer.h"
 
 namespace ringlet {
 
@@ -32,7 +33,7 @@ class Peers final : public PeerService {
         catalog_(parts.catalog),
         local_(parts.local),
         router_(router),
-        member_(env_, own, paxos, local_.reserve(), catalog_),
+        member_(env_, own, paxos, local_.reserve(), disk_timer_of(local_), catalog_),
         fence_(parts, member_, time),
         cleanups_(env_, local_, catalog_, shards, std::move(is_restoring), member_),
         watch_(env_.clock, seconds(1), [this] { return watch(); }) {}

@@ -274,6 +274,7 @@ Task<void> RingKeeper::greet(NodeId node) {
 RingKeeper::Sight RingKeeper::sight_of(const NodeId& node) const {
   const auto found = sights_.find(node);
   Sight sight = found == sights_.end() ? Sight{} : found->second;
+  if (replicas_ != nullptr) sight.pace = replicas_->health().pace(node);
   // Requests may have found out since the last look.
   if (sight.answers && replicas_ != nullptr && replicas_->health().is_down(node)) {
     sight.answers = false;

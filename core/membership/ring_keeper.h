@@ -16,6 +16,7 @@
 
 #include "core/catalog/catalog.h"
 #include "core/catalog/member_names.h"
+#include "core/env/disk_pace.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/data_safety.h"
 #include "core/membership/name_search.h"
@@ -113,6 +114,7 @@ class RingKeeper {
     int64_t clock_ahead_s = 0;   // of this node's
     bool is_full = false;        // its disk: it cannot write
     double progress = 0;         // of its transfer, 0 to 1
+    DiskPace pace{};             // of its disk, as of its last heartbeat
   };
   Sight sight_of(const NodeId& node) const;
   RingState state_of(RingRef ring, Replications unrepaired) const;  // as this node sees it now

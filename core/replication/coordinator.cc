@@ -19,6 +19,7 @@
 #include "core/replication/replicated_read.h"
 #include "core/replication/replicated_write.h"
 #include "core/replication/series/table_watch.h"
+#include "core/replication/stalled_nodes.h"
 #include "core/replication/telemetry_placement.h"
 
 namespace ringlet {
@@ -279,7 +280,7 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
       return {};
     const bool own_copy_does =
         (level == Consistency::one || level == Consistency::local_one) &&
-        replicas_->view().is_owner(*placement, token) &&
+        replicas_->view().is_owner(*placement, token) && !is_own_disk_stalled(replicas_->context()) &&
         !(is_data_set(table) && nodes_left_out(*replicas_->table(table), placement->ring()).any());
     if (!own_copy_does) {
       if (!replicas_->peer_reads().fetch(placement, table, range, level, waiter)) return {};

@@ -4,6 +4,7 @@
 #include "core/base/ring_limits.h"
 #include "core/replication/peer_fence.h"
 #include "core/replication/rpc/heartbeat.h"
+#include "core/replication/stalled_nodes.h"
 
 namespace ringlet {
 
@@ -46,6 +47,8 @@ Task<std::optional<KnownVersions>> FailureDetector::take_response(NodeId node, R
   const auto reply = decode_message(*bytes);
   const Welcome* welcome = reply ? std::get_if<Welcome>(&reply->body) : nullptr;
   health_.record_heartbeat(node, welcome != nullptr ? std::optional(apply_welcome(context_, *welcome)) : std::nullopt);
+  if (const auto index = health_.pace(node).delays_requests() ? view_.ring()->find(node) : std::nullopt)
+    note_stalled(context_, *index);
   if (!reply) co_return std::nullopt;
   if (const auto* refusal = std::get_if<Error>(&reply->body)) record_refusal(*refusal, reply->known.ring);
   versions_[node] = reply->known;
@@ -115,6 +118,7 @@ Task<void> FailureDetector::await_versions(NodeId node, KnownVersions target, In
   while (!context_.stopping && context_.now() < deadline) {
     const auto peer = co_await heartbeat(node);
     if (!peer || (peer->ring >= target.ring && peer->schema >= target.schema)) break;
+    if (health_.pace(node).stall_ms != 0 && peer->ring >= target.ring) break;  // it cannot store the schema now
     (void)co_await context_.stopped.wait_until(context_.now() + millis(kPeerNewsMillis));
   }
 }

@@ -31,7 +31,8 @@ class FailureDetector {
   Task<std::optional<KnownVersions>> take_response(NodeId node, Result<Bytes> bytes);
   // Contacts every peer, so that health() is right from the first client request. True if this node was removed while it was down.
   Task<bool> check_removed();
-  // Returns when every live peer has the ring and the schema that this shard has now, or at the deadline.
+  // Returns when every live peer has the ring and the schema that this shard has now, or at the deadline. It does not wait for the
+  // schema of a peer whose disk is stalled.
   Task<void> await_propagation(Instant deadline);
 
   // The outcomes of other requests, from PeerClient.

@@ -13,6 +13,7 @@
 #include "core/replication/repair/copy_writes.h"
 #include "core/replication/rules/gap_sources.h"
 #include "core/storage/gap.h"
+#include "core/replication/stalled_nodes.h"
 
 namespace ringlet {
 namespace {
@@ -30,6 +31,9 @@ struct Round {
   bool outdated = false;      // a replica knows a newer ring, or this node does by now
   bool is_too_large = false;  // a page, for the memory that the caller has
   std::string problem{};      // the first
+  // Replicas that would be slow to store a repair. They are quick to read, so asked early they would make the quorum again and again.
+  NodeSet last_resort{};
+  Duration last_resort_after{};  // the least wait before a slow replica is replaced by one of them
   Event told{};
 };
 using RoundRef = std::shared_ptr<Round>;
@@ -75,7 +79,9 @@ Task<void> ask(Replicas& replicas, RoundRef round, std::vector<NodeIndex> order,
       replicas.behind().spawn(ask_one(replicas, round, order[asked], digests && asked > 0 && asked < needed));
     if (round->quorum.verdict() != Quorum::Verdict::wait || round->is_too_large) break;
     const bool all_asked = asked == order.size() || !patience;
-    const Instant until = all_asked ? round->deadline : std::min(round->deadline, replicas.now() + *patience);
+    const Duration least = !all_asked && round->last_resort[order[asked].raw] ? round->last_resort_after : Duration{};
+    const Instant until =
+        all_asked ? round->deadline : std::min(round->deadline, replicas.now() + std::max(*patience, least));
     if (co_await round->told.wait_until(until)) continue;
     if (replicas.now() >= round->deadline) break;
     ++slow;
@@ -112,9 +118,19 @@ struct Repair {  // belongs to its tasks, like a round
   PlacementRef placement;
   Instant deadline;
   Traffic traffic;
+  Quorum holders;  // counts the replicas that have all of the merged page
   NodeSet open{}, failed{};
   Event told{};
+
+  // Every later quorum then includes a replica with these rows, so no later read shows older ones.
+  bool is_enough() const {
+    if (PLANTED(one_holder_is_enough) && holders.received() > 0) return true;
+    return holders.verdict() == Quorum::Verdict::done || (open.none() && failed.none());
+  }
 };
+
+constexpr Duration kLastResortPatience = millis(50);
+constexpr Duration kRepairPatience = seconds(1);  // for a table without speculative retries
 
 Task<void> repair_one(Replicas& replicas, std::shared_ptr<Repair> repair, NodeIndex node,
                       std::vector<Mutation> lacking) {
@@ -125,22 +141,48 @@ Task<void> repair_one(Replicas& replicas, std::shared_ptr<Repair> repair, NodeIn
   CopyWrites writes(replicas, repair->deadline, repair->traffic);
   co_await writes.send(repair->placement->ring().node(node), std::move(lacking));
   repair->failed[node.raw] = !co_await writes.finish();
+  if (!repair->failed[node.raw]) repair->holders.answered(node);
   repair->open.reset(node.raw);
   replicas.load().remove_repair(bytes);
   repair->told.notify_all();
 }
 
-// Writes to each replica what it lacks, and waits for that until `patience_ends`. What is still open then goes on behind the read.
-Task<std::shared_ptr<const Repair>> repair(Replicas& replicas, const Round& round, MergedPage& merged,
+// Writes to each replica what it lacks, and waits until a quorum holds the page, or until `patience_ends`. What is still open then goes on
+// behind the read. While that takes too much memory, a read waits for all its writes, and sends none to a stalled replica that it can spare.
+Task<std::shared_ptr<const Repair>> repair(Replicas& replicas, const Round& round, Quorum holders, MergedPage& merged,
                                            Instant patience_ends) {
-  const auto repair = std::make_shared<Repair>(round.placement, round.deadline, round.command.traffic);
-  for (size_t i = 0; i < merged.lacking.size(); ++i)
-    if (!merged.lacking[i].empty())
-      replicas.behind().spawn(repair_one(replicas, repair, round.from[i], std::move(merged.lacking[i])));
-  if (replicas.load().repair_bytes() > kRepairBehindBytesMax) patience_ends = round.deadline;
-  while (repair->open.any() && co_await repair->told.wait_until(std::min(patience_ends, round.deadline))) {
+  const auto repair =
+      std::make_shared<Repair>(round.placement, round.deadline, round.command.traffic, std::move(holders));
+  const auto is_short_of_memory = [&] { return replicas.load().repair_bytes() > kRepairBehindBytesMax; };
+  NodeSet prompt;
+  for (const NodeIndex node : round.from)
+    prompt[node.raw] = !is_stalled(replicas.context(), round.placement->ring(), node);
+  for (size_t i = 0; i < merged.lacking.size(); ++i) {
+    const NodeIndex node = round.from[i];
+    if (merged.lacking[i].empty())
+      repair->holders.answered(node);
+    else if (!prompt[node.raw] && is_short_of_memory() && repair->holders.check_alive(prompt))
+      repair->failed.set(node.raw);
+    else
+      replicas.behind().spawn(repair_one(replicas, repair, node, std::move(merged.lacking[i])));
+  }
+  const bool waits_for_all = is_short_of_memory();
+  const Instant until = waits_for_all ? round.deadline : std::min(patience_ends, round.deadline);
+  while (repair->open.any() && (waits_for_all || !repair->is_enough()) && co_await repair->told.wait_until(until)) {
   }
   co_return repair;
+}
+
+// `late`: the replicas that had not stored their repair in the last round.
+std::unexpected<Error> not_repaired(const Placement& placement, Consistency level, const NodeSet& late) {
+  std::string addresses;
+  for (size_t i = 0; i < placement.ring().nodes().size(); ++i)
+    if (late[i]) addresses += (addresses.empty() ? "" : ", ") + placement.ring().nodes()[i].address;
+  auto error = timed_out(
+      0, replicas_needed(level, placement.factors().total),
+      "the replicas differ and read repair timed out" + (late.any() ? ": no response in time from " + addresses : ""));
+  blame(error.error(), std::move(addresses));
+  return error;
 }
 
 // --- rows that replicas have found by their values -------------------------------------------------------------------
@@ -295,7 +337,11 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   const bool one_more =
       command.traffic == Traffic::data && needs_one_more(replicas, *placement, nodes, level, command.table);
   const std::span<const NodeIndex> joining = one_more ? nodes.joining : std::span<const NodeIndex>();
+  const auto new_quorum = [&] {
+    return (one_more ? Quorum::of_write : Quorum::of_read)(level, *placement, nodes, replicas.data_center());
+  };
   bool digests = true;
+  NodeSet late;  // with their repair
   NodeSet unwritable;                // asked no more, where the others are enough
   size_t outdated_rounds = 0;        // by the retention horizon
   size_t slow_rounds = 0;            // each doubles the patience with repairs
@@ -303,7 +349,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   for (size_t rounds = 0;
        rounds < kPeerReadRoundsMax + unwritable.count() + slow_rounds + outdated_rounds + excused.has_value();
        ++rounds) {
-    Quorum quorum = (one_more ? Quorum::of_write : Quorum::of_read)(level, *placement, nodes, replicas.data_center());
+    Quorum quorum = new_quorum();
     const NodeSet alive = replicas.health().alive(placement->ring());
     CO_TRY_STATUS(quorum.check_alive(alive));
     const bool others_suffice = unwritable.any() && quorum.check_alive(alive & ~unwritable);
@@ -317,6 +363,9 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
           round->quorum.failed(node, Errc::io);
         }
     if (excused && std::erase(owners, *excused) > 0) round->quorum.answered(*excused);
+    for (const NodeIndex node : owners)
+      round->last_resort[node.raw] = late[node.raw] || is_stalled(replicas.context(), placement->ring(), node);
+    round->last_resort_after = Duration{kLastResortPatience.nanos << slow_rounds};
     const Timestamp horizon = replicas.horizon_of(command.table);
     co_await ask(replicas, round, in_order(replicas, *round, owners, joining, slow), digests, patience);
     if (round->quorum.verdict() != Quorum::Verdict::done) {
@@ -348,17 +397,18 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
              std::ranges::find(round->from, node) == round->from.end();
     };
     Instant patience_ends = deadline;
-    if (patience && std::ranges::any_of(owners, is_spare))
-      patience_ends = replicas.now() + Duration{std::max(*patience, millis(1)).nanos << slow_rounds};
-    const auto repaired = co_await repair(replicas, *round, merged, patience_ends);
-    if (repaired->open.none() && repaired->failed.none()) co_return std::move(merged.page);
+    if (std::ranges::any_of(owners, is_spare))
+      patience_ends =
+          replicas.now() + Duration{std::max(patience.value_or(kRepairPatience), millis(1)).nanos << slow_rounds};
+    const auto repaired = co_await repair(replicas, *round, new_quorum(), merged, patience_ends);
+    if (repaired->is_enough()) co_return std::move(merged.page);
     unwritable |= repaired->failed;
     slow = repaired->open;
+    late = replicas.now() >= deadline ? slow | repaired->failed : slow;
     slow_rounds += slow.any() ? 1 : 0;
     if (replicas.now() >= deadline) break;
   }
-  co_return timed_out(0, replicas_needed(level, placement->factors().total),
-                      "the replicas differ and read repair timed out");
+  co_return not_repaired(*placement, level, late);
 }
 
 }  // namespace ringlet

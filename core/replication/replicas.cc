@@ -5,6 +5,7 @@
 
 #include "core/base/checksum.h"
 #include "core/base/planted.h"
+#include "core/replication/stalled_nodes.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
@@ -18,10 +19,12 @@ Task<void> Replicas::stop() {
 
 std::vector<NodeIndex> Replicas::in_order(const Ring& ring, std::span<const NodeIndex> nodes) const {
   std::vector<NodeIndex> order(nodes.begin(), nodes.end());
+  NodeSet stalled;
+  for (const NodeIndex index : nodes) stalled[index.raw] = is_stalled(context_, ring, index);
   const auto rank = [&](NodeIndex index) {
     const RingNode& node = ring.node(index);
     const bool is_full = is_self(node) ? member().space.full() : health().is_full(node.id);
-    const int distance = (health().is_silent(node.id) ? 8 : 0) + (is_full ? 4 : 0) +
+    const int distance = (health().is_silent(node.id) ? 16 : 0) + (is_full ? 8 : 0) + (stalled[index.raw] ? 4 : 0) +
                          (node.data_center == data_center() ? 0 : 2) + (is_self(node) ? 0 : 1);
     return std::pair(distance, index);
   };

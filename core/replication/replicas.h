@@ -27,7 +27,7 @@ class Replicas {
   Task<void> stop();  // waits for the background tasks. REQUIRES: the Net has stopped
 
   // --- any replica ---
-  // Sorts replicas by preference: this node, then its data centre. Full disks come after those, and silent peers last.
+  // Sorts replicas by preference: this node, then its data centre. Stalled and full disks come after those, and silent peers last.
   std::vector<NodeIndex> in_order(const Ring& ring, std::span<const NodeIndex> nodes) const;
   ReplicatedRequest prepare(paxos::Request request, const Ring& ring) const;
   // One copy of a write that has its timestamps, outside any consistency level. The mutation is not changed.

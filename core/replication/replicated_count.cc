@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/numbers.h"
 #include "core/base/ring_limits.h"
 #include "core/replication/replica_trace.h"
 
@@ -44,10 +45,20 @@ Task<Status> count_here(Replicas& replicas, PlacementRef placement, CountCommand
                         const RequestContext& context) {
   const Consistency level = command.level;
   CO_TRY_STATUS(can_be_written(replicas, *placement, command.increments.token, level));
+  const Instant begun = replicas.now();
   CO_TRY(Mutation all, co_await replicas.service().increment(std::move(command), context));
+  const Duration own_time = replicas.now() - begun;
+  const bool has_used_most_time = own_time > std::min(context.deadline - replicas.now(), seconds(kPeerSecondsMax));
   Status sent = co_await write_to_replicas(replicas, std::move(placement), std::move(all), level, context,
                                            {.own_copy_has_it = true});
   if (!sent && sent.error().code == Errc::unavailable) replicas.member().has_unhinted_write = true;
+  if (!sent && sent.error().code == Errc::timeout && has_used_most_time) {
+    const std::string& own = replicas.member().info.address;
+    sent.error().detail = "the counter update may still be applied: " + own + " took " +
+                          time_span(static_cast<double>(own_time.nanos) / 1e9) +
+                          " to store it, which left too little time for the other replicas. Check that node's disk";
+    blame(sent.error(), own);
+  }
   co_return begun_before(std::move(sent));
 }
 

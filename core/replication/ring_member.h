@@ -24,13 +24,16 @@ namespace ringlet {
 using CopyObserver = std::function<Task<void>(NodeId to, const std::vector<Mutation>& mutations)>;
 
 class Catalog;
+class DiskTimer;
 class TraceSession;
 class PeerFence;
 
 struct RingMember {
-  RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve, const Catalog& shared)
+  RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve, const DiskTimer& timer,
+             const Catalog& shared)
       : info(own),
         space(reserve),
+        disk_timer(timer),
         catalog(shared),
         paxos(medium),
         places(env),
@@ -41,6 +44,7 @@ struct RingMember {
         large_messages(*env.shards.front(), own.mutation_bytes_max()) {}
   const NodeInfo& info;
   const DiskReserve& space;
+  const DiskTimer& disk_timer;
   const Catalog& catalog;  // for its format(), which gates new messages
   const PaxosMedium paxos;
   PeerPlaces places;
@@ -74,10 +78,11 @@ struct RingMember {
   std::atomic<uint32_t> cleanups_running{0};
   std::atomic<DiskLevel> own_disk{};
   std::array<std::atomic<DiskLevel>, kRingNodesMax>
-      disks{};                   // by NodeIndex of the newest ring, as of the last greetings
-  std::vector<PeerWork> work;    // by shard, each on its shard's executor
-  ByteSemaphore large_requests;  // that this node coordinates (replication_load.h)
-  ByteSemaphore large_messages;  // that it serves (core/env/large_message.h)
+      disks{};  // by NodeIndex of the newest ring, as of the last greetings
+  std::array<std::atomic<int64_t>, kRingNodesMax> stalled_until{};  // likewise; see stalled_nodes.h
+  std::vector<PeerWork> work;                                       // by shard, each on its shard's executor
+  ByteSemaphore large_requests;                                     // that this node coordinates (replication_load.h)
+  ByteSemaphore large_messages;                                     // that it serves (core/env/large_message.h)
 };
 
 }  // namespace ringlet

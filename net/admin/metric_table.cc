@@ -2,6 +2,7 @@
 #include "net/admin/metric_table.h"
 #include "core/features/features.h"
 #include "core/node/upkeep/flash_meter.h"
+#include "core/storage/metadata/store_timer.h"
 #include "core/storage/sstable/stray_files.h"
 
 #include <algorithm>
@@ -10,6 +11,8 @@ namespace ringlet::http {
 namespace {
 
 const NodeReport& report_in(const MetricSource& m) { return *m.gathered<const NodeReport*>(); }
+
+double seconds_of(Duration time) { return static_cast<double>(time.nanos) / 1e9; }
 
 void per_cause(Samples& m, auto get) {
   for (size_t i = 0; i < kWriteCauses; ++i) m.add(get(i), {kWriteCauseNames[i]});
@@ -137,6 +140,10 @@ constexpr Metric kCommitLog[] = {
      [](Samples& m) { m.add(report_in(m).log.records); }},
     {"ringlet_log_syncs_total", "counter", "", "Fsyncs of the commit log.",
      [](Samples& m) { m.add(report_in(m).log.syncs); }},
+    {"ringlet_log_sync_seconds_total", "counter", "", "Time that the fsyncs of the commit log have taken.",
+     [](Samples& m) { m.add(seconds_of(disk_timer_of(m.node.local()).history().total())); }},
+    {"ringlet_log_sync_recent_seconds", "gauge", "", "Moving average of the time of the last fsyncs of the commit log.",
+     [](Samples& m) { m.add(seconds_of(disk_timer_of(m.node.local()).history().usual())); }},
     {"ringlet_log_replay_holes", "gauge", "", "Corrupt regions found in the commit log at the last start.",
      [](Samples& m) { m.add(m.node.replay_report().holes.size()); }},
 };
@@ -179,6 +186,11 @@ constexpr Metric kRing[] = {
      [](Samples& m) { m.add(report_in(m).ring->hints_lost); }},
     {"ringlet_peer_up", "gauge", "peer", "1 while the peer responds to this node.",
      [](Samples& m) { per_peer(m, [](const auto& p) { return p.answers; }); }},
+    {"ringlet_peer_disk_slow", "gauge", "peer", "1 while the peer reports that its disk is slow or hangs.",
+     [](Samples& m) { per_peer(m, [](const auto& p) { return p.pace.is_slow() || p.pace.is_hung(); }); }},
+    {"ringlet_peer_disk_stall_seconds", "gauge", "peer",
+     "How long the peer had been waiting for its disk at its last heartbeat; 0 below one second.",
+     [](Samples& m) { per_peer(m, [](const auto& p) { return seconds_of(millis(p.pace.stall_ms)); }); }},
     {"ringlet_peer_clock_ahead_seconds", "gauge", "peer", "How far the peer's clock is ahead of this node's.",
      [](Samples& m) { per_peer(m, [](const auto& p) { return static_cast<double>(p.clock_ahead_s); }); }},
 };

@@ -41,7 +41,7 @@ RingReport ring_report(const Ring& ring, const RingKeeper& keeper, const NodeId&
   RingReport report{{}, keeper.hints()->bytes(), keeper.hints()->forgotten()};
   for (const RingNode& other : ring.nodes()) {
     const RingKeeper::Sight sight = keeper.sight_of(other.id);
-    if (other.id != own) report.peers.push_back({other.address, sight.answers, sight.clock_ahead_s});
+    if (other.id != own) report.peers.push_back({other.address, sight.answers, sight.clock_ahead_s, sight.pace});
   }
   return report;
 }

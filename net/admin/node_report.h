@@ -33,6 +33,7 @@ struct RingReport {
     std::string address;
     bool answers = true;
     int64_t clock_ahead_s = 0;  // of this node's
+    DiskPace pace{};
   };
   std::vector<Peer> peers;
   uint64_t hint_bytes = 0, hints_lost = 0;

@@ -2,6 +2,7 @@
 #include "net/http/http_server.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "core/base/limits.h"
@@ -23,6 +24,17 @@ Response ask_for_tls(const Request& request) {
   Response response = refusal_response({308, "this page requires https://"});
   response.headers.emplace_back("Location", "https://" + std::string(*host) + request.path);
   return response;
+}
+
+constexpr size_t kFirstBytesMax = 16;  // what is read of a connection that has no place
+
+bool begins_probe(std::string_view first_bytes) {
+  const auto is_of = [first_bytes](std::string_view method) {
+    return first_bytes.starts_with(method) &&
+           std::ranges::any_of(std::array{"/livez ", "/healthz ", "/readyz "},
+                               [&](const char* path) { return first_bytes.substr(method.size()).starts_with(path); });
+  };
+  return is_of("GET ") || is_of("HEAD ");
 }
 
 }  // namespace
@@ -157,6 +169,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(LoopExecutor& loop, const s
 
 void HttpServer::run() {
   tasks_.spawn(accept_loop());
+  tasks_.spawn(move_line());
   tasks_.spawn(close_late());
 }
 
@@ -164,6 +177,8 @@ void HttpServer::stop() {
   stopping_ = true;
   listener_->stop();
   stopped_.notify_all();
+  line_changed_.notify_all();
+  while (!line_.empty()) leave_line(line_.begin(), turned_away_);
   for (Connection& connection : connections_) {
     if (connection.idle) connection.stream->stop();
     if (connection.watched != nullptr) connection.watched->cancel();
@@ -178,13 +193,70 @@ Task<void> HttpServer::accept_loop() {
       continue;
     }
     if (!socket) co_return;
-    if (co_await wait_for_place()) tasks_.spawn(serve(std::move(*socket)));
+    co_await wait_to_join_line();
+    if (!stopping_) tasks_.spawn(serve(std::move(*socket)));
   }
+}
+
+// While the line moves, the listener's backlog holds the rest of it at no cost.
+Task<void> HttpServer::wait_to_join_line() {
+  const auto waits_for_client = [](const Connection& one) { return one.deadline != kNever; };
+  while (!stopping_ && !line_.empty()) {
+    const Duration stands = loop_.clock().now() - line_moved_at_;
+    if (stands >= millis(kLineStandsMillis) && line_.size() < kLineConnectionsMax) co_return;
+    if (stands >= millis(kLineFullMillis) && std::ranges::none_of(connections_, waits_for_client))
+      co_return leave_line(line_.begin(), turned_away_);
+    co_await line_changed_.wait_until(loop_.clock().now() + millis(kLineStandsMillis));
+  }
+}
+
+Task<void> HttpServer::move_line() {
+  while (!stopping_) {
+    if (line_.empty()) {
+      co_await line_changed_.wait();
+      continue;
+    }
+    const bool has_place = co_await wait_for_place();
+    if (!line_.empty()) leave_line(line_.begin(), has_place ? connections_ : turned_away_);
+    if (has_place) line_moved_at_ = loop_.clock().now();
+  }
+}
+
+void HttpServer::leave_line(ConnectionAt at, std::list<Connection>& to) {
+  MUST(at->list == &line_);
+  to.splice(to.end(), line_, at);
+  at->list = &to;
+  if (&to == &turned_away_)
+    at->stream->stop();
+  else if (at->is_unread)
+    at->wait_for_peer(loop_.clock().now(), kHttpIdleSecondsMax);
+  at->left_line.notify_all();
+  line_changed_.notify_all();
+}
+
+Task<bool> HttpServer::wait_in_line(ConnectionAt at, RequestParser& parser) {
+  if (line_.size() == 1 && places_taken() < kHttpConnectionsMax) {
+    evict_from_ = kNever;
+    line_moved_at_ = loop_.clock().now();
+    leave_line(at, connections_);
+    co_return true;
+  }
+  line_changed_.notify_all();
+  std::string first(kFirstBytesMax, '\0');
+  const Result<size_t> got = co_await at->stream->read_some(first);
+  if (!got || *got == 0) co_return false;
+  first.resize(*got);
+  parser.feed(first);
+  at->is_unread = false;
+  if (at->list == &line_ && begins_probe(first) && places_taken() < kHttpConnectionsMax + kProbePlaces)
+    leave_line(at, connections_);
+  while (at->list == &line_) co_await at->left_line.wait();
+  co_return at->list == &connections_;
 }
 
 Task<bool> HttpServer::wait_for_place() {
   const Instant last = loop_.clock().now() + seconds(kPlaceWaitSecondsMax);
-  while (!stopping_ && loop_.clock().now() < last) {
+  while (!stopping_ && !line_.empty() && loop_.clock().now() < last) {
     if (places_taken() < kHttpConnectionsMax) {
       evict_from_ = kNever;
       co_return true;
@@ -227,17 +299,18 @@ Task<void> HttpServer::close_late() {
 }
 
 Task<void> HttpServer::serve(Socket socket) {
-  const auto at = connections_.emplace(connections_.end());
+  const auto at = line_.emplace(line_.end());
+  at->list = &line_;
   at->stream = make_tcp_stream(loop_, std::move(socket));
   if (tls_ != nullptr) at->stream = tls_->guard(std::move(at->stream));
-  co_await converse(*at);
+  RequestParser parser(is_streamed_);
+  if (co_await wait_in_line(at, parser)) co_await converse(*at, parser);
   give_room_back(*at);
-  connections_.erase(at);
+  at->list->erase(at);
   place_freed_.notify_all();
 }
 
-Task<void> HttpServer::converse(Connection& connection) {
-  RequestParser parser(is_streamed_);
+Task<void> HttpServer::converse(Connection& connection, RequestParser& parser) {
   while (true) {
     switch (const RequestParser::Next next = parser.next()) {
       case RequestParser::Next::more_bytes: {

@@ -11,6 +11,12 @@ inline constexpr size_t kKeptAliveMax = 48;          // with more connections, e
 inline constexpr int64_t kStalledSeconds = 3;        // without a free place for so long, slow clients lose theirs
 inline constexpr int64_t kSlowClientMillis = 250;    // a client that has kept the node waiting so long is slow
 inline constexpr int64_t kPlaceWaitSecondsMax = 30;  // if none is slow either, the first in line is closed
+// While that line stands still, it moves from the listener's backlog into the node, so that probes can be found in it and served first.
+inline constexpr int64_t kLineStandsMillis = 50;
+inline constexpr size_t kLineConnectionsMax =
+    1024;  // if handlers hold all places for kLineFullMillis, the first is closed
+inline constexpr int64_t kLineFullMillis = 500;
+inline constexpr size_t kProbePlaces = 8;  // beyond kHttpConnectionsMax
 // --- heads: the query string does not count against kHttpHeadBytesMax ------------------------------------------------------
 inline constexpr size_t kQueryStringBytesMax = 64U << 10;  // 431, closed
 // --- bodies: up to kHttpBodyBytesMax at any time; larger ones, as a pasted statement is, only so many at once -----------

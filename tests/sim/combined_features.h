@@ -21,6 +21,7 @@ FeatureRef housekeeping_feature(Scene& scene, Writers& writers);
 FeatureRef overview_feature(Scene& scene, Writers& writers);
 FeatureRef source_feature(Scene& scene, Writers& writers);
 FeatureRef meter_feature(Scene& scene, Writers& writers);
+FeatureRef hung_disk_feature(Scene& scene, Writers& writers);
 
 std::string rollup_table(const Plan& plan);  // its name in the keyspace k
 

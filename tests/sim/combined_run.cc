@@ -9,7 +9,7 @@ namespace {
 constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {
     corruption_feature, table_feature,  rollup_feature,  uplink_feature,       url_uplink_feature,
     backup_feature,     undo_feature,   meter_feature,   housekeeping_feature, devices_feature,
-    source_feature,     alerts_feature, overview_feature};
+    source_feature,     alerts_feature, overview_feature, hung_disk_feature};
 
 constexpr int64_t kIdleSeconds[] = {0, 0, 1, 4, 15, 70, 200, 900};
 constexpr size_t kShardsDrawnMax = 2;

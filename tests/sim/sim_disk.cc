@@ -155,13 +155,13 @@ void SimDisk::restart(DiskState image) {
   total_ = 0;
 }
 
-Task<void> SimDisk::wait(Duration at_most, bool stalled) {
+Task<void> SimDisk::wait(Duration at_most, bool stalled, Duration more) {
   Executor* executor = Executor::current();
   MUST(executor != nullptr);
   Instant until =
       scheduler_.now() + Duration{1 + static_cast<int64_t>(latencies_->below(static_cast<uint64_t>(at_most.nanos)))};
   if (stalled) until = until + seconds(1);
-  co_await executor->sleep_until(until);
+  co_await executor->sleep_until(std::max(until + more, hung_until_));
 }
 
 void SimDisk::fail_sync(Inode& file, uint64_t through_order) {

@@ -69,6 +69,8 @@ class SimDisk final : public Disk {
 
   void plan(Fault fault) { faults_.push_back(std::move(fault)); }
   void clear_faults() { faults_.clear(); }
+  void hang_until(Instant end) { hung_until_ = end; }  // no suspending call ends earlier; see SimWorld::hang_disk()
+  void set_sync_time(Duration least) { sync_least_ = least; }  // of every suspending sync
   void set_capacity(uint64_t bytes) { options_.capacity_bytes = bytes; }
   void flip_bit(const std::string& path, uint64_t byte, unsigned bit);  // decay: of the medium, seen by reads at once
 
@@ -120,7 +122,7 @@ class SimDisk final : public Disk {
   void tell(const char* what, const std::string& path, const char* fault) const;  // a line of RINGLET_SIM_TRACE
   uint64_t free_bytes() const;
   void fail_sync(Inode& file, uint64_t through_order);
-  Task<void> wait(Duration at_most, bool stalled);
+  Task<void> wait(Duration at_most, bool stalled, Duration more = {});
 
   SimScheduler& scheduler_;
   std::unique_ptr<Rng> dice_, latencies_;
@@ -132,6 +134,8 @@ class SimDisk final : public Disk {
   std::array<uint64_t, kDiskOps> counts_{};
   uint64_t total_ = 0, fired_ = 0, life_ = 1;
   uint64_t failed_syncs_ = 0;
+  Instant hung_until_{};
+  Duration sync_least_{};
   bool crashed_ = false, crash_due_ = false;
   const bool traced_;  // RINGLET_SIM_TRACE is set: each operation is told on stderr
 };

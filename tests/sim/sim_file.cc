@@ -172,7 +172,7 @@ Task<Status> SimFile::sync(SectorRange sectors) {
   CO_TRY(const Plan plan, begin(DiskOp::sync));
   CO_TRY_STATUS(disk_.end(plan, path_));
   const uint64_t through_order = disk_.state_.next_order - 1;  // what is written while it runs is not its business
-  co_await disk_.wait(disk_.options_.sync_max, plan.stall);
+  co_await disk_.wait(disk_.options_.sync_max, plan.stall, disk_.sync_least_);
   if (disk_.dead(life_)) co_return disk_.lost_power(path_);
   co_return apply_sync(through_order, sectors, plan);
 }

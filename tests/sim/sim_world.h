@@ -47,7 +47,12 @@ class SimWorld {
   SimExecutor background, merges, local, hashing, asked;
   Env env;
 
-  void run(Task<void> task);              // on the first shard, until it has ended; a deadlock ends the process
+  void run(Task<void> task);       // on the first shard, until it has ended; a deadlock ends the process
+  void hang_disk(Duration time) {  // and with it every thread that may block on the disk
+    const Instant end = scheduler.now() + time;
+    disk.hang_until(end);
+    for (SimExecutor* executor : {&background, &merges, &local, &asked}) executor->pause_until(end);
+  }
   void restart(uint64_t survivor_seed) {  // after disk.crash() and the old node's end
     disk.restart(survivor_seed);
     clock.reboot();

@@ -6,6 +6,7 @@
 
 #include "core/base/numbers.h"
 #include "core/env/clock.h"
+#include "core/features/health/disk_findings.h"
 #include "core/features/health/ring_findings.h"
 
 namespace ringlet {
@@ -414,10 +415,12 @@ constexpr FindingKind kUrgentFindings[] = {
     {"certificate_ends", certificate_ends, true},
     {"disk_nearly_full", disk_nearly_full, true},
     {"failed_syncs", failed_syncs, true},
+    {"disk_slow", disk_slow, true, "the disk is no longer slow"},
     {"write_mismatch", write_mismatch},
     {"majority_lost", majority_lost, true, "the ring has a majority again"},
     {"peer_port_blocked", peer_port_blocked},
     {"peer_disk_fails", peer_disk_fails, true},
+    {"peer_disk_slow", peer_disk_slow, true},
     {"takeover_blocked", takeover_blocked, true},
     {"one_current_copy", one_current_copy},
     {"nodes_silent", nodes_silent},

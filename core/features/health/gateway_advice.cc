@@ -43,6 +43,7 @@ constexpr GatewayAdvice kGatewayAdvice[] = {
     {"requests_refused", kMoreMemory},
     {"memory_near_cap", "Connect fewer clients, or raise `memory` with a `ringlet.toml` on the boot partition."},
     {"flash_over_budget", "Write less, or raise `flash-write-budget` with a `ringlet.toml` on the boot partition."},
+    {"disk_slow", "Back up to a USB stick or to S3 with `ringlet backup now --to`, and replace the card."},
     {"card_worn", "Back up to a USB stick or to S3 with `ringlet backup now --to`, and replace the card soon."},
     {"quarantined_files", "If rows are missing, restore a snapshot. Then run `ringlet firmware clear-quarantine`."},
     {"left_ring",

@@ -28,6 +28,7 @@
 #include "core/replication/rules/current_copies.h"
 #include "core/snapshot/backups.h"
 #include "core/storage/sstable/stray_files.h"
+#include "core/storage/metadata/store_timer.h"
 
 namespace ringlet {
 namespace {
@@ -321,8 +322,10 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {
       const RingKeeper::Sight sight = node_.ring_keeper().sight_of(other.id);
+      if (sight.pace.is_slow()) facts.peer_disk_paces[other.address] = sight.pace;
       if (Peers* const peers = node_.membership().peers();
-          peers != nullptr && other.id != node_.info().host_id && peers->fence().has_failing_log(other.id)) {
+          peers != nullptr && other.id != node_.info().host_id &&
+          (sight.pace.is_hung() || peers->fence().has_failing_log(other.id))) {
         facts.nodes_with_failing_log.push_back(other.address);
         facts.is_only_copy_failing |= is_only_current_copy(*ring, other.id);
       }
@@ -396,6 +399,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   if (const auto pace = history_.disk_bytes_per_second(); pace && facts.disk)
     facts.disk_seconds_left = static_cast<double>(facts.disk->free_bytes) / *pace;
   facts.failed_syncs = failed_syncs();
+  facts.disk_pace = disk_timer_of(node_.local()).pace();
   if (node_.env().clock.now() - crash_noted_at_ < seconds(kCrashShownDays * 86400)) facts.crash = crash_;
   ask_losses(facts);
   for (const KeyList& keys = node_.membership().keys().list(); const auto& [id, key] : keys.nodes) {

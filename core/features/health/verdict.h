@@ -16,6 +16,7 @@
 
 #include "core/base/types.h"
 #include "core/env/disk.h"
+#include "core/env/disk_pace.h"
 #include "core/features/health/witness_limits.h"
 #include "core/membership/data_safety.h"
 
@@ -30,9 +31,10 @@ struct HealthFacts {
   std::optional<double> disk_seconds_left;  // until it is full at the pace of late
   bool data_gone = false;                   // the data directory, or metadata.db in it
   bool data_moved = false;                  // its place does not lead to the data directory any more
-  uint64_t lost_files = 0;        // that somebody has deleted under the node, and that are not written again yet
-  std::string write_error;        // why nothing can be stored; empty: it can
-  uint64_t failed_syncs = 0;      // since the start; 0 once the last one is kFailedSyncToldDays old
+  uint64_t lost_files = 0;    // that somebody has deleted under the node, and that are not written again yet
+  std::string write_error;    // why nothing can be stored; empty: it can
+  uint64_t failed_syncs = 0;  // since the start; 0 once the last one is kFailedSyncToldDays old
+  DiskPace disk_pace;
   uint64_t write_mismatches = 0;  // new sstables that did not read back as written, since the start
   std::string flush_error;        // why memtables do not become files; empty: they do
 
@@ -88,9 +90,10 @@ struct HealthFacts {
   int64_t other_time_ahead_s = 0;                   // and how far
   std::vector<std::string> nodes_with_failing_log;  // other nodes, by their own report
   bool is_only_copy_failing = false;
-  std::vector<std::string> one_way_peers;  // which this node reaches, and which do not reach it
-  std::vector<std::string> silent_nodes;   // addresses of the ring's other nodes that do not answer
-  DataSafety ring;                         // empty on a standalone node
+  std::map<std::string, DiskPace> peer_disk_paces;  // by address
+  std::vector<std::string> one_way_peers;           // which this node reaches, and which do not reach it
+  std::vector<std::string> silent_nodes;            // addresses of the ring's other nodes that do not answer
+  DataSafety ring;                                  // empty on a standalone node
   WitnessLimits witness;
 
   // In the last kRefusalSeconds.

@@ -12,6 +12,7 @@
 #include "core/replication/page_merge.h"
 #include "core/replication/quorum_page.h"
 #include "core/replication/replica_trace.h"
+#include "core/replication/stalled_nodes.h"
 
 namespace ringlet {
 
@@ -75,7 +76,7 @@ Task<Status> PaxosTurns::admit(size_t bytes) {
   co_return Status{};
 }
 
-// At the first replica that is not known to be silent: the same for all, as far as they know the same.
+// At the first replica that is not known to be silent, nor stalled if there is a choice: the same for all, as far as they know the same.
 Task<Status> PaxosTurns::wait_in_line() {
   CO_TRY_STATUS(update_placement());
   const ReplicaNodes nodes = placement_->replicas_of(partition_.token);
@@ -83,7 +84,11 @@ Task<Status> PaxosTurns::wait_in_line() {
   const auto keeps_line = [&, quorum = acceptors(nodes)](NodeIndex node) {
     return quorum.counts(node) && !replicas_.health().is_silent(ring.node(node).id);
   };
-  const auto keeper = std::ranges::find_if(nodes.owners, keeps_line);
+  const auto is_prompt = [&](NodeIndex node) {
+    return keeps_line(node) && !is_stalled(replicas_.context(), ring, node);
+  };
+  auto keeper = std::ranges::find_if(nodes.owners, is_prompt);
+  if (keeper == nodes.owners.end()) keeper = std::ranges::find_if(nodes.owners, keeps_line);
   if (keeper == nodes.owners.end()) co_return Status{};
   const paxos::Ballot who = replicas_.ballots().next_above({});
   place_ = {placement_, *keeper, {{who, who}, partition_}};
@@ -91,6 +96,7 @@ Task<Status> PaxosTurns::wait_in_line() {
   while (replicas_.now() < deadline_) {
     const Instant patience = std::min(deadline_, replicas_.now() + millis(kTurnMillisMax));
     const auto answer = co_await replicas_.ask(ring.node(*keeper), what, patience);
+    if (!answer && replicas_.now() >= patience && patience < deadline_) note_stalled(replicas_.context(), *keeper);
     if (!answer || answer->agrees) co_return Status{};
   }
   co_return give_up(0, "timed out waiting for earlier conditional writes to this partition");

@@ -4,11 +4,14 @@
 #include <algorithm>
 
 #include "core/catalog/catalog.h"
+#include "core/env/disk_timer.h"
 #include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
 namespace {
+
+constexpr FormatVersion kPaceFormat{5};  // release 0.4.0 rejects a Welcome that has a DiskPace
 
 // Among the tables with more than one replica. INT64_MAX if there is none.
 int64_t shortest_gc_grace_seconds(const Schema& schema) {
@@ -50,14 +53,16 @@ Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId
   if (!greeting.address.empty() || sender_ring == view.known().ring)
     co_await member.places.heard(sender, std::move(greeting.address));
   const Timestamp lacking = co_await compare_greeted_generations(context, sender, std::move(greeting.generations));
-  co_return encode_welcome(view.known(), {.wall = context.env.clock.wall(),
-                                          .newest = newest_local_stamp(context),
-                                          .lacking = lacking,
-                                          .thousandths = member.thousandths,
-                                          .serves_clients = member.serves_clients,
-                                          .is_full = member.space.full(),
-                                          .disk = member.own_disk,
-                                          .holds_old_writes = member.holds_old_writes(view.known().ring)});
+  co_return encode_welcome(view.known(),
+                           {.wall = context.env.clock.wall(),
+                            .newest = newest_local_stamp(context),
+                            .lacking = lacking,
+                            .thousandths = member.thousandths,
+                            .serves_clients = member.serves_clients,
+                            .is_full = member.space.full(),
+                            .disk = member.own_disk,
+                            .holds_old_writes = member.holds_old_writes(view.known().ring),
+                            .pace = member.catalog.format() >= kPaceFormat ? member.disk_timer.pace() : DiskPace{}});
 }
 
 PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
@@ -68,6 +73,7 @@ PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
       .is_full = welcome.is_full,
       .serves_clients = welcome.serves_clients,
       .holds_old_writes = welcome.holds_old_writes,
+      .pace = welcome.pace,
       .wall_offset_us = std::clamp<int64_t>(welcome.wall.raw, 0, INT64_MAX / 2) - context.now().nanos / 1000};
   record_peer_stamp(context, welcome.newest);
   record_peer_time(context, std::max(welcome.wall, welcome.newest));

@@ -19,7 +19,8 @@
 //   13 owing    nothing: whoever hears it has missed writes that nobody keeps for it, and owes itself a repair
 //   14 moved    sized HOST:PORT, [generations]: a greeting from another address than the ring has for its sender
 //   15 welcome  signed vint wall clock, signed vint newest timestamp that a clock has made, [signed vint generation that the
-//               greeting lacks, vint thousandths of a transfer, [u8 flags, not 0: bit 0 closed to clients, 1 its disk is full, 2-3 DiskLevel, 4 it holds old writes];
+//               greeting lacks, vint thousandths of a transfer, [u8 flags, not 0: bit 0 closed to clients, 1 its disk is full, 2-3 DiskLevel, 4 it holds old writes,
+//               5 (from format version 5 on) three vints follow, not all 0: those of a DiskPace];
 //               not all 0]: the answer to a greeting
 //   16 rows     up to 128 questions for single rows (row_questions.h)
 //   17 found    for each of them that could be answered at once: u8 its number from 0, sized fragments
@@ -50,6 +51,7 @@
 #include "core/catalog/ring.h"
 #include "core/data/horizons.h"
 #include "core/data/mutation.h"
+#include "core/env/disk_pace.h"
 #include "core/replication/paxos/paxos.h"
 #include "core/replication/replica_page.h"
 #include "core/replication/rules/consistency.h"
@@ -88,6 +90,7 @@ struct Welcome {
   bool is_full = false;        // its disk
   DiskLevel disk = DiskLevel::fine;
   bool holds_old_writes = false;  // RingMember::holds_old_writes()
+  DiskPace pace{};                // all zero before format version 5
 };
 struct Owing {};
 struct Late {

@@ -10,6 +10,7 @@
 #include "core/replication/quorum_page.h"
 #include "core/replication/rpc/batcher.h"
 #include "core/replication/rpc/row_questions.h"
+#include "core/replication/stalled_nodes.h"
 
 namespace ringlet {
 namespace {
@@ -48,7 +49,8 @@ std::optional<ReadRoute> choose_route(const Replicas& replicas, const Placement&
     if (replicas.is_self(node))
       with_own_copy = true;
     else if ((!peer || (has_batch(index) && !has_batch(*peer))) && node.data_center == replicas.data_center() &&
-             !replicas.health().is_silent(node.id) && !replicas.health().is_full(node.id))
+             !replicas.health().is_silent(node.id) && !replicas.health().is_full(node.id) &&
+             !is_stalled(replicas.context(), placement.ring(), index))
       peer = index;
   }
   const bool is_local = level == Consistency::local_one || level == Consistency::local_quorum;

@@ -45,6 +45,12 @@ bool needs_earlier_writes(const PeerMessage& message, Traffic traffic) {
           std::holds_alternative<CountCommand>(body) || std::holds_alternative<FoldRequest>(body));
 }
 
+// The lines of conditional writes are in memory and need no schema, so they keep moving while the disk cannot store a new one.
+bool is_only_for_lines(const PeerMessage& message) {
+  const auto* batch = std::get_if<PaxosSteps>(&message.body);
+  return batch != nullptr && std::ranges::none_of(batch->steps, paxos::Request::is_of_acceptors, &paxos::Request::kind);
+}
+
 // The error for a request during which the ring changed, or nullopt if its reply stays valid. A write can be repeated under the new ring.
 // A Paxos step before the commit may have taken effect, which Errc::cancelled tells the proposer.
 std::optional<Errc> error_on_ring_change(const PeerMessage& message) {
@@ -138,7 +144,8 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
         co_return refuse(counts.error());
       }
   }
-  if (PLANTED(older_schema_is_good_enough)) sender.schema = std::min(sender.schema, view_.known().schema);
+  if (is_only_for_lines(*message) || PLANTED(older_schema_is_good_enough))
+    sender.schema = std::min(sender.schema, view_.known().schema);
   if (view_.is_behind(sender)) co_await view_.catch_up(sender, request.deadline);
   if (horizons_.has_higher(retention)) co_await horizons_.adopt(retention);
   if (!needs_same_ring(*message)) sender.ring = view_.known().ring;

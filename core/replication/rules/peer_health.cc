@@ -72,6 +72,11 @@ std::optional<bool> PeerHealth::serves_clients(const NodeId& node) const {
   return peer.report_is_fresh ? std::optional(peer.report.serves_clients) : std::nullopt;
 }
 
+DiskPace PeerHealth::pace(const NodeId& node) const {
+  const PeerState& peer = state(node);
+  return peer.report_is_fresh ? peer.report.pace : DiskPace{};
+}
+
 bool PeerHealth::may_hold_old_writes(const NodeId& node) const {
   const PeerState& peer = state(node);
   return !peer.report_is_fresh || peer.report.holds_old_writes;

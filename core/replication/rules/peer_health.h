@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/catalog/ring.h"
+#include "core/env/disk_pace.h"
 #include "core/replication/rules/disk_level.h"
 
 namespace ringlet {
@@ -22,6 +23,7 @@ struct PeerReport {
   bool is_full = false;  // its disk takes no writes
   bool serves_clients = false;
   bool holds_old_writes = true;
+  DiskPace pace{};
   int64_t wall_offset_us =
       0;  // its wall clock minus this node's monotonic clock, which a step of this node's clock leaves valid
 };
@@ -62,6 +64,7 @@ class PeerHealth {
   DiskLevel disk(
       const NodeId& node) const;  // fine while the peer is down, so that its disk does not block writes to the others
   std::optional<bool> serves_clients(const NodeId& node) const;  // nullopt without a fresh report
+  DiskPace pace(const NodeId& node) const;                       // that of an ordinary disk without a fresh report
   bool may_hold_old_writes(const NodeId& node) const;            // true without a fresh report
 
  private:

@@ -11,6 +11,7 @@
 #include <set>
 
 #include "core/base/limits.h"
+#include "core/storage/metadata/store_timer.h"
 
 namespace ringlet {
 namespace {
@@ -39,6 +40,7 @@ LogLeader::LogLeader(Env& env, LocalStore& local, const LogOptions& options)
       reserve_(local.reserve()),
       options_(options),
       files_(options.segment_bytes, options.bytes_max),
+      tail_(&disk_timer_of(local)),
       maker_(env, local) {}
 
 LogLeader::~LogLeader() { count_release(); }

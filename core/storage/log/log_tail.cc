@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/planted.h"
+#include "core/env/disk_timer.h"
 
 namespace ringlet {
 namespace {
@@ -71,11 +72,18 @@ void LogTail::cut(uint64_t end) {
   known_tables_ = {};
 }
 
+Task<Status> LogTail::write_and_sync(BytesView bytes) {
+  const Instant begun = timer_ != nullptr ? timer_->begin(DiskTimer::Work::log) : Instant{};
+  Status synced = co_await segment_.file->write_and_sync(synced_, bytes);
+  if (timer_ != nullptr) timer_->end_sync(begun, bytes.size());
+  co_return synced;
+}
+
 Task<Status> LogTail::sync() {
   MUST(!sync_in_flight());
   if (unsynced_.empty()) co_return Status{};
-  last_sync_ = PLANTED(log_not_synced) ? co_await segment_.file->write(synced_, unsynced_)
-                                       : co_await segment_.file->write_and_sync(synced_, unsynced_);
+  last_sync_ =
+      PLANTED(log_not_synced) ? co_await segment_.file->write(synced_, unsynced_) : co_await write_and_sync(unsynced_);
   if (PLANTED(failed_sync_tried_again) && !last_sync_) last_sync_ = co_await segment_.file->sync();
   if (last_sync_) {
     synced_ += unsynced_.size();
@@ -94,9 +102,7 @@ void LogTail::begin_background_sync() {
   background_sync_.start(sync_in_background());
 }
 
-Task<void> LogTail::sync_in_background() {
-  last_sync_ = co_await segment_.file->write_and_sync(synced_, in_flight_bytes_);
-}
+Task<void> LogTail::sync_in_background() { last_sync_ = co_await write_and_sync(in_flight_bytes_); }
 
 Task<Status> LogTail::end_background_sync() {
   co_await background_sync_.finish();

@@ -16,8 +16,12 @@ namespace ringlet {
 
 inline constexpr size_t kLogPageBytes = 4096;
 
+class DiskTimer;
+
 class LogTail {
  public:
+  explicit LogTail(DiskTimer* timer = nullptr) : timer_(timer) {}
+
   // Sets where the replayed log ends. New records go to a new segment.
   void continue_after(SegmentId segment, uint64_t end) { segment_.id = segment, synced_ = end; }
 
@@ -59,8 +63,10 @@ class LogTail {
   };
   Task<Status> move_to(LogSegmentFile next);
   Task<void> sync_in_background();
+  Task<Status> write_and_sync(BytesView bytes);
   uint64_t back_to(const TableId& table);
 
+  DiskTimer* timer_;  // null: syncs are not timed
   LogSegmentFile segment_;
   uint64_t synced_ = 0;  // offset in the segment where in_flight_bytes_ begins
   Bytes in_flight_bytes_, unsynced_;

@@ -11,6 +11,7 @@
 #include "core/storage/metadata/local_tables.h"
 #include "core/storage/metadata/schema_log.h"
 #include "core/storage/metadata/sqlite_log.h"
+#include "core/storage/metadata/store_timer.h"
 
 namespace ringlet {
 namespace {
@@ -25,6 +26,7 @@ class SqliteLocalStore final : public LocalStore {
   SqliteLocalStore(Env& env, std::string file)
       : LocalStore(env), env_(env), vfs_(env, reserve()), file_(std::move(file)), schema_log_(env.disk) {}
 
+  DiskTimer& timer() { return timer_; }
   Status open_now();
   Status create_now();
   Task<Status> close() override;
@@ -92,6 +94,7 @@ class SqliteLocalStore final : public LocalStore {
   bool& is_undecided(const CatalogEdit&) { return catalog_undecided_; }
 
   Env& env_;
+  DiskTimer timer_{env_.clock};
   SqliteVfs vfs_;
   const std::string file_;
   SchemaLog schema_log_;
@@ -106,6 +109,7 @@ class SqliteLocalStore final : public LocalStore {
 template <class Answer, class... Parameters, class... Arguments>
 Task<Answer> SqliteLocalStore::on_local(Answer (*call)(SqliteDatabase&, Parameters...), Arguments... arguments) {
   Executor* home = Executor::current();
+  timer_.begin(DiskTimer::Work::metadata);
   co_await env_.local.hop();
   Status ready = database_ != nullptr ? Status{} : open_database();
   std::optional<Answer> answer;
@@ -115,6 +119,7 @@ Task<Answer> SqliteLocalStore::on_local(Answer (*call)(SqliteDatabase&, Paramete
     answer.emplace(fail(std::move(ready).error()));
   }
   if (vfs_.sync_failed() || is_disk_failure(*answer)) database_.reset();
+  timer_.end_metadata();
   co_await home->hop();
   co_return *std::move(answer);
 }
@@ -123,6 +128,7 @@ template <class Change>
 Task<Status> SqliteLocalStore::decide(Status (*call)(SqliteDatabase&, const Change&), Change change,
                                       Keep<Change> keep) {
   Executor* home = Executor::current();
+  timer_.begin(DiskTimer::Work::metadata);
   co_await env_.local.hop();
   uint64_t& last = last_number(change);
   if (change.number == 0) change.number = last + 1;
@@ -137,6 +143,7 @@ Task<Status> SqliteLocalStore::decide(Status (*call)(SqliteDatabase&, const Chan
     schema_log_stale_ = true;  // nothing in it can be gone on from
   }
   if (done && file_ == kFile) keep_outside(change, keep);
+  timer_.end_metadata();
   co_await home->hop();
   co_return done;
 }
@@ -329,6 +336,10 @@ Task<Status> SqliteLocalStore::close() {
 }
 
 }  // namespace
+
+DiskTimer& disk_timer_of(LocalStore& local) {
+  return static_cast<SqliteLocalStore&>(local).timer();  // NOLINT(*-static-cast-downcast): the only implementation
+}
 
 static Task<Result<std::unique_ptr<LocalStore>>> open_store(Env& env, std::string file,
                                                             Status (SqliteLocalStore::*how)()) {

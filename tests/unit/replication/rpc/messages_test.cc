@@ -131,6 +131,13 @@ TEST_SUITE("messages") {
     CHECK(std::get<Welcome>(decode_message(answer)->body).holds_old_writes);
   }
 
+  TEST_CASE("a heartbeat's reply reports a slow disk, in the same bytes for ever") {
+    const DiskPace pace{.stall_ms = 1000, .slow_sync_ms = 400, .long_pauses = 3};
+    const Bytes answer = encode_welcome(kKnown, {.wall = Timestamp{5}, .newest = Timestamp{9}, .pace = pace});
+    CHECK_EQ(to_hex(answer.substr(answer.size() - 10)), "0a1200002083e8819003");
+    CHECK((std::get<Welcome>(decode_message(answer)->body).pace == pace));
+  }
+
   TEST_CASE("single rows are asked for and told in the same bytes for ever, and no more of them than a trip takes") {
     RowsAsked asked;
     add_row_question(some_command().table,
