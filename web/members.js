@@ -4,7 +4,6 @@ import { dialog } from "./dialog.js";
 import { h, link, notice, prose, say } from "./elements.js";
 import { checkField, copyable, form, selectField, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
-import { quoted } from "./words.js";
 
 /** @typedef {{ name: string, address: string, state: string, memory_limit?: number }} Member only the responding node has `memory_limit` */
 
@@ -34,31 +33,11 @@ function showInvitation({ address }, { token, port }) {
   ]);
 }
 
-/** @returns {Promise<{ name: string, replication: Record<string, string> }[]>} */
-async function keyspacesWithOneReplica() {
-  /** @type {{ rows: [string, Record<string, string>][] }} */
-  const { rows } = await ask("/api/v1/query", {
-    text: "SELECT keyspace_name, replication FROM system_schema.keyspaces",
-    format: "typed",
-  });
-  const factors = (/** @type {Record<string, string>} */ replication) =>
-    Object.entries(replication).flatMap(([key, value]) => (key === "class" ? [] : [value]));
-  return rows
-    .filter(
-      ([name, replication]) =>
-        !/^(system.*|telemetry|ringlet_(alerts|fleet))$/.test(name) && String(factors(replication)) === "1",
-    )
-    .map(([name, replication]) => ({ name, replication }));
-}
-
-/**
- * A single node can raise its replication factors safely: it has every row, and each new node receives them when it joins.
- * @param {Member} own
- * @param {number} members
- */
-export async function invite(own, members) {
-  const single = await keyspacesWithOneReplica(),
-    names = single.map(({ name }) => name).join(", ");
+/** @param {Member} own */
+export async function invite(own) {
+  /** @type {{ single_copy_keyspaces: string[], can_add_copies: boolean }} */
+  const { single_copy_keyspaces: single, can_add_copies } = await ask("/api/v1/invitations"),
+    names = single.join(", ");
   const uses = textField("Number of new nodes", { type: "number", min: 1, max: 256, value: 1, required: true }),
     hours = selectField(
       "Valid for",
@@ -69,12 +48,9 @@ export async function invite(own, members) {
       ],
       24,
     ),
-    raise = checkField(
-      say(
-        `Keep up to 3 replicas of each row of ${names}. This applies at once: requests at QUORUM fail until a second node has joined.`,
-      ),
-    );
-  const advice = members > 1 && link("manual/cluster", {}, "The manual explains how to add replicas.");
+    copies = checkField(say(`Keep a copy of ${names} on each node, up to three`));
+  copies.control.checked = single.length > 0 && can_add_copies;
+  const advice = !can_add_copies && link("manual/cluster", {}, "The manual explains how to add replicas.");
   const risk = h(
     "p",
     { class: "warned" },
@@ -83,18 +59,14 @@ export async function invite(own, members) {
   );
   form(
     "Invite a node",
-    [sideBySide(uses, hours), single.length > 0 && risk, single.length > 0 && members === 1 && raise],
+    [sideBySide(uses, hours), single.length > 0 && risk, copies.control.checked && copies],
     "Create invitation",
     async () => {
-      const invitation = await ask("/api/v1/invitations", { uses: Number(uses.value()), hours: Number(hours.value()) });
-      for (const { name, replication } of raise.control.checked ? single : []) {
-        const entries = Object.entries(replication).map(
-          ([key, value]) => `'${key.replaceAll("'", "''")}': '${key === "class" ? value : 3}'`,
-        );
-        await ask("/api/v1/query", {
-          text: `ALTER KEYSPACE ${quoted(name)} WITH replication = {${entries.join(", ")}}`,
-        });
-      }
+      const invitation = await ask("/api/v1/invitations", {
+        uses: Number(uses.value()),
+        hours: Number(hours.value()),
+        add_copies: copies.control.checked,
+      });
       showInvitation(own, invitation);
     },
   );

@@ -121,7 +121,7 @@ export async function ringView() {
         alone
           ? "Each row has one replica. To survive a disk failure, keep backups on another disk or invite more nodes."
           : unavailable ? say(unavailable.means) : replicas ? ["Replicas: ", say(replicas), "."] : "Each keyspace sets its own number of replicas.",
-        mayManage() && button("Invite a node…", () => invite(own, nodes.length), "main"),
+        mayManage() && button("Invite a node…", () => invite(own), "main"),
         mayManage() && !alone && button("Repair this node", repair),
       ),
       h(

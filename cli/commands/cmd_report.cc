@@ -25,7 +25,7 @@ namespace {
 struct ReportWork {
   AdminOptions admin;
   http::PeriodText period{.every = "1d", .zone = "UTC"};
-  std::string table, column, aggregate = "avg", consistency = "quorum";
+  std::string table, column, aggregate = "avg", consistency;
   std::vector<std::string> tags;
 };
 
@@ -57,11 +57,12 @@ Result<std::string> report_body(const ReportWork& work) {
     return fail(Errc::config, "a period is required: use --month, or --from and --to");
   if (const auto period = http::ReportPeriod::parse(work.period, 0); !period)
     return fail(Errc::config, period.error().detail);
-  Json body = {{"keyspace", keyspace},        {"table", table},
-               {"column", work.column},       {"month", work.period.month},
-               {"from", work.period.from},    {"to", work.period.to},
-               {"every", work.period.every},  {"time_zone", work.period.zone},
-               {"aggregate", work.aggregate}, {"consistency", work.consistency}};
+  Json body = {{"keyspace", keyspace},       {"table", table},
+               {"column", work.column},      {"month", work.period.month},
+               {"from", work.period.from},   {"to", work.period.to},
+               {"every", work.period.every}, {"time_zone", work.period.zone},
+               {"aggregate", work.aggregate}};
+  if (!work.consistency.empty()) body["consistency"] = work.consistency;
   TRY(body["series"], selected_series(work.tags));
   return body.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
@@ -120,7 +121,10 @@ void add_report(CommandLine& line) {
       ->add_option("--tag", &work->tags,
                    "only series with this tag; repeat it to require other tags or allow other values")
       ->type_name("TAG=VALUE");
-  command->add_option("--consistency", &work->consistency, "how many replicas must respond")
+  command
+      ->add_option(
+          "--consistency", &work->consistency,
+          "how many replicas must respond (default: quorum, or one with a warning while one of two nodes is down)")
       ->type_name("LEVEL")
       ->one_of({"one", "local_quorum", "quorum", "all"});
   add_admin_options(*command, work->admin, /*has_json=*/false);

@@ -90,16 +90,34 @@ struct Inviting {
   AdminOptions admin;
   uint32_t uses = 1, hours = 24;
   std::string replaced;
-  bool accept_data_loss = false;
+  bool accept_data_loss = false, adds_copies = false;
 };
+
+void warn_of_single_copies(const Json& answer) {
+  std::string names;
+  for (const Json& name : answer.value("single_copy_keyspaces", Json::array()))
+    names += (names.empty() ? "" : ", ") + name.get<std::string>();
+  if (names.empty()) return;
+  std::fprintf(stderr,
+               "warning: these keyspaces keep one replica, so a new node takes over some of their rows and holds no "
+               "copy: %s. %s\n",
+               printable(names).c_str(),
+               answer.value("can_add_copies", false)
+                   ? "`ringlet invite --add-copies` gives them a replica on each node, up to three"
+                   : "Raise their replication factors with ALTER KEYSPACE");
+}
 
 int invite(const Inviting& inviting) {
   if (inviting.accept_data_loss && inviting.replaced.empty()) return wrong_usage("--accept-data-loss needs --replace");
   Json wanted = {{"uses", inviting.uses}, {"hours", inviting.hours}, {"replaces", inviting.replaced}};
   if (inviting.accept_data_loss) wanted["accept_data_loss"] = true;
-  return print_answer(
-      ask_admin(inviting.admin.address, "POST", "/api/v1/invitations", wanted.dump()), inviting.admin.json,
-      [](const Json& answer) { std::printf("%s\n", printable(answer.at("token").get<std::string>()).c_str()); });
+  if (inviting.adds_copies) wanted["add_copies"] = true;
+  const auto print = [&inviting](const Json& answer) {
+    if (inviting.replaced.empty()) warn_of_single_copies(answer);
+    std::printf("%s\n", printable(answer.at("token").get<std::string>()).c_str());
+  };
+  return print_answer(ask_admin(inviting.admin.address, "POST", "/api/v1/invitations", wanted.dump()),
+                      inviting.admin.json, print);
 }
 
 struct Leaving {
@@ -166,6 +184,8 @@ void add_invite(CommandLine& line) {
       ->type_name("NODE");
   command->add_flag("--accept-data-loss", inviting->accept_data_loss,
                     "replace the node even if it stores the last copy of some rows");
+  command->add_flag("--add-copies", inviting->adds_copies,
+                    "give the keyspaces that have one replica a replica on each node, up to three");
   add_admin_options(*command, inviting->admin);
   command->add_examples(
       {{"ringlet invite",

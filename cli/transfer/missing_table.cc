@@ -37,10 +37,12 @@ Status run(CqlClient& client, const std::string& statement) {
 Status create_missing_keyspace(CqlClient& client, const std::string& keyspace) {
   TRY(const CqlRows known, rows_of(client.query("SELECT keyspace_name FROM system_schema.keyspaces")));
   if (std::ranges::any_of(known.rows, [&](const auto& row) { return row[0] == keyspace; })) return {};
+  const std::string create = "CREATE KEYSPACE " + quote_if_needed(keyspace) +
+                             " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': ";
+  if (run(client, create + "'auto'}")) return {};
+  // Cassandra and earlier releases need a number.
   TRY(const CqlRows peers, rows_of(client.query("SELECT peer FROM system.peers")));
-  return run(client, "CREATE KEYSPACE " + quote_if_needed(keyspace) +
-                         " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
-                         std::to_string(std::min(peers.rows.size() + 1, kReplicasMax)) + "}");
+  return run(client, create + std::to_string(std::min(peers.rows.size() + 1, kReplicasMax)) + "}");
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "core/data/custom_type.h"
 #include "core/data/data_set.h"
 #include "core/data/keyspace_retention.h"
+#include "core/data/replication_map.h"
 
 namespace ringlet {
 namespace {
@@ -261,10 +262,14 @@ bool move_together(const std::vector<RingNode>& nodes) {
   return moving <= 1 || all_are(RingNode::State::dead) || all_are(RingNode::State::left);
 }
 
-Result<RingRef> apply_to_ring(const RingRef& ring, const CatalogCommand& command) {
+Result<RingRef> apply_to_ring(const RingRef& ring, const Schema& schema, const CatalogCommand& command) {
   std::vector<RingNode> nodes;
   if (ring) nodes.assign(ring->nodes().begin(), ring->nodes().end());
+  // Replicas refuse requests under an older ring, so a new version makes every coordinator write to those that are being filled.
   bool changed = false;
+  for (const CatalogChange& change : command.changes)
+    if (const auto* put = std::get_if<PutKeyspace>(&change); put != nullptr && schema.keyspace(put->name))
+      changed |= changes_filling(schema.keyspace(put->name)->replication, put->replication);
   for (const CatalogChange& change : command.changes) {
     const auto* put = std::get_if<PutNode>(&change);
     const auto* drop = std::get_if<DropNode>(&change);
@@ -481,7 +486,7 @@ Result<SchemaRef> apply(const Schema& schema, const CatalogCommand& command) {
 Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& command) {
   CatalogState next;
   TRY(next.schema, apply(*state.schema, command));
-  TRY(next.ring, apply_to_ring(state.ring, command));
+  TRY(next.ring, apply_to_ring(state.ring, *state.schema, command));
   TRY(next.format, apply_to_format(state.format, command));
   TRY_STATUS(check_clustering_types(command, next.format));
   TRY_STATUS(check_keyspace_options(command, next.format));

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/data/own_telemetry.h"
+#include "core/data/replication_map.h"
 #include "core/replication/rules/placement.h"
 
 namespace ringlet {
@@ -28,7 +29,7 @@ NodeSet blockers_of_ring(const RingState& state, const RingNode* newcomer, const
     const Placement placement(state.ring, keyspace->replication);
     const bool needs_any_range = newcomer != nullptr && placement.factors().in(newcomer->data_center) > 0;
     for (const Placement::Range& range : placement.ranges())
-      if (needs_any_range || range.joining > 0)
+      if (needs_any_range || (range.joining > 0 && (newcomer == nullptr || placement.future_factors() == nullptr)))
         blockers |= blockers_of_range(*state.ring, placement.replicas_of(range), state.down, given_up);
   }
   return blockers;
@@ -88,8 +89,10 @@ Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode&
     };
     const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
     if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
-    if ((name == "ringlet_fleet" || name == "ringlet_alerts") && staying > 0 && down.empty())
-      continue;  // its factor follows the size of the ring
+    const bool follows =
+        follows_nodes(keyspace->replication) ||
+        ((name == "ringlet_fleet" || name == "ringlet_alerts") && !keyspace->replication.contains(kFollowsNote));
+    if (follows && staying > 0 && down.empty()) continue;
     return fail(
         Errc::invalid,
         "keyspace " + name + " has a replication factor of " + std::to_string(copies) +

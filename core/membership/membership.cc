@@ -14,6 +14,7 @@
 #include "core/membership/version_gate.h"
 #include "core/peer/node_services.h"
 #include "core/replication/left_batches.h"
+#include "core/replication/rules/replication_change.h"
 #include "core/replication/rules/ring_plan.h"
 
 namespace ringlet {
@@ -48,8 +49,10 @@ Membership::Membership(Parts parts, RingEntry entry)
       formation_(std::make_unique<Formation>(parts_, *this)),
       version_in_force_(parts_.catalog.schema()->version) {
   ring_keeper_->on_fetching([this] { note_progress(); });
-  ring_keeper_->stay_while(
-      [this] { return repairs() == nullptr || repairs()->has_to_hand_over(*parts_.catalog.schema()); });
+  ring_keeper_->stay_while([this] {
+    const SchemaRef schema = parts_.catalog.schema();
+    return repairs() == nullptr || repairs()->has_to_hand_over(*schema) || has_filling_keyspace(*schema);
+  });
   parts_.services.add_unowned(*keys_);
 }
 

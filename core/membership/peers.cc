@@ -54,17 +54,20 @@ Task<Status> Peers::take_part(RingRef ring) {
   if (repairs_ && before) co_await repairs_->ring_changed(before, ring);
   cleanups_.ring_changed(ring);
   if (copies_) copies_->ring_changed();
+  if (filler_) filler_->look();
   if (sender_) co_return Status{};
   sender_ = std::make_unique<HintSender>(member_.hints, *coordinators_.front()->replicas());
   repairs_ = std::make_unique<Repairs>(env_, local_, shards_, *coordinators_.front()->replicas(), member_);
   catch_up_ = std::make_unique<CatchUp>(local_, *coordinators_.front()->replicas(), *repairs_,
                                         [this] { return ask_for_repairs_at_ != kNever; });
   copies_ = std::make_unique<CopyKeeper>(env_, catalog_, *coordinators_.front()->replicas(), *repairs_, *catch_up_);
+  filler_ = std::make_unique<ReplicaFiller>(env_, local_, catalog_, *coordinators_.front()->replicas(), is_restoring_);
   CO_TRY_STATUS(co_await repairs_->open());
   env_.net.serve(member_.info.host_id, *this);
   fence_.start(*coordinators_.front()->replicas());
   repairs_->start();
   copies_->start();
+  filler_->start();
   cleanups_.begin(*repairs_);
   behind_.spawn(sender_->keep());
   watch_.start(PeriodicTask::FirstRun::after_pause);
@@ -79,6 +82,7 @@ Task<void> Peers::stop() {
   sender_->stop();
   repairs_->stop();
   copies_->stop();
+  filler_->stop();
   co_await env_.net.stop();
 }
 
@@ -86,6 +90,7 @@ Task<void> Peers::join() {
   if (!sender_) co_return;
   co_await repairs_->join();
   co_await copies_->join();
+  co_await filler_->join();
   co_await fence_.join();
   co_await watch_.join();
   co_await behind_.join();
@@ -110,6 +115,7 @@ Task<void> Peers::watch() {
   co_await shards_.visit_all(look);
   if (member_.space.full()) co_await local_.look_for_space(env_);
   note_unhinted_write();
+  filler_->look();
   if (env_.clock.now() >= ask_for_repairs_at_) co_await ask_for_repairs();
   if (member_.owes_repair && co_await repairs_->want_all()) member_.owes_repair = false;
   co_await member_.generations.keep_up(local_);

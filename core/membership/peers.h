@@ -14,6 +14,7 @@
 #include "core/membership/copy_keeper.h"
 #include "core/membership/fence.h"
 #include "core/membership/repairs.h"
+#include "core/membership/replica_filler.h"
 #include "core/peer/peer_router.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/repair/hint_sender.h"
@@ -35,7 +36,8 @@ class Peers final : public PeerService {
         router_(router),
         member_(env_, own, paxos, local_.reserve(), disk_timer_of(local_), catalog_),
         fence_(parts, member_, time),
-        cleanups_(env_, local_, catalog_, shards, std::move(is_restoring), member_),
+        is_restoring_(std::move(is_restoring)),
+        cleanups_(env_, local_, catalog_, shards, is_restoring_, member_),
         watch_(env_.clock, seconds(1), [this] { return watch(); }) {}
 
   void observe_copies(CopyObserver observer) { member_.before_copy = std::move(observer); }
@@ -67,10 +69,12 @@ class Peers final : public PeerService {
   const PeerRouter& router_;
   RingMember member_;
   Fence fence_;
+  const std::function<bool()> is_restoring_;
   Cleanups cleanups_;
   std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<CatchUp> catch_up_;
   std::unique_ptr<CopyKeeper> copies_;
+  std::unique_ptr<ReplicaFiller> filler_;
   std::unique_ptr<HintSender> sender_;  // null: not yet taking part
   RingRef ring_;
   Instant ask_for_repairs_at_ = kNever;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/catalog/member_names.h"
+#include "core/data/replication_map.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/replication/rules/placement.h"
 
@@ -119,6 +120,7 @@ CatalogChange entry_after_recovery(RingNode node, bool survives, bool pair_survi
 std::vector<std::string> keyspaces_without_quorum(const Schema& schema, std::span<const RingNode> survivors) {
   std::vector<std::string> names;
   for (const auto& [name, keyspace] : schema.keyspaces) {
+    if (follows_nodes(keyspace->replication)) continue;
     const ReplicationFactors factors = ReplicationFactors::of(keyspace->replication);
     std::map<std::string, uint32_t> of_center;
     uint32_t replicas = 0;

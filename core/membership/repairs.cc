@@ -5,11 +5,13 @@
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/catalog/catalog.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/token_range.h"
 #include "core/membership/former_replicas.h"
 #include "core/storage/gap.h"
+#include "core/replication/rules/replication_change.h"
 
 namespace ringlet {
 namespace {
@@ -24,7 +26,10 @@ constexpr int64_t kClockStepSeconds = 3600;   // backwards; less than what hints
 static_assert(kClockStepSeconds < kHintSecondsMax);
 
 bool is_shared_here(const Placement& placement, Token token, const Replicas& replicas) {
-  return placement.replicas_of(token).owners.size() > 1 && replicas.view().is_owner(placement, token);
+  const ReplicaNodes nodes = placement.replicas_of(token);
+  // Replicas that are being filled may miss a deletion too.
+  const size_t copies = nodes.owners.size() + (placement.future_factors() != nullptr ? nodes.joining.size() : 0);
+  return copies > 1 && replicas.view().is_owner(placement, token);
 }
 
 }  // namespace
@@ -170,7 +175,7 @@ Task<void> Repairs::look() {
     if (schedule_.is_stopping()) break;
     const TableRef table = replicas_.table(id);
     failed_.erase(id);
-    if (!table || co_await repair(table)) continue;
+    if (!table || is_being_filled(*table) || co_await repair(table)) continue;
     failed_[id] = env_.clock.now();
     break;
   }
@@ -197,15 +202,21 @@ bool Repairs::note_replications(const Schema& schema) {
   bool changed = std::erase_if(replications_, [&](const auto& known) { return !schema.keyspace(known.first); }) > 0;
   for (const auto& [name, keyspace] : schema.keyspaces) {
     auto& all = replications_[name];
-    if (!all.empty() && all.back() == keyspace->replication) continue;
+    const ReplicationMap current = stable_replication(keyspace->replication);
+    if (!all.empty() && all.back() == current) continue;
+    // Replicas that were only added have been filled before they got here.
+    const bool is_complete =
+        all.size() == 1 && member_.catalog.format() >= kReplicationNotesFormat && keeps_replicas(all.back(), current);
     if (!all.empty()) {
       for (const auto& [table_name, table] : keyspace->tables) want(table->id);
-      if (std::ranges::count(unrepaired_[name], all.back()) == 0) unrepaired_[name].push_back(all.back());
+      if (!is_complete && std::ranges::count(unrepaired_[name], all.back()) == 0)
+        unrepaired_[name].push_back(all.back());
       handed_over_.erase(name);
       look_soon();
     }
-    std::erase(all, keyspace->replication);
-    all.push_back(keyspace->replication);
+    if (is_complete) all.clear();
+    std::erase(all, current);
+    all.push_back(current);
     changed = true;
   }
   on_hand_overs_changed_();
@@ -258,7 +269,8 @@ bool Repairs::has_repaired_replications() const {
 std::vector<NodeId> Repairs::awaited_replicas(const Keyspace& keyspace) const {
   const auto former = unrepaired_.find(keyspace.name);
   if (former == unrepaired_.end() || keyspace.tables.empty()) return {};
-  std::vector<NodeId> nodes = former_replicas(replicas_.ring(), former->second, keyspace.replication);
+  std::vector<NodeId> nodes =
+      former_replicas(replicas_.ring(), former->second, stable_replication(keyspace.replication));
   const auto done = handed_over_.find(keyspace.name);
   std::erase_if(nodes, [&](const NodeId& node) {
     return node == member_.info.host_id || (done != handed_over_.end() && done->second.contains(node));
@@ -297,7 +309,7 @@ bool Repairs::has_to_hand_over(const Schema& schema) const {
 
 bool Repairs::has_to_hand_over(const Keyspace& keyspace) const {
   const auto known = replications_.find(keyspace.name);
-  return known != replications_.end() && known->second != std::vector{keyspace.replication};
+  return known != replications_.end() && known->second != std::vector{stable_replication(keyspace.replication)};
 }
 
 // REQUIRES: turn_ is held.
@@ -330,7 +342,7 @@ Task<Status> Repairs::hand_over(std::string name) {
   co_return co_await store();
 }
 
-// A new replica answers reads at once. Without this it would hide the rows of live nodes until a repair with every replica succeeds.
+// Before format version 5, a new replica answers reads at once. Without this it would hide the rows of live nodes until a repair with every replica succeeds.
 // REQUIRES: turn_ is held.
 Task<void> Repairs::spread_among_live() {
   std::set<NodeId> down;
@@ -390,8 +402,39 @@ Task<void> Repairs::tell_engines() {
   if (has_news) (void)co_await store();  // or the next start notices the same
 }
 
+bool Repairs::is_being_filled(const Table& table) const {
+  const PlacementRef placement = replicas_.placement_of(table.id);
+  return placement && placement->has_former_owners();
+}
+
+// Ends when the new replicas serve reads, or when a node that is down or full may keep them from it.
+Task<Status> Repairs::wait_until_filled(TableRef table, IfAway if_away, RepairReport& report) {
+  constexpr Duration kBetweenLooks = millis(100);
+  if (!is_being_filled(*table)) co_return Status{};
+  cancelled_ &= task_.has_value();
+  while (is_being_filled(*table)) {
+    CO_TRY_STATUS(may_go_on());
+    for (const RingNode& node : replicas_.ring()->nodes()) {
+      if (node.tokens.empty()) continue;
+      if (replicas_.is_self(node) ? member_.space.full() : replicas_.health().is_full(node.id))
+        co_return fail(Errc::no_space, "the new replicas of " + table->keyspace + " cannot get their rows while node " +
+                                           node.address + " has a full disk: free some space there");
+      if (replicas_.health().is_down(node.id)) report.away.insert(node.address);
+    }
+    if (!report.away.empty() && if_away == IfAway::go_on) co_return Status{};
+    if (!report.away.empty())
+      co_return fail(Errc::unavailable, "the new replicas of " + table->keyspace +
+                                            " cannot get their rows while node " + *report.away.begin() +
+                                            " is down: start or remove it");
+    std::ignore = co_await interrupted_.wait_until(env_.clock.now() + kBetweenLooks);
+  }
+  co_await tell_engines();
+  co_return Status{};
+}
+
 Task<Result<RepairReport>> Repairs::repair(TableRef table, IfAway if_away) {
   RepairReport report;
+  CO_TRY_STATUS(co_await wait_until_filled(table, if_away, report));
   co_await turn_.acquire();
   Status done = co_await hand_over(table->keyspace);
   if (!done && done.error().code == Errc::unavailable && if_away == IfAway::go_on) {

@@ -76,6 +76,8 @@ class Repairs {
  private:
   Seconds now() const { return member_.paxos.time->purge_until(); }
   bool is_shared(const Table& table) const;
+  bool is_being_filled(const Table& table) const;
+  Task<Status> wait_until_filled(TableRef table, IfAway if_away, RepairReport& report);
   Task<void> look();
   void look_soon();
   Task<void> ask_for_old_writes();

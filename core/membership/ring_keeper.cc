@@ -12,6 +12,7 @@
 #include "core/membership/stalled_replacement.h"
 #include "core/peer/admission.h"
 #include "core/replication/rules/current_copies.h"
+#include "core/replication/rules/replication_change.h"
 #include "core/replication/rules/ring_plan.h"
 
 namespace ringlet {
@@ -347,6 +348,8 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
     if (replicas_->health().is_full(ring->nodes()[i].id)) answering.reset(i);
   const SchemaVersion base = catalog_.schema()->version;
   const bool is_newest = co_await catalog_.ring() == ring;
+  if (auto factors = shown_factor_changes(*catalog_.schema(), ring); is_newest && !factors.empty())
+    co_return co_await catalog_.propose({base, std::move(factors)}) ? Duration{} : pause;
   NodeSet usable = usable_for_rebalance(*ring, replicas_->health());
   if (const auto own = ring->find(info_.host_id); own && replicas_->member().space.full()) usable.reset(own->raw);
   if (CatalogCommand forget{base, forget_given_up(*ring, *catalog_.entries())}; is_newest && !forget.changes.empty()) {

@@ -6,6 +6,7 @@
 #include "core/catalog/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/replication/rules/placement.h"
+#include "core/replication/rules/replication_change.h"
 
 namespace ringlet {
 
@@ -38,7 +39,18 @@ Task<Status> ensure_own_keyspace(Node& node, std::string keyspace) {
   const uint32_t factor = std::clamp(static_cast<uint32_t>(nodes), 1u, 3u);
   CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     CatalogCommand command{schema.version, {}};
-    if (const KeyspaceRef existing = schema.keyspace(keyspace)) {
+    const KeyspaceRef existing = schema.keyspace(keyspace);
+    if (node.catalog().format() >= kReplicationNotesFormat) {
+      const ReplicationMap following = following_replication(factor);
+      if (!existing)
+        command.changes.emplace_back(PutKeyspace{keyspace, following});
+      else if (!existing->replication.contains(kFollowsNote) &&
+               !ReplicationFactors::of(existing->replication).by_data_center)
+        command.changes.emplace_back(
+            with_replication(*existing, staged_replication(*existing, following, data_nodes_of(ring.get()))));
+      return command;
+    }
+    if (existing) {
       const ReplicationFactors factors = ReplicationFactors::of(existing->replication);
       const bool is_changing = ring && std::ranges::any_of(ring->nodes(), &RingNode::is_moving);
       if (is_changing || factors.by_data_center || factors.total == factor) return command;

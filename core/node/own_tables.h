@@ -16,7 +16,8 @@ Task<Result<std::vector<Bytes>>> run_as_node(Node& node, std::string statement, 
 // The same at QUORUM, or at ONE if too few replicas are up.
 Task<Result<std::vector<Bytes>>> run_as_node_on_any(Node& node, std::string statement, std::vector<Bytes> values = {});
 
-// Creates the keyspace, or adjusts its replication factor to the number of data nodes, up to three. Cheap if it is as it should be.
+// Creates the keyspace, with a replica on each data node, up to three. Before format version 5, each call adjusts the factor. Cheap if it
+// is as it should be.
 Task<Status> ensure_own_keyspace(Node& node, std::string keyspace);
 
 }  // namespace ringlet

@@ -308,6 +308,15 @@ bool needs_one_more(const Replicas& replicas, const Placement& placement, const 
   if (nodes.joining.empty() || is_data_set(table)) return false;
   if (level != Consistency::quorum && level != Consistency::local_quorum && level != Consistency::each_quorum)
     return false;
+  // Where a factor is raised within one data centre, the future quorum is the former one and some more.
+  if (const ReplicationFactors* future = placement.future_factors()) {
+    const auto is_down = [&](NodeIndex node) { return replicas.health().is_silent(placement.ring().node(node).id); };
+    const auto is_here = [&](NodeIndex node) {
+      return placement.ring().node(node).data_center == replicas.data_center();
+    };
+    return nodes.owners.size() + nodes.joining.size() <= future->total && std::ranges::all_of(nodes.owners, is_here) &&
+           std::ranges::all_of(nodes.joining, is_here) && std::ranges::none_of(nodes.joining, is_down);
+  }
   const RingNode& moving = *std::ranges::find_if(placement.ring().nodes(), &RingNode::is_moving);
   const bool comes = moving.state == RingNode::State::joining && !replicas.health().is_down(moving.id);
   if (!comes && moving.state != RingNode::State::leaving && moving.move.phase != TokenMove::Phase::streaming)

@@ -7,6 +7,7 @@
 #include "core/base/planted.h"
 #include "core/catalog/data_set_note.h"
 #include "core/data/change_log.h"
+#include "core/data/data_set.h"
 #include "core/data/keys.h"
 #include "core/data/own_telemetry.h"
 #include "core/data/token_range.h"
@@ -151,6 +152,17 @@ Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placeme
     of_next_ = (static_cast<double>(first.raw) + 0x1p63) / 0x1p64;
     if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
     ReplicaNodes nodes = placement->replicas_of(tokens);
+    if (const auto leaving = placement->leaves_without_heir(); leaving && definition && !is_data_set(table)) {
+      // The others lack only what they have missed. A read at ALL writes just that to them, unless the table forbids it.
+      std::vector<NodeIndex> others;
+      std::ranges::remove_copy(nodes.owners, std::back_inserter(others), *leaving);
+      const Range range = definition->options.read_repair == "NONE"
+                              ? Range{placement, {{&*leaving, 1}, others}, Consistency::one}
+                              : Range{placement, nodes, Consistency::all};
+      CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command), &mark));
+      mark.next = first;
+      continue;
+    }
     if (nodes.joining.empty()) continue;
     const std::vector<NodeIndex> remaining = remaining_owners(replicas, ring, nodes.owners);
     nodes.owners = remaining;

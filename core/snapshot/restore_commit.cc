@@ -3,6 +3,7 @@
 #include <set>
 
 #include "core/env/run_on.h"
+#include "core/replication/rules/replication_change.h"
 #include "core/replication/series/table_watch.h"
 #include "core/snapshot/hidden_rows.h"
 #include "core/snapshot/restore.h"
@@ -207,6 +208,10 @@ Task<Status> Restore::make_schema() {
     const SchemaRef schema = parts_.catalog.schema();
     CO_TRY(auto command, restore_schema(snapshot_, targets_, *schema));
     if (command.changes.empty()) co_return co_await wait_until_in_force(schema->version);
+    for (CatalogChange& change : command.changes)
+      if (auto* put = std::get_if<PutKeyspace>(&change); put != nullptr && !schema->keyspace(put->name))
+        put->replication = parts_.catalog.format() >= kReplicationNotesFormat ? without_former(put->replication)
+                                                                              : shown_replication(put->replication);
     const std::vector<CatalogChange> changes = command.changes;
     const auto done = co_await parts_.catalog.propose(std::move(command));
     if (!done && (done.error().code != Errc::schema_conflict || tries == kSchemaTriesMax)) co_return fail(done.error());

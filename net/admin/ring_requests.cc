@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/catalog/catalog_retry.h"
 #include "core/catalog/member_names.h"
 #include "core/env/run_on.h"
 #include "core/features/fleet/sites/hub.h"
@@ -19,6 +20,7 @@
 #include "core/membership/ring_keeper.h"
 #include "core/membership/stalled_replacement.h"
 #include "core/replication/rules/current_copies.h"
+#include "core/replication/rules/replication_change.h"
 #include "core/replication/rules/token_allocator.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
@@ -152,6 +154,38 @@ Replications unrepaired_of(Node& node) {
   return node.repairs() != nullptr ? node.repairs()->unrepaired_replications() : Replications{};
 }
 
+Json single_copies_of(Node& node) {
+  Json names = Json::array();
+  for (const KeyspaceRef& keyspace : single_copy_keyspaces(*node.catalog().schema())) names.push_back(keyspace->name);
+  return names;
+}
+
+// A following keyspace ignores data centres, so in a ring that has several the user must say where the copies belong.
+Status check_can_add_copies(Node& node) {
+  TRY_STATUS(require_format(node.catalog().format(), kReplicationNotesFormat, "--add-copies"));
+  if (data_nodes_of(node.ring_keeper().ring().get()).size() <= 1) return {};
+  return fail(Errc::invalid,
+              "--add-copies needs a ring with one data center: set each keyspace's replication with ALTER KEYSPACE");
+}
+
+Task<Status> add_copies(Node& node) {
+  CO_TRY_STATUS(check_can_add_copies(node));
+  CommandPlan plan = [&node](const Schema& schema) -> Result<CatalogCommand> {
+    const NodesByCenter nodes = data_nodes_of(node.ring_keeper().ring().get());
+    const ReplicationMap following = following_replication(count_nodes(nodes));
+    CatalogCommand command{schema.version, {}};
+    for (const KeyspaceRef& keyspace : single_copy_keyspaces(schema))
+      command.changes.emplace_back(with_replication(*keyspace, staged_replication(*keyspace, following, nodes)));
+    return command;
+  };
+  co_return co_await propose_with_retry(node.catalog(), std::move(plan));
+}
+
+Task<Response> preview_invitation(Node& node) {
+  co_return Response{.body = dump(Json{{"single_copy_keyspaces", single_copies_of(node)},
+                                       {"can_add_copies", check_can_add_copies(node).has_value()}})};
+}
+
 Task<Response> invite(const Call& call, Node& node) {
   const auto uses = static_cast<uint32_t>(count_of(call.body, "uses").value_or(1));
   const auto hours = static_cast<uint32_t>(count_of(call.body, "hours").value_or(24));
@@ -164,9 +198,14 @@ Task<Response> invite(const Call& call, Node& node) {
   if (!replaced.empty() && accepts)
     if (const Status given_up = co_await node.ring_keeper().accept_loss_of(replaced); !given_up)
       co_return refuse(given_up.error());
+  if (is_set(call.body, "add_copies"))
+    if (const Status added = co_await add_copies(node); !added) co_return refuse(added.error());
   const auto token = co_await node.invitations().invite(uses, hours, replaced);
   if (!token) co_return refuse(token.error());
-  co_return Response{.body = dump(Json{{"token", *token}, {"port", node.info().peer_port}})};
+  co_return Response{.body = dump(Json{{"token", *token},
+                                       {"port", node.info().peer_port},
+                                       {"single_copy_keyspaces", single_copies_of(node)},
+                                       {"can_add_copies", check_can_add_copies(node).has_value()}})};
 }
 
 Task<Response> let_go(const Call& call, Node& node) {
@@ -242,10 +281,17 @@ void add_ring_requests(Routes& routes, Node& node) {
           .field("replaces", field::string.lenient(), "Address or ID of a node that the joining node replaces.")
           .field("accept_data_loss", field::boolean.used(kReplacesNode),
                  "Replace that node even if it stores the last copy of some rows.")
+          .field("add_copies", field::boolean,
+                 "Make the keyspaces that have one replica follow the number of data nodes, up to three.")
           .example(R"({"uses": 2})")
           .ignores_invalid_body()
-          .returns("`token` and the peer `port`."),
+          .returns("`token`, the peer `port`, and what GET `/api/v1/invitations` returns."),
       [&node](const Call& call) { return invite(call, node); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/invitations", Need::administrator,
+                "Lists the keyspaces that would get no copy on a new node.")
+          .returns("`single_copy_keyspaces` (their names) and `can_add_copies` (whether `add_copies` would work)."),
+      [&node](const Call&) { return preview_invitation(node); });
 }
 
 }  // namespace ringlet::http

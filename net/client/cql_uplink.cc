@@ -6,6 +6,7 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/data/identifier.h"
 #include "core/data/value.h"
 #include "core/features/uplink/target_schema.h"
 #include "net/client/circle.h"
@@ -294,6 +295,10 @@ Task<Status> CqlUplink::create(TableRef table) {
     if (own.empty() || own.front().size() != 1)
       co_return fail(Errc::config, "it does not name its data center: create the keyspace there first");
     const auto others = static_cast<size_t>(std::ranges::count(rows_of(peers), own.front()));
+    // Only Ringlet accepts this. Any other target gets the next statement, which also reports a lasting error.
+    if (others == rows_of(peers).size())
+      CO_TRY_STATUS(co_await query("CREATE KEYSPACE IF NOT EXISTS " + quote_if_needed(table->keyspace) +
+                                   " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 'auto'}"));
     statements.insert(statements.begin(),
                       create_keyspace_statement(*table, own.front().front().value_or(""), others + 1));
   }

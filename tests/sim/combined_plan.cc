@@ -157,8 +157,8 @@ std::vector<Dimension> scene_dimensions() {
        "corruption",
        {kUnset, kUnset, "bits of the log", "truncated log", "a bit of an sstable", "truncated sstable"}},
       {kScene, "names", {kUnset, "advertised", "--members"}},  // with names, a start may change the address
-      {kScene, "last replication factor", {"1", "1", "2", "3"}},
       {kScene, "hung disks", {kUnset, "one", "two at times", "two at times"}},
+      {kScene, "last replication factor", {"1", "'auto'", "2", "3"}},
       {kScene, "exchanged nodes", {"1", "1", "2"}},
   };
 }

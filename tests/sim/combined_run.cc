@@ -24,9 +24,11 @@ Task<void> audit_all(Scene& scene, const std::vector<FeatureRef>& features, bool
 
 // It comes last, because a dead node takes its uplink's backlog and its counters with it.
 Task<void> change_topology(Scene& scene, Writers& writers, const std::vector<FeatureRef>& features) {
-  const int64_t factor = scene.plan.number("last replication factor"), nodes = scene.plan.number("exchanged nodes");
-  co_await scene.execute("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
-                         std::to_string(factor) + "}");
+  const std::string& written = scene.plan["last replication factor"];
+  const int64_t factor = written == "'auto'" ? 3 : scene.plan.number("last replication factor");
+  const int64_t nodes = scene.plan.number("exchanged nodes");
+  co_await scene.execute(
+      "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " + written + "}");
   for (const FeatureRef& feature : features) co_await feature->before_exchange();
   co_await writers.write_round();
   for (int64_t m = 1; m <= nodes && !scene.has_failed(); ++m)

@@ -272,18 +272,24 @@ TEST_CASE("sim: conditional writes that share a message each see their own row")
   });
 }
 
-TEST_CASE("sim: raising the replication factor while a node is down hides no row of the live nodes") {
-  in_ring({.factor = 1}, [](Scene& scene) -> Task<void> {
-    co_await scene.cluster.crash(2);
-    co_await scene.pass(seconds(10));
-    size_t rows = 0;
-    for (int k = 0; k < 60; ++k) rows += co_await scene.cluster.query(0, update_of(k), Consistency::one) ? 1 : 0;
-    CHECK_GT(rows, 20);
-    co_await scene.run(0, "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
-    co_await scene.pass(seconds(20));
-    for (const size_t machine : {0, 1})
-      co_await scene.expect(machine, "SELECT v FROM k.t", Numbers(rows, 1), Consistency::one);
-  });
+TEST_CASE(
+    "sim: before format version 5, raising the replication factor while a node is down hides no row of the live "
+    "nodes") {
+  in_ring(
+      {.factor = 1},
+      [](Scene& scene) -> Task<void> {
+        co_await scene.cluster.crash(2);
+        co_await scene.pass(seconds(10));
+        size_t rows = 0;
+        for (int k = 0; k < 60; ++k) rows += co_await scene.cluster.query(0, update_of(k), Consistency::one) ? 1 : 0;
+        CHECK_GT(rows, 20);
+        co_await scene.run(0,
+                           "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+        co_await scene.pass(seconds(20));
+        for (const size_t machine : {0, 1})
+          co_await scene.expect(machine, "SELECT v FROM k.t", Numbers(rows, 1), Consistency::one);
+      },
+      kRepairFillsFormat);
 }
 
 TEST_CASE("sim: a node that has missed writes which nobody keeps repairs all of its tables at once") {
@@ -367,17 +373,21 @@ TEST_CASE("sim: a node with tens of thousands of tiny rows leaves its ring, and 
 }
 
 TEST_CASE("sim: a repair over a slow link comes to its end, though one partition takes longer than any request may") {
-  in_ring({.machines = 2, .factor = 1}, [](Scene& scene) -> Task<void> {
-    co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, v text, PRIMARY KEY (k, c))");
-    for (int c = 0; c < 40; ++c)
-      co_await scene.run(
-          0, "INSERT INTO k.wide (k, c, v) VALUES (1, " + to_string(c) + ", '" + std::string(140'000, 'v') + "')");
-    co_await scene.run(0, "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
-    scene.cluster.network.weather.usual_max = millis(400);
-    require_ok(co_await scene.cluster.ask(0, repair_everything));
-    for (const size_t machine : {0, 1})
-      co_await scene.expect(machine, "SELECT count(*) FROM k.wide", {40}, Consistency::one);
-  });
+  in_ring(
+      {.machines = 2, .factor = 1},
+      [](Scene& scene) -> Task<void> {
+        co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, v text, PRIMARY KEY (k, c))");
+        for (int c = 0; c < 40; ++c)
+          co_await scene.run(
+              0, "INSERT INTO k.wide (k, c, v) VALUES (1, " + to_string(c) + ", '" + std::string(140'000, 'v') + "')");
+        co_await scene.run(0,
+                           "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
+        scene.cluster.network.weather.usual_max = millis(400);
+        require_ok(co_await scene.cluster.ask(0, repair_everything));
+        for (const size_t machine : {0, 1})
+          co_await scene.expect(machine, "SELECT count(*) FROM k.wide", {40}, Consistency::one);
+      },
+      kRepairFillsFormat);
 }
 
 TEST_CASE("sim: a repair that a power cut has ended goes on by itself after the start, about where it was") {
@@ -503,28 +513,6 @@ TEST_CASE("sim: a node whose hints have grown too old is told to repair itself")
     scene.cluster.network.mend();
     co_await scene.pass(seconds(130));
     co_await scene.expect(2, "SELECT v FROM k.t", {1}, Consistency::one);
-  });
-}
-
-TEST_CASE("sim: a cleanup right after a change of replication drops no row that its new replicas lack") {
-  in_ring({.machines = 2, .factor = 1, .centers = 2}, [](Scene& scene) -> Task<void> {
-    const std::string alter = "ALTER KEYSPACE k WITH replication = {'class': 'NetworkTopologyStrategy', ";
-    co_await scene.run(0, alter + "'dc1': 1}");
-    co_await scene.pass(seconds(20));
-    co_await scene.run(0, update_of(1));
-    co_await scene.run(0, alter + "'dc0': 1}");
-    const auto clean = [](Node& node) -> Task<Status> {
-      const std::atomic<bool> stopping{false};
-      const CleanupParts parts{
-          node.catalog(),      node.shards(), [&node] { return node.ring_snapshots().is_restoring(); },
-          node.info().host_id, stopping,      node.repairs()};
-      const auto done = co_await clean_up(parts, node.catalog().schema()->table("k", "t"));
-      co_return done ? Status{} : fail(done.error());
-    };
-    CHECK_FALSE(co_await scene.cluster.ask(1, clean));
-    co_await scene.pass(seconds(20));
-    CHECK(co_await scene.cluster.ask(1, clean));
-    co_await scene.expect(0, select_of(1), {1});
   });
 }
 

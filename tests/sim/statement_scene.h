@@ -55,8 +55,13 @@ struct StatementScene {
   }
 };
 
-inline void in_ring(ClusterOptions options, Task<void> (*play)(StatementScene&)) {
-  run_cluster(1, options, [play](SimCluster& cluster) -> Task<void> {
+// Up to this version, it is a repair that brings rows to the replicas of a raised factor.
+inline constexpr FormatVersion kRepairFillsFormat{4};
+
+inline void in_ring(ClusterOptions options, Task<void> (*play)(StatementScene&), FormatVersion format = kNewestFormat) {
+  run_cluster(1, options, [play, format](SimCluster& cluster) -> Task<void> {
+    for (size_t machine = 0; machine < cluster.size(); ++machine)
+      cluster.node(machine).options().versions.supported = format;
     co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
     for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
     co_await settle(cluster, cluster.size());

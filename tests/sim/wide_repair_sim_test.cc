@@ -37,30 +37,34 @@ TEST_CASE("sim: a repair of a wide partition sends little more than the pages th
 }
 
 TEST_CASE("sim: a repair that has spent minutes on one partition does not then idle for minutes") {
-  in_ring({.machines = 2, .factor = 1}, [](StatementScene& scene) -> Task<void> {
-    constexpr int kWideRows = 500;
-    constexpr size_t kValueBytes = 100'000;
-    co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, v text, PRIMARY KEY (k, c))");
-    const std::string insert = "INSERT INTO k.wide (k, v, c) VALUES (1, '" + std::string(kValueBytes, 'v') + "', ";
-    for (int row = 0; row < kWideRows; ++row) co_await scene.run(0, insert + std::to_string(row) + ")");
-    co_await scene.run(0, "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
-    const auto repair = [&]() -> Task<void> { require_ok(co_await scene.cluster.ask(0, repair_everything)); };
-    TaskGroup repairing;
-    repairing.spawn(repair());
-    // The link is slow for two minutes, from the partition's first page on.
-    const auto bytes = [&] { return scene.cluster.world(0).net.totals().bytes; };
-    for (const uint64_t before = bytes(); bytes() < before + kValueBytes && repairing.running() != 0;)
-      co_await scene.pass(micros(200));
-    const Duration latency = std::exchange(scene.cluster.network.weather.usual_max, millis(400));
-    co_await scene.pass(seconds(120));
-    CHECK_EQ(repairing.running(), 1);
-    scene.cluster.network.weather.usual_max = latency;
-    co_await scene.pass(seconds(60));
-    CHECK_EQ(repairing.running(), 0);
-    co_await repairing.join();
-    for (const size_t machine : {0, 1})
-      co_await scene.expect(machine, "SELECT count(*) FROM k.wide", {kWideRows}, Consistency::one);
-  });
+  in_ring(
+      {.machines = 2, .factor = 1},
+      [](StatementScene& scene) -> Task<void> {
+        constexpr int kWideRows = 500;
+        constexpr size_t kValueBytes = 100'000;
+        co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, v text, PRIMARY KEY (k, c))");
+        const std::string insert = "INSERT INTO k.wide (k, v, c) VALUES (1, '" + std::string(kValueBytes, 'v') + "', ";
+        for (int row = 0; row < kWideRows; ++row) co_await scene.run(0, insert + std::to_string(row) + ")");
+        co_await scene.run(0,
+                           "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
+        const auto repair = [&]() -> Task<void> { require_ok(co_await scene.cluster.ask(0, repair_everything)); };
+        TaskGroup repairing;
+        repairing.spawn(repair());
+        // The link is slow for two minutes, from the partition's first page on.
+        const auto bytes = [&] { return scene.cluster.world(0).net.totals().bytes; };
+        for (const uint64_t before = bytes(); bytes() < before + kValueBytes && repairing.running() != 0;)
+          co_await scene.pass(micros(200));
+        const Duration latency = std::exchange(scene.cluster.network.weather.usual_max, millis(400));
+        co_await scene.pass(seconds(120));
+        CHECK_EQ(repairing.running(), 1);
+        scene.cluster.network.weather.usual_max = latency;
+        co_await scene.pass(seconds(60));
+        CHECK_EQ(repairing.running(), 0);
+        co_await repairing.join();
+        for (const size_t machine : {0, 1})
+          co_await scene.expect(machine, "SELECT count(*) FROM k.wide", {kWideRows}, Consistency::one);
+      },
+      kRepairFillsFormat);
 }
 
 TEST_CASE("sim: a repair of many equal tables writes a few KiB for each, and is not repeated after a restart") {

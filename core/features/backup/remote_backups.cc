@@ -333,10 +333,11 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, schema, ring, repository); };
   std::vector<std::string> warnings;
   CO_TRY_STATUS(co_await with_repository(wish.target, is_backup ? Use::write : Use::read, check, &warnings));
-  CO_TRY_STATUS(co_await start_job(wish));
-  CO_TRY(BackupOutcome outcome, co_await wait_for_outcome(wish));
+  const bool is_alone = is_backup && must_back_up_alone();
+  if (!is_alone) CO_TRY_STATUS(co_await start_job(wish));
+  CO_TRY(BackupOutcome outcome, co_await (is_alone ? run_alone(wish) : wait_for_outcome(wish)));
   outcome.notes.insert(outcome.notes.end(), warnings.begin(), warnings.end());
-  if (is_backup && outcome.error.empty()) co_await remember_warnings(std::move(warnings));
+  if (is_backup && !is_alone && outcome.error.empty()) co_await remember_warnings(std::move(warnings));
   co_return outcome;
 }
 
@@ -497,6 +498,8 @@ std::vector<std::string> RemoteBackups::problems() const {
 
 Task<void> RemoteBackups::supervise() {
   co_await age_schedules();
+  co_await start_due_backup_alone();
+  if (job_alone_) co_return;
   const auto job = job_in(*node_.catalog().entries());
   const NodeId self = node_.info().host_id;
   if (!job || job->id != working_on_ || (!job->is_waiting_for(self) && job->coordinator != self)) is_abandoned_ = true;

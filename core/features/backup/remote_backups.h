@@ -3,6 +3,8 @@
 // A job is a catalog entry (backup_job.h); each node watches it, does its share and proposes the result. So a job needs a majority, and it
 // continues by itself when a node restarts. A restore's coordinator has the nodes copy and commit their files (core/snapshot/ring_snapshots.h).
 //
+// One of two data nodes may have no majority without the other. It then takes a backup alone, with a job that only it knows.
+//
 // Always holds
 //   - a backup has every write that was acknowledged before it was started, or is marked incomplete
 //   - an incomplete backup never displaces a complete one
@@ -127,6 +129,13 @@ class RemoteBackups final : public NodeService, public JobSource {
   Task<Status> commit_restore(const BackupJob& job, BackupOutcome& outcome);
   Task<Result<bool>> commit_removal(const BackupJob& job, BackupOutcome& outcome);
 
+  // remote_backups_alone.cc
+  bool is_only_live_copy() const;
+  bool must_back_up_alone() const;
+  Task<Result<BackupOutcome>> run_alone(BackupJob job);
+  Task<void> start_due_backup_alone();
+  Task<void> work_alone();
+
   // remote_backups_settings.cc
   Task<Status> restore_settings(const BackupJob& job, const BackupManifest& manifest, bool is_foreign,
                                 std::vector<std::string>& notes);
@@ -150,6 +159,11 @@ class RemoteBackups final : public NodeService, public JobSource {
   std::optional<std::string> snapshots_checked_for_;
   // The full result of the last restore of a snapshot that this node has coordinated, for the request that waits for it.
   std::optional<std::pair<Uuid, Result<RestoredRing>>> snapshot_result_;
+
+  std::optional<BackupJob> job_alone_;
+  std::map<Uuid, std::optional<BackupOutcome>> awaited_alone_;  // by the requests that wait for them
+  std::optional<Instant> alone_since_;
+  std::map<std::string, Instant> due_alone_at_;  // by schedule
 
   AgesBySchedule ages_;
   Instant aged_at_, ages_stored_at_;

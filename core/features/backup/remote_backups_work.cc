@@ -30,7 +30,10 @@ Task<Status> store_in(T& into, Task<Result<T>> work) {
 
 Task<Status> commit_unless_taken(BackupRepository& repository, const BackupManifest& manifest) {
   CO_TRY(const std::optional<BackupHead> there, co_await repository.find(manifest.head.name));
-  if (there && there->id != manifest.head.id && (there->is_complete() || !manifest.head.is_complete()))
+  // A node without a majority cannot advance its schedule, so each of its backups takes the place of the one before.
+  const bool is_renewed = there && !there->schedule.empty() && there->nodes == manifest.head.nodes &&
+                          manifest.head.corrupt_files <= there->corrupt_files;
+  if (there && there->id != manifest.head.id && (there->is_complete() || (!manifest.head.is_complete() && !is_renewed)))
     co_return fail(Errc::exists, "the destination already has a backup named " + there->name + ", which is kept");
   co_return co_await repository.commit(manifest);
 }
@@ -102,6 +105,7 @@ void copy_report(const RestoreReport& report, BackupOutcome& outcome) {
 }  // namespace
 
 Task<void> RemoteBackups::work() {
+  if (job_alone_) co_await work_alone();
   const auto job = job_in(*node_.catalog().entries());
   const NodeId self = node_.info().host_id;
   co_await remove_old_snapshots(job ? job->snapshot_name() : "");
@@ -236,7 +240,10 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   std::vector<SnapshotManifest> parts;
   const RepositoryWork read = [&](BackupRepository& repository) { return store_in(parts, repository.contents(head)); };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, read));
-  if (const SnapshotGaps gaps = gaps_of_backup(head, parts, job.request); !gaps.missing.empty()) {
+  const SnapshotGaps gaps = gaps_of_backup(head, parts, job.request);
+  const bool is_of_one_copy = head.missing_nodes == 1 && head.nodes.size() == 1 && head.corrupt_files == 0 &&
+                              gaps.missing.empty() && is_only_live_copy();
+  if (!gaps.missing.empty()) {
     head.missing_nodes = std::max<uint64_t>(head.missing_nodes, 1);
     outcome.error += (outcome.error.empty() ? "it lacks " : "; it lacks ") + gaps.summary();
   }
@@ -255,8 +262,18 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   if (head.corrupt_files > 0)
     outcome.error += (outcome.error.empty() ? "" : "; ") + std::string("the nodes have ") +
                      counted(head.corrupt_files, "corrupt file") + ", which `ringlet scrub` repairs";
-  if (!head.is_complete())
+  if (is_of_one_copy) {
+    const std::string text = "the backup " + head.name + " was written, but it comes from one copy (" +
+                             std::exchange(outcome.error, {}) +
+                             "). It may lack writes that only that node has, so it counts as incomplete and displaces "
+                             "no complete backup; `ringlet restore --incomplete` restores it";
+    if (job.schedule.empty())
+      outcome.notes.push_back(text);
+    else
+      outcome.error = text;  // health reports it
+  } else if (!head.is_complete()) {
     outcome.error = "the backup " + head.name + " was written, but it is incomplete: " + outcome.error;
+  }
   if (job.target.key.empty() && (manifest.access || !stored_secrets(kinds_, manifest.entries).empty()))
     outcome.notes.emplace_back(
         "the backup is not encrypted and contains password hashes or credentials of uplinks or alerts; --key-file "

@@ -9,6 +9,7 @@
 #include "core/node/node.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
+#include "core/replication/rules/replication_change.h"
 
 namespace ringlet {
 namespace {
@@ -52,6 +53,9 @@ Status check_can_start(const Node& node, JobKind kind, bool without_absent_nodes
 }
 
 Status check_topology_allows_restore(const Node& node, bool without_absent_nodes) {
+  if (!without_absent_nodes && has_filling_keyspace(*node.catalog().schema()))
+    return fail(Errc::busy,
+                "the nodes are copying rows to new replicas: `ringlet repair` waits for that; then repeat the restore");
   std::vector<RingJob> running;
   add_topology_change(node, running);
   return check_against(std::move(running), node, JobKind::restore, without_absent_nodes);

@@ -8,6 +8,7 @@
 #include "core/data/identifier.h"
 #include "core/data/keyspace_retention.h"
 #include "core/data/own_telemetry.h"
+#include "core/data/replication_map.h"
 #include "core/query/ddl/describe.h"
 
 namespace ringlet::setup {
@@ -50,7 +51,7 @@ bool is_exported(const Keyspace& keyspace) {
 bool is_exported(const Table& table) { return !is_data_set(table.id) && !is_set_aside(table.name); }
 
 OptionTexts options_of(const Keyspace& keyspace) {
-  auto replication = keyspace.replication;
+  auto replication = declared_replication(keyspace.replication);
   replication["class"].erase(0, replication["class"].rfind('.') + 1);
   std::map<std::string, std::string> influxdb;
   if (!keyspace.options.database.empty()) influxdb["database"] = keyspace.options.database;

@@ -4,6 +4,7 @@
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
 #include "core/data/keyspace_retention.h"
+#include "core/data/replication_map.h"
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/query/ddl/compact_storage.h"
@@ -161,7 +162,7 @@ std::string create_keyspace_text(const Keyspace& keyspace) {
            " is a virtual keyspace and cannot be recreated with CQL.\nStructure, for reference:*/\n"
            "// VIRTUAL KEYSPACE " +
            name + ";";
-  std::map<std::string, std::string> replication = keyspace.replication;
+  std::map<std::string, std::string> replication = shown_replication(keyspace.replication);
   constexpr std::string_view kLocator = "org.apache.cassandra.locator.";
   std::string& strategy = replication["class"];
   if (strategy.starts_with(kLocator)) strategy.erase(0, kLocator.size());

@@ -11,6 +11,7 @@
 #include "core/query/ddl/statement_properties.h"
 #include "core/query/system/system_tables.h"
 #include "core/replication/rules/placement.h"
+#include "core/replication/rules/replication_change.h"
 
 namespace ringlet {
 namespace {
@@ -43,6 +44,8 @@ struct Replication {
       return fail(Errc::invalid, "Unable to use given strategy class: LocalStrategy is reserved for internal use.");
     if (simple != "SimpleStrategy" && simple != "NetworkTopologyStrategy")
       return config("Unable to find replication strategy class '" + name + "'");
+    if (simple == "SimpleStrategy" && given == Map{{kFactor, kFollowingFactor}})
+      return following_replication(count_nodes(data_centers));
     TRY(Map options, simple == "SimpleStrategy" ? simple_options(std::move(given), previous)
                                                 : network_options(std::move(given), previous));
     for (const auto& [key, factor] : options) warn_above_nodes(key, factor);
@@ -168,8 +171,8 @@ Result<std::vector<std::string>> apply_properties(const cql::PropertyMap& writte
   TRY_STATUS(properties.nothing_left());
   if (!replication && put.replication.empty()) return fail(Errc::invalid, "Missing mandatory option 'replication'");
   if (replication) {
-    TRY(put.replication,
-        Replication(put.name, planning.data_centers, warnings).stored(std::move(*replication), put.replication));
+    TRY(put.replication, Replication(put.name, planning.data_centers, warnings)
+                             .stored(std::move(*replication), shown_replication(put.replication)));
   }
   put.durable_writes = durable.value_or(put.durable_writes);
   if (durable == false && !is_system_keyspace(put.name))
@@ -214,22 +217,42 @@ SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& sc
   }
   PutKeyspace put{alter.name, keyspace->replication, keyspace->durable_writes, keyspace->options};
   TRY(auto warnings, apply_properties(alter.properties, planning, *keyspace, put));
-  uint32_t nodes = 0;
-  for (const auto& [name, count] : planning.data_centers) nodes += count;
   const bool moves_rows = !keyspace->tables.empty() && put.replication != keyspace->replication;
   if (moves_rows && ReplicationFactors::of(put.replication).total == 0)
     warnings.push_back("The keyspace " + alter.name +
                        " has no replicas now, so a cleanup or a decommission deletes its rows: set its earlier "
                        "replication again to keep them");
-  else if (moves_rows && nodes > 1)
-    warnings.push_back("The nodes are streaming the rows of " + alter.name +
-                       " to their new replicas, and reads may miss rows until they finish: run `ringlet repair " +
-                       alter.name +
-                       "` on every node to wait for that. If a node is down, reads miss the rows that only it has, and "
-                       "the repair fails, until it is back");
   auto plan = schema_plan(schema, std::move(put), "UPDATED", "KEYSPACE", alter.name);
   plan.warnings = std::move(warnings);
   return plan;
+}
+
+Status stage_replication(PlannedSchemaChange& planned, const Schema& schema, const DataCenters& nodes,
+                         FormatVersion format) {
+  for (CatalogChange& change : planned.command.changes) {
+    auto* put = std::get_if<PutKeyspace>(&change);
+    if (put == nullptr) continue;
+    if (follows_nodes(put->replication))
+      TRY_STATUS(require_format(format, kReplicationNotesFormat, "the replication factor 'auto'"));
+    const KeyspaceRef before = schema.keyspace(put->name);
+    if (!before || before->replication == put->replication) continue;
+    const bool is_staged = format >= kReplicationNotesFormat;
+    if (is_staged) put->replication = staged_replication(*before, std::move(put->replication), nodes);
+    const std::string wait =
+        "run `ringlet repair " + put->name + "` on every node to wait for that. If a node is down, ";
+    if (is_filling(put->replication))
+      planned.warnings.push_back(
+          "The nodes are copying the rows of " + put->name +
+          " to their new replicas, and only the former replicas serve reads until they finish: " + wait +
+          "the copy waits until it is back or removed");
+    else if (!before->tables.empty() && count_nodes(nodes) > 1 && ReplicationFactors::of(put->replication).total > 0 &&
+             !(is_staged &&
+               keeps_replicas(stable_replication(before->replication), stable_replication(put->replication))))
+      planned.warnings.push_back("The nodes are streaming the rows of " + put->name +
+                                 " to their new replicas, and reads may miss rows until they finish: " + wait +
+                                 "reads miss the rows that only it has, and the repair fails, until it is back");
+  }
+  return {};
 }
 
 SchemaPlan plan_drop_keyspace(const cql::DropKeyspace& drop, const Schema& schema, const SchemaPlanning&) {

@@ -13,6 +13,9 @@ using SchemaPlan = Result<std::optional<PlannedSchemaChange>>;
 
 SchemaPlan plan_create_keyspace(const cql::CreateKeyspace&, const Schema&, const SchemaPlanning&);
 SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace&, const Schema&, const SchemaPlanning&);
+// Completes a plan that changes a replication (core/replication/rules/replication_change.h), and adds its warning.
+Status stage_replication(PlannedSchemaChange& planned, const Schema& schema, const DataCenters& nodes,
+                         FormatVersion format);
 SchemaPlan plan_drop_keyspace(const cql::DropKeyspace&, const Schema&, const SchemaPlanning&);
 SchemaPlan plan_create_table(const cql::CreateTable&, const Schema&, const SchemaPlanning&);
 SchemaPlan plan_alter_table(const cql::AlterTable&, const Schema&, const SchemaPlanning&);

@@ -243,6 +243,7 @@ Result<std::optional<PlannedSchemaChange>> plan_for_format(const cql::Statement&
   keep_retention_choice(planned->command, schema, names_table_retention(statement), format);
   TRY_STATUS(check_retention(planned->command, format));
   TRY_STATUS(check_series_options(planned->command, format));
+  TRY_STATUS(stage_replication(*planned, schema, planning.data_centers, format));
   return planned;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/data/data_set.h"
+#include "core/data/replication_map.h"
 #include "core/query/ddl/compact_storage.h"
 #include "core/query/ddl/describe.h"
 #include "core/query/system/system_tables.h"
@@ -22,7 +23,7 @@ std::optional<Bytes> unless(bool is_default, T value) {
 void add_keyspace(SystemRows& rows, const Keyspace& keyspace) {
   rows.add({{"keyspace_name", keyspace.name},
             {"durable_writes", boolean_bytes(keyspace.durable_writes)},
-            {"replication", text_map_bytes(keyspace.replication)}});
+            {"replication", text_map_bytes(shown_replication(keyspace.replication))}});
 }
 
 // Every modern table is "compound"; without the word drivers take it for one with COMPACT STORAGE.

@@ -58,6 +58,7 @@ std::optional<ReadRoute> choose_route(const Replicas& replicas, const Placement&
   const uint32_t needed = replicas_needed(level, is_local ? factors.in(replicas.data_center()) : factors.total);
   if (!peer || level == Consistency::each_quorum || needed != (with_own_copy ? 2 : 1)) return std::nullopt;
   if (needed > 1 && placement.ring().stale_node()) return std::nullopt;
+  if (placement.has_former_owners()) return std::nullopt;
   if (needed > 1 && !joining.empty()) return std::nullopt;  // a range that moves may need one more response
   return ReadRoute{*peer, with_own_copy, owners.size() > needed};
 }

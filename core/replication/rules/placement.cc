@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "core/base/must.h"
+#include "core/data/replication_map.h"
 
 namespace ringlet {
 namespace {
@@ -104,7 +105,24 @@ uint32_t number_of(const std::string& text) {
   return number;
 }
 
+bool serves_reads(const RingNode& node) {
+  return !node.tokens.empty() && node.state != RingNode::State::joining && node.state != RingNode::State::left;
+}
+
+ReplicationFactors factors_in(const Ring& ring, const ReplicationMap& replication) {
+  return ReplicationFactors::of(follows_nodes(replication) ? following_replication(serving_nodes(ring)) : replication);
+}
+
 }  // namespace
+
+size_t serving_nodes(const Ring& ring) {
+  return static_cast<size_t>(std::ranges::count_if(ring.nodes(), serves_reads));
+}
+
+bool allows_filling(const Ring& ring) {
+  return std::ranges::all_of(
+      ring.nodes(), [](const RingNode& node) { return !node.is_moving() || node.state == RingNode::State::leaving; });
+}
 
 ReplicationFactors ReplicationFactors::of(const std::map<std::string, std::string>& replication) {
   ReplicationFactors factors;
@@ -126,22 +144,31 @@ uint32_t ReplicationFactors::in(const std::string& data_center) const {
 }
 
 Placement::Placement(RingRef ring, std::map<std::string, std::string> replication)
-    : ring_(std::move(ring)), replication_(std::move(replication)), factors_(ReplicationFactors::of(replication_)) {
+    : ring_(std::move(ring)),
+      replication_(std::move(replication)),
+      factors_(factors_in(*ring_, serving_replication(replication_))),
+      has_former_owners_(is_filling(replication_)) {
+  if (has_former_owners_ && allows_filling(*ring_)) future_factors_ = factors_in(*ring_, replication_);
   const auto moving = std::ranges::find_if(ring_->nodes(), &RingNode::is_moving);
   const bool changes = moving != ring_->nodes().end();
   const bool answers = changes && moving->state != RingNode::State::joining && moving->state != RingNode::State::left;
-  const Walk now(*ring_, factors_, answers), then(*ring_, factors_, !answers);
+  const ReplicationFactors most = ReplicationFactors::of(stable_replication(replication_));
+  const Walk now(*ring_, most, answers);
+  const Walk then = future_factors_ ? Walk(*ring_, *future_factors_, answers) : Walk(*ring_, most, !answers);
   const bool keeps_place = changes && moving->state == RingNode::State::replacing;
   const NodeIndex mover{static_cast<uint16_t>(moving - ring_->nodes().begin())};
+  if (changes && moving->state == RingNode::State::leaving && !future_factors_ &&
+      follows_nodes(serving_replication(replication_)) && serving_nodes(*ring_) <= kFollowingFactorMax)
+    without_heir_ = mover;
   std::vector<NodeIndex> owners, later;
   const auto add = [&](Token last) {
     owners.clear();
     later.clear();
     now.replicas_from(last, owners);
     if (keeps_place && std::erase(owners, mover) > 0) later.push_back(mover);
-    if (changes && !keeps_place) then.replicas_from(last, later);
+    if ((changes && !keeps_place) || future_factors_) then.replicas_from(last, later);
     std::erase_if(later, [&owners](NodeIndex node) { return std::ranges::find(owners, node) != owners.end(); });
-    MUST(changes || later.empty());
+    MUST(changes || future_factors_ || later.empty());
     MUST(owners.size() + later.size() <= ring_->nodes().size());
     ranges_.push_back({last, static_cast<uint32_t>(members_.size()), static_cast<uint16_t>(owners.size()),
                        static_cast<uint16_t>(later.size())});

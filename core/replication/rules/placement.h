@@ -3,10 +3,14 @@
 //
 // SimpleStrategy: the next nodes around the ring. NetworkTopologyStrategy: the next nodes of each data centre, each in a
 // rack of its own as long as there are racks; where there are fewer than the factor, the first nodes met fill up.
+//
+// The notes of core/data/replication_map.h change that. A keyspace that follows the nodes has as many replicas as nodes serve reads, up
+// to three. While new replicas are being filled, the former ones are the owners, and the new ones are joining.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -32,13 +36,22 @@ struct ReplicaNodes {
   std::span<const NodeIndex> joining;
 };
 
+size_t serving_nodes(const Ring& ring);  // that reads go to
+// False while a change of the topology goes first. Only the former replication counts then.
+bool allows_filling(const Ring& ring);
+
 class Placement {
  public:
   Placement(RingRef ring, std::map<std::string, std::string> replication);
 
   const Ring& ring() const { return *ring_; }
   const std::map<std::string, std::string>& replication() const { return replication_; }
-  const ReplicationFactors& factors() const { return factors_; }
+  const ReplicationFactors& factors() const { return factors_; }  // of the owners
+  bool has_former_owners() const { return has_former_owners_; }
+  // Null unless the joining nodes are new replicas that are being filled.
+  const ReplicationFactors* future_factors() const { return future_factors_ ? &*future_factors_ : nullptr; }
+  // The node that leaves, if no other takes its place because the factor follows the nodes down.
+  std::optional<NodeIndex> leaves_without_heir() const { return without_heir_; }
   ReplicaNodes replicas_of(Token token) const;
 
   // The same nodes hold all tokens of a range: those after the range before it, up to `last`. The ranges come in order and
@@ -55,6 +68,9 @@ class Placement {
   const RingRef ring_;
   const std::map<std::string, std::string> replication_;
   const ReplicationFactors factors_;
+  bool has_former_owners_ = false;
+  std::optional<ReplicationFactors> future_factors_;
+  std::optional<NodeIndex> without_heir_;
   std::vector<Range> ranges_;
   std::vector<NodeIndex> members_;  // of all ranges, one after the other
 };

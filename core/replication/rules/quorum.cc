@@ -48,6 +48,18 @@ Quorum::Quorum(Consistency level, const Placement& placement, const ReplicaNodes
   const NodeSet all = set_of(replicas.owners) | set_of(replicas.joining);
   MUST(
       (set_of(replicas.owners) & set_of(replicas.joining)).none());  // a node would raise the count that it has to meet
+  if (!placement.has_former_owners()) {
+    add_parts(factors, all, own, is_local(level));
+    return;
+  }
+  // The level must work although it names more replicas than the former ones, or a data centre that has none of them.
+  add_parts(factors, all, own, is_local(level) && (set_of(replicas.owners) & ring_->in_data_center(own)).any());
+  for (Part& part : parts_) part.needed = std::min(part.needed, std::max(factors.total, 1u));
+}
+
+void Quorum::add_parts(const ReplicationFactors& factors, const NodeSet& all, const std::string& own,
+                       bool in_own_center) {
+  const Consistency level = level_;
   const auto add_part = [&](NodeSet nodes, uint32_t factor, std::string center) {
     uint32_t needed = replicas_needed(level, factor);
     if (const auto stale = ring_->stale_node(); stale && factor == 2 && is_majority(level)) {
@@ -59,10 +71,24 @@ Quorum::Quorum(Consistency level, const Placement& placement, const ReplicaNodes
   if (level == Consistency::each_quorum && factors.by_data_center) {
     for (const auto& [center, factor] : factors.of_center)
       add_part(all & ring_->in_data_center(center), factor, center);
-  } else if (is_local(level)) {
+  } else if (in_own_center) {
     add_part(all & ring_->in_data_center(own), factors.in(own), {});
   } else {
     add_part(all, factors.total, {});
+  }
+}
+
+// `all` may have former replicas that are no future ones. Each of those raises the number by one, because its answer may be among them.
+void Quorum::add_future_parts(const ReplicationFactors& factors, const NodeSet& all, const std::string& own) {
+  const size_t first = parts_.size();
+  add_parts(factors, all, own, is_local(level_));
+  for (Part& part : std::span(parts_).subspan(first)) {
+    const uint32_t factor = !part.data_center.empty() ? factors.in(part.data_center)
+                            : is_local(level_)        ? factors.in(own)
+                                                      : factors.total;
+    const uint32_t nodes = count(part.replicas);
+    part.needed = factor == 0 ? 0 : std::min(nodes, part.needed + nodes - std::min(nodes, factor));
+    part.is_future = true;
   }
 }
 
@@ -81,14 +107,25 @@ Quorum Quorum::of_acceptors(Consistency level, const Placement& placement, const
                             const std::string& own_data_center) {
   Quorum quorum = is_replaced(placement, replicas) ? Quorum(level, placement, {replicas.owners, {}}, own_data_center)
                                                    : of_write(level, placement, replicas, own_data_center);
-  MUST(quorum.parts_.size() == 1);
-  MUST(2 * quorum.required() > count(quorum.parts_.front().replicas));  // any two quorums share an acceptor
+  MUST(quorum.parts_.size() == 1 || quorum.parts_[1].is_future);
+  const Part& first = quorum.parts_.front();
+  MUST(2 * first.needed > count(first.replicas));  // any two quorums share an acceptor
   return quorum;
 }
 
 Quorum Quorum::of_write(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
                         const std::string& own_data_center) {
+  if (const ReplicationFactors* future = placement.future_factors(); future != nullptr && level != Consistency::any) {
+    Quorum both(level, placement, {replicas.owners, {}}, own_data_center);
+    if (!replicas.joining.empty())
+      both.add_future_parts(*future, set_of(replicas.owners) | set_of(replicas.joining), own_data_center);
+    return both;
+  }
   Quorum quorum(level, placement, replicas, own_data_center);
+  // The node may have handed this partition over already, so its answer alone would leave the ring with it.
+  if (const auto leaving = placement.leaves_without_heir(); leaving && level != Consistency::any)
+    for (Part& part : quorum.parts_)
+      if (part.needed == 1 && part.replicas.count() > 1) part.replicas.reset(leaving->raw);
   if (level == Consistency::any || replicas.joining.empty() || is_replaced(placement, replicas)) return quorum;
   if (PLANTED(newcomer_not_waited_for)) return quorum;
   const NodeSet joining = set_of(replicas.joining);
@@ -118,7 +155,7 @@ void Quorum::put_needed_first(std::vector<NodeIndex>& replicas) const {
     uint32_t left = part.needed;
     for (const NodeIndex replica : replicas)
       if (left > 0 && part.replicas.test(replica.raw)) {
-        needed.push_back(replica);
+        if (std::ranges::count(needed, replica) == 0) needed.push_back(replica);
         --left;
       }
   }
@@ -159,15 +196,16 @@ Quorum::Verdict Quorum::verdict() const {
 }
 
 uint32_t Quorum::required() const {
-  uint32_t sum = 0;
-  for (const Part& part : parts_) sum += part.needed;
-  return sum;
+  uint32_t present = 0, future = 0;
+  for (const Part& part : parts_) (part.is_future ? future : present) += part.needed;
+  return std::max(present, future);
 }
 
 uint32_t Quorum::received() const {
-  uint32_t sum = 0;
-  for (const Part& part : parts_) sum += std::min(part.needed, count(part.replicas & answered_));
-  return sum;
+  uint32_t present = 0, future = 0;  // answers that are missing
+  for (const Part& part : parts_)
+    (part.is_future ? future : present) += part.needed - std::min(part.needed, count(part.replicas & answered_));
+  return required() - std::max(present, future);
 }
 
 std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, const std::string& problem) const {

@@ -3,6 +3,7 @@
 // The numbers are Cassandra's. LOCAL_ levels count the coordinator's own data centre alone, EACH_QUORUM a quorum in each.
 // While nodes join or leave, a write needs one answer more for each future owner, so that no quorum is lost when they take over: at QUORUM
 // with two copies, all three. Who replaces a node counts as that one did, and costs nothing.
+// While new replicas are being filled, a write meets its level twice: among the former replicas, and among the future ones.
 // While one of two replicas is stale (current_copies.h), a quorum is the other one alone. ALL and TWO still need both.
 // Each replica counts once, however often it is heard of.
 #pragma once
@@ -57,8 +58,11 @@ class Quorum {
     NodeSet replicas;
     uint32_t needed = 0;
     std::string data_center;  // named only under EACH_QUORUM
+    bool is_future = false;   // it overlaps the other parts
   };
   Quorum(Consistency level, const Placement& placement, const ReplicaNodes& replicas, const std::string& own);
+  void add_parts(const ReplicationFactors& factors, const NodeSet& all, const std::string& own, bool in_own_center);
+  void add_future_parts(const ReplicationFactors& factors, const NodeSet& all, const std::string& own);
 
   const Consistency level_;
   const Ring* ring_;  // of the placement, which must still exist when check_alive() is called

@@ -15,6 +15,8 @@
 #include "core/data/original_names.h"
 #include "core/env/event.h"
 #include "core/query/processor.h"
+#include "core/replication/replicas.h"
+#include "core/replication/rules/current_copies.h"
 #include "core/series/field_value.h"
 #include "core/storage/log/commit_log.h"
 #include "net/admin/answers.h"
@@ -80,6 +82,11 @@ class ReportRun {
 
   Task<Response> respond() {
     Status done = co_await write_all();
+    if (is_of_one_copy_)
+      warning_ = std::string(
+                     "this report comes from one copy because the other node did not respond. It may miss "
+                     "readings that only that node has") +
+                 (warning_.empty() ? "" : ". ") + warning_;
     std::erase_if(warning_, [](char c) { return std::string_view(",;\"\t\r\n").contains(c); });  // so it stays one cell
     if (done && !warning_.empty()) response_.body.append(kReportWarning).append(warning_) += '\n';
     if (done) co_return std::move(response_);
@@ -154,13 +161,29 @@ class ReportRun {
     co_return Status{};
   }
 
+  // Two data nodes have no quorum without each other. A level that the caller has named is never lowered.
+  bool may_use_one_copy(const Error& error) const {
+    const Replicas* const replicas = node_.coordinator(ShardId{0}).replicas();
+    return !is_of_one_copy_ && text("consistency").empty() && replicas != nullptr &&
+           (error.code == Errc::unavailable || error.code == Errc::timeout) &&
+           partner_of(*replicas->ring(), node_.info().host_id) != nullptr;
+  }
+
   Task<Status> read(ReportStatement statement, const TakeRow& take) {
     QueryOptions options{.consistency = report_level(text("consistency")), .page_size = kReportPageRows};
     for (const BytesView value : statement.values) options.values.push_back({BoundValue::Kind::bytes, value});
     std::optional<Bytes> state;
     do {
       options.paging_state = state;
-      CO_TRY(RowsResult page, co_await read_page(statement.text, options));
+      if (is_of_one_copy_) options.consistency = Consistency::one;
+      auto answer = co_await read_page(statement.text, options);
+      if (!answer && may_use_one_copy(answer.error())) {
+        options.consistency = Consistency::one;
+        auto of_one = co_await read_page(statement.text, options);
+        is_of_one_copy_ = of_one.has_value();
+        if (of_one) answer = std::move(of_one);
+      }
+      CO_TRY(RowsResult page, std::move(answer));
       ByteReader in(page.cells);
       std::vector<std::optional<BytesView>> row(page.metadata->columns.size());
       for (uint32_t i = 0; i < page.row_count; ++i) {
@@ -203,7 +226,7 @@ class ReportRun {
   RequestContext context_;
   TableRef table_;
   Response response_{.content_type = "text/csv; charset=utf-8"};
-  bool has_sent_ = false;
+  bool has_sent_ = false, is_of_one_copy_ = false;
   std::string warning_;
 };
 
@@ -239,7 +262,8 @@ void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, 
           .field("time_zone", field::string, "The zone of the period, the windows and the times. Default: `UTC`.")
           .field("series", field::object(kReportSeriesShape).list(),
                  "Only the series that have all `tags` of any one element. Default: all series.")
-          .field("consistency", field::string.one_of("one|local_quorum|quorum|all"), "Default: `quorum`.")
+          .field("consistency", field::string.one_of("one|local_quorum|quorum|all"),
+                 "Default: `quorum`, or `one` with a warning while one of two data nodes is down.")
           .strict()
           .example(R"({"keyspace": "plant", "table": "readings", "month": "2026-01", "time_zone": "Europe/Berlin"})")
           .succeeds_with({{200, "text/csv"}})

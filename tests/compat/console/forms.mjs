@@ -145,8 +145,7 @@ test("Nodes are invited with replicas of every row, and a dead one is removed on
     page.on("response", (response) => response.status() === 503 && unavailable.push(response.url()));
     await press(page, "Invite a node");
     await page.getByLabel("Number of new nodes").fill("2");
-    same(await page.getByLabel("Keep up to 3 replicas").isChecked(), false); // an unused invitation must change nothing
-    await page.getByLabel("Keep up to 3 replicas").check();
+    same(await page.getByLabel("Keep a copy of").isChecked(), true);
     await submit(page, "Create invitation");
     const flags = (await page.getByRole("dialog").locator("pre").first().textContent()).split(" ").slice(-4);
     await inspect(page, "invitation");

@@ -162,6 +162,7 @@ test("A report needs SELECT and a quorum, and only a role with MODIFY is offered
     same(await (await report()).text(), whole);
     for (const role of ["reader", "admin"]) same((await (await as(role, "schema?keyspace=k")).json()).tables[0].may_modify, role === "admin");
     await second.kill();
-    await until("the quorum is missed", async () => (await (await report()).json()).error.includes("--consistency one"));
+    await until("the quorum is missed", async () => (await (await report({ consistency: "quorum" })).json()).error.includes("--consistency one"));
+    same((await (await report()).text()).startsWith(`${whole}WARNING: this report comes from one copy`), true);
     same(await (await report({ consistency: "one" })).text(), whole);
   }));

@@ -11,7 +11,7 @@ import urllib.parse
 
 from answers import until
 from free_port import free_port
-from members import Ring, all_up
+from members import Ring, all_up, states
 from receivers import http, receiver
 from suite import Folder, Node, Skip, done, refused, ringlet, run_all, test
 
@@ -106,10 +106,17 @@ def raised_replication():
         fill(first, 1, range(1000))
         ring.members[2].kill()
         done(ringlet("cql", first.address, "-e", "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}"))
+        down = ring.members[2].address
+        until("the node is down", lambda: states(first)[down] == "down")
+        refused(first.ask("export", "k.t", "-"), down)
+        assert ringlet("cql", first.address, "-e", "COPY k.t TO STDOUT").code == 1
+        refused(first.ask("export", "k.t", "-", "--consistency", "quorum"), down)
+        refused(first.ask("repair", "k"), "incomplete")
+        ring.heal()
+        done(first.ask("repair", "k"))
+        ring.members[2].kill()
         rows, summary = exported(first)
-        assert rows < 1000 and "ringlet repair" in summary, summary
-        assert "may be missing" in done(ringlet("cql", first.address, "-e", "COPY k.t TO STDOUT")).err
-        refused(first.ask("export", "k.t", "-", "--consistency", "quorum"), "may be missing")
+        assert rows == 1000 and "WARNING" not in summary, summary
 
 
 @test

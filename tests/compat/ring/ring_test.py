@@ -13,6 +13,7 @@ import service_test  # noqa: F401
 import small_site_test  # noqa: F401
 import states_test  # noqa: F401
 import truth_test  # noqa: F401
+import two_boxes_test  # noqa: F401
 from cassandra import ConsistencyLevel
 from load import Load, Witness, ids
 from members import Member, Ring, all_up, own_copy, replicated, states, until

@@ -85,7 +85,7 @@ Result<std::string> SchemaPlanner::create_keyspace(const std::string& name) cons
         allowed.error().payload);
   return "CREATE KEYSPACE IF NOT EXISTS " + quote_if_needed(name) +
          " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
-         std::to_string(std::clamp<size_t>(data_nodes, 1, kReplicasMax)) + "}";
+         (follows_nodes ? "'auto'" : std::to_string(std::clamp<size_t>(data_nodes, 1, kReplicasMax))) + "}";
 }
 
 Result<std::string> SchemaPlanner::create_or_alter(const TableNeeds& needs) const {

@@ -50,6 +50,7 @@ struct SchemaPlanner {
   size_t memory_bytes;                              // of the node
   size_t data_nodes;                                // of the ring
   size_t tables_max = kCreatedTablesOfKeyspaceMax;  // in one keyspace
+  bool follows_nodes = false;                       // a new keyspace does
 
   // Errc::unauthorized, or Errc::invalid at a limit.
   Result<std::string> create_keyspace(const std::string& name) const;

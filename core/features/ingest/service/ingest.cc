@@ -15,6 +15,7 @@
 #include "core/query/write_admission.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
+#include "core/replication/rules/replication_change.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet::ingest {
@@ -471,8 +472,8 @@ SchemaPlanner Ingest::planner(const Writer& writer) const {
   const Replicas* const replicas = node_.coordinator(kHome).replicas();
   const auto holds_data = [](const RingNode& node) { return !node.tokens.empty(); };
   const auto nodes = replicas == nullptr ? 1 : std::ranges::count_if(replicas->ring()->nodes(), holds_data);
-  return {*node_.shards()[kHome].schema, writer.identity, node_.info().memory_bytes, static_cast<size_t>(nodes),
-          settings_.tables_max};
+  return {*node_.shards()[kHome].schema, writer.identity,      node_.info().memory_bytes,
+          static_cast<size_t>(nodes),    settings_.tables_max, node_.catalog().format() >= kReplicationNotesFormat};
 }
 
 Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer, InfluxOptions options) {

@@ -1,0 +1,103 @@
+"""A second box is a second copy: what a user of two boxes does and sees."""
+
+import json
+import urllib.error
+import urllib.parse
+import urllib.request
+
+from members import Member, Ring, all_up, states, until
+from safety_test import ONE_REPLICA, count, cql
+from suite import done, refused, ringlet, test
+
+SERIES = 40
+REPORT = ("plant.meter", "--from", "2020-01-01", "--to", "2020-01-03", "--aggregate", "count")
+
+
+def post(member: Member, path: str, body: str) -> tuple[int, bytes]:
+    try:
+        with urllib.request.urlopen(f"http://{member.address}:8080{path}", body.encode()) as response:
+            return response.status, response.read()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read()
+
+
+def write(member: Member, second: int, level: str = "one") -> int:
+    lines = "".join(f"meter,id=m{i} kwh={i} {1577880000 + second}\n" for i in range(SERIES))
+    return post(member, f"/write?db=plant&precision=s&consistency={level}", lines)[0]
+
+
+def replication(member: Member, keyspace: str) -> dict[str, str]:
+    select = f"SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = '{keyspace}'"
+    found: dict[str, str] = done(cql(member, select, "--json")).rows()[0]["replication"]
+    return found
+
+
+def factor(member: Member, keyspace: str) -> str:
+    return replication(member, keyspace)["replication_factor"]
+
+
+@test
+def either_survivor() -> None:
+    """either of two boxes stores readings, draws charts, and gives a report and a backup that say that they come from one copy"""
+    with Ring(1) as ring:
+        one, two, usb = ring.members[0], ring.member(), ring.path / "usb"
+        assert write(one, 0) == 204
+        assert not done(one.ask("invite")).err
+        ring.join(two, one)
+        until("both have joined", lambda: all_up(one, two))
+        assert replication(one, "plant") == {"class": "org.apache.cassandra.locator.SimpleStrategy", "replication_factor": "2"}
+        assert "one copy" not in done(one.ask("report", *REPORT)).out
+        done(one.ask("backup", "now", "--name", "whole", "--to", usb))
+        for turn, (survivor, lost) in enumerate(((one, two), (two, one)), 1):
+            lost.kill()
+            until("the loss is noticed", lambda: states(survivor)[lost.address] == "down")  # noqa: B023
+            assert write(survivor, turn) == 204
+            chart = urllib.parse.urlencode({"db": "plant", "q": "SELECT count(kwh) FROM meter"})
+            (result,) = json.loads(post(survivor, "/query", chart)[1])["results"]
+            assert result["series"][0]["values"][0][1] == SERIES * (turn + 1), result
+            report = done(survivor.ask("report", *REPORT))
+            assert "one copy" in report.err and "one copy" in report.out and f",{turn + 1}" * SERIES in report.out, report
+            refused(survivor.ask("report", *REPORT, "--consistency", "quorum"), "QUORUM")
+            assert write(survivor, turn, "quorum") >= 500
+            taken = done(survivor.ask("backup", "now", "--name", f"alone{turn}", "--to", usb))
+            assert "one copy" in taken.out + taken.err, taken
+            refused(survivor.ask("backup", "now", "--name", "whole", "--to", usb), "already exists")
+            ring.heal()
+            done(survivor.ask("repair"))
+
+        with Ring(1, first=3) as other:
+            (spare,) = other.members
+            refused(spare.ask("restore", "alone2", "--from", usb), "--incomplete")
+            done(spare.ask("restore", "alone2", "--from", usb, "--incomplete"))
+            assert count(spare, "plant.meter") == 3 * SERIES and factor(spare, "plant") == "1"
+            other.join(other.member(), spare)
+            until("the restored keyspace follows", lambda: factor(spare, "plant") == "2")
+
+
+@test
+def added_copies() -> None:
+    """invite names the keyspaces that would get no copy, one flag makes them follow the nodes, and a setup file keeps that"""
+    with Ring(2) as ring, Ring(1, first=4) as other:
+        one, two = ring.members
+        inserts = "".join(f"INSERT INTO shop.t (id) VALUES ({i});" for i in range(SERIES))
+        done(cql(one, f"CREATE KEYSPACE shop {ONE_REPLICA}; CREATE TABLE shop.t (id int PRIMARY KEY); {inserts}"))
+        assert write(one, 0) == 204
+        invited = done(one.ask("invite"))
+        assert len(invited.out.split()) == 1 and ": shop. " in invited.err and "--add-copies" in invited.err, invited
+        assert factor(one, "shop") == "1"
+        assert not done(one.ask("invite", "--add-copies")).err
+        assert count(two, "shop.t") == SERIES
+        done(one.ask("repair", "shop"))
+
+        setup = ring.path / "setup.toml"
+        setup.write_text(done(ringlet("setup", "export", "--host", one.address)).out)
+        (spare,) = other.members
+        done(ringlet("setup", "apply", setup, "--host", spare.address))
+        assert factor(spare, "shop") == "1"
+        assert done(ringlet("setup", "export", "--host", spare.address)).out == setup.read_text()
+        other.join(other.member(), spare)
+        until("the keyspaces of the setup follow", lambda: factor(spare, "shop") == factor(spare, "plant") == "2")
+
+        one.kill()
+        until("the loss is noticed", lambda: states(two)[one.address] == "down")
+        assert count(two, "shop.t") == SERIES
