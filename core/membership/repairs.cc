@@ -10,8 +10,8 @@
 #include "core/data/data_set.h"
 #include "core/data/token_range.h"
 #include "core/membership/former_replicas.h"
-#include "core/storage/gap.h"
 #include "core/replication/rules/replication_change.h"
+#include "core/storage/gap.h"
 
 namespace ringlet {
 namespace {

@@ -12,8 +12,8 @@
 #include "core/replication/page_merge.h"
 #include "core/replication/repair/copy_writes.h"
 #include "core/replication/rules/gap_sources.h"
-#include "core/storage/gap.h"
 #include "core/replication/stalled_nodes.h"
+#include "core/storage/gap.h"
 
 namespace ringlet {
 namespace {
@@ -346,15 +346,17 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   const bool one_more =
       command.traffic == Traffic::data && needs_one_more(replicas, *placement, nodes, level, command.table);
   const std::span<const NodeIndex> joining = one_more ? nodes.joining : std::span<const NodeIndex>();
+  std::optional<NodeIndex> excused;  // it has a gap, and the others give the right answer without it
   const auto new_quorum = [&] {
-    return (one_more ? Quorum::of_write : Quorum::of_read)(level, *placement, nodes, replicas.data_center());
+    Quorum quorum = (one_more ? Quorum::of_write : Quorum::of_read)(level, *placement, nodes, replicas.data_center());
+    if (excused) quorum.answered(*excused);
+    return quorum;
   };
   bool digests = true;
-  NodeSet late;  // with their repair
-  NodeSet unwritable;                // asked no more, where the others are enough
-  size_t outdated_rounds = 0;        // by the retention horizon
-  size_t slow_rounds = 0;            // each doubles the patience with repairs
-  std::optional<NodeIndex> excused;  // it has a gap, and the others give the right answer without it
+  NodeSet late;                // with their repair
+  NodeSet unwritable;          // asked no more, where the others are enough
+  size_t outdated_rounds = 0;  // by the retention horizon
+  size_t slow_rounds = 0;      // each doubles the patience with repairs
   for (size_t rounds = 0;
        rounds < kPeerReadRoundsMax + unwritable.count() + slow_rounds + outdated_rounds + excused.has_value();
        ++rounds) {
@@ -371,7 +373,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
           std::erase(owners, node);
           round->quorum.failed(node, Errc::io);
         }
-    if (excused && std::erase(owners, *excused) > 0) round->quorum.answered(*excused);
+    if (excused) std::erase(owners, *excused);
     for (const NodeIndex node : owners)
       round->last_resort[node.raw] = late[node.raw] || is_stalled(replicas.context(), placement->ring(), node);
     round->last_resort_after = Duration{kLastResortPatience.nanos << slow_rounds};

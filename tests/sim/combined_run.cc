@@ -7,8 +7,8 @@ namespace {
 
 // In the order of their steps and audits. Audits wait until a corrupt node has healed. Then comes the table, because it creates k.t.
 constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {
-    corruption_feature, table_feature,  rollup_feature,  uplink_feature,       url_uplink_feature,
-    backup_feature,     undo_feature,   meter_feature,   housekeeping_feature, devices_feature,
+    corruption_feature, table_feature,  rollup_feature,   uplink_feature,       url_uplink_feature,
+    backup_feature,     undo_feature,   meter_feature,    housekeeping_feature, devices_feature,
     source_feature,     alerts_feature, overview_feature, hung_disk_feature};
 
 constexpr int64_t kIdleSeconds[] = {0, 0, 1, 4, 15, 70, 200, 900};

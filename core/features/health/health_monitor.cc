@@ -27,8 +27,8 @@
 #include "core/query/trouble_log.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/snapshot/backups.h"
-#include "core/storage/sstable/stray_files.h"
 #include "core/storage/metadata/store_timer.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 namespace {

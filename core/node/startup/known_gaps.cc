@@ -53,8 +53,12 @@ uint32_t KnownGaps::count_replicas(const RingRef& ring, const TableId& table) co
   for (const auto& [name, keyspace] : schema->keyspaces) {
     if (found ? name != found->keyspace : table != paxos_table()->id) continue;
     const Placement placement(ring, keyspace->replication);
-    for (const Placement::Range& range : placement.ranges())
-      most = std::max(most, std::min<uint32_t>(range.owners + range.joining, placement.factors().total));
+    for (const Placement::Range& range : placement.ranges()) {
+      // A node that is receiving a range can fetch it again, whatever the factor.
+      const bool receives = std::ranges::count(placement.replicas_of(range).joining, *own) > 0;
+      const uint32_t nodes = range.owners + range.joining;
+      most = std::max(most, receives ? nodes : std::min(nodes, placement.factors().total));
+    }
   }
   return most;
 }
