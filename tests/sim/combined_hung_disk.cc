@@ -1,6 +1,7 @@
 // Disks of a ring hang, while clients of all nodes write and read one row in a keyspace of its own. Reads at QUORUM must never go back,
-// and one hung disk must fail no request. A short hang may also last into the round's other writes.
+// and one hung disk must delay no other node. A short hang may also last into the round's other writes.
 #include <algorithm>
+#include <optional>
 #include <string>
 
 #include "tests/sim/combined_features.h"
@@ -44,7 +45,7 @@ class HungDiskFeature final : public Feature {
     scene_.trace("the disk of node " + std::to_string(first) + (hangs_two ? " and another hang" : " hangs"));
     scene_.cluster.world(first).hang_disk(time);
     if (hangs_two) scene_.cluster.world((first + 2) % 3).hang_disk(Duration{time.nanos / 2});
-    must_serve_ = !hangs_two;
+    only_hung_ = hangs_two ? std::nullopt : std::optional(first);
     floor_ = 0;  // a power cut may have emptied periodic logs since the last hang
     const Duration pause{time.nanos / kHungRequests};
     TaskGroup clients;
@@ -96,8 +97,9 @@ class HungDiskFeature final : public Feature {
   Task<Result<QueryResult>> request(size_t machine, std::string text, Consistency level) {
     const Instant began = scene_.cluster.scheduler.now();
     auto answer = co_await scene_.cluster.query(machine, text, level);
-    if (must_serve_ && (!answer || scene_.cluster.scheduler.now() - began > seconds(1)))
-      scene_.violate("one hung disk slows no request at QUORUM",
+    // The hung node itself may have to store a retention horizon before it responds.
+    if (only_hung_ && machine != *only_hung_ && (!answer || scene_.cluster.scheduler.now() - began > seconds(1)))
+      scene_.violate("one hung disk slows no other node",
                      text + " through node " + std::to_string(machine) + (answer ? "" : ": " + answer.error().detail));
     co_return answer;
   }
@@ -105,7 +107,7 @@ class HungDiskFeature final : public Feature {
   Scene& scene_;
   int64_t written_ = 0;  // the last value, which is its timestamp too
   int64_t floor_ = 0;    // the newest value that was acknowledged at QUORUM or has been read
-  bool must_serve_ = false;
+  std::optional<size_t> only_hung_;
 };
 
 }  // namespace
