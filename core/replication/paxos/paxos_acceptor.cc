@@ -5,6 +5,7 @@
 
 #include "core/base/planted.h"
 #include "core/data/keys.h"
+#include "core/data/replication_map.h"
 #include "core/env/large_message.h"
 #include "core/replication/rules/placement.h"
 
@@ -74,7 +75,8 @@ size_t accepted_bytes(const Stored& stored) {
 bool relies_on_state(const Shard& shard, const paxos::Request& request) {
   if (request.kind >= paxos::Request::Kind::commit || PLANTED(acceptor_with_gap_promises)) return false;
   const TableRef table = shard.schema->table(request.proposal.update.table);
-  return !table || ReplicationFactors::of(shard.schema->keyspace(table->keyspace)->replication).total > 1;
+  return !table ||
+         ReplicationFactors::of(stable_replication(shard.schema->keyspace(table->keyspace)->replication)).total > 1;
 }
 
 enum class Effect : uint8_t { rejected, already_stored, changed };
