@@ -738,6 +738,7 @@ export interface PostInvitations {
   hours?: number;
   replaces?: string;
   accept_data_loss?: boolean;
+  add_copies?: boolean;
 }
 
 export interface PostRingLock {
