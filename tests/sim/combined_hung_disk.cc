@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tests/sim/combined_features.h"
+#include "tests/sim/corruption.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
 
@@ -39,13 +40,17 @@ class HungDiskFeature final : public Feature {
     co_await scene_.heal();
     co_await scene_.execute("SELECT v FROM cards.t WHERE k = 0");
     co_await scene_.sleep(seconds(2));  // a node that has just started is known to be up
+    // A node that is healing counts toward no quorum, so beside it a quorum needs the hung one.
+    bool is_any_healing = false;
+    for (size_t machine = 0; machine < 3; ++machine)
+      is_any_healing |= !co_await scene_.cluster.ask(machine, check_healed);
     const size_t first = scene_.below(3), well = (first + 1) % 3;
     const Duration time = millis(kHangMillis[scene_.below(std::size(kHangMillis))]);
     const Instant end = scene_.cluster.scheduler.now() + time;
     scene_.trace("the disk of node " + std::to_string(first) + (hangs_two ? " and another hang" : " hangs"));
     scene_.cluster.world(first).hang_disk(time);
     if (hangs_two) scene_.cluster.world((first + 2) % 3).hang_disk(Duration{time.nanos / 2});
-    only_hung_ = hangs_two ? std::nullopt : std::optional(first);
+    only_hung_ = hangs_two || is_any_healing ? std::nullopt : std::optional(first);
     floor_ = 0;  // a power cut may have emptied periodic logs since the last hang
     const Duration pause{time.nanos / kHungRequests};
     TaskGroup clients;
