@@ -14,7 +14,7 @@ namespace {
 
 bool names_what_and_where(const Error& error) {
   for (const char* place : {"commitlog", "sstables", "metadata.db", "schema.log", "snapshots", "backups", "quarantine",
-                            "LOCK", "FORMAT", "hints", "certs", "the data directory"})
+                            "LOCK", "FORMAT", "hints", "certs", "set-aside", "the data directory"})
     if (error.detail.find(place) != std::string::npos) return true;
   return false;
 }

@@ -76,9 +76,10 @@ def converted_files(folder, _):
 
     with Node(folder, "data", "--incremental-backups", "off") as node:
         before = linked_names()
+        later = {path.read_bytes()[-16] for path in node.data.rglob("*.sst")} - {2}  # 2 is the version of 49c4b78
         node.start().stop()
         assert linked_names() == before and max(map(len, before)) > 1
-        assert {path.read_bytes()[-16] for path in node.data.rglob("*.sst")} == {3, 4}  # 4 marks the file with the large row
+        assert {path.read_bytes()[-16] for path in node.data.rglob("*.sst")} == {3, 4} | later  # 4 marks the file with the large row
 
 
 @for_each_release("stopped")
