@@ -9,8 +9,11 @@
 namespace ringlet::sim {
 namespace {
 
-void in_pair(const std::function<Task<void>(StatementScene&)>& play, uint64_t seed = 1) {
-  run_cluster(seed, {.machines = 4, .factor = 2}, [&play](SimCluster& cluster) -> Task<void> {
+void in_pair(const std::function<Task<void>(StatementScene&)>& play, uint64_t seed = 1,
+             FormatVersion format = kNewestFormat) {
+  run_cluster(seed, {.machines = 4, .factor = 2}, [&play, format](SimCluster& cluster) -> Task<void> {
+    for (size_t machine = 0; machine < cluster.size(); ++machine)
+      cluster.node(machine).options().versions.supported = format;
     co_await found_pair(cluster, {table_of(1, "t", native_type(TypeKind::int_))});
     StatementScene scene{cluster};
     co_await play(scene);
@@ -310,7 +313,7 @@ TEST_CASE("sim: when the cable between the data nodes is cut, exactly one of the
 }
 
 TEST_CASE("sim: a data node takes over only with all rows of a keyspace whose replication was raised") {
-  in_pair([](StatementScene& scene) -> Task<void> {
+  const auto play = [](StatementScene& scene) -> Task<void> {
     const std::string replication =
         " KEYSPACE one WITH replication = {'class': 'SimpleStrategy', 'replication_factor': ";
     co_await scene.run(0, "CREATE" + replication + "1}");
@@ -320,7 +323,8 @@ TEST_CASE("sim: a data node takes over only with all rows of a keyspace whose re
     co_await scene.run(0, "ALTER" + replication + "2}");
     co_await lose_partner(scene, 1);
     co_await expect_unavailable(scene, 0, "SELECT count(*) FROM one.t");
-  });
+  };
+  for (const FormatVersion format : {kRepairFillsFormat, kNewestFormat}) in_pair(play, 1, format);
 }
 
 TEST_CASE("sim: QUORUM stays available while a stale node is replaced") {
