@@ -15,6 +15,7 @@
 #include "cli/client/transfer_level.h"
 #include "core/base/formula_text.h"
 #include "core/base/utf8.h"
+#include "core/storage/gap.h"
 #include "net/client/interrupt.h"
 
 namespace ringlet::cli {
@@ -124,7 +125,7 @@ void append_row(const CqlRows& rows, const std::vector<std::optional<Bytes>>& ro
 }
 
 Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement, const ExportOptions& options,
-                                Progress& progress) {
+                                Progress& progress, bool& has_met_gap) {
   TransferLevel level(options.consistency);
   CqlOptions query;
   query.page_size = kPageRows;
@@ -133,7 +134,9 @@ Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement,
   Bytes text;
   for (bool first = true; first || query.paging_state; first = false) {
     if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
-    TRY(CqlRows rows, rows_of(level.run(query, [&](const CqlOptions& at) { return client.query(statement, at); })));
+    Result<CqlAnswer> answer = level.run(query, [&](const CqlOptions& at) { return client.query(statement, at); });
+    has_met_gap |= answer && std::ranges::count(answer->warnings, kGapWarning) > 0;
+    TRY(CqlRows rows, rows_of(std::move(answer)));
     if (first) TRY_STATUS(files.begin(rows.columns));
     for (const auto& row : rows.rows) {
       if (files.is_full()) TRY_STATUS(files.begin(rows.columns));
@@ -171,12 +174,17 @@ Result<ExportSummary> copy_table(const ExportOptions& options, Progress& progres
       "SELECT " + (options.columns.empty() ? "*" : options.columns) + " FROM " + table->cql() + where;
   TRY(const CqlPrepared prepared, client.prepare(statement));  // a table that is not there leaves no file
   std::string unrepaired = read_gap_of(client, table->keyspace);
-  TRY(ExportSummary summary, copy_rows(client, statement, options, progress));
+  bool has_met_gap = false;
+  TRY(ExportSummary summary, copy_rows(client, statement, options, progress, has_met_gap));
   if (const std::string down = summary.may_lack.empty() ? "" : read_gap_of(client, table->keyspace, true);
       !down.empty())
     summary.may_lack = down + ", because no quorum of replicas was up";
   if (unrepaired.empty()) unrepaired = read_gap_of(client, table->keyspace);
   if (!unrepaired.empty()) summary.may_lack += (summary.may_lack.empty() ? "" : "; and ") + unrepaired;
+  if (has_met_gap)
+    summary.may_lack += std::string(summary.may_lack.empty() ? "" : "; and ") +
+                        "rows that corruption has cost the only replica that was reachable. It may also have rows that "
+                        "were deleted, so export again when the other nodes are back";
   return summary;
 }
 

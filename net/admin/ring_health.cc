@@ -6,6 +6,7 @@
 #include "core/base/json.h"
 #include "core/membership/last_copies.h"
 #include "core/membership/ring_keeper.h"
+#include "core/node/upkeep/healer.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
 #include "net/admin/json_body.h"
@@ -27,6 +28,8 @@ bool impairs_replicas(const Finding& finding) {
          (finding.stops_writes || std::ranges::count(kCodes, finding.code) > 0);
 }
 
+bool is_healing(const Node& node) { return !node.service<Healer>().progress().gaps.empty(); }
+
 // Among findings of one level, those about the node itself come first, because every node has those about the ring.
 Json worst_finding(const Node& node, const HealthMonitor& monitor) {
   std::vector<Finding> findings = monitor.latest().findings;
@@ -36,6 +39,7 @@ Json worst_finding(const Node& node, const HealthMonitor& monitor) {
                         .title = "The disk is not responding.",
                         .todo = "Check the disk or memory card."});
   Json json = {{"finding", nullptr}, {"impaired", std::ranges::any_of(findings, impairs_replicas)}};
+  json["healing"] = is_healing(node);
   const auto worst =
       std::ranges::max_element(findings, {}, [](const Finding& one) { return std::pair(one.level, one.is_local); });
   if (worst != findings.end())
@@ -68,6 +72,7 @@ Task<void> ask_for_finding(Node& node, NodeId peer, Json& entry) {
     co_return;
   }
   entry["impaired"] = is_set(body, "impaired");
+  entry["healing"] = is_set(body, "healing");
   const Json& finding = member_of(body, "finding");
   if (!finding.is_object()) co_return;
   for (const char* name : {"level", "code", "title", "todo"})
@@ -79,11 +84,8 @@ Task<Response> show_ring_health(Node& node, const HealthMonitor& monitor) {
   const RingRef ring = node.ring_keeper().ring();
   const NodeInfo& info = node.info();
   const auto describe = [&info](const NodeId& id, const std::string& address) {
-    return Json{{"address", address},
-                {"host_id", to_string(id)},
-                {"self", id == info.host_id},
-                {"finding", nullptr},
-                {"impaired", false}};
+    return Json{{"address", address}, {"host_id", to_string(id)}, {"self", id == info.host_id},
+                {"finding", nullptr}, {"impaired", false},        {"healing", false}};
   };
   Json own = describe(info.host_id, info.address);
   own.update(worst_finding(node, monitor));
@@ -112,17 +114,41 @@ Task<Response> show_ring_health(Node& node, const HealthMonitor& monitor) {
 
 }  // namespace
 
+Task<Status> check_no_node_is_healing(Node& node) {
+  const RingRef ring = node.ring_keeper().ring();
+  if (!ring) co_return Status{};
+  const RingState state = node.ring_keeper().state_of(ring, {});
+  std::vector<Json> entries(ring->nodes().size(), Json::object());
+  TaskGroup asking;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (ring->nodes()[i].id == node.info().host_id)
+      entries[i]["healing"] = is_healing(node);
+    else if (!state.down[i] && node.catalog().format() != kFirstFormat)
+      asking.spawn(ask_for_finding(node, ring->nodes()[i].id, entries[i]));
+  }
+  co_await asking.join();
+  for (size_t i = 0; i < entries.size(); ++i)
+    if (is_set(entries[i], "healing"))
+      co_return fail(Errc::invalid,
+                     "node " + ring->nodes()[i].address +
+                         " is recovering from corruption, and a node that is down may have the only other copy of some "
+                         "rows; `ringlet status` there names the tables. Start that node if you can, or wait until the "
+                         "finding has cleared. To continue without those rows, add --accept-data-loss");
+  co_return Status{};
+}
+
 void add_ring_health_requests(Routes& routes, Routes& for_peers, Reporter& reporter, const HealthMonitor& monitor) {
   Node& node = reporter.node();
   for_peers.add(RouteSpec("GET", kWorstFindingPath, Need::login, "Reports the node's worst finding.")
-                    .returns("`finding` and `impaired`."),
+                    .returns("`finding`, `impaired` and `healing`."),
                 [&reporter, &monitor](const Request&) { return show_worst_finding(reporter, monitor); });
   routes.add(
       RouteSpec("GET", "/api/v1/ring/health", Need::login,
                 "Asks every node of the ring for its worst finding, and waits for at most a second.")
           .exposed_for(Exposure::monitoring)
           .returns("`nodes`, each with `address`, `host_id`, `self`, `impaired` (its replicas may lack rows or take no "
-                   "writes) and `finding`, which is null or has `level`, `code`, `title`, `todo` and `local`. A node "
+                   "writes), `healing` and `finding`, which is null or has `level`, `code`, `title`, `todo` and "
+                   "`local`. A node "
                    "that could not be asked has the reason in `unknown`. `endangered_tables` have rows that an "
                    "impaired node leaves with one sound replica or none."),
       [&node, &monitor](const Request&) { return show_ring_health(node, monitor); });

@@ -13,4 +13,7 @@ namespace ringlet::http {
 // `for_peers` are the routes of relay.h.
 void add_ring_health_requests(Routes& routes, Routes& for_peers, Reporter& reporter, const HealthMonitor& monitor);
 
+// Before a node that is down is removed or replaced. Errc::invalid if one that responds may still need its rows (core/storage/gap.h).
+Task<Status> check_no_node_is_healing(Node& node);
+
 }  // namespace ringlet::http

@@ -25,6 +25,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
 #include "net/admin/json_body.h"
+#include "net/admin/ring_health.h"
 #include "net/admin/version_report.h"
 
 namespace ringlet::http {
@@ -195,6 +196,8 @@ Task<Response> invite(const Call& call, Node& node) {
     if (const Status safe = co_await node.ring_keeper().check_replacement_is_lossless(replaced, unrepaired_of(node));
         !safe)
       co_return refuse(safe.error());
+  if (!replaced.empty() && !accepts)
+    if (const Status whole = co_await check_no_node_is_healing(node); !whole) co_return refuse(whole.error());
   if (!replaced.empty() && accepts)
     if (const Status given_up = co_await node.ring_keeper().accept_loss_of(replaced); !given_up)
       co_return refuse(given_up.error());
@@ -219,6 +222,8 @@ Task<Response> let_go(const Call& call, Node& node) {
   if (!accepts && !node.is_alone())
     if (const Status sent = co_await node.service<Uplinks>().check_can_leave(is_self ? "" : leaves); !sent)
       co_return refuse(sent.error());
+  if (!accepts && !is_self)
+    if (const Status whole = co_await check_no_node_is_healing(node); !whole) co_return refuse(whole.error());
   Result<std::string> warning;
   if (auto* const hub = node.find_service<fleet::Hub>();
       hub != nullptr && is_self && !is_set(call.body, "strand_sites"))

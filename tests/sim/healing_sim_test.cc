@@ -495,6 +495,29 @@ TEST_SUITE("healing_sim") {
     });
   }
 
+  TEST_CASE("sim: a ring gives up corrupt telemetry without an operator") {
+    run_cluster(1, {.services = true}, [](SimCluster& cluster) -> Task<void> {
+      for (size_t machine = 0; machine < cluster.size(); ++machine)
+        cluster.node(machine).enable_services().telemetry = true;
+      co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
+      for (const size_t machine : {kB, kC}) co_await cluster.join(machine);
+      co_await settle(cluster, cluster.size());
+      Flash f{{cluster}};
+      co_await f.pass(seconds(60));
+      const TableRef readings = cluster.node(kA).node().catalog().schema()->table("telemetry", "readings");
+      size_t corrupted = 0;
+      for (const size_t machine : {kA, kB, kC}) {
+        require_ok(co_await cluster.node(machine).flush(*readings));
+        corrupted += flip_sstable_bit(f.disk(machine), f.dice, readings->id) ? 1 : 0;
+        co_await f.find_rot(machine);
+        co_await f.wait_until_healed(machine);
+        co_await f.pass(seconds(1));
+        CHECK_EQ(co_await f.findings(machine), "");
+      }
+      CHECK_GT(corrupted, 0);
+    });
+  }
+
   TEST_CASE("sim: increments that follow a scrub add to those that it lost") {
     with_flash({}, [](Flash& f) -> Task<void> {
       co_await f.run(kA, "CREATE TABLE k.c (k int PRIMARY KEY, n counter)");

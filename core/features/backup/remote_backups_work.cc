@@ -261,7 +261,8 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));
   if (head.corrupt_files > 0)
     outcome.error += (outcome.error.empty() ? "" : "; ") + std::string("the nodes have ") +
-                     counted(head.corrupt_files, "corrupt file") + ", which `ringlet scrub` repairs";
+                     counted(head.corrupt_files, "corrupt file") +
+                     ", so rows may be missing. `ringlet status` on each node says what to do";
   if (is_of_one_copy) {
     const std::string text = "the backup " + head.name + " was written, but it comes from one copy (" +
                              std::exchange(outcome.error, {}) +

@@ -155,10 +155,10 @@ Found healing(Facts facts) {
       "It may lack rows of " + names +
           ", and is fetching them from its peers. Until then, reads of those rows use the other replicas." +
           (is_stuck ? " Its last attempt failed: " + facts.healing_problem + "." : ""),
-      is_stuck
-          ? "Start the nodes that are down, or remove one that is gone for good with `ringlet decommission ADDRESS`. "
-            "This node keeps trying, and the finding clears by itself."
-          : "This finding clears by itself. If it returns, replace the memory card or disk.");
+      is_stuck ? "Start the nodes that are down, or remove one that is gone for good with `ringlet decommission "
+                 "ADDRESS --accept-data-loss`. "
+                 "This node keeps trying, and the finding clears by itself."
+               : "This finding clears by itself. If it returns, replace the memory card or disk.");
 }
 
 Found log_holes(Facts facts) {

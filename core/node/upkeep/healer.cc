@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "core/base/ring_limits.h"
+#include "core/data/own_telemetry.h"
 #include "core/env/run_on.h"
 #include "core/membership/repairs.h"
 #include "core/replication/repair/gap_fill.h"
@@ -24,6 +25,12 @@ constexpr FormatVersion kArrivalsFormat{5};
 // its own round has ended, and every round that this one overtook.
 Duration settling_time(const TableId& table) {
   return seconds(table == paxos_table()->id ? 2 * kPeerSecondsMax : kPeerSecondsMax);
+}
+
+// A node's own telemetry has no other copy, but is not worth a visit either, so a ring gives up what it cannot read of it.
+bool is_expendable(const Catalog& catalog, const TableId& id) {
+  const TableRef table = catalog.schema()->table(id);
+  return table && is_telemetry_table(*table);
 }
 
 std::string describe(TokenSpan tokens) {
@@ -150,7 +157,8 @@ Task<bool> Healer::verify_and_heal(std::vector<TableRef> tables) {
       has_found |= !report.damage.empty();
       co_return Status{};
     };
-    if (!task().is_stopping() && co_await parts_.gaps.has_other_replicas(table->id))
+    if (task().is_stopping() || parts_.coordinator.replicas() == nullptr) break;
+    if (is_telemetry_table(*table) || co_await parts_.gaps.has_other_replicas(table->id))
       std::ignore = co_await parts_.shards.run_on_all(verify);
   }
   co_return has_found&& co_await wait_until_healed(std::move(tables));
@@ -187,7 +195,8 @@ Task<std::set<TableId>> Healer::tables_to_scrub() {
   co_await parts_.shards.visit_all(ask);
   std::set<TableId> replicated;
   for (const TableId& table : damaged)
-    if (co_await parts_.gaps.has_other_replicas(table)) replicated.insert(table);
+    if (is_expendable(parts_.catalog, table) || co_await parts_.gaps.has_other_replicas(table))
+      replicated.insert(table);
   co_return replicated;
 }
 
@@ -198,9 +207,20 @@ Task<Status> Healer::scrub(TableId table) {
     report.add(std::move(more));
     co_return Status{};
   };
+  std::set<FileId> corrupt;
+  auto list = [&](Shard& shard) -> Task<void> {
+    corrupt.merge(shard.engine.damaged_files(table));
+    co_return;
+  };
+  co_await parts_.shards.visit_all(list);
   Status done = co_await parts_.foreign_files.scrub(table, report);
   if (done) done = co_await parts_.shards.run_on_all(salvage);
-  co_await parts_.damage.add_scrub(table, report.damage);
+  if (is_expendable(parts_.catalog, table) && !co_await parts_.gaps.has_other_replicas(table)) {
+    const auto rename = [&] { return mark_as_healed(parts_.env.disk, table, corrupt); };
+    std::ignore = co_await run_on(parts_.env.background, rename);
+  } else {
+    co_await parts_.damage.add_scrub(table, report.damage);
+  }
   parts_.damage.look_soon();
   co_return done;
 }

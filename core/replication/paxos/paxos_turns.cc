@@ -139,7 +139,9 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
     if (may_agree_later) ++round->refused;
     if (answer) round->highest = std::max(round->highest, answer->acceptor.promised);
     if (!answer && round->problem.empty()) round->problem = answer.error().detail;
-    round->quorum.failed(from, code);
+    const bool cannot_vouch =
+        !answer && answer.error().payload.get<CannotVouch>() != nullptr;  // it did respond in time
+    round->quorum.failed(from, cannot_vouch ? Errc::busy : code);
     round->has_failure = true;
   }
   if (round->has_failure || round->quorum.verdict() != Quorum::Verdict::wait) round->told.notify_all();

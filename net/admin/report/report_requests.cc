@@ -18,6 +18,7 @@
 #include "core/replication/replicas.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/series/field_value.h"
+#include "core/storage/gap.h"
 #include "core/storage/log/commit_log.h"
 #include "net/admin/answers.h"
 #include "net/admin/influxql/value_text.h"
@@ -210,7 +211,8 @@ class ReportRun {
     pace_.charge(began, clock.now());
     // CQL's other warnings are about speed.
     for (const std::string& warning : result.warnings)
-      if (warning.contains("time_weighted_avg()")) warning_ = warning;
+      if ((warning.contains("time_weighted_avg()") || warning == kGapWarning) && !warning_.contains(warning))
+        warning_ += (warning_.empty() ? "" : ". ") + warning;
     const TableRef current = node_.catalog().schema()->table(table_->keyspace, table_->name);
     if (!current || current->id != table_->id)
       co_return fail(Errc::schema_conflict, "the table was replaced while it was read: run the report again");

@@ -101,3 +101,35 @@ def added_copies() -> None:
         one.kill()
         until("the loss is noticed", lambda: states(two)[one.address] == "down")
         assert count(two, "shop.t") == SERIES
+
+
+@test
+def corrupt_survivor() -> None:
+    """a survivor with a corrupt log says so in exports and reports, and its partner is removed only with consent"""
+    with Ring(1) as ring:
+        one, two = ring.members[0], ring.member()
+        assert write(one, 0) == 204
+        ring.join(two, one)
+        until("both have joined", lambda: all_up(one, two))
+        assert write(one, 1, "all") == 204
+        two.kill()
+        one.kill()
+        for segment in (one.data / "commitlog").iterdir():
+            segment.unlink()
+        one.start()
+        until("the loss is noticed", lambda: states(one)[two.address] == "down")
+        assert write(one, 2) == 204
+        exported = done(ringlet("export", "plant.meter", ring.path / "rows.csv", "--host", one.address, "--consistency", "ONE"))
+        assert "rows that corruption has cost" in exported.out, exported
+        for level in ((), ("--consistency", "one")):
+            report = done(one.ask("report", *REPORT, *level))
+            assert "No intact replica" in report.err and "No intact replica" in report.out, report
+        refused(one.ask("decommission", two.address), "is recovering from corruption")
+        refused(one.ask("invite", "--replace", two.address), "--accept-data-loss")
+        two.start()
+        until("the survivor has healed", lambda: "recovering from corruption" not in one.ask("status").out)
+        until("both are up", lambda: all_up(one, two))
+        two.kill()
+        until("the loss is noticed", lambda: states(one)[two.address] == "down")
+        report = done(one.ask("report", *REPORT))
+        assert "No intact replica" not in report.out and ",3" * SERIES in report.out, report
