@@ -6,6 +6,7 @@
 #include "core/catalog/catalog.h"
 #include "core/features/retention/retention.h"
 #include "core/features/retention/retention_hold.h"
+#include "tests/sim/corruption.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"
 
@@ -243,6 +244,15 @@ Task<void> Scene::insist(std::string what, Work work) {
     const Status done = co_await ask(work);
     if (done) co_return;
     trace(what + " failed: " + done.error().detail);
+    // A node that is healing counts toward no quorum, and needs its peers, so their power returns.
+    for (size_t m = 0; tries == kTriesMax / 2 && m < cluster.size(); ++m) {
+      if (!has_power(m) || co_await cluster.ask(m, check_healed)) continue;
+      for (Machine& machine : machines_) machine.back_at = 0;
+      for (const Instant end = cluster.scheduler.now() + kPatience; cluster.scheduler.now() < end;) {
+        co_await sleep(kRetryAfter);
+        if (has_power(m) && co_await cluster.ask(m, check_healed)) break;
+      }
+    }
     if (tries == kTriesMax) violate("a valid request succeeds", what + ": " + done.error().detail);
     co_await sleep(kRetryAfter);
   }

@@ -214,8 +214,11 @@ Task<void> live_through_corruption(SimCluster& cluster, uint64_t seed) {
   co_await clients.judge_all();
   for (const size_t machine : storm.members) {
     require_ok(co_await cluster.ask(machine, check_healed));
+    // The registers have tiny timestamps, so a failed write that only this node has looks as old as a purged deletion.
+    const TableId registers = clients.tables().front().id;
     for (const DataLoss& loss : cluster.node(machine).node().known_damage().losses())
-      storm.wrong("machine " + std::to_string(machine) + " reports a loss: " + loss.what);
+      if (loss.table != registers || !loss.what.contains("deleted rows may be back"))
+        storm.wrong("machine " + std::to_string(machine) + " reports a loss: " + loss.what);
   }
 }
 
