@@ -13,12 +13,19 @@ namespace {
 void origin_fields(Fields& f, SnapshotOrigin& origin) {
   Bytes ring;
   if (ByteWriter out(ring); origin.ring) origin.ring->encode(out);
-  f.version(1);
+  const uint8_t version = f.version(origin.with_gaps.empty() ? 1 : 2, 1, 2);
   f(origin.node, ring, origin.replications);
+  if (version == 2) f(origin.with_gaps);
   if (!f.is_reading() || ring.empty()) return;
   origin.ring = Ring::decode(ring).value_or(nullptr);
   f.require(origin.ring != nullptr);
 }
+
+// The parts that were taken while these tables had a gap.
+struct HealingParts {
+  std::set<std::string> tables;
+  std::set<NodeId> nodes;
+};
 
 uint64_t ring_version_of(const SnapshotOrigin& origin) { return origin.ring ? origin.ring->version().raw : 0; }
 
@@ -46,7 +53,8 @@ SnapshotGaps gaps_of(std::span<const SnapshotSummary> parts, const TableScope& s
   std::vector<SnapshotOrigin> origins;
   std::set<NodeId> nodes;
   std::map<std::string, std::set<std::string>>
-      wanted;  // by keyspace. A node whose part lacks a table had no rows of it
+      wanted;                                   // by keyspace. A node whose part lacks a table had no rows of it
+  std::map<std::string, HealingParts> healing;  // by keyspace
   for (const SnapshotSummary& part : parts) {
     if (!part.damage.empty()) continue;
     auto origin = decode_origin(part.origin);
@@ -55,8 +63,13 @@ SnapshotGaps gaps_of(std::span<const SnapshotSummary> parts, const TableScope& s
           .doubts = {
               "this copy has the format of an earlier release, which records no token ranges: if it comes from a ring, "
               "check that no node's part is missing"}};
-    for (const SnapshotTable& table : part.tables)
-      if (needs_coverage(table, scope)) wanted[table.keyspace].insert(table.table);
+    for (const SnapshotTable& table : part.tables) {
+      if (!needs_coverage(table, scope)) continue;
+      wanted[table.keyspace].insert(table.table);
+      if (!origin->with_gaps.contains(table.id)) continue;
+      healing[table.keyspace].tables.insert(table.table);
+      healing[table.keyspace].nodes.insert(origin->node);
+    }
     nodes.insert(origin->node);
     origins.push_back(*std::move(origin));
   }
@@ -81,6 +94,12 @@ SnapshotGaps gaps_of(std::span<const SnapshotSummary> parts, const TableScope& s
     };
     const std::string names = some_tables(keyspace, tables);
     if (!check(oldest, names)) check(continued, names + " since the snapshot");
+    const HealingParts& corrupt = healing[keyspace];
+    std::set<NodeId> sound;
+    std::ranges::set_difference(nodes, corrupt.nodes, std::inserter(sound, sound.end()));
+    if (!corrupt.nodes.empty() && (!oldest || !coverage_of(oldest, replications, sound).is_complete()))
+      gaps.missing.push_back("the rows of " + some_tables(keyspace, corrupt.tables) +
+                             " that a node had lost to corruption and not yet fetched from its peers");
   }
   return gaps;
 }

@@ -1,19 +1,23 @@
 // What a set of nodes' parts lacks of a snapshot. Each part records its origin, so any one of them tells which others there should be. Pure.
 //
 // An origin, version 1, from format version 4 on: u8 version, 16 bytes node, sized Ring::encode() (empty: the node was alone), and the
-// replications by keyspace, as core/base/fields.h encodes containers.
+// replications by keyspace, as core/base/fields.h encodes containers. Version 2, from format version 5 on and only where it is needed, adds
+// the IDs of the tables with a gap (core/storage/gap.h). Before that, such a part has a node ID of zeros, so that it covers nothing.
 #pragma once
+
+#include <set>
 
 #include "core/snapshot/snapshots.h"
 
 namespace ringlet {
 
-inline constexpr FormatVersion kOriginFormat{4};
+inline constexpr FormatVersion kOriginFormat{4}, kOriginGapsFormat{5};
 
 struct SnapshotOrigin {
   NodeId node;
   RingRef ring;               // null: the node had all tokens
   Replications replications;  // of each keyspace: the current one, and earlier ones that were not repaired yet
+  std::set<TableId> with_gaps = {};
 };
 Bytes encode_origin(const SnapshotOrigin& origin);
 Result<SnapshotOrigin> decode_origin(BytesView bytes);

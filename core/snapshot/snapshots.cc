@@ -299,6 +299,23 @@ Task<void> Snapshots::record_origin(SnapshotManifest& manifest) {
     origin.replications[name] = std::move(unrepaired[name]);
     origin.replications[name].push_back(keyspace->replication);
   }
+  const Engine& engine = parts_.shards[ShardId{0}].engine;
+  for (const auto& [name, keyspace] : manifest.schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (engine.has_gap(table->id)) origin.with_gaps.insert(table->id);
+  // A gap may have closed since the files were listed. They are marked as damaged then, although no shard has a corrupt one.
+  std::set<TableId> corrupt;
+  auto ask = [&corrupt](Shard& shard) -> Task<void> {
+    for (const auto& [table, files] : shard.engine.damaged_files()) corrupt.insert(table);
+    co_return;
+  };
+  if (std::ranges::any_of(manifest.files, &SnapshotFile::damaged)) co_await parts_.shards.visit_all(ask);
+  for (const SnapshotFile& file : manifest.files)
+    if (file.damaged && !corrupt.contains(file.table)) origin.with_gaps.insert(file.table);
+  if (!origin.with_gaps.empty() && parts_.catalog.format() < kOriginGapsFormat) {
+    origin.with_gaps.clear();
+    origin.node = {};
+  }
   manifest.origin = encode_origin(origin);
 }
 

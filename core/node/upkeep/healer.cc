@@ -133,9 +133,9 @@ Healer::Progress Healer::progress() const {
 }
 
 Task<bool> Healer::wait_until_healed(std::vector<TableRef> tables) {
-  constexpr Duration kTimeout = seconds(45), kPollInterval = millis(250);
+  constexpr Duration kTimeout = seconds(45), kGiveUpAfter = seconds(5), kPollInterval = millis(250);
   if (parts_.coordinator.replicas() == nullptr) co_return true;
-  const Instant end = parts_.env.clock.now() + kTimeout;
+  const Instant end = parts_.env.clock.now() + kTimeout, stuck_at = parts_.env.clock.now() + kGiveUpAfter;
   for (bool is_first = true; parts_.env.clock.now() < end && !task().is_stopping(); is_first = false) {
     const std::set<TableId> corrupt = co_await tables_to_scrub();
     const auto is_pending = [&](const TableRef& table) {
@@ -143,6 +143,7 @@ Task<bool> Healer::wait_until_healed(std::vector<TableRef> tables) {
     };
     if (std::ranges::none_of(tables, is_pending)) co_return true;
     if (is_first) task().wake();
+    if (!problem_.empty() && parts_.env.clock.now() >= stuck_at) break;  // usually a peer is down
     co_await Executor::current()->sleep_until(parts_.env.clock.now() + kPollInterval);
   }
   co_return false;

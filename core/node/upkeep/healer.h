@@ -39,7 +39,8 @@ class Healer final : public PeriodicService {
   };
   Progress progress() const;
 
-  // For snapshots and backups. Returns true when those of the tables that have other replicas are whole, and false after 45 seconds.
+  // For snapshots and backups. Returns true when those of the tables that have other replicas are whole, and false once an attempt
+  // has failed, or after 45 seconds.
   Task<bool> wait_until_healed(std::vector<TableRef> tables);
   // For a backup that has met corruption in its snapshot. Looks for the corrupt files, and returns true if there were any and all is whole now.
   Task<bool> verify_and_heal(std::vector<TableRef> tables);

@@ -124,6 +124,9 @@ def corrupt_survivor() -> None:
         for level in ((), ("--consistency", "one")):
             report = done(one.ask("report", *REPORT, *level))
             assert "No intact replica" in report.err and "No intact replica" in report.out, report
+        one.ask("snapshot", "add", "--name", "part")
+        part = one.data / "snapshots" / "part"
+        refused(ringlet("lake", "export", part, "--out", ring.path / "lake"), "lost to corruption")
         refused(one.ask("decommission", two.address), "is recovering from corruption")
         refused(one.ask("invite", "--replace", two.address), "--accept-data-loss")
         two.start()

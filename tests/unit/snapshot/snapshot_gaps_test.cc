@@ -53,10 +53,25 @@ TEST_SUITE("snapshot gaps") {
     CHECK(check_may_replace("s", {.replace = true}, gaps));
   }
 
+  TEST_CASE("a part that was taken with a gap lacks rows, unless the other parts make up for it") {
+    for (const std::string_view nodes : {"abcd", "ac"}) {
+      std::vector<SnapshotSummary> parts = parts_on(nodes, "2");
+      SnapshotOrigin origin = decode_origin(parts.front().origin).value();
+      origin.with_gaps.insert(parts.front().tables.front().id);
+      parts.front().origin = encode_origin(origin);
+      const SnapshotGaps gaps = gaps_of(parts, {});
+      CHECK_EQ(!gaps.missing.empty() && gaps.summary().contains("of k.t that a node had lost to corruption"),
+               nodes == "ac");
+    }
+  }
+
   TEST_CASE("an origin has golden bytes") {
     SnapshotOrigin origin;
     origin.replications["k"].emplace_back()["a"] = "b";
     CHECK_EQ(to_hex(encode_origin(origin)), "01" + std::string(32, '0') + "0001016b010101610162");
+    origin.with_gaps.emplace();
+    CHECK_EQ(to_hex(encode_origin(origin)),
+             "02" + std::string(32, '0') + "0001016b01010161016201" + std::string(32, '0'));
   }
 }
 
