@@ -1,8 +1,8 @@
 // Fills a gap in this node's copy (core/storage/gap.h) from the other replicas, a page at a time.
 //
 // Always holds
-//   - a page counts as filled only if the sound replicas that answered meet every quorum, or if all replicas answered and the caller was
-//     told of the doubt first (core/replication/rules/gap_sources.h)
+//   - a page counts as filled only if the sound replicas that answered meet every quorum, or if all replicas answered and the doubt was
+//     reported to the caller first (core/replication/rules/gap_sources.h)
 //   - a value that only this node has is deleted only if it is known to have arrived before the last complete repair. That repair would
 //     have copied it, had no tombstone hidden it. Every other such value is sent to the peers
 // On shard 0's executor.

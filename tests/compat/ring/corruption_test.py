@@ -135,7 +135,7 @@ def corrupt(ring: Ring, rng: random.Random, damage: Damage, clients: Clients) ->
     paths = damage(victim, rng)
     lagging.launch()
     victim.start()
-    time.sleep(4 + 3 * rng.random())
+    time.sleep(4 + 3 * rng.random())  # how long clients use this state; the histories decide the test
     return paths
 
 
