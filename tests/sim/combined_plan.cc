@@ -160,6 +160,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "hung disks", {kUnset, "one", "two at times", "two at times"}},
       {kScene, "last replication factor", {"1", "'auto'", "2", "3"}},
       {kScene, "exchanged nodes", {"1", "1", "2"}},
+      {kScene, "corrupt metadata", {kUnset, "a bit", "truncated"}},  // with --members, it is why they are exchanged
   };
 }
 

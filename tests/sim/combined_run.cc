@@ -31,8 +31,9 @@ Task<void> change_topology(Scene& scene, Writers& writers, const std::vector<Fea
       "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " + written + "}");
   for (const FeatureRef& feature : features) co_await feature->before_exchange();
   co_await writers.write_round();
-  for (int64_t m = 1; m <= nodes && !scene.has_failed(); ++m)
-    co_await scene.exchange_node(static_cast<size_t>(m), factor > 1 && scene.chance(50));
+  const bool is_corrupted = factor > 1 && scene.plan["names"] == "--members" && scene.plan.has("corrupt metadata");
+  for (size_t m = 1; std::cmp_less_equal(m, nodes) && !scene.has_failed(); ++m)
+    co_await (is_corrupted ? scene.corrupt_metadata(m) : scene.exchange_node(m, factor > 1 && scene.chance(50)));
   for (const FeatureRef& feature : features)
     if (!scene.has_failed()) co_await feature->after_exchange(nodes >= factor);
 }

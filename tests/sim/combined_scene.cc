@@ -199,6 +199,18 @@ Task<void> Scene::exchange_node(size_t m, bool dies) {
   add_figure("combined: nodes exchanged");
 }
 
+Task<void> Scene::corrupt_metadata(size_t m) {
+  trace("node " + std::to_string(m) + " has corrupt metadata");
+  machines_[m].is_being_exchanged = true;
+  co_await cluster.shut_down(m);
+  Dice faults(dice.next());
+  (plan["corrupt metadata"] == "truncated" ? truncate_metadata : flip_metadata_bit)(cluster.world(m).disk, faults);
+  co_await cluster.wake_corrupt(m);
+  co_await settle(cluster, cluster.size());
+  machines_[m].is_being_exchanged = false;
+  add_figure("combined: corrupt metadata");
+}
+
 TableRef Scene::table(const std::string& name) {
   for (size_t m = 0; m < cluster.size(); ++m) {
     if (!cluster.is_up(m)) continue;

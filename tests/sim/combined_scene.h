@@ -66,6 +66,7 @@ class Scene {
   Task<size_t> pick();  // waits for a majority, and returns a machine with the newest schema
   // A new node with an empty disk takes the machine's place, after the old one has died or has left the ring.
   Task<void> exchange_node(size_t m, bool dies);
+  Task<void> corrupt_metadata(size_t m);  // of a listed member, which returns without a command
 
   Task<Status> ask(Work work);
   Task<void> insist(std::string what,

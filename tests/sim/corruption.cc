@@ -11,6 +11,8 @@
 namespace ringlet::sim {
 namespace {
 
+constexpr const char* kMetadata = "metadata.db";
+
 struct SyncedRecord {
   std::string path;
   uint64_t end;
@@ -72,6 +74,18 @@ bool truncate_log(SimDisk& disk, Dice& dice) {
   }
   disk.crash();
   return !records.empty();
+}
+
+void flip_metadata_bit(SimDisk& disk, Dice& dice) {
+  disk.restart(0);
+  disk.flip_bit(kMetadata, roll(dice, size_of(disk, kMetadata)), static_cast<unsigned>(roll(dice, 8)));
+  disk.crash();
+}
+
+void truncate_metadata(SimDisk& disk, Dice& dice) {
+  disk.restart(0);
+  cut_file(disk, kMetadata, roll(dice, size_of(disk, kMetadata)));
+  disk.crash();
 }
 
 std::vector<std::string> sstable_paths(SimDisk& disk, const TableId& table) {

@@ -44,6 +44,7 @@ class NodeDriver {
   Task<Status> start_services();
   bool running() const { return node_ != nullptr; }
   Node& node() { return *node_; }
+  Env& env() { return *env_; }  // of the last start, even if it failed
   NodeOptions& options() { return options_; }
   void set_log_segment_bytes(uint64_t bytes) { log_segment_bytes_ = bytes; }  // small, so that tests see many
 

@@ -8,7 +8,9 @@
 #include "core/membership/readmission.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
+#include "core/node/set_aside.h"
 #include "tests/sim/cql_client.h"
+#include "tests/sim/figures.h"
 #include "tests/sim/replay_note.h"
 
 namespace ringlet::sim {
@@ -167,7 +169,11 @@ Task<void> SimCluster::run_node(Machine& machine) {
   Executor& caller = *Executor::current();
   co_await machine.world.shards.front()->hop();
   machine.node.options().info.address = machine.world.net.address();
-  const Status started = co_await machine.node.start(machine.shards);
+  Status started = co_await machine.node.start(machine.shards);
+  if (std::exchange(machine.may_be_corrupt, false) && !started && started.error().code == kMembershipLost) {
+    require_ok(co_await set_directory_aside(machine));
+    started = co_await machine.node.start(machine.shards);
+  }
   const bool is_no_member =
       !started && (started.error().code == Errc::config || started.error().code == kMembershipLost);
   if (!machine.may_have_left || !is_no_member) require_ok(started);
@@ -185,6 +191,18 @@ Task<void> SimCluster::run_node(Machine& machine) {
   co_await caller.hop();
   machine.up = started.has_value();
   if (machine.is_waiting) machine.joining.spawn(run_formation(machine));
+}
+
+Task<Status> SimCluster::set_directory_aside(Machine& machine) {
+  const NodeOptions& options = machine.node.options();
+  Readmission readmission(machine.node.env(), *machine.port, options.members, options.info, options.versions.supported);
+  const auto explain = [&](const std::string& reason) {
+    network.timeline().add(machine.world.net.name() + " waits for the ring: " + reason);
+  };
+  CO_TRY_STATUS(co_await readmission.wait(explain));
+  CO_TRY_STATUS(begin_setting_aside(machine.world.disk));
+  add_figure("directories set aside");
+  co_return finish_setting_aside(machine.world.disk);
 }
 
 Task<void> SimCluster::run_formation(Machine& machine) {
@@ -373,6 +391,11 @@ Task<void> SimCluster::wake(size_t number, uint64_t survivor) {
   co_await run_node(machine);
   network.timeline().add(machine.world.net.name() + " runs again");
   co_await let_in(machine);
+}
+
+Task<void> SimCluster::wake_corrupt(size_t number) {
+  machines_[number]->may_be_corrupt = true;
+  return wake(number, 0);
 }
 
 Task<Status> SimCluster::ask(size_t number, std::function<Task<Status>(Node&)> work) {

@@ -65,7 +65,10 @@ class SimCluster {
   Task<void> shut_down(size_t machine);  // the node is asked to end, and then the power goes
   void set_shards(size_t machine, size_t shards) { machines_[machine]->shards = shards; }  // from its next start on
   Task<void> wake(size_t machine, uint64_t survivor);  // with one of the disks that the crash may have left
-  Task<void> heal();                                   // every machine runs, and finds the others
+  // The same for a listed member whose metadata may be corrupt. If so, it waits for the ring and sets its directory aside, as `ringlet
+  // serve` does, and then starts empty.
+  Task<void> wake_corrupt(size_t machine);
+  Task<void> heal();  // every machine runs, and finds the others
 
   // As a client of that machine, at the level and with the patience that node(machine).wish() said. An error where the machine
   // lost power meanwhile, whatever it had said.
@@ -91,8 +94,10 @@ class SimCluster {
     bool is_waiting = false, wants_restart = false;  // for the nodes of --members
     bool is_named() { return !node.options().info.advertised_name.empty(); }
     bool may_have_left = false;  // its ring: then its node does not start again
+    bool may_be_corrupt = false;
   };
   Task<void> run_node(Machine& machine);
+  Task<Status> set_directory_aside(Machine& machine);
   Task<Status> make_tables(Machine& machine, const std::vector<Table>& tables);
   Task<void> let_in(Machine& machine);
   Task<void> run_formation(Machine& machine);
