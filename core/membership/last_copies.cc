@@ -26,4 +26,19 @@ std::vector<std::string> tables_on_last_copy(const RingState& state, const NodeS
   return tables;
 }
 
+// The ring is assessed once for each distinct set of nodes, because thousands of tables may share one.
+std::vector<std::string> endangered_tables(const RingState& state, const NodeSet& wholly,
+                                           const std::map<std::string, NodeSet>& by_table) {
+  std::vector<NodeSet> sets{NodeSet()};
+  for (const auto& [table, nodes] : by_table)
+    if (std::ranges::count(sets, nodes) == 0) sets.push_back(nodes);
+  std::vector<std::string> tables;
+  for (const NodeSet& nodes : sets)
+    for (std::string& table : tables_on_last_copy(state, wholly | nodes, 1))
+      if (const auto own = by_table.find(table); (own == by_table.end() ? NodeSet() : own->second) == nodes)
+        tables.push_back(std::move(table));
+  std::ranges::sort(tables);
+  return tables;
+}
+
 }  // namespace ringlet

@@ -12,4 +12,8 @@ namespace ringlet {
 // one on a node that is neither blamed nor down.
 std::vector<std::string> tables_on_last_copy(const RingState& state, const NodeSet& blamed, size_t copies);
 
+// The same for any number of copies, where some nodes are blamed for all their tables, and others only for some.
+std::vector<std::string> endangered_tables(const RingState& state, const NodeSet& wholly,
+                                           const std::map<std::string, NodeSet>& by_table);
+
 }  // namespace ringlet

@@ -2,10 +2,12 @@
 #include "net/admin/ring_health.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/base/json.h"
 #include "core/membership/last_copies.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/table_groups.h"
 #include "core/node/upkeep/healer.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
@@ -28,10 +30,39 @@ bool impairs_replicas(const Finding& finding) {
          (finding.stops_writes || std::ranges::count(kCodes, finding.code) > 0);
 }
 
+// The users' tables that have a gap or a corrupt file here. Null if the node's faults are not confined to such tables.
+Task<Json> impaired_tables(Node& node, const std::vector<Finding>& findings) {
+  const auto affects_all = [](const Finding& one) {
+    return impairs_replicas(one) && one.code != "damaged_files" && one.code != "healing";
+  };
+  if (std::ranges::any_of(findings, affects_all)) co_return nullptr;
+  std::vector<std::set<TableId>> corrupt(node.shards().count());
+  auto look = [&corrupt](Shard& shard) -> Task<void> {
+    for (const auto& [table, files] : shard.engine.damaged_files()) corrupt[shard.id.raw].insert(table);
+    co_return;
+  };
+  co_await node.shards().visit_all(look);
+  std::set<std::string> names;
+  const SchemaRef schema = node.catalog().schema();
+  for (const TableId& id : corrupt | std::views::join) {
+    const TableRef table = schema->table(id);
+    if (!table || !is_user_table(*table)) co_return nullptr;
+    names.insert(table->keyspace + "." + table->name);
+  }
+  for (std::string& name : node.service<Healer>().progress().gaps) {
+    const size_t dot = name.find('.');
+    const TableRef table =
+        dot == std::string::npos ? nullptr : schema->table(name.substr(0, dot), name.substr(dot + 1));
+    if (!table || !is_user_table(*table)) co_return nullptr;
+    names.insert(std::move(name));
+  }
+  co_return names.empty() ? Json() : Json(names);
+}
+
 bool is_healing(const Node& node) { return !node.service<Healer>().progress().gaps.empty(); }
 
 // Among findings of one level, those about the node itself come first, because every node has those about the ring.
-Json worst_finding(const Node& node, const HealthMonitor& monitor) {
+Task<Json> worst_finding(Node& node, const HealthMonitor& monitor) {
   std::vector<Finding> findings = monitor.latest().findings;
   if (is_disk_hung(node.env().clock, monitor) && monitor.latest().local_fault() == nullptr)
     findings.push_back({.code = "disk_silent",
@@ -40,6 +71,9 @@ Json worst_finding(const Node& node, const HealthMonitor& monitor) {
                         .todo = "Check the disk or memory card."});
   Json json = {{"finding", nullptr}, {"impaired", std::ranges::any_of(findings, impairs_replicas)}};
   json["healing"] = is_healing(node);
+  if (is_set(json, "impaired"))
+    if (Json tables = co_await impaired_tables(node, findings); !tables.is_null())
+      json["impaired_tables"] = std::move(tables);
   const auto worst =
       std::ranges::max_element(findings, {}, [](const Finding& one) { return std::pair(one.level, one.is_local); });
   if (worst != findings.end())
@@ -48,13 +82,13 @@ Json worst_finding(const Node& node, const HealthMonitor& monitor) {
                        {"title", worst->title},
                        {"todo", worst->todo},
                        {"local", worst->is_local}};
-  return json;
+  co_return json;
 }
 
 // The monitor's last verdict can be some seconds old, so it checks again unless its disk is late.
 Task<Response> show_worst_finding(Reporter& reporter, const HealthMonitor& monitor) {
   if (!is_disk_late(reporter.node().env().clock, monitor)) std::ignore = co_await reporter.verdict();
-  co_return Response{.body = dump(worst_finding(reporter.node(), monitor))};
+  co_return Response{.body = dump(co_await worst_finding(reporter.node(), monitor))};
 }
 
 Task<void> ask_for_finding(Node& node, NodeId peer, Json& entry) {
@@ -73,6 +107,9 @@ Task<void> ask_for_finding(Node& node, NodeId peer, Json& entry) {
   }
   entry["impaired"] = is_set(body, "impaired");
   entry["healing"] = is_set(body, "healing");
+  if (const Json& tables = member_of(body, "impaired_tables");
+      tables.is_array() && std::ranges::all_of(tables, &Json::is_string))
+    entry["impaired_tables"] = tables;
   const Json& finding = member_of(body, "finding");
   if (!finding.is_object()) co_return;
   for (const char* name : {"level", "code", "title", "todo"})
@@ -88,7 +125,7 @@ Task<Response> show_ring_health(Node& node, const HealthMonitor& monitor) {
                 {"finding", nullptr}, {"impaired", false},        {"healing", false}};
   };
   Json own = describe(info.host_id, info.address);
-  own.update(worst_finding(node, monitor));
+  own.update(co_await worst_finding(node, monitor));
   if (!ring || ring->has_left(info.host_id) || node.ring_keeper().was_let_go())
     co_return Response{.body = dump(Json{{"nodes", Json::array({own})}, {"endangered_tables", Json::array()}})};
   const RingState state = node.ring_keeper().state_of(ring, {});
@@ -106,10 +143,15 @@ Task<Response> show_ring_health(Node& node, const HealthMonitor& monitor) {
       asking.spawn(ask_for_finding(node, ring->nodes()[i].id, entries[i]));
   }
   co_await asking.join();
-  NodeSet impaired;
-  for (size_t i = 0; i < entries.size(); ++i) impaired[i] = is_set(entries[i], "impaired");
+  NodeSet wholly;
+  std::map<std::string, NodeSet> by_table;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const Json& tables = member_of(entries[i], "impaired_tables");
+    wholly[i] = is_set(entries[i], "impaired") && tables.is_null();
+    for (const Json& name : tables) by_table[name.get<std::string>()].set(i);
+  }
   co_return Response{
-      .body = dump(Json{{"nodes", entries}, {"endangered_tables", tables_on_last_copy(state, impaired, 1)}})};
+      .body = dump(Json{{"nodes", entries}, {"endangered_tables", endangered_tables(state, wholly, by_table)}})};
 }
 
 }  // namespace
@@ -148,7 +190,7 @@ void add_ring_health_requests(Routes& routes, Routes& for_peers, Reporter& repor
           .exposed_for(Exposure::monitoring)
           .returns("`nodes`, each with `address`, `host_id`, `self`, `impaired` (its replicas may lack rows or take no "
                    "writes), `healing` and `finding`, which is null or has `level`, `code`, `title`, `todo` and "
-                   "`local`. A node "
+                   "`local`. If only some tables are impaired, `impaired_tables` names them. A node "
                    "that could not be asked has the reason in `unknown`. `endangered_tables` have rows that an "
                    "impaired node leaves with one sound replica or none."),
       [&node, &monitor](const Request&) { return show_ring_health(node, monitor); });

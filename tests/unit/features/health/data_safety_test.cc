@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/features/health/verdict.h"
+#include "core/membership/last_copies.h"
 #include "core/replication/telemetry_placement.h"
 #include "tests/unit/replication/ring_help.h"
 
@@ -72,6 +73,16 @@ struct Site {
 }  // namespace
 
 TEST_SUITE("data safety") {
+  TEST_CASE("a corrupt table endangers no other table of its node") {
+    Site site(3);
+    site.add("once", simple(1), {"a", "b"});
+    site.add("thrice", simple(3), {"a", "b"});
+    const NodeSet first(1), second(2), both(3);
+    CHECK_EQ(endangered_tables(site.state(), {}, {{"once.a", both}}), Names{"once.a"});
+    CHECK_EQ(endangered_tables(site.state(), {}, {{"thrice.a", first}, {"thrice.b", second}}), Names{});
+    CHECK_EQ(endangered_tables(site.state(), first, {{"thrice.a", second}}), Names{"once.a", "once.b", "thrice.a"});
+  }
+
   TEST_CASE("removing a node that forms a quorum with another down node needs the loss to be accepted") {
     Site site(7);
     site.add("three", simple(3));
