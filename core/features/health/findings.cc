@@ -204,7 +204,7 @@ Found scrub_losses(Facts facts) {
     losses += (losses.empty() ? "" : "; ") + table + ": " + loss;
   }
   Finding found =
-      make_finding(HealthLevel::warn, "Corrupt data was lost from " + tables + ".",
+      make_finding(HealthLevel::warn, "Corruption has left rows of " + tables + " missing or in doubt.",
                    "Scrub salvaged the readable rows. " + losses + ".",
                    with_all_nodes(facts,
                                   "Restore the rest from a snapshot with `ringlet restore`. This finding clears "

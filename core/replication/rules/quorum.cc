@@ -215,7 +215,8 @@ std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, con
   if (!late.empty()) {
     why = "no response in time from " + late;
     if (const NodeSet broken = broken_ & ~answered_; broken.any())
-      why += "; full disk or storage error on " + addresses_of(ring, broken) + " (run `ringlet status` there)";
+      why += "; full disk, corrupt file or storage error on " + addresses_of(ring, broken) +
+             " (run `ringlet status` there)";
     if (const NodeSet others = refused_ & ~broken_ & ~answered_; others.any())
       why += "; refused by " + addresses_of(ring, others);
   }

@@ -254,7 +254,7 @@ class QueryRequest final : influxql::ResultSink {
       done = context_.check();
     }
     if (fallback_.level != Consistency::all && statement.kind == Kind::read) {
-      warning_ = std::string("some replicas did not respond, so this was read at consistency ") +
+      warning_ = std::string("some replicas did not respond or are healing, so this was read at consistency ") +
                  to_string(fallback_.level) + ": points that only they have are missing";
       if (!done && style_.is_csv && LevelFallback::lacks_replicas(done.error()))
         done.error().detail +=

@@ -176,7 +176,7 @@ TEST_SUITE("health verdict") {
     HealthFacts facts = well();
     facts.scrub_losses = {{"iot.a", "4 of 9 rows could not be read"}, {"iot.b", "what it held is lost"}};
     const Finding told = judge(facts).findings.front();
-    CHECK_EQ(told.title, "Corrupt data was lost from iot.a, iot.b.");
+    CHECK_EQ(told.title, "Corruption has left rows of iot.a, iot.b missing or in doubt.");
     CHECK(told.means.contains("iot.a: 4 of 9 rows could not be read; iot.b: what it held is lost."));
     CHECK(judge(facts).healthy());
   }

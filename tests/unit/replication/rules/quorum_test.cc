@@ -90,7 +90,7 @@ TEST_SUITE("quorum") {
     const auto address = [&](int number) { return placement.ring().node(node(number)).address; };
     const std::string late = "too few: no response in time from " + address(1);
     CHECK_EQ(message(Errc::no_space),
-             late + "; full disk or storage error on " + address(2) + " (run `ringlet status` there)");
+             late + "; full disk, corrupt file or storage error on " + address(2) + " (run `ringlet status` there)");
     CHECK_EQ(message(Errc::overloaded), late + "; refused by " + address(2));
     CHECK_EQ(message(Errc::timeout), late + ", " + address(2));
   }
