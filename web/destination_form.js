@@ -1,6 +1,16 @@
 // The fields of a destination for alerts, in a dialog of their own or in that of the first rule. Only those of the chosen format are sent.
 import { h, say } from "./elements.js";
-import { areaField, durationField, folded, form, selectField, sideBySide, textField, wordsOf } from "./form.js";
+import {
+  areaField,
+  checkField,
+  durationField,
+  folded,
+  form,
+  selectField,
+  sideBySide,
+  textField,
+  wordsOf,
+} from "./form.js";
 import { ask } from "./node.js";
 
 /** @import { Destination } from "./responses.js" */
@@ -84,15 +94,16 @@ export function destinationForm(known) {
     target = formatFields(known, url),
     every = durationField("Request every", known.every_seconds ?? 60),
     authorization = secretField("Authorization header"),
+    acceptsAny = checkField("Count every 2xx response as delivery, even a web page", known.accept_any_2xx),
     ca = textField("CA certificate", { type: "file" }, "Not needed if a public CA signed the receiver's certificate.");
   const isMail = () => target.format.value() === "email",
-    show = () => (authorization.element.hidden = isMail());
+    show = () => (authorization.element.hidden = acceptsAny.element.hidden = isMail());
   target.format.control.addEventListener("change", show);
   show();
   const parts = [
     known.name ? h("p", {}, "Enter all settings again. Waiting messages are kept.") : name,
     ...(isHeartbeat ? [url, every] : [target]),
-    folded("More options", authorization, ca),
+    folded("More options", authorization, ca, acceptsAny),
   ];
   form(
     known.name ? ["Replace ", say(known.name)] : `Add a ${what}`,
@@ -104,6 +115,7 @@ export function destinationForm(known) {
         replace: Boolean(known.name),
         ...(isHeartbeat ? { url: url.value(), format: what, every_seconds: every.seconds() } : target.values()),
         authorization: (!isMail() && authorization.value()) || undefined,
+        accept_any_2xx: !isMail() && acceptsAny.control.checked,
         ca: await ca.control.files?.[0]?.text(),
       }),
   );

@@ -122,10 +122,12 @@ function urlFields(uplink) {
       "CA certificate",
       { type: "file" },
       "Not needed if a public CA signed the target's certificate.",
-    );
+    ),
+    acceptsAny = checkField("Count every 2xx response as delivery, even a web page", uplink?.accept_any_2xx);
   return {
-    parts: [url, authorization, authority],
+    parts: [url, authorization, authority, acceptsAny],
     settings: async () => ({
+      accept_any_2xx: acceptsAny.control.checked,
       url: url.value() || undefined,
       authorization: authorization.value() || undefined,
       authority: url.value().startsWith("http:") ? "" : await authority.control.files?.[0]?.text(),
@@ -149,20 +151,25 @@ function connectionFields(uplink, onlyForCql) {
     kind = selectField("Forward to", formats, uplink?.format),
     cluster = clusterFields(uplink),
     url = urlFields(uplink),
-    isCql = () => kind.value() === "cql";
+    omitsText = checkField("Leave out text, which VictoriaMetrics stores as 0", uplink?.omit_text),
+    isCql = () => kind.value() === "cql",
+    sendsPoints = () => kind.value() === "line-protocol";
   const elementsOf = (/** @type {typeof cluster | typeof url} */ { parts }) =>
     parts.map((part) => ("element" in part ? part.element : part));
   onlyForCql.hidden = !isCql();
+  omitsText.element.hidden = !sendsPoints();
   kind.control.addEventListener("change", () => {
     for (const element of elementsOf(isCql() ? url : cluster)) element.remove();
     kind.element.after(...elementsOf(isCql() ? cluster : url));
     onlyForCql.hidden = !isCql();
+    omitsText.element.hidden = !sendsPoints();
   });
   return {
     isCql,
-    parts: [formats.length > 1 && kind, ...(isCql() ? cluster : url).parts],
+    parts: [formats.length > 1 && kind, ...(isCql() ? cluster : url).parts, omitsText],
     settings: async () => ({
       format: formats[kind.control.selectedIndex][0],
+      omit_text: sendsPoints() && omitsText.control.checked,
       ...(await (isCql() ? cluster : url).settings()),
     }),
   };
@@ -236,7 +243,7 @@ export async function uplinkForm(uplink) {
   form(uplink ? ["Edit ", say(uplink.name)] : "Add an uplink", parts, uplink ? "Save" : "Add uplink", async () => {
     const chosen = tables.filter(({ control }) => control.checked).map(({ table }) => table);
     if (chosen.length === 0) throw new Error("Choose at least one table.");
-    /** @type {{ settings_differ?: boolean, checks: { table: string, result: string, detail: string }[] }} */
+    /** @type {{ settings_differ?: boolean, checks: { table: string, result: string, detail: string, notes: string[] }[] }} */
     const { settings_differ, checks } = await ask("/api/v1/uplinks", {
       name: name.value(),
       change: Boolean(uplink),
@@ -254,11 +261,12 @@ export async function uplinkForm(uplink) {
       );
     if (copy.control.checked) await ask("/api/v1/uplinks", { name: name.value(), copy: true });
     const failed = checks.find(({ result }) => result !== "ok" && result !== "created"),
-      done = uplink ? "Uplink saved" : "Uplink added";
+      done = uplink ? "Uplink saved" : "Uplink added",
+      note = checks.flatMap(({ notes }) => notes)[0];
     notice(
       failed
         ? `${done}, but ${failed.table} cannot be sent yet: ${uplinkAdvice(failed.detail || failed.result)}`
-        : `${done}. The target ${connection.isCql() ? "has all its tables" : "accepts writes"}.`,
+        : `${done}. The target ${connection.isCql() ? "has all its tables" : "accepts writes"}.${note ? ` Note: ${note}.` : ""}`,
     );
   });
 }

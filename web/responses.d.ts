@@ -124,6 +124,7 @@ export interface Destination {
   mail_user?: string;
   chat_id?: string;
   hold_seconds?: number;
+  accept_any_2xx?: boolean;
   every_seconds?: number;
   paused: boolean;
   waiting: number;
@@ -254,6 +255,8 @@ export interface Uplink {
   tls: boolean;
   adds_columns: boolean;
   append_only: boolean;
+  accept_any_2xx: boolean;
+  omit_text: boolean;
   every_seconds: number;
   bytes_per_month: number;
   site: string;
@@ -508,6 +511,7 @@ export interface PostAlertsDestinations {
   chat_id?: string;
   template?: string;
   hold_seconds?: number;
+  accept_any_2xx?: boolean;
   authorization?: string;
   ca?: string;
   every_seconds?: number;
@@ -757,6 +761,8 @@ export interface PostUplinks {
   url?: string;
   format?: string;
   authorization?: string;
+  accept_any_2xx?: boolean;
+  omit_text?: boolean;
   tables?: UplinkTable[];
   user?: string;
   password?: string;

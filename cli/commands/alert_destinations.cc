@@ -83,10 +83,14 @@ void add_destination_flags(Verb& verb, AlertWork& work) {
       ->one_of({"json", "text", "alertmanager", "email", "template", "slack", "discord", "teams", "google-chat",
                 "telegram"});
   verb.add_option("--mail-to", &work.mail_to, "the recipients of e-mail, separated by commas")->type_name("ADDRESSES");
+  verb.add_flag("--accept-any-2xx", work.accepts_any_2xx,
+                "count every 2xx response as a delivery, even a web page or a refusal");
+  verb.add_flag("--no-accept-any-2xx", work.needs_confirmation, "retry again unless the response confirms the message");
+  verb.find("--accept-any-2xx")->excludes(verb.find("--no-accept-any-2xx"));
 }
 
 void add_destination_actions(Verb& verb, const std::shared_ptr<AlertWork>& work) {
-  const std::string receiver = "--url --url-file --authorization-file --ca";
+  const std::string receiver = "--url --url-file --authorization-file --ca --accept-any-2xx";
   const std::string messages =
       receiver + " --format --mail-from --mail-to --mail-user --mail-password-file --chat-id --template-file --hold";
   verb.add_actions(
@@ -94,7 +98,7 @@ void add_destination_actions(Verb& verb, const std::shared_ptr<AlertWork>& work)
               "request a URL regularly while the node is healthy", store_destination},
              {"destination list", "", "list the destinations", list_destinations, "destination"},
              {"destination add", "NAME [" + messages + " --replace]", "add a receiver of messages", store_destination},
-             {"destination set", "NAME [" + messages + " --every]",
+             {"destination set", "NAME [" + messages + " --every --no-accept-any-2xx]",
               "change the given settings of a destination or heartbeat", store_destination},
              {"destination remove", "NAME", "remove a destination that no rule uses", remove_destination},
              {"destination test", "NAME", "send a test message", test_destination, "test"},

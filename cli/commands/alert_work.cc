@@ -57,6 +57,7 @@ Status take_alert_flags(AlertWork& work) {
     if (const Status taken = take_alert_flag(work, flag, work.values[flag.name]); !taken)
       return fail(Errc::config, flag.name + (": " + taken.error().detail));
   }
+  if (work.accepts_any_2xx || work.needs_confirmation) work.body["accept_any_2xx"] = work.accepts_any_2xx;
   if (work.has("--to")) work.body["to"] = Json::array();
   for (const std::string& names : work.to)
     for (const std::string& name : split_list(names)) work.body["to"].push_back(name);

@@ -31,7 +31,7 @@ struct AlertWork {
   std::vector<std::string> to, mail_to, tags;
   std::map<std::string, std::string> values;  // by flag
   uint32_t limit = 100;
-  bool replaces = false;
+  bool replaces = false, accepts_any_2xx = false, needs_confirmation = false;
   const std::shared_ptr<Json> storage;  // keeps the JSON library out of this header
   Json& body = *storage;
 };

@@ -32,6 +32,7 @@ struct UplinkWork {
   Given every, monthly_bytes, site, columns, where, user, authority_file, certificate_file;
   bool tls = false, no_tls = false, creates_tables = false, copies = false;
   bool creates_no_tables = false, is_append_only = false, is_not_append_only = false;
+  bool accepts_any_2xx = false, needs_confirmation = false, omits_text = false, sends_text = false;
   uint32_t keep_days = 0;
 };
 
@@ -134,6 +135,8 @@ Result<Json> settings_json(const UplinkWork& work) {
   }
   TRY_STATUS(add_fleet_options(work, body));
   if (work.is_append_only || work.is_not_append_only) body["append_only"] = work.is_append_only;
+  if (work.accepts_any_2xx || work.needs_confirmation) body["accept_any_2xx"] = work.accepts_any_2xx;
+  if (work.omits_text || work.sends_text) body["omit_text"] = work.omits_text;
   if (work.keep_days > 0) body["keep_seconds"] = uint64_t{work.keep_days} * 86400;
   return body;
 }
@@ -210,10 +213,16 @@ Result<std::string> remove_uplink(const UplinkWork& work) {
   return after;
 }
 
-// A URL has no tables, so all checks say the same.
-std::string url_check_sentence(const Json& check) {
-  if (check.at("result") == "ok") return "the target accepts writes";
-  return "rows will wait until the target accepts them: " + printable(check.at("detail").get<std::string>());
+// A URL has no tables, so its checks mostly say the same.
+void add_url_check_sentences(const Json& check, std::vector<std::string>& sentences) {
+  const auto add = [&sentences](std::string sentence) {
+    if (std::ranges::count(sentences, sentence) == 0) sentences.push_back(std::move(sentence));
+  };
+  if (check.at("result") == "ok")
+    add("the target accepts writes");
+  else
+    add("rows will wait until the target accepts them: " + printable(check.at("detail").get<std::string>()));
+  for (const Json& note : check.value("notes", Json::array())) add(printable(note.get<std::string>()));
 }
 
 void add_check_sentences(const std::string& name, const Json& json, std::vector<std::string>& sentences) {
@@ -236,8 +245,7 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
     const auto text = [&check](const char* of) { return printable(check.at(of).get<std::string>()); };
     const std::string result = text("result"), table = text("to_table");
     if (has_url) {
-      if (std::string said = url_check_sentence(check); std::ranges::count(sentences, said) == 0)
-        sentences.push_back(std::move(said));
+      add_url_check_sentences(check, sentences);
       if (result != "ok" || !table.ends_with('*')) continue;
     }
     if (result == "unreachable") {
@@ -347,6 +355,10 @@ Status check(const UplinkWork& work) {
     return fail(Errc::config, "--create-table cannot be combined with --no-create-table");
   if (work.is_append_only && work.is_not_append_only)
     return fail(Errc::config, "--append-only cannot be combined with --no-append-only");
+  if (work.accepts_any_2xx && work.needs_confirmation)
+    return fail(Errc::config, "--accept-any-2xx cannot be combined with --no-accept-any-2xx");
+  if (work.omits_text && work.sends_text)
+    return fail(Errc::config, "--omit-text cannot be combined with --no-omit-text");
   if (!work.key_file.empty() && !work.certificate_file) return fail(Errc::config, "--to-key requires --to-cert");
   if (work.no_tls && (work.tls || work.authority_file || work.certificate_file))
     return fail(Errc::config, "--to-no-tls cannot be combined with --to-tls, --to-ca or --to-cert");
@@ -426,6 +438,13 @@ void add_uplink(CommandLine& line) {
       ->add_option("--to-authorization-file", &work->authorization_file,
                    "file with the value of the Authorization header for a URL, such as Token TOKEN")
       ->type_name("FILE");
+  command->add_flag("--accept-any-2xx", work->accepts_any_2xx,
+                    "count every 2xx response of a URL as a confirmation, even a web page");
+  command->add_flag("--no-accept-any-2xx", work->needs_confirmation,
+                    "let rows wait again unless the response confirms them");
+  command->add_flag("--omit-text", work->omits_text,
+                    "leave text that is not a number out of line protocol, because VictoriaMetrics stores it as 0");
+  command->add_flag("--no-omit-text", work->sends_text, "send text again");
   command->add_option("--to-user", &work->user, "role for the target cluster")->type_name("NAME");
   command->add_option("--to-password-file", &work->password_file, "file containing that role's password")
       ->type_name("FILE");

@@ -30,8 +30,7 @@ UplinkDialer uplink_dialer(Machine& machine, Node& node, const client::Proxy& pr
   return [&machine, &node, host_id = node.info().host_id, &proxy](const UplinkSettings& settings,
                                                                   ShardId shard) -> std::unique_ptr<UplinkTarget> {
     if (const Clock& clock = node.env().clock; settings.format != UplinkFormat::cql)
-      return std::make_unique<UrlTarget>(settings.format, client::make_url_poster(settings, clock, proxy), clock,
-                                         node.shards(), shard);
+      return std::make_unique<UrlTarget>(settings, client::make_url_poster(settings, clock, proxy), node, shard);
     const auto resume = [session = std::make_shared<TlsSession>()](const UplinkSettings& of) {
       return trust(of, session);
     };

@@ -58,6 +58,7 @@ JsonBody destination_with_secrets(const alerts::Destination& destination) {
                                    {"template", &destination.body_template}})
     json[name] = *text;
   add_format_settings(json, destination.format, destination.addressing, destination.every_ms, destination.hold_ms);
+  if (destination.accepts_any_2xx) json["accept_any_2xx"] = true;
   return json;
 }
 
@@ -66,6 +67,7 @@ JsonBody alert_destination_json(const alerts::DestinationStatus& destination) {
   json["name"] = destination.name;
   json["url"] = destination.masked_url;
   add_format_settings(json, destination.format, destination.addressing, destination.every_ms, destination.hold_ms);
+  if (destination.accepts_any_2xx) json["accept_any_2xx"] = true;
   json["paused"] = destination.is_paused;
   json["waiting"] = destination.waiting;
   json["delivered"] = destination.delivered;
@@ -97,6 +99,8 @@ Result<alerts::Destination> read_alert_destination(const JsonBody& body, const a
   destination.body_template = string_of(body, "template");
   read_seconds(body, "every_seconds", destination.every_ms);
   read_seconds(body, "hold_seconds", destination.hold_ms);
+  destination.accepts_any_2xx =
+      flag_of(body, "accept_any_2xx").value_or(former.accepts_any_2xx && destination.format != alerts::Format::email);
   if (destination.url.empty()) return invalid("\"url\" must be an HTTP, HTTPS or SMTP URL");
   TRY_STATUS(client::prepare_destination(destination));
   if (addressing.mail_from.empty() && alerts::is_mail_address(addressing.mail_user))

@@ -83,6 +83,7 @@ RouteSpec add_destination_spec() {
       .field("template", field::string, "A JSON body with placeholders such as `{{text}}`.")
       .field("hold_seconds", kDestinationSeconds,
              "The shortest time that Alertmanager sees an alert firing. Default: 60.")
+      .field("accept_any_2xx", field::boolean, "Count every 2xx response as a delivery, even a web page or a refusal.")
       .field("authorization", field::string, "The value of the `Authorization` header.")
       .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
       .field("every_seconds", kDestinationSeconds, "A heartbeat's interval. Default: 60.")
@@ -99,6 +100,7 @@ JsonBody stored_destinations(const CatalogState& state) {
 
 Status put_destination(setup::Draft& draft, const JsonBody& body) {
   TRY(alerts::Destination destination, read_alert_destination(body));
+  TRY_STATUS(require_format(draft.format(), format_needed_by(destination), "such a destination"));
   const auto former = alerts::find_destination(draft.entries(), destination.name);
   destination.id = draft.new_id();
   destination.is_paused = former && former->is_paused;

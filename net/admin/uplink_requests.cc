@@ -107,6 +107,8 @@ Json uplink_settings_json(const UplinkSettings& settings) {
   json["bytes_per_month"] = settings.bytes_per_month;
   json["site"] = settings.site;
   json["gather_seconds"] = settings.gather_seconds;
+  json["accept_any_2xx"] = settings.accepts_any_2xx;
+  json["omit_text"] = settings.omits_text;
   json["format"] = format_name(settings.format);
   json["url"] = settings.url.empty() ? "" : masked_url(settings.url);
   return json;
@@ -221,6 +223,9 @@ Status read_settings(const Json& json, UplinkSettings& settings) {
   for (UplinkTable& table : settings.tables) read_filters(json, table.route);
   settings.is_keep_bytes_explicit |= json.contains("keep_bytes");
   settings.is_append_only = flag_of(json, "append_only").value_or(settings.is_append_only);
+  settings.accepts_any_2xx = flag_of(json, "accept_any_2xx").value_or(settings.accepts_any_2xx);
+  settings.omits_text =
+      flag_of(json, "omit_text").value_or(settings.omits_text && settings.format == UplinkFormat::line_protocol);
   settings.adds_columns = flag_of(json, "create_tables").value_or(settings.adds_columns);
   settings.keep_bytes = count_of(json, "keep_bytes").value_or(settings.keep_bytes);
   settings.bytes_per_second = count_of(json, "bytes_per_second").value_or(settings.bytes_per_second);
@@ -252,6 +257,7 @@ Task<Result<Json>> check_target(Uplinks& uplinks, std::string name, bool creates
                    {"result", kFindings[static_cast<size_t>(check.finding)]},
                    {"detail", check.detail},
                    {"added_columns", check.added_columns},
+                   {"notes", check.notes},
                    {"has_rows", check.has_rows}});
   co_return all;
 }
@@ -358,6 +364,9 @@ RouteSpec uplink_post_spec() {
              "`cql`, `line-protocol` or `json`. A URL needs one of the last two.")
       .field("authorization", field::string.used(kSetsUp),
              "Value of the `Authorization` header for a URL. An empty one removes the login.")
+      .field("accept_any_2xx", field::boolean.used(kSetsUp),
+             "Count every 2xx response of the URL as a confirmation, even a web page.")
+      .field("omit_text", field::boolean.used(kSetsUp), "Leave text that is not a number out of line protocol.")
       .field("tables", field::object(kForwardedShape).list_or_single().used(kSetsUp),
              "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`. "
              "The table `*` means all present and future ones.")
@@ -398,7 +407,7 @@ RouteSpec uplink_post_spec() {
       .responds(field::object(kUplinksShape))
       .returns(
           "The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
-          "`different`, `denied` or `unreachable`), `detail`, `added_columns` and `has_rows`. A request to "
+          "`different`, `denied` or `unreachable`), `detail`, `notes`, `added_columns` and `has_rows`. A request to "
           "create an uplink adds "
           "`existed` and `settings_differ`. A change that leaves out tables adds `omitted_tables`, and "
           "`omitted_rows`: their waiting rows, which now count as lost.");
@@ -422,6 +431,8 @@ Json list_uplink_setups(const CatalogState& state) {
     for (const auto& [member, text] : kUplinkTexts) one[member] = (*settings).*text;
     one["url"] = settings->url;
     one["authorization"] = settings->authorization;
+    for (const char* member : {"accept_any_2xx", "omit_text"})
+      if (one[member] == false) one.erase(member);  // a site of an earlier release would reject it
     if (!settings->url.empty())
       for (const char* member : {"to", "tls", "consistency", "create_tables"}) one.erase(member);
     all.push_back(std::move(one));
@@ -468,7 +479,8 @@ bool discards_uplink_rows(const Json& listed, const Json& changed) {
             (was->route.columns.empty() || std::ranges::any_of(was->route.columns, is_left_out)));
   };
   // The default size limit also depends on the disk.
-  return after.keep_bytes < before.keep_bytes || (after.has_default_keep_bytes() && !before.has_default_keep_bytes()) ||
+  return (after.omits_text && !before.omits_text) || after.keep_bytes < before.keep_bytes ||
+         (after.has_default_keep_bytes() && !before.has_default_keep_bytes()) ||
          (!after.is_append_only && (before.is_append_only || after.keep_seconds < before.keep_seconds)) ||
          std::ranges::any_of(before.tables, is_narrowed) || std::ranges::any_of(after.tables, is_narrowed);
 }

@@ -3,6 +3,8 @@
 
 #include <map>
 
+#include "core/features/alerts/confirmation.h"
+#include "core/features/spec/response_body.h"
 #include "core/os/os_host_probe.h"
 #include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
@@ -14,7 +16,17 @@ namespace ringlet::client {
 namespace {
 
 constexpr size_t kSenderThreadsMax = 2 * alerts::kDestinationsMax;  // a delivery and a test for each
-constexpr size_t kHeartbeatResponseBytesMax = size_t{64} << 10;
+
+// It never fails, because the status has arrived, and a body without a length ends only with the connection.
+std::string start_of_body(HttpResponse& response) {
+  std::string body;
+  while (body.size() < kResponseBodyBytesMax) {
+    const Result<Bytes> piece = response.read();
+    if (!piece || piece->empty()) break;
+    body += *piece;
+  }
+  return body;
+}
 
 class AlertSender final : public alerts::Sender {
  public:
@@ -75,11 +87,12 @@ class AlertSender final : public alerts::Sender {
         static_cast<uint32_t>(head.status),
         retry_after_seconds(head.header("retry-after"), head.header("date"), clock_.wall().raw / 1000),
         parse_http_date_ms(head.header("date")).value_or(0)};
-    // Any other body ends only with the connection.
+    // A connection is kept only after the end of its response.
     const bool has_end =
         head.status == 204 || !head.header("content-length").empty() || !head.header("transfer-encoding").empty();
-    if (options.keeps_connection && has_end) std::ignore = response->read_all(kHeartbeatResponseBytesMax);
-    return reply;
+    const bool is_judged = head.status / 100 == 2 && !message.to.accepts_any_2xx;
+    const std::string body = is_judged || (options.keeps_connection && has_end) ? start_of_body(*response) : "";
+    return alerts::confirm_delivery(message.to, reply, head.header("content-type"), body);
   }
 
   const Clock& clock_;

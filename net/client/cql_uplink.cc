@@ -20,7 +20,7 @@ namespace {
 constexpr Duration kConnectWithin = seconds(15);
 constexpr Duration kSilence = seconds(8);  // a stop may have to wait for as long
 constexpr size_t kPreparedMax = 1024;      // of a connection: then it begins anew
-constexpr size_t kBatchesAtOnce = 512;     // the others wait for the next call
+constexpr size_t kRequestsAtOnce = 512;    // blocks or batches; the others wait for the next call
 constexpr Duration kSchemaWithin = seconds(30);
 // Most NATs keep an idle connection for five minutes or more. The probes cost 1.2 MB a month, or 4.9 MB at the shortest interval.
 constexpr Duration kProbeAfterMost = seconds(220), kProbeAfterLeast = seconds(55), kDropRemembered = seconds(86400);
@@ -110,8 +110,10 @@ void CqlUplink::stop() {
 Task<Status> CqlUplink::send(std::vector<UplinkBatch>& batches, Instant deadline) {
   MUST(link_ != nullptr);
   Refusals refusals;
-  Status sent = co_await prepare(batches, deadline, refusals);
-  if (sent) sent = co_await send_prepared(batches, deadline, refusals);
+  // A site first declares each new table, which has its own time limit.
+  const Duration within = deadline - means_.loop.clock().now();
+  Status sent = co_await prepare(batches, within, refusals);
+  if (sent) sent = co_await send_prepared(batches, means_.loop.clock().now() + within, refusals);
   const bool has_forgotten = std::ranges::any_of(batches, [this](const UplinkBatch& batch) {
     if (!batch.answer || *batch.answer) return false;
     // A hub's shard that has no plan calls a statement of a dropped table invalid. Only a new list of columns brings the table back.
@@ -219,7 +221,7 @@ Task<Status> CqlUplink::check(TableRef table) {
   probes.front().table = table;
   prepared_.clear();  // the table may have changed since
   Refusals refusals;
-  if (const Status asked = co_await prepare(probes, means_.loop.clock().now() + kSchemaWithin, refusals); !asked) {
+  if (const Status asked = co_await prepare(probes, kSchemaWithin, refusals); !asked) {
     hang_up();
     co_return asked;
   }
@@ -347,7 +349,7 @@ Task<Result<std::unique_ptr<Stream>>> CqlUplink::dial(const UplinkHost& host, In
 }
 
 // A statement that the target cannot even prepare is of a table that it lacks, or that looks different there.
-Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant deadline, Refusals& refusals) {
+Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Duration within, Refusals& refusals) {
   if (prepared_.empty()) hub_names_.clear();
   std::map<Refusals::key_type, std::pair<const cassandra::Statement*, TableRef>> texts;
   for (const UplinkBatch& batch : batches)
@@ -373,7 +375,7 @@ Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant
       refusals.insert({key, text.error()});
   }
   std::vector<std::optional<CqlAnswer>> answers(static_cast<size_t>(stream));
-  CO_TRY_STATUS(co_await link_->ask(requests, answers, deadline));
+  CO_TRY_STATUS(co_await link_->ask(requests, answers, means_.loop.clock().now() + within));
   auto answer = answers.begin();
   for (const auto& [key, first] : texts) {
     if (refusals.contains(key)) continue;
@@ -419,7 +421,7 @@ std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch
   std::vector<Request> requests;
   WriteBlockBuilder block;
   std::vector<UplinkBatch*> in_block;
-  size_t begin = 0, taken = 0;
+  size_t begin = 0;
   const auto end_request = [&](Request request) {
     if (link_->compresses()) compress_request(out, begin);
     begin = out.size();
@@ -435,7 +437,7 @@ std::vector<CqlUplink::Request> CqlUplink::make_requests(std::vector<UplinkBatch
       batch.answer = fail(refusals.at({batch.table->id, *text}));
       continue;
     }
-    if (++taken > kBatchesAtOnce) break;
+    if (requests.size() >= kRequestsAtOnce) break;
     std::vector<BytesView> ids;
     ids.reserve(batch.statements.size());
     for (const cassandra::Statement& statement : batch.statements)

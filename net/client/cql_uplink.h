@@ -62,7 +62,7 @@ class CqlUplink final : public CqlTarget {
   Task<Result<std::unique_ptr<Stream>>> dial(const UplinkHost& host, Instant deadline);
   using Prepared = std::map<std::string, Bytes>;                      // IDs by text
   using Refusals = std::map<std::pair<TableId, std::string>, Error>;  // by table and text
-  Task<Status> prepare(const std::vector<UplinkBatch>& batches, Instant deadline, Refusals& refusals);
+  Task<Status> prepare(const std::vector<UplinkBatch>& batches, Duration within, Refusals& refusals);
   Task<Status> send_prepared(std::vector<UplinkBatch>& batches, Instant deadline, const Refusals& refusals);
   struct Request {
     std::vector<UplinkBatch*> batches;

@@ -9,14 +9,13 @@
 #include "core/compression/deflate.h"
 #include "core/env/run_on.h"
 #include "core/features/spec/remote_url.h"
+#include "core/features/spec/response_body.h"
 #include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
 #include "net/client/http_client.h"
 
 namespace ringlet::client {
 namespace {
-
-constexpr size_t kPosterResponseBytesMax = size_t{64} << 10;
 
 class HttpUrlPoster final : public UrlPoster {
  public:
@@ -69,8 +68,11 @@ class HttpUrlPoster final : public UrlPoster {
     const HttpHead& head = response->head();
     UrlResponse answer{.status = head.status,
                        .retry_after = seconds(retry_after_seconds(head.header("retry-after"), head.header("date"),
-                                                                  clock_.wall().raw / 1000))};
-    while (answer.body.size() < kPosterResponseBytesMax) {
+                                                                  clock_.wall().raw / 1000)),
+                       .content_type = std::string(head.header("content-type")),
+                       .server = std::string(head.header("server")),
+                       .names_host = !head.header("x-server-hostname").empty()};
+    while (answer.body.size() < kResponseBodyBytesMax) {
       TRY(const Bytes piece, response->read());
       if (piece.empty()) break;
       answer.body += piece;

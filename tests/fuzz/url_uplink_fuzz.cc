@@ -65,8 +65,11 @@ static void check_row(BytesView input) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const BytesView input(reinterpret_cast<const char*>(data), size);
   for (const int status : {204, 400, 422, 500, static_cast<int>(size % 600)}) {
-    const UrlVerdict verdict = judge_response({status, std::string(input)}, UplinkFormat::line_protocol);
-    MUST((verdict.kind == UrlVerdict::Kind::accepted) == (status / 100 == 2));
+    UplinkSettings uplink{.format = UplinkFormat::line_protocol, .url = std::string(input.substr(0, 100))};
+    const UrlResponse response{status, std::string(input)};
+    MUST(judge_response(response, uplink).kind != UrlVerdict::Kind::accepted || status / 100 == 2);
+    uplink.accepts_any_2xx = true;
+    MUST((judge_response(response, uplink).kind == UrlVerdict::Kind::accepted) == (status / 100 == 2));
   }
   check_row(input);
   return 0;

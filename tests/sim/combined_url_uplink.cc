@@ -29,7 +29,7 @@ const JsonValue& feed_member(const JsonValue& object, const std::string& name) {
 
 class UrlUplinkFeature final : public Feature {
  public:
-  explicit UrlUplinkFeature(Scene& scene) : scene_(scene), receiver_(scene.dice.below(UINT32_MAX)) {
+  explicit UrlUplinkFeature(Scene& scene) : scene_(scene), seed_(scene.dice.below(UINT32_MAX)), receiver_(seed_) {
     receiver_.checks_types = false;
   }
 
@@ -46,11 +46,14 @@ class UrlUplinkFeature final : public Feature {
 
   Task<void> step(int round) override {
     if (round == 0) co_await scene_.insist("uplink add with a URL", [this](Node& node) { return add(node); });
+    const UrlResponse sign_in{200, "<html>Sign in</html>"};
     const UrlWeather weathers[] = {{},
                                    {},
                                    {.is_down = true},
                                    {.cut_percent = 15, .deaf_percent = 15},
                                    {.answer = UrlResponse{429, "", seconds(20)}},
+                                   {.answer = accepts_any_2xx() ? UrlResponse{401} : sign_in},
+                                   {.latency = millis(seed_ % 2 == 0 ? 300 : 2500)},
                                    {.answer = UrlResponse{401}}};
     if (scene_.chance(30)) receiver_.weather = weathers[scene_.below(std::size(weathers))];
   }
@@ -86,13 +89,18 @@ class UrlUplinkFeature final : public Feature {
 
   bool is_json() const { return scene_.plan["uplink to a url"] == "json"; }
 
+  bool accepts_any_2xx() const { return seed_ % 5 == 0; }
+
   Task<Status> add(Node& node) const {
+    const bool has_options = node.catalog().format() >= kResponseOptionsFormat;
     const UplinkSettings settings{.name = kUrlUplinkName,
                                   .to = {{"localhost", 80}},
                                   .tables = {{"k", "*", {"k", "*", {}}}},
                                   .format = is_json() ? UplinkFormat::json : UplinkFormat::line_protocol,
                                   .url = "http://localhost/write",
-                                  .gather_seconds = 1};
+                                  .gather_seconds = 1,
+                                  .accepts_any_2xx = has_options && accepts_any_2xx(),
+                                  .omits_text = has_options && !is_json() && seed_ % 3 == 0};
     CO_TRY_STATUS(co_await node.service<Uplinks>().add(settings));
     co_return co_await node.service<Uplinks>().copy(kUrlUplinkName);
   }
@@ -146,6 +154,7 @@ class UrlUplinkFeature final : public Feature {
   }
 
   Scene& scene_;
+  const uint64_t seed_;
   UrlReceiver receiver_;
   std::map<Cell, std::vector<double>> arrivals_;
 };

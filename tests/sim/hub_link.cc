@@ -37,12 +37,18 @@ class HubLink final : public CqlTarget {
     if (!answer && answer.error().code == Errc::bad_credentials) client_.reset();
     co_return answer;
   }
-  // Sends one block of history and one of other rows. Each batch must fit into one.
+  // Sends one block of history and one of other rows for each table. Each batch must fit into one.
   Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override {
-    CO_TRY_STATUS(co_await send_block(batches, true, deadline));
-    co_return co_await send_block(batches, false, deadline);
+    for (size_t first = 0, end = 0; first < batches.size(); first = end) {
+      while (end < batches.size() && batches[end].table->name == batches[first].table->name &&
+             batches[end].table->keyspace == batches[first].table->keyspace)
+        ++end;
+      for (const bool is_history : {true, false})
+        CO_TRY_STATUS(co_await send_block(std::span(batches).subspan(first, end - first), is_history, deadline));
+    }
+    co_return Status{};
   }
-  Task<Status> send_block(std::vector<UplinkBatch>& batches, bool is_history, Instant deadline) {
+  Task<Status> send_block(std::span<UplinkBatch> batches, bool is_history, Instant deadline) {
     WriteBlockBuilder block;
     std::vector<UplinkBatch*> sent;
     Ids known;

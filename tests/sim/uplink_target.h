@@ -31,6 +31,7 @@ struct Weather {
   bool denies_alter = false;   // the uplink's role may not change the schema
   bool rejects_login = false;
   bool rejects_future = false;  // over an hour ahead, as a hub does
+  Duration latency = {};        // of each exchange
 };
 
 class SimTarget {
@@ -71,6 +72,7 @@ class SimTarget {
       MUST(is_connected_);
       ++target_.exchanges;
       const Weather& weather = target_.weather;
+      if (weather.latency > Duration{}) co_await site_.sleep(weather.latency);
       for (UplinkBatch& batch : batches) {
         co_await site_.sleep(micros(static_cast<int64_t>(roll(dice_, 2000))));
         wire_bytes_ += batch.bytes;

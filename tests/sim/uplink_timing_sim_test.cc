@@ -175,8 +175,31 @@ Task<void> history_is_marked(Scene& scene) {
   co_await scene.end();
 }
 
+Task<void> tables_share_requests(Scene& scene) {
+  constexpr int kTables = 30, kRows = 300;
+  scene.gateway.shards = 1;
+  co_await scene.begin(timed_site());
+  for (int table = 0; table < kTables; ++table)
+    co_await scene.gateway.cql.must("CREATE TABLE k.m" + std::to_string(table) + " (p int, c int, PRIMARY KEY (p, c))");
+  CHECK(co_await scene.gets_through());
+  scene.weather.is_down = true;
+  for (int row = 0; row < kTables * kRows; row += 50) {
+    std::string batch = "BEGIN UNLOGGED BATCH ";
+    for (int c = row; c < row + 50; ++c)
+      batch += "INSERT INTO k.m" + std::to_string(row / kRows) + " (p, c) VALUES (0, " + std::to_string(c) + "); ";
+    co_await scene.gateway.cql.must(batch + "APPLY BATCH");
+  }
+  scene.cloud.exchanges = 0;
+  scene.weather = {.latency = seconds(1)};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(scene.cloud.accepted_statements, kTables * kRows);
+  CHECK_LE(scene.cloud.exchanges, 6);
+  co_await scene.end();
+}
+
 }  // namespace
 
+TEST_CASE("sim: a site's 30 tables share a few round trips over a slow link") { play(1, tables_share_requests); }
 TEST_CASE("sim: an uplink gathers steady traffic, and sends a row after a quiet time at once") {
   play(1, traffic_is_gathered);
 }

@@ -1,6 +1,7 @@
 // The node's own parser reads the lines. The client suite `chain` shows that InfluxDB reads them alike.
 #include "tests/sim/url_receiver.h"
 
+#include <algorithm>
 #include <sstream>
 #include <utility>
 
@@ -12,19 +13,25 @@ namespace ringlet::sim {
 
 class UrlReceiver::Poster final : public UrlPoster {
  public:
-  Poster(UrlReceiver& receiver, const Clock& clock) : receiver_(receiver), clock_(clock) {}
+  Poster(UrlReceiver& receiver, const Node& node) : receiver_(receiver), node_(node), clock_(node.env().clock) {}
 
   Task<Result<UrlResponse>> post(std::string body, Instant /*deadline*/) override {
-    if (!is_stopped_) co_await Executor::current()->sleep_until(clock_.now() + millis(20));
+    const Duration delay = body.empty() ? Duration{} : std::exchange(receiver_.next_delay, {});
+    if (delay > Duration{}) receiver_.delayed = &node_;
+    if (!is_stopped_) co_await Executor::current()->sleep_until(clock_.now() + delay + receiver_.weather.latency);
     if (is_stopped_ || receiver_.weather.is_down) co_return fail(Errc::unavailable, "no route to the receiver");
     bytes_ += 300 + body.size() / 4;
-    co_return receiver_.receive(body, clock_.now());
+    CO_TRY(UrlResponse response, receiver_.receive(body, clock_.now()));
+    response.names_host = receiver_.server == UrlServer::victoria_metrics;
+    if (receiver_.server == UrlServer::questdb) response.server = "questDB/1.0";
+    co_return response;
   }
   uint64_t wire_bytes() const override { return bytes_; }
   void stop() override { is_stopped_ = true; }
 
  private:
   UrlReceiver& receiver_;
+  const Node& node_;
   const Clock& clock_;
   uint64_t bytes_ = 0;
   bool is_stopped_ = false;
@@ -32,9 +39,7 @@ class UrlReceiver::Poster final : public UrlPoster {
 
 UplinkDialer UrlReceiver::dialer(std::function<Node&()> node) {
   return [this, node = std::move(node)](const UplinkSettings& settings, ShardId shard) {
-    const Clock& clock = node().env().clock;
-    return std::make_unique<UrlTarget>(settings.format, std::make_unique<Poster>(*this, clock), clock, node().shards(),
-                                       shard);
+    return std::make_unique<UrlTarget>(settings, std::make_unique<Poster>(*this, node()), node(), shard);
   };
 }
 
@@ -44,6 +49,7 @@ void UrlReceiver::apply_late_requests(Instant now) {
 
 Result<UrlResponse> UrlReceiver::receive(const std::string& body, Instant now) {
   ++requests;
+  largest_body = std::max(largest_body, body.size());
   apply_late_requests(now);
   if (weather.answer) return *weather.answer;
   if (body.size() > weather.body_bytes_max) return UrlResponse{413};
@@ -62,6 +68,7 @@ Result<UrlResponse> UrlReceiver::receive(const std::string& body, Instant now) {
 }
 
 UrlResponse UrlReceiver::store(const std::string& body) {
+  if (server == UrlServer::questdb) return store_in_questdb(body);
   size_t dropped = 0;
   std::istringstream text(body);
   for (std::string line; std::getline(text, line);) {
@@ -72,6 +79,31 @@ UrlResponse UrlReceiver::store(const std::string& body) {
   }
   if (dropped == 0) return {204};
   return {400, R"({"error":"partial write: field type conflict: dropped=)" + std::to_string(dropped) + "\"}"};
+}
+
+// With the words of QuestDB 9.3.4, which stores all of a request or nothing.
+UrlResponse UrlReceiver::store_in_questdb(const std::string& body) {
+  const size_t lines_before = lines.size();
+  const auto fields_before = fields;
+  std::istringstream text(body);
+  for (std::string line; std::getline(text, line);) {
+    std::string error;
+    if (line.contains("::"))
+      error = "table: t; invalid column name: n::float";
+    else if (line.contains("u "))
+      error = "Could not parse entire line, field value is invalid. Field: n; value: 5u";
+    else if (!store_point(line))
+      error = "table: t, column: n; cast error from protocol type: FLOAT to column type: LONG";
+    lines.push_back(line);
+    if (error.empty()) continue;
+    lines.resize(lines_before);
+    fields = fields_before;
+    return {
+        400,
+        R"({"code":"invalid","message":"failed to parse line protocol:errors encountered on line(s):\nerror in line 1: )" +
+            error + R"(","line":1,"errorId":"4e45357d2d48-1"})"};
+  }
+  return {204};
 }
 
 bool UrlReceiver::store_point(const std::string& line) {

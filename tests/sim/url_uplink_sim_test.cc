@@ -35,6 +35,37 @@ struct UrlScene : LoneSite {
     CHECK_MESSAGE(last.waiting_rows == 0, last.trouble);
     co_return last;
   }
+  Task<void> set(bool UplinkSettings::* option) {
+    const Uplinks::Edit edit = [option](UplinkSettings& settings) {
+      settings.*option = true;
+      return Status{};
+    };
+    require_ok(co_await uplinks().change("web", edit));
+  }
+  Task<Uplinks::TableCheck> check() { co_return (co_await uplinks().check("web", false)).value().at(0); }
+  bool counts_as_second_copy() {
+    std::vector<TableRef> tables = {site.node.node().catalog().schema()->table("k", "t")};
+    uplinks().erase_forwarded(tables);
+    return tables.empty();
+  }
+  Task<void> use_one_shard() {
+    site.shards = 1;
+    co_await site.lose_power(1);
+    co_await dial();
+  }
+  // The tables k.m0, k.m1, ...
+  Task<void> create_tables(int tables) {
+    for (int i = 0; i < tables; ++i)
+      co_await run("CREATE TABLE k.m" + std::to_string(i) +
+                   " (s text, time timestamp, v double, PRIMARY KEY (s, time))");
+  }
+  Task<void> write_series(int table, std::string series, int first, int end) {
+    std::string batch = "BEGIN UNLOGGED BATCH ";
+    for (int time = first; time < end; ++time)
+      batch += "INSERT INTO k.m" + std::to_string(table) + " (s, time, v) VALUES ('" + series + "', " +
+               std::to_string(time) + ", 1.5); ";
+    return run(batch + "APPLY BATCH");
+  }
   Task<std::string> lines_of(std::string statement) {
     receiver.lines.clear();
     co_await run(std::move(statement));
@@ -308,6 +339,150 @@ TEST_CASE("url uplink: a row that expires while it waits counts as lost") {
     const UplinkReport report = co_await scene.drain();
     CHECK(report.expired_rows == 1);
   });
+}
+
+TEST_CASE("url uplink: rows wait behind a sign-in page, which is no second copy, until the owner accepts it") {
+  for (const UplinkFormat format : {UplinkFormat::line_protocol, UplinkFormat::json})
+    play_url(
+        [](UrlScene& scene) -> Task<void> {
+          const UrlResponse page{200, "<!DOCTYPE html><title>secret</title>", {}, "text/html"};
+          co_await scene.site.sleep(seconds(1));
+          scene.receiver.weather.answer = page;
+          for (uint64_t time = 0; time < 50; ++time) co_await scene.write(time, "1");
+          co_await scene.site.sleep(seconds(10));
+          const UplinkReport report = co_await scene.report();
+          CHECK(report.sent_rows == 0);
+          CHECK(report.waiting_rows == 50);
+          CHECK(report.stall(false).contains("web page"));
+          CHECK(!report.trouble.contains("secret"));
+          CHECK(!scene.counts_as_second_copy());
+          const Uplinks::TableCheck check = co_await scene.check();
+          CHECK(check.finding != Uplinks::TableCheck::Finding::ok);
+          CHECK(check.detail.contains("--accept-any-2xx"));
+
+          scene.receiver.weather = {};
+          co_await scene.drain();
+          CHECK(scene.receiver.lines.size() == 50);
+          CHECK(scene.counts_as_second_copy());
+
+          scene.receiver.weather.answer = page;
+          co_await scene.write(50, "1");
+          co_await scene.set(&UplinkSettings::accepts_any_2xx);
+          CHECK((co_await scene.drain()).sent_rows == 51);
+          CHECK(scene.counts_as_second_copy());
+        },
+        format);
+}
+
+TEST_CASE("url uplink: text that VictoriaMetrics stores as 0 is reported, and can be left out") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    const std::string insert = "INSERT INTO k.t (s, time, v, note) VALUES ('a', 1, ";
+    CHECK((co_await scene.check()).notes.empty());
+    scene.receiver.server = UrlServer::victoria_metrics;
+    CHECK((co_await scene.check()).notes.at(0).contains("the text of k.t (note, m) as 0"));
+    co_await expect_lines(scene, insert + "1, '2.5')", R"(t,s=a note="2.5",v=1 1000000)");
+    CHECK((co_await scene.report()).distortion.empty());
+    co_await expect_lines(scene, insert + "1, 'open')", R"(t,s=a note="open",v=1 1000000)");
+    CHECK((co_await scene.report()).distortion.contains("k.t"));
+
+    co_await scene.set(&UplinkSettings::omits_text);
+    CHECK((co_await scene.check()).notes.at(0).contains("is left out"));
+    co_await expect_lines(scene, insert + "2, 'closed')", "t,s=a v=2 1000000");
+    co_await expect_lines(scene, insert + "2, '-3')", R"(t,s=a note="-3",v=2 1000000)");
+    co_await expect_lines(scene, "INSERT INTO k.t (s, time, note, m) VALUES ('a', 2, '', {'k': 1})", "");
+    const UplinkReport report = co_await scene.report();
+    CHECK(report.distortion.empty());
+    CHECK(report.refused_rows + report.losses.rows == 0);
+  });
+}
+
+TEST_CASE("url uplink: QuestDB gets each row once, also after a field's type has changed") {
+  play_url([](UrlScene& scene) -> Task<void> {
+    scene.receiver.server = UrlServer::questdb;
+    CHECK((co_await scene.check()).notes.at(0).contains("DEDUP"));
+    co_await scene.write(0, "1", "n");
+    co_await scene.drain();
+    co_await scene.run("ALTER TABLE k.t ADD \"n::float\" double");
+    co_await scene.write(1, "1.5", "\"n::float\"");
+    for (uint64_t time = 2; time < 12; ++time) co_await scene.write(time, "7", "n");
+    CHECK((co_await scene.drain()).refused_rows == 0);
+    CHECK(scene.receiver.lines.size() == 12);
+    CHECK(scene.receiver.requests < 16);
+    CHECK(scene.value_at(1, "n__float") == "1.5");
+  });
+}
+
+TEST_CASE("url uplink: 30 tables drain at 5,000 rows a second although each response takes a second") {
+  static constexpr int kTables = 30, kRowsOfTable = 1500;
+  play_url([](UrlScene& scene) -> Task<void> {
+    scene.receiver.weather.is_down = true;
+    co_await scene.use_one_shard();
+    co_await scene.create_tables(kTables);
+    for (int table = 0; table < kTables; ++table)
+      for (int series = 0; series < kRowsOfTable / 50; ++series)
+        co_await scene.write_series(table, "sensor" + std::to_string(series), 0, 50);
+    scene.receiver.weather = {.latency = seconds(1)};
+    const Clock& clock = scene.site.world.clock;
+    const Instant end = clock.now() + seconds(600);
+    const auto arrival_of = [&](size_t rows) -> Task<Instant> {
+      while (scene.receiver.lines.size() < rows && clock.now() < end) co_await scene.site.sleep(millis(10));
+      co_return clock.now();
+    };
+    const Instant first = co_await arrival_of(1), warm = co_await arrival_of(5000);  // the window starts small
+    const auto rest = static_cast<int64_t>((kTables * kRowsOfTable) - scene.receiver.lines.size());
+    const Instant last = co_await arrival_of(kTables * kRowsOfTable);
+    const int64_t rate = rest * seconds(1).nanos / (last - warm).nanos;
+    MESSAGE(rate, " rows a second after ", (warm - first).nanos / millis(1).nanos, " ms");
+    CHECK(rate >= 5000);
+    CHECK(warm - first < seconds(5));
+    CHECK(scene.receiver.largest_body <= size_t{1} << 20);
+    co_await scene.drain();
+    CHECK(scene.receiver.lines.size() == kTables * kRowsOfTable);
+    CHECK(scene.receiver.fields.size() == kTables * kRowsOfTable);
+  });
+}
+
+TEST_CASE("url uplink: steady writes to 30 tables arrive within seconds although each response takes a second") {
+  for (const UplinkFormat format : {UplinkFormat::line_protocol, UplinkFormat::json})
+    play_url(
+        [](UrlScene& scene) -> Task<void> {
+          co_await scene.create_tables(30);
+          scene.receiver.weather.latency = seconds(1);
+          for (int second = 0; second < 8; ++second) {
+            for (int table = 0; table < 30; ++table)
+              co_await scene.write_series(table, "a", second * 10, (second + 1) * 10);
+            co_await scene.site.sleep(seconds(1));
+          }
+          co_await scene.site.sleep(seconds(3));
+          CHECK(scene.receiver.lines.size() == 2400);
+        },
+        format);
+}
+
+TEST_CASE("url uplink: a bad row in a request of many tables costs no other row") {
+  static int status = 0;
+  for (const UplinkFormat format : {UplinkFormat::line_protocol, UplinkFormat::json})
+    for (const int each : {400, 413, 500, 0}) {
+      INFO(each);
+      status = each;
+      play_url(
+          [](UrlScene& scene) -> Task<void> {
+            scene.receiver.weather.is_down = true;
+            co_await scene.use_one_shard();
+            co_await scene.create_tables(7);
+            for (int table = 0; table < 7; ++table) co_await scene.write_series(table, "a", 0, table % 2 == 0 ? 1 : 20);
+            for (const int table : {1, 4}) co_await scene.write_series(table, "poison", 0, 1);
+            scene.receiver.weather = {.poison = "poison", .poison_status = status, .latency = seconds(1)};
+            co_await scene.site.sleep(seconds(120));
+            const UplinkReport report = co_await scene.report();
+            CHECK(report.sent_rows == 64);
+            CHECK(report.refused_rows + report.failing_rows == 2);
+            CHECK(report.refused_rows == (status / 100 == 4 ? 2 : 0));
+            require_ok(co_await scene.uplinks().skip("web"));
+            CHECK((co_await scene.drain()).refused_rows == 2);
+          },
+          format);
+    }
 }
 
 }  // namespace

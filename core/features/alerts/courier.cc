@@ -288,7 +288,8 @@ DestinationStatus Courier::status() const {
           queue.total().dropped,
           attempts_,
           to.addressing,
-          to.hold_ms};
+          to.hold_ms,
+          to.accepts_any_2xx};
 }
 
 std::string Courier::problem() const {

@@ -10,11 +10,13 @@ namespace ringlet::alerts {
 namespace {
 
 void destination_fields(Fields& f, Destination& d) {
-  const uint8_t version = f.version(format_needed_by(d) == kAlertsFormat ? 1 : 2, 1, 2);
+  const uint8_t usual = format_needed_by(d) == kAlertsFormat ? 1 : 2;
+  const uint8_t version = f.version(d.accepts_any_2xx ? 3 : usual, 1, 3);
   f.choice(d.format, version == 1 ? Format::heartbeat : Format::telegram);
   f(d.id, d.name, d.url, d.authorization, d.ca_pem, d.every_ms, d.is_paused);
   Addressing& a = d.addressing;
-  if (version == 2) f(a.mail_from, a.mail_user, a.mail_to, a.chat_id, d.password, d.body_template, d.hold_ms);
+  if (version >= 2) f(a.mail_from, a.mail_user, a.mail_to, a.chat_id, d.password, d.body_template, d.hold_ms);
+  if (version >= 3) f.flags({&d.accepts_any_2xx});
   f.secret(!d.password.empty(), "the password of alert destination ", d.name);
   f.secret(!d.body_template.empty(), "the template of alert destination ", d.name);
   f.secret(true, "the URL of alert destination ", d.name);
@@ -51,6 +53,7 @@ Status check_mail_settings(const Destination& destination) {
     if (mail.mail_to.empty() && (mail.mail_from + mail.mail_user + destination.password).empty()) return {};
     return invalid("--mail-from, --mail-to and a mail login need a URL that starts with smtp:// or smtps://");
   }
+  if (destination.accepts_any_2xx) return invalid("--accept-any-2xx needs a URL that starts with http:// or https://");
   if (!destination.authorization.empty())
     return invalid("e-mail takes no authorization: use --mail-user and --mail-password-file");
   if (!is_mail_address(mail.mail_from)) return invalid("--mail-from must be a plain address such as box@example.com");
@@ -96,6 +99,7 @@ Status check(const Destination& destination) {
 }
 
 FormatVersion format_needed_by(const Destination& destination) {
+  if (destination.accepts_any_2xx) return kAnyResponseFormat;
   return destination.format > Format::heartbeat || destination.hold_ms != kDefaultHoldMillis ? kDeliveryFormat
                                                                                              : kAlertsFormat;
 }

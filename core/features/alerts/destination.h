@@ -13,7 +13,7 @@ namespace ringlet::alerts {
 
 inline constexpr std::string_view kDestinationPrefix = "alert-to/";
 inline constexpr size_t kDestinationsMax = 16, kRecipientsMax = 20;
-inline constexpr FormatVersion kDeliveryFormat{4};
+inline constexpr FormatVersion kDeliveryFormat{4}, kAnyResponseFormat{5};
 inline constexpr int64_t kDefaultHoldMillis = 60'000;  // longer than Alertmanager's default group_wait
 
 // A heartbeat gets no messages. Its URL is requested regularly while the node is healthy.
@@ -55,6 +55,9 @@ struct Destination {
   std::string password{};                // a secret: of `mail_user`
   std::string body_template{};           // a secret, because many services take their token in the body
   int64_t hold_ms = kDefaultHoldMillis;  // Alertmanager sees each alert firing for at least this long
+
+  // From kAnyResponseFormat on.
+  bool accepts_any_2xx = false;  // as a confirmation, whatever its body
 };
 
 struct Attempt {
@@ -74,6 +77,7 @@ struct DestinationStatus {
   std::vector<Attempt> attempts{};                   // the last 20, newest first
   Addressing addressing{};
   int64_t hold_ms = 0;
+  bool accepts_any_2xx = false;  // not sent to peers
 
   void hide_details() {
     masked_url.clear();

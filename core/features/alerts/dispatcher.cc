@@ -15,6 +15,7 @@ Duration timeout_for(Format format) { return seconds(format == Format::email ? 2
 void set_outcome(Attempt& attempt, const Reply& reply, Format format) {
   attempt.status = reply.status;
   attempt.error = error_of(reply, format);
+  if (reply.is_from_body) attempt.error += " (the service reported that inside a 2xx response)";
 }
 
 std::string site_in(const CatalogEntries& entries) {

@@ -22,13 +22,15 @@ struct Reply {
   uint32_t retry_after_s = 0;
   int64_t date_ms = 0;                   // the receiver's clock; 0: unknown
   Recipients refused = 0, deferred = 0;  // permanently and temporarily, while others were accepted
+  bool is_from_body = false;             // of a 2xx response, which named the status; not sent to peers
 };
 
 // Called on shard 0's executor, and resumes there.
 class Sender {
  public:
   virtual ~Sender() = default;
-  // Returns the reply, whatever its status, by the deadline. Users see an error's text, so it must contain neither a secret nor
+  // Returns the reply, whatever its status, by the deadline. Over HTTP it has passed confirm_delivery() (confirmation.h).
+  // Users see an error's text, so it must contain neither a secret nor
   // a part of the response. Up to kDestinationsMax + 1 calls run at once, and none may wait for another.
   virtual Task<Result<Reply>> send(Request request, Instant deadline) = 0;
   virtual void stop() = 0;      // running and later calls fail at once

@@ -111,7 +111,7 @@ std::vector<std::string> RemoteBackups::single_copies() const {
         tables.push_back(table);
   }
   for (const BackupShare& share : shares_)
-    if (share.erase_copied) share.erase_copied(*entries, tables);
+    if (share.erase_copied) share.erase_copied(node_, tables);
   std::vector<std::string> names;
   names.reserve(tables.size());
   for (const TableRef& table : tables) names.push_back(table->keyspace + "." + table->name);

@@ -50,7 +50,7 @@ struct BackupShare {
   std::function<Task<Status>(const RestoredRows&)> after_rows = {};  // at the end of every restore
   std::function<bool(Node&, std::string_view subject)> has_settled = {};  // something that it had left unfinished
   // Erases the tables whose rows it copies to another place.
-  std::function<void(const CatalogEntries&, std::vector<TableRef>&)> erase_copied = {};
+  std::function<void(Node&, std::vector<TableRef>&)> erase_copied = {};
   // Called once at the start, so the feature must precede backups in the list of features.
   // `is_committing` says whether a restore is putting its tables in place.
   std::function<void(Node&, std::function<bool()> is_committing)> watch_restores = {};

@@ -18,6 +18,7 @@
 //   Version 2 appends: u8 flags (bit 0 adds columns, bit 1 append only). It is written only if a flag is set.
 //   Version 3 appends: vint seconds between rounds, vint bytes a month, site. It is written only with one of them, or with a table "*".
 //   Version 4 appends: vint format, URL, authorization, vint seconds of gathering. It is written only with one of them.
+//   Version 5 appends: u8 flags (bit 0 accepts any 2xx, bit 1 omits text). It is written only if a flag is set.
 // Marks, version 1: u8 version, vint n, n x (u64 id, store, vint copies).
 #include "core/features/uplink/records.h"
 
@@ -56,7 +57,7 @@ namespace {
 
 constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kBackfillProgressVersion = 4;
 constexpr uint8_t kRemovalsProgressVersion = 5, kFleetProgressVersion = 6, kUrlProgressVersion = 7;
-constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3, kUrlEntryVersion = 4;
+constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3, kUrlEntryVersion = 4, kResponseEntryVersion = 5;
 constexpr size_t kNameBytesMax = 48;
 
 template <class T>
@@ -68,7 +69,8 @@ void list_fields(Fields& f, std::vector<T>& all) {
 void entry_fields(Fields& f, UplinkSettings& s) {
   uint8_t written = s.adds_columns || s.is_append_only ? kEntryWithFlagsVersion : kVersion;
   if (s.has_fleet_options()) written = kFleetEntryVersion;
-  const uint8_t version = f.version(s.has_url_options() ? kUrlEntryVersion : written, kVersion, kUrlEntryVersion);
+  if (s.has_url_options()) written = s.has_response_options() ? kResponseEntryVersion : kUrlEntryVersion;
+  const uint8_t version = f.version(written, kVersion, kResponseEntryVersion);
   f(s);
   f.big_endian(s.id);
   f(s.certificate, s.key, s.consistency, s.is_keep_bytes_explicit, s.copies);
@@ -83,6 +85,10 @@ void entry_fields(Fields& f, UplinkSettings& s) {
     f.secret(!s.authorization.empty(), "the authorization of uplink ", s.name);
     f.require(s.gather_seconds <= kUplinkGatherSecondsMax &&
               (s.format != UplinkFormat::cql || (s.url.empty() && s.authorization.empty())));
+  }
+  if (version >= kResponseEntryVersion) {
+    f.flags({&s.accepts_any_2xx, &s.omits_text});
+    f.require(s.format != UplinkFormat::cql);
   }
   f.require(s.every_seconds <= kUplinkEverySecondsMax && (s.site.empty() || is_uplink_name(s.site)));
   f.require(s.id != 0 && is_uplink_name(s.name) && !s.to.empty());
@@ -132,6 +138,9 @@ void restore_uplinks(const EntryRestore& restore) {
       notes.push_back("the uplink " + name + " was not restored, because its options need format version " +
                       to_string(has_url ? kUrlUplinksFormat : kBackfillFormat) +
                       ": run `ringlet ring finalize`, then add it again");
+    } else if (uplink->has_response_options() && restore.active < kResponseOptionsFormat) {
+      notes.push_back("the uplink " + name + " was not restored, because its options need format version " +
+                      to_string(kResponseOptionsFormat) + ": run `ringlet ring finalize`, then add it again");
     } else if (count >= kUplinksMax) {
       notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
                       counted(count, "uplink"));

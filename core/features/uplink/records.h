@@ -16,6 +16,7 @@ namespace ringlet {
 inline constexpr FormatVersion kRingUplinksFormat{2};
 inline constexpr FormatVersion kBackfillFormat{3};
 inline constexpr FormatVersion kUrlUplinksFormat{4};
+inline constexpr FormatVersion kResponseOptionsFormat{5};
 inline constexpr uint64_t kUplinkGatherSecondsMax = 60;
 inline constexpr size_t kUplinkTablesMax = 64;
 inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
@@ -70,9 +71,13 @@ struct UplinkSettings {
   UplinkFormat format = UplinkFormat::cql;
   std::string url = {}, authorization = {};  // secrets; `to` and `tls` repeat the URL's host and scheme
   uint64_t gather_seconds = 0;               // how long steady traffic is gathered, unless there are rounds
+  // From format version 5 on.
+  bool accepts_any_2xx = false;  // as the confirmation of a URL, whatever its body and path
+  bool omits_text = false;       // from line protocol, unless it is a number
 
   bool has_fleet_options() const;  // rounds, a budget, a site or a wildcard
   bool has_url_options() const { return format != UplinkFormat::cql || gather_seconds > 0; }
+  bool has_response_options() const { return accepts_any_2xx || omits_text; }
   uint32_t delay_seconds() const { return static_cast<uint32_t>(every_seconds > 0 ? every_seconds : gather_seconds); }
   bool has_default_keep_bytes() const { return keep_bytes == kUplinkKeepBytes && !is_keep_bytes_explicit; }
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;

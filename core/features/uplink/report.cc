@@ -25,6 +25,7 @@ void UplinkReport::add(const UplinkReport& more) {
   newest_sent = std::max(newest_sent, more.newest_sent);
   for (const HubSerial& serial : more.serials) add_serial(serials, serial, SIZE_MAX);
   has_suspect_rows = has_suspect_rows || more.has_suspect_rows;
+  if (distortion.empty()) distortion = more.distortion;
   if (keep_bytes == 0) keep_bytes = more.keep_bytes;
   if (!host_id) host_id = more.host_id;
   is_checked = is_checked && more.is_checked;

@@ -43,6 +43,7 @@ struct UplinkReport {
   std::vector<HubSerial> serials = {};               // likewise
   bool has_suspect_rows = false;  // some of the failing rows may be at fault themselves, unlike at a full target
   uint64_t unsent_deletions = 0;  // which the target's format cannot express
+  std::string distortion = {};    // UplinkTarget::distortion(); not sent to peers
 
   void add(const UplinkReport& more);
   std::string trouble_with_row() const;

@@ -49,6 +49,7 @@ enum class Blame : uint8_t {
   row,          // one of the rows is invalid, unless the target says that of every row
   certain_row,  // the target will never accept one of the rows
   unknown,      // a timeout or a failure, which may be the fault of a row or of one of the target's nodes
+  replicas,     // it was not sent, because replicas that do not respond may have newer values
 };
 Blame blame_for(const Error& rejection);  // by its code, and by the texts of CQL servers
 
@@ -61,11 +62,12 @@ struct RowBatch {
   // An accepted batch may have left out what the target's format cannot express.
   bool has_unsent_deletion = false;
   bool is_omitted = false;  // nothing of it was sent
+  bool is_suspect = false;  // it was in a rejected request that had no other table's rows. It may have no answer
   Timestamp sent_at{0};
 };
 
 struct TargetTraits {
-  bool answers_each_row = false;    // so each batch has one row
+  bool answers_each_row = false;    // by splitting a rejected request, so each batch has one row
   bool keeps_last_arrival = false;  // it ignores write timestamps, so the backlog yields rows in write order
   bool stores_tags = false;         // static values that it has acknowledged need not be repeated
   bool derives_tags = false;        // from the series key, so repeating them costs next to nothing
@@ -84,18 +86,23 @@ class UplinkTarget {
   virtual Task<Status> connect() = 0;       // does nothing if it is connected
   virtual void stop() = 0;                  // ends the current request and all later ones
 
-  // Sends all or the first of the batches, and waits for the answers. TTLs count from `now`. An error is the connection's, and the
-  // answers before it count.
+  // Sends all or some of the batches, and waits for the answers. Those of one table are adjacent. TTLs count from `now`. An error is the
+  // connection's, and the answers before it count. It is Errc::protocol if a URL's response does not confirm the write.
   virtual Task<Status> write(std::vector<RowBatch>& batches, Seconds now, Instant deadline) = 0;
   // The row as lines for `uplink refused`, with a remark that may contain any text.
   virtual std::string describe(const TargetRow& row, Seconds now, std::string remark) const = 0;
   // Set after an error that no row can have caused: the least time until the next attempt.
   virtual std::optional<Duration> retry_after() const { return std::nullopt; }
+  virtual void watch_peers() {}  // called after each write, so that it knows since when a replica has been down
+  // What the target has stored differently although it has accepted it, and what to do. Empty: nothing.
+  virtual std::string distortion() const { return {}; }
 
   // Errc::not_found: the target has no such table. Errc::config: its key, columns or types differ. Errc::unauthorized: the
   // role may not write to it. Other errors are the connection's.
   virtual Task<Status> check(TableRef table) = 0;
   virtual Task<Status> create(TableRef table) = 0;  // with its keyspace and types, as far as they are missing
+  // Sentences for an operator about what the target would do with the table, which may be null. REQUIRES: connect() has succeeded.
+  virtual std::vector<std::string> notes(const Table* /*table*/) const { return {}; }
   // The columns of the target's table. None if it has no such table or cannot tell. An error is the connection's.
   virtual Task<Result<std::vector<TargetColumn>>> columns(TableRef table);
   // Adds as many as it can, and returns the first error. After an error the connection may be closed.

@@ -6,9 +6,10 @@
 
 namespace ringlet {
 
-void RowQuota::use(const UplinkRow& row) {
-  rows -= std::min<size_t>(rows, 1);
-  bytes -= std::min(bytes, row.bytes);
+void RowQuota::use(const UplinkRow& row) { *this = *this - RowQuota{1, row.bytes}; }
+
+RowQuota RowQuota::operator-(const RowQuota& used) const {
+  return {rows - std::min(rows, used.rows), bytes - std::min(bytes, used.bytes)};
 }
 
 std::vector<bool> counted_among(const std::vector<const UplinkRow*>& rows) {

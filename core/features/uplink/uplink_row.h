@@ -35,6 +35,7 @@ struct UplinkRow : TargetRow {
     bool is_sample = false;  // it stayed when others were deferred, to show when the target takes such rows
     uint32_t failures = 0;
     uint8_t strikes = 0, unanswered = 0;
+    uint8_t breaks = 0;  // connections that broke with it and any other rows on them
   } attempts;
 
   bool has_failed() const { return attempts.state == Attempts::State::failed; }
@@ -60,12 +61,14 @@ inline bool is_from_future(const TargetRow& row, Seconds wall) {
   return to_seconds(row.times.newest).raw > wall.raw + 600;
 }
 
-// How many more rows the scheduler can take.
+// A number of rows and their size, such as how many more the scheduler can take.
 struct RowQuota {
   size_t rows = 0, bytes = 0;
   bool any() const { return rows > 0 && bytes > 0; }
   RowQuota half() const { return {rows / 2, bytes / 2}; }
   void use(const UplinkRow& row);
+  RowQuota operator+(const RowQuota& more) const { return {rows + more.rows, bytes + more.bytes}; }
+  RowQuota operator-(const RowQuota& used) const;  // at least zero
 };
 
 // For each of these, whether it counts as a row among them: a static row does unless a row of its partition is there, too.

@@ -21,13 +21,14 @@ Task<std::vector<Finding>> survey_uplinks(Node& node, const HealthFacts& /*facts
   std::vector<Finding> found;
   auto lines = co_await node.service<Uplinks>().report();
   if (!lines) co_return found;
-  std::vector<std::string> stalls, columns, losses;
+  std::vector<std::string> stalls, columns, losses, distortions;
   for (Uplinks::Line& line : *lines) {
     UplinkReport& report = line.report;
     report.failing_row.clear();  // findings are logged, and a partition key is data
     const std::string prefix = line.settings->name + ": ";
     if (const std::string why = report.stall(line.settings->paused); !why.empty()) stalls.push_back(prefix + why);
     for (const MissingColumns& missing : report.missing_columns) columns.push_back(prefix + missing.advice);
+    if (!report.distortion.empty()) distortions.push_back(prefix + report.distortion);
     if (report.losses.rows + report.refused_rows > 0)
       losses.push_back(prefix + counted(report.losses.rows, "row") + " lost, " + grouped(report.refused_rows) +
                        " rejected");
@@ -35,6 +36,7 @@ Task<std::vector<Finding>> survey_uplinks(Node& node, const HealthFacts& /*facts
   add_finding(found, "uplinks_stuck", uplinks_stuck(stalls));
   add_finding(found, "uplinks_lack_columns", uplinks_lack_columns(columns));
   add_finding(found, "uplink_losses", uplink_losses(losses));
+  add_finding(found, "uplink_text_as_zero", uplink_text_as_zero(distortions));
   co_return found;
 }
 
@@ -76,13 +78,7 @@ constexpr Metric kUplinks[] = {
      }},
 };
 
-void erase_forwarded(const CatalogEntries& entries, std::vector<TableRef>& tables) {
-  for (const auto& [name, bytes] : entries_under(entries, kUplinkEntryPrefix))
-    if (const auto uplink = decode_uplink_entry(bytes); uplink && !uplink->paused)
-      std::erase_if(tables, [&](const TableRef& table) {
-        return forwarding_of(*uplink, table->keyspace, table->name).has_value();
-      });
-}
+void erase_forwarded(Node& node, std::vector<TableRef>& tables) { node.service<Uplinks>().erase_forwarded(tables); }
 
 }  // namespace
 
@@ -113,13 +109,22 @@ std::optional<Finding> uplink_losses(const std::vector<std::string>& losses) {
       "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
 }
 
+std::optional<Finding> uplink_text_as_zero(const std::vector<std::string>& distortions) {
+  if (distortions.empty()) return {};
+  return make_finding(
+      HealthLevel::warn, "An uplink's target stores text as 0.",
+      in_a_row(distortions) + ". Charts there show a constant instead of the real values.",
+      "Leave text out with `ringlet uplink set NAME --omit-text`. `ringlet uplink check NAME` lists the columns.");
+}
+
 FeatureSpec uplink_spec() {
   return {
       .add_services = add_uplink_start,
       .entry_kinds = {uplink_entries()},
       .health = {.findings = {{"uplinks_stuck", nullptr, true, "all uplinks have resumed"},
                               {"uplinks_lack_columns", nullptr},
-                              {"uplink_losses", nullptr}},
+                              {"uplink_losses", nullptr},
+                              {"uplink_text_as_zero", nullptr}},
                  .survey = survey_uplinks},
       .has_passive_health = true,
       .metrics = {{.heading = "Uplinks",

@@ -11,5 +11,6 @@ FeatureSpec uplink_spec();
 std::optional<Finding> uplinks_stuck(const std::vector<std::string>& stalls);
 std::optional<Finding> uplinks_lack_columns(const std::vector<std::string>& columns);
 std::optional<Finding> uplink_losses(const std::vector<std::string>& losses);
+std::optional<Finding> uplink_text_as_zero(const std::vector<std::string>& distortions);
 
 }  // namespace ringlet

@@ -217,6 +217,15 @@ Task<Result<std::vector<UplinkOfNode>>> Uplinks::for_views() {
   co_return all;
 }
 
+void Uplinks::erase_forwarded(std::vector<TableRef>& tables) const {
+  for (const RunningUplinkRef& uplink : parts_->registry.all()) {
+    if (uplink->settings->paused || uplink->shared->is_unconfirmed) continue;
+    std::erase_if(tables, [&](const TableRef& table) {
+      return forwarding_of(*uplink->settings, table->keyspace, table->name).has_value();
+    });
+  }
+}
+
 // Streaming hands over the rows that the tables still hold. The backlog's files may hold more, such as rows that retention has removed.
 Task<Status> Uplinks::check_can_leave(std::string which) {
   const RingRef ring = parts_->node.ring;

@@ -65,6 +65,7 @@ class Uplinks final : public NodeService, private RetentionHold {
     std::string detail;
     bool has_rows = false;  // on this node
     std::vector<std::string> added_columns = {};
+    std::vector<std::string> notes = {};  // UplinkTarget::notes()
   };
   // Connects to the target and compares the tables. `creates`: the tables and columns that are missing.
   Task<Result<std::vector<TableCheck>>> check(std::string name, bool creates);
@@ -87,6 +88,8 @@ class Uplinks final : public NodeService, private RetentionHold {
   Task<Result<std::vector<Line>>> report();  // of this node
   Task<Result<std::vector<Line>>> ring_report();
   Task<Result<std::vector<UplinkOfNode>>> for_views();  // from any shard's executor
+  // Erases the tables that an uplink forwards, unless it is paused or its target confirms nothing.
+  void erase_forwarded(std::vector<TableRef>& tables) const;
   // Errc::invalid if `which` (an address, an ID or "") is this node, and it has rows that no other node will send or count as lost once it
   // has left its ring.
   Task<Status> check_can_leave(std::string which);

@@ -162,6 +162,24 @@ def kept_heartbeat() -> None:
 
 
 @test
+def unconfirmed() -> None:
+    """a web page or a refusal with the status 200 is no delivery, unless the owner accepts it"""
+    def respond(request: Any) -> None:
+        request.rfile.read(int(request.headers["Content-Length"]))
+        request.reply(200, b"<html>Sign in</html>" if request.path == "/page" else b'{"ok":false,"error":"channel_not_found"}')
+
+    with Ring(1) as ring, web_server(respond) as url:
+        node = ring.members[0]
+        for name, reason in (("page", "web page"), ("chat", "channel_not_found")):
+            done(destination(node, f"add {name} --url {url}/{name} --format slack"))
+            refused(destination(node, f"test {name}"), reason)
+        done(destination(node, "set page --accept-any-2xx"))
+        done(destination(node, "test page"))
+        done(destination(node, "set page --no-accept-any-2xx"))
+        refused(destination(node, "test page"), "web page")
+
+
+@test
 def joining_node() -> None:
     """a node that joins is never the finding "A node is down", which health rules would send"""
     with Ring(1) as ring:

@@ -60,6 +60,25 @@ def unset_clock() -> None:
 
 
 @test
+def victoria_text_and_paths() -> None:
+    """VictoriaMetrics' import path confirms nothing, and the text that it stores as 0 is named and can be left out."""
+    with Server() as node, VictoriaMetrics(node.folder) as victoria:
+        node.write('door,id=old state="open",v=0 1000000').has(204)
+        assert "rows will wait" in add_uplink(node, "victoria", f"http://127.0.0.1:{victoria.port}/api/v1/import", "--gather", "0")
+        node.write(f'door,id=a state="open",v=1 {FIRST_MS}000000').has(204)
+        until("health names the cause", lambda: "--accept-any-2xx" in node.command("status").out)
+        assert uplinks(node)[0]["sent_rows"] == 0
+        assert "--omit-text" in done(node.command("uplink", "set", "victoria", "--to", victoria.write_url)).out
+        drained(node)
+        until("health names the text", lambda: "stores text as 0" in node.command("status").out)
+        assert "is left out" in done(node.command("uplink", "set", "victoria", "--omit-text")).out
+        node.write(f'door,id=b state="closed",v=2 {FIRST_MS}000000').has(204)
+        until("both numbers arrive", lambda: len(victoria.samples("door_v", "id")) == 2)
+        assert victoria.samples("door_state", "id") == {("a", FIRST_MS, 0)}
+        assert "omit_text = true" in done(node.command("setup", "export")).out
+
+
+@test
 def tls_and_login() -> None:
     """The API of InfluxDB 2 is reached with TLS and a login, and a site's name becomes a tag."""
     with Server() as node, Server(passwords=True) as target:

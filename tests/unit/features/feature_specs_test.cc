@@ -28,8 +28,8 @@ TEST_SUITE("feature specs") {
   }
 
   TEST_CASE("a finding names its causes, and is absent without one") {
-    for (const auto find : {uplinks_stuck, uplinks_lack_columns, uplink_losses, rollout_stopped, backups_failing,
-                            alerts::alerts_failing}) {
+    for (const auto find : {uplinks_stuck, uplinks_lack_columns, uplink_losses, uplink_text_as_zero, rollout_stopped,
+                            backups_failing, alerts::alerts_failing}) {
       CHECK_FALSE(find({}));
       const Finding found = find({"a: x", "b: y"}).value();
       CHECK(found.means.starts_with("a: x; b: y."));

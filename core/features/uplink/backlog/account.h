@@ -47,6 +47,7 @@ struct UplinkShared {
   UplinkReceipts receipts;
   std::atomic<uint64_t> keep_bytes{0}, file_bytes{0}, month_bytes{0};
   std::atomic<uint64_t> accepted_tables{0};  // by entry: the table has passed a check, or its rows were accepted
+  std::atomic<bool> is_unconfirmed{false};   // the last response of its URL confirmed nothing
   struct Needed {
     std::atomic<int64_t> timestamp{INT64_MAX};
   };

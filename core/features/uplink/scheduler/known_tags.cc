@@ -48,14 +48,13 @@ bool KnownTags::is_known(const UplinkRow& row) const {
   return known != known_.end() && !row.is_table_state() && all_tags(row, has);
 }
 
-std::vector<KnownTags::Change> KnownTags::omit(UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows,
-                                               Link link, Instant now) {
+KnownTags::Pending KnownTags::omit(UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows, Link link,
+                                   Instant now) {
   if (std::exchange(link_, link) != link || now >= forget_at_) {
     known_.clear();
     forget_at_ = now + kKnownFor;
   }
-  uses_.clear();
-  std::vector<Change> changes;
+  Pending pending;
   for (size_t batch = 0; batch < exchange.rows.size(); ++batch) {
     const UplinkRow* oldest = nullptr;
     for (const size_t i : exchange.rows[batch]) {
@@ -64,14 +63,16 @@ std::vector<KnownTags::Change> KnownTags::omit(UplinkScheduler::Exchange& exchan
       if (known_.erase(partition_of(row)) == 0 && link.derives_tags && repeats_series_key(row)) continue;
       if (oldest == nullptr || row.times.oldest < oldest->times.oldest) oldest = &row;
     }
-    if (oldest != nullptr) changes.push_back({batch, oldest});
+    if (oldest != nullptr) pending.changes.push_back({batch, oldest});
   }
-  for (size_t batch = 0; batch < exchange.rows.size() && !known_.empty(); ++batch) strip(batch, exchange, rows);
-  return changes;
+  for (size_t batch = 0; batch < exchange.rows.size() && !known_.empty(); ++batch)
+    strip(batch, exchange, rows, pending);
+  return pending;
 }
 
 // Only beside a row, which keeps static values of any age from the target's retention.
-void KnownTags::strip(size_t batch, UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows) {
+void KnownTags::strip(size_t batch, UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows,
+                      Pending& pending) const {
   const auto is_reading = [&rows](size_t i) {
     return rows[i].kind == RowChange::Kind::row && rows[i].times.has_values;
   };
@@ -80,11 +81,11 @@ void KnownTags::strip(size_t batch, UplinkScheduler::Exchange& exchange, const s
     if (!is_known(rows[i])) continue;
     std::erase(exchange.batches[batch].rows, &rows[i]);
     const uint64_t partition = partition_of(rows[i]);
-    uses_.push_back({batch, partition, {{}, known_.at(partition).written}});
+    pending.uses.push_back({batch, partition, {{}, known_.at(partition).written}});
   }
 }
 
-void KnownTags::add_current(const Change& change, TargetRow current, RowBatch& batch) {
+void KnownTags::add_current(const Change& change, TargetRow current, RowBatch& batch, Pending& pending) const {
   if (current.writes == 0) return;
   const Timestamp from = change.oldest->times.oldest;
   const Bytes cells = std::exchange(current.cells, {});
@@ -109,17 +110,17 @@ void KnownTags::add_current(const Change& change, TargetRow current, RowBatch& b
   };
   std::erase_if(batch.rows, [&is_repeated](const TargetRow* row) { return all_tags(*row, is_repeated); });
   current.origin = change.oldest->origin;
-  batch.rows.push_back(&added_.emplace_back(std::move(current)));
+  batch.rows.push_back(&pending.added.emplace_back(std::move(current)));
   // A restored table has forgotten later writes, which still win at the target over its copy.
   if (!link_.is_shared && !change.oldest->is_table_state() && !values.hashes.empty() &&
       values.hashes.size() <= kKnownCellsMax)
-    uses_.push_back({change.batch, partition_of(*change.oldest), std::move(values)});
+    pending.uses.push_back({change.batch, partition_of(*change.oldest), std::move(values)});
 }
 
-void KnownTags::follow(std::vector<RowBatch>& batches) {
+void KnownTags::follow(std::vector<RowBatch>& batches, Pending pending) {
   // The target may have lost its table.
   const bool has_failed = std::ranges::any_of(batches, [](const RowBatch& one) { return one.answer && !*one.answer; });
-  for (Use& use : std::exchange(uses_, {})) {
+  for (Use& use : pending.uses) {
     RowBatch& batch = batches[use.batch];
     const bool is_omitted = use.values.hashes.empty();
     if (!batch.answer || use.values.written < batch.acceptance.horizon) {
@@ -130,7 +131,6 @@ void KnownTags::follow(std::vector<RowBatch>& batches) {
     }
   }
   if (has_failed) known_.clear();
-  added_.clear();
 }
 
 }  // namespace ringlet

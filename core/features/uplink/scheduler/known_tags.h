@@ -27,14 +27,6 @@ class KnownTags {
     bool operator==(const Link&) const = default;
   };
 
-  // Removes known values from the batches. Each of the changes needs add_current() before the exchange is sent.
-  std::vector<Change> omit(UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows, Link link,
-                           Instant now);
-  // `current` is the partition's static row in the table.
-  void add_current(const Change& change, TargetRow current, RowBatch& batch);
-  void follow(std::vector<RowBatch>& batches);  // once they are answered; it may withdraw an answer
-
- private:
   struct Values {
     std::vector<uint64_t> hashes;
     Timestamp written{INT64_MAX};  // the oldest of them at the target
@@ -44,12 +36,24 @@ class KnownTags {
     uint64_t partition;
     Values values;  // without hashes if the batch omits them
   };
+  struct Pending {  // what one exchange keeps until it is answered
+    std::vector<Change> changes;
+    std::vector<Use> uses;
+    std::list<TargetRow> added;
+  };
+
+  // Removes known values from the batches. Each of the changes needs add_current() before the exchange is sent.
+  Pending omit(UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows, Link link, Instant now);
+  // `current` is the partition's static row in the table.
+  void add_current(const Change& change, TargetRow current, RowBatch& batch, Pending& pending) const;
+  void follow(std::vector<RowBatch>& batches, Pending pending);  // once they are answered; it may withdraw an answer
+
+ private:
   bool is_known(const UplinkRow& row) const;
-  void strip(size_t batch, UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows);
+  void strip(size_t batch, UplinkScheduler::Exchange& exchange, const std::vector<UplinkRow>& rows,
+             Pending& pending) const;
 
   std::map<uint64_t, Values> known_;  // by a hash of the table and the partition
-  std::vector<Use> uses_;             // of the present exchange
-  std::list<TargetRow> added_;        // to the present exchange
   Link link_;
   Instant forget_at_;
 };

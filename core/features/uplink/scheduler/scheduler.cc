@@ -14,13 +14,12 @@ using State = UplinkRow::Attempts::State;
 
 // Cassandra rejects batches of some tens of kilobytes only if they span partitions. These limits keep the wait for one answer short.
 constexpr size_t kBatchBytesMost = 256U << 10, kBatchWritesMost = 500;
-constexpr size_t kWindowBytesLeast = 64u << 10, kWindowBytesMost = 1u << 20;
-constexpr size_t kWindowRowsLeast = 128, kWindowRowsMost = 2048;
 constexpr size_t kFailedRowsMax = 256, kFutureRowsMax = 16;
 constexpr size_t kRetriedRowsMax = 32;  // while retries are in vain: the link may be metered
 constexpr size_t kBatchWritesLeast = 16;
 constexpr uint8_t kStrikesMax = 2;
-constexpr uint8_t kUnansweredMax = 3;  // connections that broke with only this row on them
+constexpr uint8_t kUnansweredMax = 3;    // connections that broke with only this row on them
+constexpr uint8_t kSharedBreaksMax = 2;  // the first one is usually the network's fault
 constexpr size_t kEvidenceBytesMax = 64u << 10;
 constexpr Duration kEvidenceAge =
     seconds(3600);  // an older row may have been deleted on the target, and its tombstone purged
@@ -43,7 +42,8 @@ RowFate fate_of_accepted(const UplinkRow& row, const RowBatch& batch, Seconds wa
 }  // namespace
 
 UplinkScheduler::UplinkScheduler(Duration backoff_max)
-    : window_bytes_(kWindowBytesLeast),
+    : window_bytes_(kSmallestWindow.bytes),
+      rows_at_once_(kLargeWindowRowsMax),
       batch_writes_(kBatchWritesMost),
       backoff_(kBackoffLeast),
       backoff_max_(backoff_max) {
@@ -51,11 +51,9 @@ UplinkScheduler::UplinkScheduler(Duration backoff_max)
 }
 
 void UplinkScheduler::share_among(size_t tables) {
-  const bool is_unrestrained = rows_at_once_ >= rows_max_;
-  rows_max_ = std::max(kWindowRowsLeast, kWindowRowsMost / tables);
-  bytes_max_ = std::max(kWindowBytesLeast, kWindowBytesMost / tables);
+  rows_max_ = std::max(kSmallestWindow.rows, kUsualWindow.rows / tables);
+  bytes_max_ = std::max(kSmallestWindow.bytes, kUsualWindow.bytes / tables);
   window_bytes_ = std::min(window_bytes_, bytes_max_);
-  if (is_unrestrained) rows_at_once_ = rows_max_;
 }
 
 bool UplinkScheduler::is_full_of_failures() const {
@@ -67,11 +65,17 @@ bool UplinkScheduler::is_full_of_failures() const {
   return !failed.any() && failed.rows + kAlwaysPassed < kFailedRowsMax;
 }
 
-RowQuota UplinkScheduler::room() const {
-  RowQuota fresh{rows_max_, window_bytes_};
+RowQuota UplinkScheduler::fresh() const {
+  RowQuota fresh;
   for (const UplinkRow& row : rows_)
-    if (!row.has_failed()) fresh.use(row);
-  return is_full_of_failures() ? RowQuota{} : fresh;
+    if (!row.has_failed()) fresh = fresh + RowQuota{1, row.bytes};
+  return fresh;
+}
+
+RowQuota UplinkScheduler::room() const {
+  if (is_full_of_failures()) return {};
+  const RowQuota loan = was_clean_ ? loan_ : RowQuota{};
+  return RowQuota{std::max(rows_max_, loan.rows), std::max(window_bytes_, loan.bytes)} - fresh();
 }
 
 void UplinkScheduler::add(UplinkRow row) {
@@ -122,18 +126,26 @@ RowIndexes UplinkScheduler::due(Instant now) const {
     for (size_t i = 0; i < rows_.size(); ++i)
       if (rows_[i].has_failed()) failed.emplace(rows_[i].attempts.failures, i);
     if (!failed.empty() && breaks_connections(rows_[failed.begin()->second])) return {failed.begin()->second};
-    const size_t most = is_recovering_ ? rows_at_once_ : std::min(rows_at_once_, kRetriedRowsMax);
+    const size_t most = std::min(rows_at_once_, is_recovering_ ? rows_max_ : kRetriedRowsMax);
     for (const auto& [failures, i] : failed)
       if (selection.size() < most && !breaks_connections(rows_[i])) selection.push_back(i);
   } else if (is_overtaking_ && (deferral_.is_skipped || is_full_of_failures())) {
     // Before a row is deferred or skipped, it gets an attempt while the target works.
-    for (size_t i = 0; i < rows_.size() && selection.size() < rows_at_once_; ++i)
+    for (size_t i = 0; i < rows_.size() && selection.size() < std::min(rows_at_once_, rows_max_); ++i)
       if (may_be_at_fault(rows_[i]) && !rows_[i].attempts.is_overtaken && !breaks_connections(rows_[i]))
         selection.push_back(i);
   }
   for (size_t i = 0; i < rows_.size() && selection.size() < rows_at_once_; ++i)
     if (!rows_[i].has_failed()) selection.push_back(i);
   return selection;
+}
+
+bool UplinkScheduler::needs_own_request(const RowIndexes& selection, const TargetTraits& target) const {
+  return std::ranges::any_of(selection, [&](size_t i) {
+    const UplinkRow& row = rows_[i];
+    const bool may_be_rejected = was_suspect_ || may_be_at_fault(row) || row.times.newest >= doubted_from_;
+    return row.attempts.breaks >= kSharedBreaksMax || (target.answers_each_row && may_be_rejected);
+  });
 }
 
 UplinkScheduler::Exchange UplinkScheduler::prepare(const RowIndexes& selection, const TargetTraits& target,
@@ -236,13 +248,16 @@ void UplinkScheduler::note_rejected(const RowIndexes& rows, const RowBatch& batc
 }
 
 // One row may be what breaks the connection, so fewer and fewer are sent at a time.
-void UplinkScheduler::note_unanswered(const Exchange& exchange, const Error& error, Tally& tally) {
+void UplinkScheduler::note_unanswered(const Exchange& exchange, const Facts& facts, Tally& tally) {
   RowIndexes unanswered;
   for (size_t b = 0; b < exchange.batches.size(); ++b)
     if (!exchange.batches[b].answer)
       unanswered.insert(unanswered.end(), exchange.rows[b].begin(), exchange.rows[b].end());
   tally.is_clean = false;
-  if (unanswered.empty()) return;
+  for (const size_t i : unanswered)
+    if (rows_[i].attempts.breaks < kSharedBreaksMax) ++rows_[i].attempts.breaks;
+  tally.is_congested |= facts.is_shared;
+  if (unanswered.empty() || facts.is_shared) return;
   if (!breaks_connections(rows_[unanswered.front()])) {
     tally.is_congested = true;
     rows_at_once_ = std::max<size_t>(1, unanswered.size() / 2);
@@ -253,7 +268,7 @@ void UplinkScheduler::note_unanswered(const Exchange& exchange, const Error& err
   if (!breaks_connections(row)) return;
   tally.outcome.has_row_broken_link = true;
   row.attempts.state = State::failed;
-  row.attempts.why = error.detail;
+  row.attempts.why = facts.link.error().detail;
   row.attempts.blame = Blame::unknown;
   row.attempts.strikes = 0;
   ++row.attempts.failures;
@@ -276,7 +291,9 @@ UplinkScheduler::Outcome UplinkScheduler::settle(const Exchange& exchange, const
       note_rejected(exchange.rows[b], batch, tally);
     }
   }
-  if (!facts.link) note_unanswered(exchange, facts.link.error(), tally);
+  if (!facts.link) note_unanswered(exchange, facts, tally);
+  was_clean_ = tally.is_clean && !tally.outcome.table_error;
+  was_suspect_ = std::ranges::any_of(exchange.batches, &RowBatch::is_suspect);
   adapt(tally, facts.now);
   const bool was_overtaking = is_overtaking_;
   is_overtaking_ = tally.has_evidence || (is_overtaking_ && tally.had_failed_rows && !tally.has_new_failure);
@@ -300,12 +317,12 @@ UplinkScheduler::Outcome UplinkScheduler::settle(const Exchange& exchange, const
 }
 
 void UplinkScheduler::adapt(const Tally& tally, Instant now) {
-  if (tally.is_congested) window_bytes_ = std::max(kWindowBytesLeast, window_bytes_ / 2);
+  if (tally.is_congested) window_bytes_ = std::max(kSmallestWindow.bytes, window_bytes_ / 2);
   if (tally.is_clean) {
     window_bytes_ = std::min(bytes_max_, window_bytes_ * 2);
     batch_writes_ = std::min(kBatchWritesMost, batch_writes_ + 1);
   }
-  if (!tally.is_congested) rows_at_once_ = std::min(rows_max_, rows_at_once_ * 2);
+  if (!tally.is_congested) rows_at_once_ = std::min(kLargeWindowRowsMax, rows_at_once_ * 2);
   if (tally.has_retried || tally.has_advanced) is_recovering_ = tally.has_advanced;
   if (tally.has_advanced || !tally.had_failed_rows) backoff_ = kBackoffLeast;
   if (tally.has_advanced && !tally.is_congested) {

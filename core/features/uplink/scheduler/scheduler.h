@@ -9,6 +9,7 @@
 //     same table in the same exchange. If no other row is due, the last accepted one is sent again for that purpose
 //   - a rejection that names the state of the target, such as its disk, never counts against a row
 //   - a row of a dropped table that does not fit the target's table fails by itself, because the rows of its successor may fit
+//   - a connection that breaks with several tables on it counts against no row. Rows that may fail a whole request get their own
 //   - fresh and failed rows are each limited. Failed rows that would hold up others are deferred to the backlog, except for some samples
 //   - while the target accepts nothing, at most one window of rows is deferred for each retry, and none if the target blames itself
 #pragma once
@@ -17,13 +18,13 @@
 #include <set>
 #include <vector>
 
-#include "core/features/uplink/uplink_row.h"
+#include "core/features/uplink/scheduler/request_window.h"
 
 namespace ringlet {
 
 class UplinkScheduler {
  public:
-  // One call of UplinkTarget::write(). Like all indexes, it is valid until rows are added or removed.
+  // This table's part of one call of UplinkTarget::write(). Like all indexes, it is valid until rows are added or removed.
   struct Exchange {
     std::vector<RowBatch> batches;
     std::vector<RowIndexes> rows;  // of each batch; empty for the row that is sent again as evidence
@@ -32,7 +33,8 @@ class UplinkScheduler {
     Status link;  // the connection's error, if a row may have caused it
     Instant now;
     Seconds wall{0};
-    TableRef table;  // the local one, or null. Rows of any other belong to a dropped table
+    TableRef table;          // the local one, or null. Rows of any other belong to a dropped table
+    bool is_shared = false;  // the request had other tables' rows
   };
   struct Outcome {
     UplinkRows rows;  // that have left
@@ -45,6 +47,9 @@ class UplinkScheduler {
 
   explicit UplinkScheduler(Duration backoff_max);
   void share_among(size_t tables);  // so many schedulers share the memory
+  // What the other tables leave of the request's window. It replaces a smaller share, unless the last exchange had failures.
+  void lend(RowQuota window) { loan_ = window; }
+  RowQuota fresh() const;  // the rows that have not failed
 
   RowQuota room() const;
   void add(UplinkRow row);
@@ -53,6 +58,7 @@ class UplinkScheduler {
   RowIndexes due(Instant now) const;
   Instant retry_at() const { return failed_rows() == 0 ? kNever : retry_at_; }
   void retry_now();
+  bool needs_own_request(const RowIndexes& selection, const TargetTraits& target) const;
   Exchange prepare(const RowIndexes& selection, const TargetTraits& target, Instant now) const;
   Outcome settle(const Exchange& exchange, const Facts& facts);
   // Rejects the failed rows if an operator asks for that. From then on it rejects all orphans of the same tables, and the deferred rows
@@ -96,11 +102,13 @@ class UplinkScheduler {
   void remember_rejected(const Outcome& outcome);
   void note_accepted(const Exchange& exchange, const Facts& facts, Tally& tally);
   void note_rejected(const RowIndexes& rows, const RowBatch& batch, Tally& tally);
-  void note_unanswered(const Exchange& exchange, const Error& error, Tally& tally);
+  void note_unanswered(const Exchange& exchange, const Facts& facts, Tally& tally);
   void adapt(const Tally& tally, Instant now);
 
   UplinkRows rows_;
-  size_t rows_max_ = 0, bytes_max_ = 0, window_bytes_, rows_at_once_ = 0, batch_writes_;
+  size_t rows_max_ = 0, bytes_max_ = 0, window_bytes_, rows_at_once_, batch_writes_;
+  RowQuota loan_;
+  bool was_clean_ = true, was_suspect_ = false;  // the last exchange
   Instant retry_at_;
   Duration backoff_, backoff_max_;
   bool is_recovering_ = false, is_overtaking_ = false;

@@ -13,6 +13,7 @@ constexpr Duration kDialAfterLeast = seconds(1), kDialAfterMost = seconds(60), k
 constexpr Duration kLoginAfterLeast = seconds(600), kLoginAfterMost = seconds(3600);
 constexpr Duration kRetryPauseLeast = seconds(60), kRetryPauseMost = seconds(600);
 constexpr Duration kBudgetLookEvery = seconds(60);
+constexpr size_t kBufferBytesPerWindowRow = 32;  // so a row for each 8 KiB of the node's memory
 
 }  // namespace
 
@@ -37,6 +38,7 @@ UplinkConnection::UplinkConnection(UplinkAccount& account, std::unique_ptr<Uplin
     : account_(account),
       target_(std::move(target)),
       rng_(account.here.env.rng.stream("uplink " + account.settings->name)),
+      window_(account.here.buffer_bytes / kBufferBytesPerWindowRow / account.here.shard_count),
       backoff_(kDialAfterLeast) {}
 
 Duration UplinkConnection::retry_pause() const {
@@ -63,19 +65,24 @@ Task<bool> UplinkConnection::connect() {
 }
 
 Task<void> UplinkConnection::probe() {
-  if (co_await connect()) problem_ = {};
+  if (!co_await connect()) co_return;
+  problem_ = {};
+  account_.shared->is_unconfirmed = false;
 }
 
 void UplinkConnection::note_answer() {
   problem_ = {};
   backoff_ = kDialAfterLeast;
   needs_operator_ = false;
+  account_.shared->is_unconfirmed = false;
 }
 
 void UplinkConnection::note_failure(const Error& error) {
   const bool is_login = error.code == Errc::bad_credentials, is_cql = account_.settings->format == UplinkFormat::cql;
   problem_.set(error.detail, account_.here.env.clock);
-  needs_operator_ = is_login && !is_cql;
+  const bool is_unconfirmed = error.code == Errc::protocol && !is_cql;
+  needs_operator_ = (is_login && !is_cql) || is_unconfirmed;
+  if (is_unconfirmed && !is_stopped_) account_.shared->is_unconfirmed = true;
   Duration pause = backoff_;
   if (is_login && is_cql && !account_.settings->site.empty())
     pause = login_backoff_ = std::clamp(Duration{login_backoff_.nanos * 2}, kLoginAfterLeast, kLoginAfterMost);
@@ -105,6 +112,7 @@ void UplinkConnection::stop() {
 
 void UplinkConnection::add_to(UplinkReport& report) const {
   report.host_id = target_->host_id();
+  report.distortion = target_->distortion();
   if (problem_) report.add(problem_.report(problem_.why, needs_operator_, account_.now()));
 }
 

@@ -29,6 +29,7 @@ class UplinkConnection {
 
   UplinkTarget& target() const { return *target_; }
   KnownTags& known_tags() { return known_tags_; }
+  RequestWindow& window() { return window_; }
   const bool& is_stopped() const { return is_stopped_; }
   bool is_failing() const { return static_cast<bool>(problem_); }
   Instant ready_at() const { return ready_at_; }
@@ -49,6 +50,7 @@ class UplinkConnection {
   const std::unique_ptr<UplinkTarget> target_;
   const std::unique_ptr<Rng> rng_;
   KnownTags known_tags_;
+  RequestWindow window_;
   UplinkProblem problem_;
   Instant ready_at_;
   Duration backoff_, login_backoff_;

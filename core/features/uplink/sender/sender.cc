@@ -79,15 +79,21 @@ Task<void> UplinkSender::run() {
   }
 }
 
-// Returns when there is more to do. A table that breaks the connection is the last one the next time.
+// Returns when there is more to do. A table that breaks the connection is the last one the next time, and one that the target had no room
+// for is the first.
 Task<Instant> UplinkSender::serve_all() {
   const Instant ready_at = connection_.ready_at();
-  Instant next = kNever;
-  for (size_t i = 0; i < tables_.size(); ++i) {
-    turn_ = (turn_ + 1) % tables_.size();
-    const Instant due = co_await serve(*tables_[turn_]);
-    next = std::min(next, due);
-    if (connection_.is_stopped() || connection_.ready_at() != ready_at) co_return account_.now();
+  const auto is_interrupted = [&] { return connection_.is_stopped() || connection_.ready_at() != ready_at; };
+  connection_.target().watch_peers();
+  UplinkRequest shared(connection_, account_.here.env.clock), separate(connection_, account_.here.env.clock);
+  const Instant next = co_await gather(shared, separate);
+  if (is_interrupted()) co_return account_.now();
+  if (!shared.is_empty() || !separate.is_empty()) {
+    const TableSender* const left_out = co_await shared.send();
+    if (!is_interrupted()) co_await separate.send();
+    for (size_t i = 0; i < tables_.size(); ++i)
+      if (tables_[i].get() == left_out) turn_ = (i + tables_.size() - 1) % tables_.size();
+    co_return account_.now();
   }
   if (!connection_.is_failing() || account_.settings->paused) co_return next;
   if (account_.now() < ready_at || next <= account_.now()) co_return std::min(next, ready_at);
@@ -95,11 +101,36 @@ Task<Instant> UplinkSender::serve_all() {
   co_return account_.now();
 }
 
+// Gives the tables turns until the request is due, or one of them needs a request of its own. Returns when there is more to do.
+Task<Instant> UplinkSender::gather(UplinkRequest& shared, UplinkRequest& separate) {
+  const Instant ready_at = connection_.ready_at();
+  RowQuota used;
+  for (const auto& table : tables_) used = used + table->window_use();
+  Instant next = kNever;
+  bool is_first_round = true;
+  for (size_t left = tables_.size(); left > 0; --left) {
+    const size_t index = (turn_ + 1) % tables_.size();
+    TableSender& table = *tables_[index];
+    // A step of the schema may break the connection each time, so the gathered rows go first.
+    if (!separate.is_empty() || (!shared.is_empty() && (shared.is_due() || table.has_schema_step())))
+      co_return account_.now();
+    turn_ = index;
+    shared.remove(table);
+    used = used - table.window_use();
+    table.scheduler().lend(connection_.is_failing() ? RowQuota{} : connection_.window().size() - used);
+    const bool had_segment = table.needs_open_segment();
+    const Instant due = co_await serve(table);
+    if (connection_.is_stopped() || connection_.ready_at() != ready_at) co_return account_.now();
+    next = std::min(next, due);
+    used = used + table.window_use();
+    (table.needs_own_request() ? separate : shared).add(table);
+    // The others could not open their segments until now.
+    if (had_segment && !table.needs_open_segment() && std::exchange(is_first_round, false)) left = tables_.size();
+  }
+  co_return next;
+}
+
 Task<Instant> UplinkSender::serve(TableSender& table) {
-  // With an interval the tables are read one after the other, so each may use the memory that the others leave free.
-  const auto is_busy = [](const auto& other) { return !other->scheduler().rows().empty(); };
-  if (account_.settings->every_seconds > 0 && !is_busy(&table) && !table.table()->is_idle())
-    table.scheduler().share_among(1 + static_cast<size_t>(std::ranges::count_if(tables_, is_busy)));
   const TableSender* const other = reading_ == &table ? nullptr : reading_;
   const Instant due = co_await table.take_turn(other == nullptr || !other->needs_open_segment());
   if (connection_.is_stopped() || !table.table()->is_reading()) co_return due;

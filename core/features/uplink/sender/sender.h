@@ -1,7 +1,8 @@
 // UplinkSender: gives the tables of one shard's backlog turns on one connection. It runs on the shard's executor.
 //
 // Always holds
-//   - an exchange holds rows of one table, so a table that fails does not stop the others
+//   - a request carries the rows of many tables. A table that may make it fail gets its own, and so does not stop the others
+//   - the tables share one window of rows. Beyond that, each has only its small share (UplinkScheduler::share_among())
 //   - between turns, at most one segment is open
 //   - after stop() it does not touch the backlog, so the next sender can start while this one still waits for its connection
 #pragma once
@@ -11,7 +12,7 @@
 #include <vector>
 
 #include "core/features/uplink/sender/progress_reporter.h"
-#include "core/features/uplink/sender/table_sender.h"
+#include "core/features/uplink/sender/request.h"
 
 namespace ringlet {
 
@@ -33,6 +34,7 @@ class UplinkSender {
   void follow_tables();
   Instant next_interval_end() const;
   Task<Instant> serve_all();
+  Task<Instant> gather(UplinkRequest& shared, UplinkRequest& separate);
   Task<Instant> report_progress();
   Task<Instant> serve(TableSender& table);
 

@@ -1,4 +1,4 @@
-// A turn does the first of these that is due: skipping rows, a step of the schema, or an exchange.
+// A turn does the first of these that is due: skipping rows, a step of the schema, or selecting rows for an exchange.
 #include "core/features/uplink/sender/table_sender.h"
 
 #include <algorithm>
@@ -16,8 +16,7 @@
 namespace ringlet {
 namespace {
 
-constexpr Duration kAnswerWithin = seconds(20);
-constexpr uint64_t kBytesPerSecondLeast = 8U << 10;  // on the worst link that still counts as one
+constexpr int kPagesPerTurnMax = 16;
 constexpr Duration kPollLeast = millis(250), kPollMost = seconds(30);
 constexpr Duration kIdleIsFailing = seconds(120), kBackfillRetry = seconds(10);
 constexpr size_t kPartitionTextMax = 200;
@@ -36,13 +35,6 @@ std::string partition_text(const UplinkRow& row) {
     text += (i == 0 ? "" : " AND ") + column.name + " = " + (value.size() > kPartitionTextMax ? "..." : value);
   }
   return text;
-}
-
-uint64_t bytes_in(const std::vector<RowBatch>& batches, bool are_answered) {
-  uint64_t bytes = 0;
-  for (const RowBatch& batch : batches)
-    for (const TargetRow* row : batch.rows) bytes += batch.answer.has_value() == are_answered ? row->bytes : 0;
-  return bytes;
 }
 
 }  // namespace
@@ -70,6 +62,7 @@ void TableSender::retry_now() {
 
 Task<Instant> TableSender::take_turn(bool may_open_segment) {
   const Instant now = clock_.now();
+  selection_ = RowIndexes();
   settle({});
   if (auto skipped = scheduler_.skip(std::exchange(wants_skip_, false), to_seconds(clock_.wall()));
       !skipped.rows.empty()) {
@@ -87,7 +80,7 @@ Task<Instant> TableSender::take_turn(bool may_open_segment) {
     has_outdated_rows_ = false;
     co_return std::min(resume_at, schema_at);
   }
-  const Instant send_at = co_await send(may_open_segment);
+  const Instant send_at = co_await select(may_open_segment);
   co_return std::min({resume_at, schema_at, send_at});
 }
 
@@ -127,6 +120,10 @@ Instant TableSender::resume_deferred_rows() {
 }
 
 // --- the schema ---------------------------------------------------------------------------------------------------------
+
+bool TableSender::has_schema_step() {
+  return clock_.now() >= std::min(schema_.match_at(), schema_.check_at()) || schema_.has_new_orphans();
+}
 
 // Takes one step if one is due. Returns when to call again.
 Task<Instant> TableSender::sync_schema() {
@@ -174,7 +171,7 @@ void TableSender::block(const std::string& why) {
 // --- from the backlog ---------------------------------------------------------------------------------------------------
 
 // A node that cannot send still reads in a ring, because the other replicas may have receipts for its rows.
-Task<Instant> TableSender::send(bool may_open_segment) {
+Task<Instant> TableSender::select(bool may_open_segment) {
   const Instant now = clock_.now(), send_at = std::max(connection_.ready_at(), blocked_until_);
   const bool can_send = now >= send_at;
   const PlacementRef placement = table_->placement();
@@ -186,9 +183,15 @@ Task<Instant> TableSender::send(bool may_open_segment) {
   }
   const Instant flush_at = can_send && !connection_.is_failing() && !blocked_ ? backlog_.flush_spilled(table_) : kNever;
   const bool has_read = co_await fill(placement, may_open_segment);
+  // A page ends with its file, and a request may take long, so it gets the following files too.
+  bool has_more = has_read && can_send;
+  for (int page = 1; has_more && page < kPagesPerTurnMax && scheduler_.room().any() && reader_.has_unread_rows();
+       ++page)
+    has_more = co_await fill(placement, may_open_segment);
+  if (is_stopped()) co_return now;
   const bool can_fill_up = account_.settings->every_seconds > 0 && table_->is_reading() && scheduler_.room().any();
   RowIndexes selection = can_send ? scheduler_.due(now) : RowIndexes{};
-  if (is_stopped() || (has_read && (can_fill_up || selection.empty()))) co_return now;
+  if (has_read && (can_fill_up || selection.empty())) co_return now;
   if (selection.empty()) {
     const Instant due = can_send && now >= blocked_until_ ? scheduler_.retry_at() : std::max(send_at, blocked_until_);
     const auto if_later = [now](Instant at) { return at > now ? at : kNever; };
@@ -202,7 +205,7 @@ Task<Instant> TableSender::send(bool may_open_segment) {
     selection = scheduler_.due(now);
     std::erase_if(selection, [&](size_t i) { return !asked.contains(scheduler_.rows()[i].hash); });
   }
-  if (!selection.empty()) co_await deliver(std::move(selection));
+  selection_ = std::move(selection);
   co_return now;
 }
 
@@ -311,52 +314,57 @@ Task<void> TableSender::ask_peers(PlacementRef placement, RowIndexes selection) 
   poll_at_ = confirmed.empty() || !is_failing() ? clock_.now() + pause : clock_.now();
 }
 
-Task<void> TableSender::deliver(RowIndexes selection) {
-  if (!co_await connection_.connect()) co_return;
-  UplinkTarget& target = connection_.target();
-  const Instant began = clock_.now();
-  UplinkScheduler::Exchange exchange = scheduler_.prepare(selection, target.traits(), began);
-  if (is_site_) co_await omit_known_tags(exchange);  // elsewhere, another writer's older value would win
-  if (is_stopped()) co_return;
-  for (RowBatch& batch : exchange.batches) batch.sent_at = clock_.wall();
-  const Duration transfer = seconds(static_cast<int64_t>(bytes_in(exchange.batches, false) / kBytesPerSecondLeast));
-  Status link =
-      co_await target.write(exchange.batches, to_seconds(clock_.wall()), clock_.now() + kAnswerWithin + transfer);
-  if (is_stopped()) co_return;
-  const uint64_t answered_bytes = bytes_in(exchange.batches, true);
-  if (answered_bytes == 0 && link) link = fail(Errc::io, "the target answered none of the requests");
+// A blocked table may keep its rows for long. They count half, so that the others still get some of the window, and at most two are in use.
+RowQuota TableSender::window_use() const { return blocked_ ? scheduler_.fresh().half() : scheduler_.fresh(); }
 
-  for (const RowBatch& batch : exchange.batches) account_.note_serial(batch.acceptance);
-  connection_.known_tags().follow(exchange.batches);
-  const bool is_rows_fault = !link && !target.retry_after();
+RowQuota TableSender::selected() const {
+  RowQuota size{selection_.size(), 0};
+  for (const size_t i : selection_) size.bytes += scheduler_.rows()[i].bytes;
+  return size;
+}
+
+bool TableSender::needs_own_request() const {
+  return scheduler_.needs_own_request(selection_, connection_.target().traits());
+}
+
+Task<TableSender::Exchange> TableSender::begin_exchange() {
+  MUST(!selection_.empty());
+  Exchange exchange{scheduler_.prepare(std::exchange(selection_, {}), connection_.target().traits(), clock_.now())};
+  if (is_site_) co_await omit_known_tags(exchange);  // elsewhere, another writer's older value would win
+  co_return exchange;
+}
+
+Task<TableSender::Evidence> TableSender::end_exchange(Exchange exchange, Status link, bool is_shared) {
+  std::vector<RowBatch>& batches = exchange.rows.batches;
+  const bool has_answers = std::ranges::any_of(batches, [](const RowBatch& one) { return one.answer.has_value(); });
+  for (const RowBatch& batch : batches) account_.note_serial(batch.acceptance);
+  connection_.known_tags().follow(batches, std::move(exchange.tags));
   UplinkScheduler::Outcome outcome = scheduler_.settle(
-      exchange, {is_rows_fault ? link : Status{}, clock_.now(), to_seconds(clock_.wall()), table_->definition()});
-  // A row that breaks the link has its own backoff. If the link had one, too, the row would always be due first.
-  if (link || outcome.has_accepted || (is_rows_fault && answered_bytes > 0) || outcome.has_row_broken_link)
-    connection_.note_answer();
-  if (!link && !outcome.has_row_broken_link) connection_.note_failure(link.error());
+      exchange.rows, {std::move(link), clock_.now(), to_seconds(clock_.wall()), table_->definition(), is_shared});
+  const Evidence evidence{outcome.has_accepted, outcome.has_row_broken_link};
   if (outcome.has_orphans) schema_.note_orphans();
   if (outcome.has_accepted) table_->set_accepted(true);
   if (outcome.table_error) {
     block(outcome.table_error->detail);
     schema_.match_soon();  // the target may have lost a column
-  } else if (answered_bytes > 0) {
+  } else if (has_answers) {
     blocked_ = {};
   }
   co_await finish(std::move(outcome));
-  co_await connection_.limit_rate(began, answered_bytes);
+  co_return evidence;
 }
 
 // A partition that cannot be read is sent as it is, and its tags stay unknown. So is one whose tags from the future may have made it fail.
-Task<void> TableSender::omit_known_tags(UplinkScheduler::Exchange& exchange) {
+Task<void> TableSender::omit_known_tags(Exchange& exchange) {
   const UplinkTarget& target = connection_.target();
   const KnownTags::Link link{target.connections(), target.traits().derives_tags, table_->placement() != nullptr};
-  const auto changes = connection_.known_tags().omit(exchange, scheduler_.rows(), link, clock_.now());
-  for (const KnownTags::Change& change : changes)
+  KnownTags& known = connection_.known_tags();
+  exchange.tags = known.omit(exchange.rows, scheduler_.rows(), link, clock_.now());
+  for (const KnownTags::Change& change : exchange.tags.changes)
     if (std::optional<TargetRow> current = co_await reader_.read_static_row(*change.oldest);
         current && (change.oldest->attempts.state == UplinkRow::Attempts::State::fresh ||
                     !is_from_future(*current, to_seconds(clock_.wall()))))
-      connection_.known_tags().add_current(change, *std::move(current), exchange.batches[change.batch]);
+      known.add_current(change, *std::move(current), exchange.rows.batches[change.batch], exchange.tags);
 }
 
 Task<void> TableSender::finish(UplinkScheduler::Outcome outcome) {
@@ -445,7 +453,8 @@ void TableSender::add_to(UplinkReport& report) const {
   const auto failing_rows =
       static_cast<size_t>(std::ranges::count(counted_among(failed), true)) + reader_.deferred_rows();
   report.failing_rows += failing_rows;
-  for (const UplinkRow* row : failed) report.has_suspect_rows |= row->attempts.blame != Blame::target;
+  for (const UplinkRow* row : failed)
+    report.has_suspect_rows |= row->attempts.blame != Blame::target && row->attempts.blame != Blame::replicas;
   report.is_checked = report.is_checked && schema_.is_checked();
   if (unreadable_ && table_->backfill.has_work())
     report.add(about(unreadable_, "its rows cannot be read: " + unreadable_.why, false));
@@ -459,6 +468,9 @@ void TableSender::add_to(UplinkReport& report) const {
     const std::string& advice = schema_.orphan_advice();
     report.add(about(failing_, describe_orphans(advice.empty() ? (*orphan)->attempts.why : advice), true));
   } else if (const UplinkRow* row = scheduler_.worst_row(); row != nullptr && failing_) {
+    if (row->attempts.blame == Blame::replicas)
+      return report.add(
+          about(failing_, "this node holds back " + counted(failing_rows, "row") + ": " + row->attempts.why, false));
     const std::string target = scheduler_.is_overtaking() ? "the target accepts other rows but" : "the target";
     UplinkReport more = about(
         failing_, target + " rejects " + counted(failing_rows, "row") + ", which will be retried: " + row->attempts.why,

@@ -1,4 +1,5 @@
-// TableSender: moves the rows of one table from the backlog through the scheduler to the target, one exchange in each turn.
+// TableSender: moves the rows of one table from the backlog through the scheduler to the target. A turn selects rows, and a
+// request (request.h) then carries them as one exchange.
 //
 // Always holds
 //   - a row is settled only when the scheduler has given it a fate and that is counted, a node has a receipt for it, or it is empty
@@ -24,9 +25,26 @@ class TableSender {
   bool needs_open_segment() const;  // it has one, and is getting on with it
 
   Task<Instant> take_turn(bool may_open_segment);  // returns when there is more to do
+  bool has_schema_step();                          // its next turn uses the connection
   void end_interval() { is_interval_over_ = true; }
   void skip_failing_rows() { wants_skip_ = true; }
   void retry_now();
+
+  RowQuota window_use() const;
+
+  // The rows that the last turn has selected. No turn may come between begin_exchange() and end_exchange().
+  struct Exchange {
+    UplinkScheduler::Exchange rows;
+    KnownTags::Pending tags = {};
+  };
+  struct Evidence {
+    bool has_accepted = false, has_row_broken_link = false;
+  };
+  RowQuota selected() const;
+  bool needs_own_request() const;
+  Task<Exchange> begin_exchange();  // REQUIRES: the target is connected
+  // `link`: the connection's error, if a row may have caused it. `is_shared`: the request had other tables' rows.
+  Task<Evidence> end_exchange(Exchange exchange, Status link, bool is_shared);
 
   ReplicaStatus replica_status() const;
   Instant undelivered_since() const;  // the arrival of the oldest write that the target can expect. Only between turns
@@ -43,13 +61,12 @@ class TableSender {
   void follow_missing_columns();
   void rewind(std::vector<std::string> withheld);
   void block(const std::string& why);
-  Task<Instant> send(bool may_open_segment);
+  Task<Instant> select(bool may_open_segment);
   Task<bool> fill(PlacementRef placement, bool may_open_segment);
   bool admit(RowPage& page);
   void settle(const UplinkRows& rows);
   Task<void> ask_peers(PlacementRef placement, RowIndexes selection);
-  Task<void> deliver(RowIndexes selection);
-  Task<void> omit_known_tags(UplinkScheduler::Exchange& exchange);
+  Task<void> omit_known_tags(Exchange& exchange);
   Task<void> finish(UplinkScheduler::Outcome outcome);
 
   UplinkBacklog& backlog_;
@@ -62,6 +79,7 @@ class TableSender {
   BacklogReader reader_;
   UplinkScheduler scheduler_;
   SchemaSync schema_;
+  RowIndexes selection_;
   UplinkProblem blocked_, failing_, unreadable_;
   Instant blocked_until_, poll_at_, segment_at_, backfill_at_;
   Instant deferred_since_ = kNever;   // expected_since() of the deferred rows

@@ -32,6 +32,10 @@ Status check_settings(const UplinkSettings& settings, const Schema& schema, cons
     return fail(
         Errc::invalid,
         "an uplink to a URL needs --format line-protocol or json, and no other uplink has them or an authorization");
+  if (settings.accepts_any_2xx && settings.format == UplinkFormat::cql)
+    return fail(Errc::invalid, "--accept-any-2xx applies only to an uplink to a URL");
+  if (settings.omits_text && settings.format != UplinkFormat::line_protocol)
+    return fail(Errc::invalid, "--omit-text needs --format line-protocol: choose the columns with --columns instead");
   if (settings.to.empty()) return fail(Errc::invalid, "an uplink needs an address to send to");
   if (settings.tables.empty() || settings.tables.size() > kUplinkTablesMax)
     return fail(Errc::invalid, "an uplink must have 1 to " + std::to_string(kUplinkTablesMax) + " tables");
@@ -61,6 +65,8 @@ Status check_settings(const UplinkSettings& settings, const Schema& schema, cons
 
 // --create-table is older than the record of it, and still acts once where it cannot be recorded.
 Status fit_to_format(UplinkSettings& settings, FormatVersion format) {
+  if (settings.has_response_options())
+    return require_format(format, kResponseOptionsFormat, "an uplink with --accept-any-2xx or --omit-text");
   if (settings.has_url_options()) return require_format(format, kUrlUplinksFormat, "an uplink with a URL or --gather");
   if (format >= kBackfillFormat) return {};
   if (settings.has_fleet_options())

@@ -89,7 +89,11 @@ void TargetCheck::stop() {
 Task<Status> TargetCheck::check_table(UplinkTarget& target, const UplinkSettings& settings, TableCheck& check,
                                       bool creates) {
   using Finding = TableCheck::Finding;
-  if (check.table.is_wildcard()) co_return co_await target.connect();
+  if (check.table.is_wildcard()) {
+    CO_TRY_STATUS(co_await target.connect());
+    check.notes = target.notes(nullptr);
+    co_return Status{};
+  }
   const TableRef table = node_.catalog.schema()->table(check.table.keyspace, check.table.table);
   const auto mapper = table ? RowMapper::make(table, check.table.route)
                             : fail(Errc::invalid, "there is no table " + check.table.name() + " here");
@@ -99,6 +103,7 @@ Task<Status> TargetCheck::check_table(UplinkTarget& target, const UplinkSettings
     co_return Status{};
   }
   CO_TRY_STATUS(co_await target.connect());
+  check.notes = target.notes(mapper->target_table().get());
   CO_TRY(const ColumnMatch columns,
          co_await match_target_columns(target, mapper->target_table(), creates || settings.adds_columns));
   check.added_columns = columns.added;

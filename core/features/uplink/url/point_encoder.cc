@@ -33,6 +33,10 @@ void append_point_name(std::string_view name, bool escapes_equals, std::string& 
   }
 }
 
+void replace_double_colons(std::string& text, size_t from) {
+  for (size_t at = text.find("::", from); at != std::string::npos; at = text.find("::", at)) text.replace(at, 2, "__");
+}
+
 // VictoriaMetrics ends a line at a line break even within quotes, and would take the rest for another point.
 std::string point_string(std::string_view text) {
   std::string out = "\"";
@@ -77,15 +81,31 @@ std::string point_value(const Type& type, BytesView bytes, bool is_varint_unsign
   }
 }
 
-void append_point_field(std::string_view name, const std::string& value, PointLine& line) {
+// VictoriaMetrics stores the number in a string such as "1.5", and 0 for any other.
+bool is_point_text(std::string_view value) {
+  if (!value.starts_with('"')) return false;
+  const std::string_view text = value.substr(1, value.size() - 2);
+  const size_t digits = text.starts_with('-') ? 1 : 0;
+  if (text.size() == digits || text[digits] < '0' || text[digits] > '9') return true;
+  double number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  return parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size();
+}
+
+void append_point_field(std::string_view name, const std::string& value, PointStyle style, PointLine& line) {
+  const bool is_text = is_point_text(value);
+  if (is_text && style.omits_text) return;
   if (value.empty() || !is_point_name(name)) {
     line.fault = value.empty() ? "line protocol cannot express NaN, infinity or so large an integer; any other "
                                  "fields were sent"
                                : kUnwritableName;
     return;
   }
+  line.has_text |= is_text;
+  const size_t name_at = line.text.size();
   append_point_name(name, true, line.text);
   if (name == series::kTimeColumn) line.text += series::kFieldSuffix;  // InfluxDB would drop it
+  if (!style.has_colons) replace_double_colons(line.text, name_at);
   line.text.append("=").append(value).append(",");
   const char suffix = value.back();
   line.shape = hash64(name, line.shape + (suffix >= '0' && suffix <= '9' ? 0 : static_cast<uint8_t>(suffix)));
@@ -108,7 +128,7 @@ bool is_date_of_day(const Type& type, BytesView bytes, int64_t day) {
 }
 
 // Empty if it cannot be expressed. A line that begins with # is a comment.
-std::string point_series(const std::string& measurement, series::TagList tags) {
+std::string point_series(const std::string& measurement, series::TagList tags, PointStyle style) {
   if (!is_point_name(measurement) || measurement.starts_with('#')) return {};
   std::string text;
   append_point_name(measurement, false, text);
@@ -116,7 +136,9 @@ std::string point_series(const std::string& measurement, series::TagList tags) {
   for (const auto& [name, value] : tags) {
     if (value.empty()) continue;
     if (!is_point_name(name) || !is_point_name(value)) return {};
+    const size_t name_at = text.size();
     append_point_name(name, true, text += ',');
+    if (!style.has_colons) replace_double_colons(text, name_at);
     append_point_name(value, true, text += '=');
   }
   return text + ' ';
@@ -138,6 +160,17 @@ Status check_url_table(UplinkFormat format, const Table& table) {
   if (format != UplinkFormat::line_protocol || series::time_column(table) != nullptr) return {};
   return invalid(table.keyspace + "." + table.name +
                  " has no time column, which line protocol needs: use --format json for it");
+}
+
+std::vector<std::string> text_columns(const Table& table) {
+  std::vector<std::string> names;
+  for (const series::Field& field : series::describe(table).fields)
+    for (const Column* column : field.others)
+      if (column->type->kind != TypeKind::timestamp) names.push_back(column->name);
+  for (const std::vector<Column>* columns : {&table.regulars, &table.statics})
+    for (const Column& column : *columns)
+      if (column.type->is_multi_cell()) names.push_back(column.name);
+  return names;
 }
 
 PointEncoder::PointEncoder(const TargetRow& example, std::string measurement)
@@ -194,7 +227,7 @@ void PointEncoder::add_field(const series::Field& field, PointStyle style, Point
   const auto add = [&](std::string_view name, const Column* column) {
     if (const CellView* cell = sent_cell(column))
       append_point_field(name, point_value(*column->type, cell->value, style.has_unsigned && description_.is_standard),
-                         line);
+                         style, line);
   };
   if (field.numbers.size() + field.others.size() == 1) return add(field.name, field.column);
   const auto number = std::ranges::find_if(field.numbers, [this](const Column* one) { return sent_cell(one); });
@@ -207,7 +240,8 @@ void PointEncoder::add_field(const series::Field& field, PointStyle style, Point
     return;
   }
   if (has_number)
-    append_point_field(field.name, point_float(series::number_of(*(*number)->type, sent_cell(*number)->value)), line);
+    append_point_field(field.name, point_float(series::number_of(*(*number)->type, sent_cell(*number)->value)), style,
+                       line);
   for (const Column* column : field.others) {
     if (column != field.others.front())
       add(column->name, column);
@@ -216,13 +250,15 @@ void PointEncoder::add_field(const series::Field& field, PointStyle style, Point
   }
 }
 
-void PointEncoder::add_collection(const Column& column, BytesView cells, Seconds now, PointLine& line) const {
+void PointEncoder::add_collection(const Column& column, BytesView cells, Seconds now, PointStyle style,
+                                  PointLine& line) const {
   if (sent_cell(&column) == nullptr) return;
   cql::CellRun elements;
   RowReader reader(cells);
   for (CellView cell; reader.next(cell);)
     if (cell.column == column.id && cell.live_at(now)) elements.add(cell, reader, now);
-  append_point_field(column.name, point_string(to_json(*column.type, cql::assemble(*column.type, elements))), line);
+  append_point_field(column.name, point_string(to_json(*column.type, cql::assemble(*column.type, elements))), style,
+                     line);
 }
 
 PointLine PointEncoder::encode(const TargetRow& row, BytesView cells, BytesView statics, Seconds now,
@@ -249,11 +285,12 @@ PointLine PointEncoder::encode(const TargetRow& row, BytesView cells, BytesView 
   const int64_t day = (*time / kPointNanosPerDay) - (*time % kPointNanosPerDay < 0 ? 1 : 0);
   const bool has_own_tags = has_row_tags_ || twin != 0 || style.tags_time;
   if (series_.empty() || has_own_tags || series_day_ != day || series_key_ != row.source_key ||
-      series_statics_ != statics) {
+      series_statics_ != statics || series_has_colons_ != style.has_colons) {
     series::TagList tags = tags_of(row, *clustering, statics, now, day);
     if (style.tags_time) add_point_tag(time_column->name, series::text_of(*time_column->type, time_bytes), tags);
     if (twin != 0) add_point_tag(series::kNanosColumn, std::to_string(twin), tags);
-    series_ = point_series(measurement_, std::move(tags));
+    series_ = point_series(measurement_, std::move(tags), style);
+    series_has_colons_ = style.has_colons;
     series_key_ = row.source_key;
     series_statics_ = statics;
     series_day_ = day;
@@ -266,11 +303,11 @@ PointLine PointEncoder::encode(const TargetRow& row, BytesView cells, BytesView 
 
   for (const series::Field& field : description_.fields) add_field(field, style, line);
   for (const Column& column : source_->regulars)
-    if (column.type->is_multi_cell()) add_collection(column, cells, now, line);
+    if (column.type->is_multi_cell()) add_collection(column, cells, now, style, line);
   for (const Column& column : source_->statics) {
     if (!column.type->is_multi_cell() || statics.empty()) continue;
     read_cells(statics, now);
-    add_collection(column, statics, now, line);
+    add_collection(column, statics, now, style, line);
   }
   if (line.text.back() == ',') {
     line.text.back() = ' ';

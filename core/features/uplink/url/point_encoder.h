@@ -18,18 +18,22 @@ namespace ringlet {
 
 // Errc::invalid: the format cannot express the table's rows.
 Status check_url_table(UplinkFormat format, const Table& table);
+std::vector<std::string> text_columns(const Table& table);  // those whose fields are strings
 
 struct PointStyle {
   bool has_unsigned = true;  // InfluxDB 1 lacks the type
   // A field whose type has changed is normally one float. A target that insists on the first type gets each column by itself.
   bool separates_siblings = false;
-  bool tags_time = false;  // the timeuuid is a tag too, because another row has the same time
+  bool tags_time = false;   // the timeuuid is a tag too, because another row has the same time
+  bool omits_text = false;  // unless it is a number
+  bool has_colons = true;   // QuestDB allows none in a name, so v::float becomes v__float
 };
 
 struct PointLine {
   std::string text;             // with its newline; empty if the row has nothing to send
   const char* fault = nullptr;  // why the row, or one of its values, is left out
   uint64_t shape = 0;           // equal for lines with the same fields and types
+  bool has_text = false;        // that is no number
 };
 
 class PointEncoder {
@@ -47,7 +51,7 @@ class PointEncoder {
   series::TagList tags_of(const TargetRow& row, const std::vector<Bytes>& clustering, BytesView statics, Seconds now,
                           int64_t day) const;
   void add_field(const series::Field& field, PointStyle style, PointLine& line) const;
-  void add_collection(const Column& column, BytesView cells, Seconds now, PointLine& line) const;
+  void add_collection(const Column& column, BytesView cells, Seconds now, PointStyle style, PointLine& line) const;
 
   TableRef table_, source_;
   series::Description description_;  // of `source_`
@@ -59,6 +63,7 @@ class PointEncoder {
   std::string series_;
   Bytes series_key_, series_statics_;
   int64_t series_day_ = 0;
+  bool series_has_colons_ = true;
 };
 
 }  // namespace ringlet

@@ -14,6 +14,9 @@ struct UrlResponse {
   int status = 0;
   std::string body = {};  // its beginning
   Duration retry_after = {};
+  std::string content_type = {};
+  std::string server = {};  // that header
+  bool names_host = false;  // in the header X-Server-Hostname, as VictoriaMetrics does
 };
 
 // Called on one executor, one request at a time, and resumes there.

@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/data/original_names.h"
 #include "core/features/uplink/url/feed_encoder.h"
+#include "core/storage/shard/shard.h"
 
 namespace ringlet {
 namespace {
@@ -15,11 +16,37 @@ namespace {
 constexpr size_t kUrlBodyBytesMax = size_t{1} << 20;
 constexpr size_t kUnansweredRowsMax = 16384;
 constexpr Duration kEmptyPostWithin = seconds(20);
-constexpr Duration kUrlTurn = seconds(5);  // then the other tables get theirs
+constexpr Duration kUrlTurn = seconds(5);         // then the other tables get theirs
+constexpr Duration kReadAgainAfter = seconds(2);  // before a peer takes over from a node that does not respond
+constexpr size_t kTextColumnsNamedMax = 5;
+constexpr const char* kAwaitsQuorum =
+    "too few replicas respond to rule out a newer value, which the target would lose. They are sent when a quorum is "
+    "back";
 constexpr Duration kNameLearnedWithin = seconds(5), kNameCheckedEvery = millis(50);
 
 uint64_t row_key_hash(const TargetRow& row) {
   return hash64(row.position, hash64(row.source_key, hash64(row.table->name)));
+}
+
+uint64_t partition_key_hash(const TargetRow& row) { return hash64(row.source_key, hash64(row.source->id.bytes())); }
+
+bool is_point(const TargetRow& row) { return row.kind == RowChange::Kind::row && !row.cells.empty(); }
+
+bool are_of_one_table(const TargetRow& a, const TargetRow& b) {
+  return a.source == b.source || (a.source->name == b.source->name && a.source->keyspace == b.source->keyspace);
+}
+
+// They are answered last, so that a static row is still at hand if its rows must be sent again.
+void answer_what_is_no_point(std::vector<RowBatch>& batches) {
+  std::set<uint64_t> unfinished;
+  for (const RowBatch& batch : batches)
+    if (!batch.answer && is_point(*batch.rows.front())) unfinished.insert(partition_key_hash(*batch.rows.front()));
+  for (RowBatch& batch : batches) {
+    const TargetRow& row = *batch.rows.front();
+    if (is_point(row) || unfinished.contains(partition_key_hash(row))) continue;
+    batch.answer = Status{};
+    batch.is_omitted = true;
+  }
 }
 
 // Empty unless the table has one, and keeps its name at the target. The table may have learned it after the row was queued.
@@ -54,10 +81,25 @@ struct UrlTarget::Exchange {
   std::vector<RowBatch>& batches;
   Seconds now;
   Duration request_within;
+  Instant began;
   std::vector<CurrentPartition> partitions = {};
   std::vector<Entry> entries = {};
   std::vector<Entries> parts = {};  // the last one is next
+  size_t text_bytes = 0;
   bool has_answers = false, has_tested_target = false;
+
+  bool has_several_tables() const {
+    return !are_of_one_table(*batches.front().rows.front(), *batches.back().rows.front());
+  }
+
+  // False if it does not fit into the body. A second request for the few lines beyond would halve the rate, but a very
+  // large row must not wait for an empty body.
+  bool add(Entry entry) {
+    const size_t before = std::exchange(text_bytes, text_bytes + entry.line.text.size());
+    if (text_bytes > kUrlBodyBytesMax && before > kUrlBodyBytesMax / 2) return false;
+    entries.push_back(std::move(entry));
+    return true;
+  }
 
   void answer(const Entry& entry, const Status& status, Blame blame) {
     for (const size_t i : entry.row->batches) {
@@ -74,28 +116,36 @@ struct UrlTarget::Exchange {
     parts.push_back(part.first(at));
   }
 
+  // At the first change of table from the middle on, or else at the last one before it. False if there is none.
+  bool split_between_tables(Entries part) {
+    size_t at = 0;
+    for (size_t i = 1; i < part.size() && at < part.size() / 2; ++i)
+      if (!are_of_one_table(*part[i - 1].row->queued, *part[i].row->queued)) at = i;
+    if (at > 0) split(part, at);
+    return at > 0;
+  }
+
   void encode_feed() {
     std::vector<CurrentRow>& rows = partitions.emplace_back().rows;
     rows.reserve(batches.size());
-    for (size_t i = 0, bytes = 0; i < batches.size() && bytes < kUrlBodyBytesMax; ++i) {
+    for (size_t i = 0; i < batches.size(); ++i) {
       rows.push_back({batches[i].rows.front(), {}, {i}});
       Result<std::string> text = encode_feed_lines(*rows.back().queued, now);
-      entries.push_back(
-          {text ? PointLine{*std::move(text)} : PointLine{.fault = "its key cannot be read"}, &rows.back()});
-      bytes += entries.back().line.text.size();
+      if (!add({text ? PointLine{*std::move(text)} : PointLine{.fault = "its key cannot be read"}, &rows.back()}))
+        break;
     }
   }
 };
 
-UrlTarget::UrlTarget(UplinkFormat format, std::unique_ptr<UrlPoster> poster, const Clock& clock, Shards& shards,
-                     ShardId shard)
-    : format_(format),
+UrlTarget::UrlTarget(UplinkSettings settings, std::unique_ptr<UrlPoster> poster, Node& node, ShardId shard)
+    : settings_(std::move(settings)),
       poster_(std::move(poster)),
-      clock_(clock),
-      shards_(shards),
+      clock_(node.env().clock),
+      shards_(node.shards()),
       shard_(shard),
+      current_(node, shard),
       body_bytes_max_(kUrlBodyBytesMax) {
-  MUST(format != UplinkFormat::cql);
+  MUST(settings_.format != UplinkFormat::cql);
 }
 
 void UrlTarget::stop() {
@@ -110,7 +160,9 @@ Task<Result<UrlVerdict>> UrlTarget::post(std::string body, Duration within) {
   const Result<UrlResponse> response = co_await poster_->post(std::move(body), clock_.now() + within);
   is_connected_ = response.has_value();
   if (!response) co_return fail(Errc::unavailable, response.error().detail);
-  co_return judge_response(*response, format_);
+  const UrlVerdict verdict = judge_response(*response, settings_);
+  if (verdict.server != UrlServer::unknown) server_ = verdict.server;
+  co_return verdict;
 }
 
 Status UrlTarget::back_off(const Error& error, Duration least) {
@@ -126,7 +178,8 @@ Task<Status> UrlTarget::connect() {
   if (!verdict) co_return back_off(verdict.error(), {});
   objection_.reset();
   if (verdict->kind == UrlVerdict::Kind::accepted || verdict->objects_to_empty_body) co_return Status{};
-  if (verdict->error.code == Errc::unavailable || verdict->error.code == Errc::bad_credentials)
+  if (const Errc code = verdict->error.code;
+      code == Errc::unavailable || code == Errc::bad_credentials || code == Errc::protocol)
     co_return back_off(verdict->error, verdict->retry_after);
   objection_ = verdict->error;
   co_return Status{};
@@ -140,6 +193,35 @@ Task<Status> UrlTarget::check(TableRef /*table*/) {
 
 // Such a target has no tables to create.
 Task<Status> UrlTarget::create(TableRef table) { return check(std::move(table)); }
+
+std::vector<std::string> UrlTarget::notes(const Table* table) const {
+  std::vector<std::string> notes;
+  if (!sends_points()) return notes;
+  if (!has_known_write_path(settings_.url) && !settings_.accepts_any_2xx)
+    notes.emplace_back(
+        "the URL's path is not a known one for line protocol, such as /write: check at the target that rows arrive");
+  if (server_ == UrlServer::questdb)
+    notes.emplace_back(
+        "the target is QuestDB, which keeps a row twice if it is overwritten, or sent again after an outage: enable "
+        "deduplication there with ALTER TABLE ... DEDUP ENABLE UPSERT KEYS(timestamp, TAG, ...)");
+  const std::vector<std::string> text = table != nullptr ? text_columns(*table) : std::vector<std::string>{};
+  if (text.empty()) return notes;
+  std::string columns;
+  for (size_t i = 0; i < text.size() && i <= kTextColumnsNamedMax; ++i)
+    columns += (i == 0 ? "" : ", ") + (i < kTextColumnsNamedMax ? text[i] : std::string("..."));
+  const std::string what = "the text of " + table->keyspace + "." + table->name + " (" + columns + ")";
+  if (settings_.omits_text)
+    notes.push_back(what + " is left out, unless it is a number");
+  else if (server_ == UrlServer::victoria_metrics)
+    notes.push_back("VictoriaMetrics stores " + what + " as 0; `ringlet uplink set " + settings_.name +
+                    " --omit-text` leaves it out");
+  return notes;
+}
+
+std::string UrlTarget::distortion() const {
+  if (server_ != UrlServer::victoria_metrics || table_with_text_.empty()) return {};
+  return "VictoriaMetrics has stored text of " + table_with_text_ + " as 0";
+}
 
 // --- line protocol ----------------------------------------------------------------------------------------------------
 
@@ -162,42 +244,59 @@ PointEncoder& UrlTarget::encoder_for(const TargetRow& row) {
 
 bool UrlTarget::encode_point(Entry& entry, Seconds now) {
   const TargetRow& queued = *entry.row->queued;
-  PointLine line = encoder_for(queued).encode(queued, entry.row->cells, entry.statics, now,
-                                              {has_unsigned_, entry.separates_siblings, entry.row->shares_time});
+  // QuestDB does not say how many lines have a type conflict, so finding them would take a request for each.
+  const bool is_questdb = server_ == UrlServer::questdb;
+  const PointStyle style{has_unsigned_ && !is_questdb, entry.separates_siblings || is_questdb, entry.row->shares_time,
+                         settings_.omits_text, !is_questdb};
+  PointLine line = encoder_for(queued).encode(queued, entry.row->cells, entry.statics, now, style);
+  if (entry.row->may_be_stale) line = {};
   const bool has_changed = line.text != entry.line.text;
   entry.line = std::move(line);
   return has_changed;
 }
 
 Task<Status> UrlTarget::encode_points(Exchange& exchange) {
-  co_await await_measurement_name(*exchange.batches.back().rows.front());
+  std::vector<RowBatch>& batches = exchange.batches;
+  for (size_t i = 0; i < batches.size(); ++i)
+    if (i + 1 == batches.size() || !are_of_one_table(*batches[i].rows.front(), *batches[i + 1].rows.front()))
+      co_await await_measurement_name(*batches[i].rows.front());
   encoder_.reset();
-  const TargetRow* statics = nullptr;
-  for (RowBatch& batch : exchange.batches) {
-    const TargetRow& row = *batch.rows.front();
-    batch.has_unsent_deletion = encoder_for(row).deletes(row);
-    if (row.kind == RowChange::Kind::static_row) statics = &row;
-  }
-  exchange.partitions = group_by_partition(exchange.batches);
-  size_t room = kUrlBodyBytesMax, text_bytes = 0;
-  for (CurrentPartition& partition : exchange.partitions) {
-    if (partition.rows.empty() || room == 0 || text_bytes >= kUrlBodyBytesMax) continue;
-    const TargetRow& any = *partition.queued;
-    if (last_statics_ && last_statics_->source_key == any.source_key && last_statics_->source->id == any.source->id)
-      merge_into(partition.statics, last_statics_->cells);
+  for (RowBatch& batch : batches)
+    batch.has_unsent_deletion = encoder_for(*batch.rows.front()).deletes(*batch.rows.front());
+  exchange.partitions = group_by_partition(batches);
+  std::erase_if(exchange.partitions, [](const CurrentPartition& one) { return one.rows.empty(); });
+  for (CurrentPartition& partition : exchange.partitions)
+    if (const auto last = last_statics_.find(partition.queued->source->id);
+        last != last_statics_.end() && last->second.source_key == partition.queued->source_key)
+      merge_into(partition.statics, last->second.cells);
+
+  size_t room = kUrlBodyBytesMax;
+  const Instant read_until = clock_.now() + kUrlTurn;
+  for (std::span unread(exchange.partitions); !unread.empty() && room > 0 && clock_.now() <= read_until;) {
     if (Executor::current()->yield_due()) co_await Executor::current()->yield();
     if (is_stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
-    auto read = [&](Shard& shard) { return read_current_rows(shard, clock_, partition, room); };
-    if (const Status current = co_await shards_.run_on(shards_.owner_of(any.token), read); !current)
-      co_return back_off({Errc::unavailable, "the table cannot be read here: " + current.error().detail}, {});
-    for (size_t i = 0; i < partition.rows.size() && text_bytes < kUrlBodyBytesMax; ++i) {
-      exchange.entries.push_back({{}, &partition.rows[i], partition.statics});
-      encode_point(exchange.entries.back(), exchange.now);
-      text_bytes += exchange.entries.back().line.text.size();
-    }
+    const Result<size_t> read = co_await current_.read(unread, room);
+    if (!read) co_return back_off({Errc::unavailable, "the table cannot be read here: " + read.error().detail}, {});
+    for (const CurrentPartition& partition : unread.first(*read))
+      for (const CurrentRow& row : partition.rows) {
+        Entry entry{{}, &row, partition.statics};
+        encode_point(entry, exchange.now);
+        if (!exchange.add(std::move(entry))) co_return Status{};
+      }
+    unread = unread.subspan(*read);
   }
-  if (statics != nullptr) last_statics_ = *statics;
   co_return Status{};
+}
+
+void UrlTarget::remember_statics(const std::vector<RowBatch>& batches) {
+  size_t bytes = 0;
+  for (const auto& [table, row] : last_statics_) bytes += sizeof(row) + row.bytes;
+  if (bytes > kUrlBodyBytesMax) last_statics_.clear();
+  std::map<TableId, const TargetRow*> last;
+  for (const RowBatch& batch : batches)
+    if (const TargetRow* row = batch.rows.front(); row->kind == RowChange::Kind::static_row)
+      last[row->source->id] = row;
+  for (const auto& [table, row] : last) last_statics_.insert_or_assign(table, *row);
 }
 
 void UrlTarget::note_unanswered(Entries sent) {
@@ -216,7 +315,7 @@ Task<Status> UrlTarget::write(std::vector<RowBatch>& batches, Seconds now, Insta
   MUST(!batches.empty() && std::ranges::all_of(batches, [](const RowBatch& one) { return one.rows.size() == 1; }));
   const Instant began = clock_.now();
   std::erase_if(unanswered_, [began](const auto& one) { return one.second.until <= began; });
-  Exchange exchange{batches, now, deadline - began};
+  Exchange exchange{batches, now, deadline - began, began};
   exchange.entries.reserve(batches.size());
   if (sends_points())
     CO_TRY_STATUS(co_await encode_points(exchange));
@@ -226,20 +325,53 @@ Task<Status> UrlTarget::write(std::vector<RowBatch>& batches, Seconds now, Insta
   // The first batch may be the scheduler's evidence, which must get its answer before the turn ends.
   const auto first =
       std::ranges::find(exchange.entries, size_t{0}, [](const Entry& one) { return one.row->batches.front(); });
-  if (first != exchange.entries.end() && batches.front().rows.front()->origin == RowOrigin::resent)
+  if (first != exchange.entries.end() && !exchange.has_several_tables() &&
+      batches.front().rows.front()->origin == RowOrigin::resent)
     std::rotate(exchange.entries.begin(), first, first + 1);
-  if (!exchange.entries.empty()) exchange.parts.emplace_back(exchange.entries);
-  while (!exchange.parts.empty() && !(exchange.has_answers && clock_.now() > began + kUrlTurn))
-    CO_TRY_STATUS(co_await send_next(exchange));
-
-  // What is no point is answered last, so that a static row is still at hand if its rows must be sent again.
-  for (RowBatch& batch : batches) {
-    const TargetRow& row = *batch.rows.front();
-    if (!sends_points() || (row.kind == RowChange::Kind::row && !row.cells.empty())) continue;
-    batch.answer = Status{};
-    batch.is_omitted = true;
-  }
+  CO_TRY_STATUS(co_await send_all(exchange));
+  if (!sends_points()) co_return Status{};
+  if (clock_.now() > began + kReadAgainAfter &&
+      std::ranges::any_of(exchange.partitions, &CurrentPartition::is_replicated))
+    CO_TRY_STATUS(co_await send_changed(exchange));
+  answer_what_is_no_point(batches);
+  remember_statics(batches);
   co_return Status{};
+}
+
+Task<Status> UrlTarget::send_all(Exchange& exchange) {
+  if (!exchange.entries.empty()) exchange.parts.emplace_back(exchange.entries);
+  while (!exchange.parts.empty() && !(exchange.has_answers && clock_.now() > exchange.began + kUrlTurn))
+    CO_TRY_STATUS(co_await send_next(exchange));
+  co_return Status{};
+}
+
+// This node may have been paused between reading a row and posting it, while another sent a correction. So it reads the accepted rows again,
+// and posts those that have changed.
+Task<Status> UrlTarget::send_changed(Exchange& first) {
+  std::vector<RowBatch>& batches = first.batches;
+  std::map<size_t, std::pair<uint64_t, bool>> accepted;  // by batch: a hash of the text, and Entry::separates_siblings
+  for (const Entry& entry : first.entries)
+    if (const size_t i = entry.row->batches.front();
+        batches[i].answer && *batches[i].answer && !entry.line.text.empty())
+      accepted[i] = {hash64(entry.line.text), entry.separates_siblings};
+  if (accepted.empty()) co_return Status{};
+  first.parts.clear();
+  first.entries.clear();
+  first.partitions.clear();
+
+  Exchange second{batches, first.now, first.request_within, clock_.now()};
+  CO_TRY_STATUS(co_await encode_points(second));
+  for (Entry& entry : std::exchange(second.entries, {})) {
+    const auto sent = accepted.find(entry.row->batches.front());
+    if (sent == accepted.end()) continue;
+    entry.separates_siblings = sent->second.second;
+    if (entry.separates_siblings) encode_point(entry, second.now);
+    if (!entry.row->may_be_stale && (entry.line.text.empty() || hash64(entry.line.text) == sent->second.first))
+      continue;
+    for (const size_t i : entry.row->batches) batches[i].answer.reset();
+    second.entries.push_back(std::move(entry));
+  }
+  co_return co_await send_all(second);
 }
 
 Task<Status> UrlTarget::send_next(Exchange& exchange) {
@@ -263,6 +395,7 @@ Task<Status> UrlTarget::send_next(Exchange& exchange) {
 
   const size_t bytes = body.size();
   const Instant deadline = clock_.now() + exchange.request_within;
+  const UrlServer known_server = server_;
   const Result<UrlVerdict> verdict = co_await post(std::move(body), exchange.request_within);
   if (!verdict || verdict->may_apply_later) note_unanswered(sent);
   if (!verdict) {
@@ -286,11 +419,22 @@ Task<Status> UrlTarget::send_next(Exchange& exchange) {
     if (objection_ && objection_->code == verdict->error.code) co_return back_off(verdict->error, verdict->retry_after);
   }
   if (verdict->kind == Kind::too_large && sent.size() > 1) body_bytes_max_ = std::min(body_bytes_max_, bytes / 2);
-  follow_rejection(exchange, sent, *verdict);
+  const bool is_new_dialect = (verdict->has_invalid_number && std::exchange(has_unsigned_, false)) ||
+                              (sends_points() && server_ == UrlServer::questdb && known_server != server_);
+  if (!is_new_dialect) {
+    follow_rejection(exchange, sent, *verdict);
+    co_return Status{};
+  }
+  exchange.parts.push_back(sent);
+  for (const Entries unsent : exchange.parts)
+    for (Entry& entry : unsent) encode_point(entry, exchange.now);
   co_return Status{};
 }
 
-void UrlTarget::accept(Exchange& exchange, const Entry& entry) const {
+void UrlTarget::accept(Exchange& exchange, const Entry& entry) {
+  if (entry.row->may_be_stale) return exchange.answer(entry, fail(Errc::unavailable, kAwaitsQuorum), Blame::replicas);
+  if (entry.line.has_text && table_with_text_.empty())
+    table_with_text_ = entry.row->queued->source->keyspace + "." + entry.row->queued->source->name;
   if (entry.line.fault != nullptr) return exchange.answer(entry, invalid(entry.line.fault), Blame::certain_row);
   const auto earlier = unanswered_.empty() ? unanswered_.end() : unanswered_.find(row_key_hash(*entry.row->queued));
   if (earlier == unanswered_.end() || entry.line.text.empty() || earlier->second.text_hash == hash64(entry.line.text))
@@ -301,13 +445,16 @@ void UrlTarget::accept(Exchange& exchange, const Entry& entry) const {
 
 void UrlTarget::follow_rejection(Exchange& exchange, Entries sent, const UrlVerdict& verdict) {
   using Kind = UrlVerdict::Kind;
-  if (verdict.has_invalid_number && std::exchange(has_unsigned_, false)) {
-    exchange.parts.push_back(sent);
-    for (const Entries part : exchange.parts)
-      for (Entry& entry : part) encode_point(entry, exchange.now);
+  const bool is_settled = sent.size() == 1 || verdict.dropped == sent.size();
+  if (!is_settled && exchange.split_between_tables(sent)) return;
+  for (const Entry& entry : sent)
+    for (const size_t i : entry.row->batches) exchange.batches[i].is_suspect = true;
+  // The search for its rows would hold up the other tables, so this one does that in a request of its own.
+  if (!is_settled && exchange.has_several_tables()) {
+    exchange.has_answers = true;
     return;
   }
-  if (sent.size() > 1 && verdict.dropped != sent.size()) {
+  if (!is_settled) {
     // A type conflict usually hits all lines of one shape, so one more request settles them together.
     const auto is_like_first = [shape = sent.front().line.shape](const Entry& one) { return one.line.shape == shape; };
     const size_t others = verdict.has_type_conflict ? std::ranges::partition(sent, is_like_first).size() : 0;

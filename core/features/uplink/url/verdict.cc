@@ -2,9 +2,14 @@
 // costs more requests.
 #include "core/features/uplink/url/verdict.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
+#include <span>
 #include <string_view>
+
+#include "core/base/ascii.h"
+#include "core/features/spec/response_body.h"
 
 namespace ringlet {
 namespace {
@@ -24,13 +29,63 @@ constexpr KnownWording kBadPointWordings[] = {
     {"max-series-per-database", "it has reached its max-series-per-database"},
     {"partial write", "it dropped the point"}};
 
+// QuestDB rolls a rejected request back, and has these words only for the faults of a line.
+constexpr std::string_view kQuestDbRejection = "errors encountered on line(s)";
+constexpr KnownWording kQuestDbWordings[] = {
+    {"Could not parse entire line", "it cannot parse the line"},
+    {"cast error from protocol type", "a field has another type there"},
+    {"invalid column name", "QuestDB does not allow the name of a field or tag"},
+    {"invalid table name", "QuestDB does not allow the measurement's name"},
+    {"before 1970-01-01", "QuestDB takes no times before 1970"}};
+
+// These answer 2xx to line protocol and store nothing. The first list has VictoriaMetrics' paths for other formats.
+constexpr std::string_view kImportPaths[] = {"/api/v1/import", "/api/v1/import/csv", "/api/v1/import/native",
+                                             "/api/v1/import/prometheus"};
+constexpr std::string_view kOtherWrongPaths[] = {"/ping", "/health", "/ready", "/query", "/api/v2/api/v2/write"};
+constexpr std::string_view kWritePaths[] = {"/write", "/write_lp", "/telegraf"};
+
+// Without a final slash.
+std::string_view path_in_url(std::string_view url) {
+  url = url.substr(0, url.find('?'));
+  if (const size_t scheme = url.find("://"); scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
+  url.remove_prefix(std::min(url.size(), url.find('/')));
+  return url.ends_with('/') ? url.substr(0, url.size() - 1) : url;
+}
+
+bool path_ends_with(std::string_view url, std::span<const std::string_view> ends) {
+  return std::ranges::any_of(ends, [path = path_in_url(url)](std::string_view end) { return path.ends_with(end); });
+}
+
+UrlServer server_of(const UrlResponse& response) {
+  if (lower_case(response.server).starts_with("questdb") ||
+      (response.status == 400 && response.body.contains(kQuestDbRejection) && response.body.contains("\"errorId\"")))
+    return UrlServer::questdb;
+  return response.names_host ? UrlServer::victoria_metrics : UrlServer::unknown;
+}
+
+// Why a 2xx response confirms nothing, or null.
+const char* doubt_about_success(const UrlResponse& response, const UplinkSettings& uplink) {
+  const bool sends_points = uplink.format == UplinkFormat::line_protocol;
+  const BodyKind body = kind_of_body(response.content_type, response.body);
+  if (body == BodyKind::web_page) return "it sent a web page, such as a proxy's sign-in page";
+  if (path_ends_with(uplink.url, kImportPaths) && (sends_points || response.names_host))
+    return "at this path VictoriaMetrics expects another format and stores nothing (it takes line protocol at /write)";
+  if (refusal_in_body(response.body)) return "its response reports a failure";
+  if (!sends_points) return nullptr;
+  const bool is_other_protocol = response.names_host && path_in_url(uplink.url).ends_with("/api/v1/write");
+  if (is_other_protocol || path_ends_with(uplink.url, kOtherWrongPaths))
+    return "this path takes no line protocol (use /write or /api/v2/write)";
+  if (body == BodyKind::json_document) return "it sent a JSON document, which no write path for line protocol does";
+  return body == BodyKind::other ? "it sent a document, which no write path for line protocol does" : nullptr;
+}
+
 std::optional<uint32_t> leading_count(std::string_view text) {
   uint32_t number = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc{}) return std::nullopt;
   return number;
 }
 
-UrlVerdict verdict_of(const UrlResponse& response, UrlVerdict::Kind kind, Errc code, const char* meaning) {
+UrlVerdict verdict_of(const UrlResponse& response, UrlVerdict::Kind kind, Errc code, const std::string& meaning) {
   return {.kind = kind,
           .error = {code, "the target answered HTTP " + std::to_string(response.status) + ": " + meaning},
           .retry_after = response.retry_after,
@@ -40,6 +95,12 @@ UrlVerdict verdict_of(const UrlResponse& response, UrlVerdict::Kind kind, Errc c
 UrlVerdict judge_rejection(const UrlResponse& response, UplinkFormat format) {
   using Kind = UrlVerdict::Kind;
   const std::string_view body = format == UplinkFormat::line_protocol ? response.body : std::string_view();
+  for (const KnownWording& known : kQuestDbWordings) {
+    if (!body.contains(kQuestDbRejection) || !body.contains(known.words)) continue;
+    UrlVerdict verdict = verdict_of(response, Kind::bad_points, Errc::invalid, known.meaning);
+    verdict.has_type_conflict = known.words.contains("type");
+    return verdict;
+  }
   for (const KnownWording& known : kBadPointWordings) {
     if (!body.contains(known.words)) continue;
     UrlVerdict verdict = verdict_of(response, Kind::bad_points, Errc::invalid, known.meaning);
@@ -58,9 +119,17 @@ UrlVerdict judge_rejection(const UrlResponse& response, UplinkFormat format) {
   return verdict;
 }
 
-}  // namespace
+UrlVerdict judge_success(const UrlResponse& response, const UplinkSettings& uplink) {
+  const char* const doubt = uplink.accepts_any_2xx ? nullptr : doubt_about_success(response, uplink);
+  if (doubt == nullptr) return {};
+  return verdict_of(response, UrlVerdict::Kind::wait, Errc::protocol,
+                    std::string(doubt) +
+                        ", so nothing confirms the write. Check the URL, the login and any proxy, or run "
+                        "`ringlet uplink set " +
+                        uplink.name + " --accept-any-2xx` if it does store the rows");
+}
 
-UrlVerdict judge_response(const UrlResponse& response, UplinkFormat format) {
+UrlVerdict judge_failure(const UrlResponse& response, UplinkFormat format) {
   using Kind = UrlVerdict::Kind;
   const auto wait = [&](const char* meaning) { return verdict_of(response, Kind::wait, Errc::unavailable, meaning); };
   // Usually the target's state, but an application may answer so to one row, or crash on it behind a proxy.
@@ -68,7 +137,6 @@ UrlVerdict judge_response(const UrlResponse& response, UplinkFormat format) {
     return verdict_of(response, response.retry_after > Duration{} ? Kind::wait : Kind::failed, Errc::unavailable,
                       meaning);
   };
-  if (response.status / 100 == 2) return {};
   if (response.status / 100 == 3) return wait("redirects are not followed, so give the final URL");
   switch (response.status) {
     case 400:
@@ -106,5 +174,16 @@ UrlVerdict judge_response(const UrlResponse& response, UplinkFormat format) {
       return doubt("it does not take these writes at present");
   }
 }
+
+}  // namespace
+
+UrlVerdict judge_response(const UrlResponse& response, const UplinkSettings& uplink) {
+  UrlVerdict verdict =
+      response.status / 100 == 2 ? judge_success(response, uplink) : judge_failure(response, uplink.format);
+  verdict.server = server_of(response);
+  return verdict;
+}
+
+bool has_known_write_path(std::string_view url) { return path_ends_with(url, kWritePaths); }
 
 }  // namespace ringlet

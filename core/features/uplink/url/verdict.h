@@ -1,7 +1,8 @@
 // UrlVerdict: what an HTTP response means for the lines that were posted. Pure.
 //
 // Always holds
-//   - only a 2xx status accepts a line. After any other, some of the lines may be stored, and all may be sent again
+//   - only a 2xx status accepts a line, and only with a body and a path that confirm the write, unless the owner accepts any
+//   - after any other response, some of the lines may be stored, and all may be sent again
 //   - of a response, users see only the status, because its body may repeat a secret or come from a server that they may not read
 #pragma once
 
@@ -12,12 +13,14 @@
 
 namespace ringlet {
 
+enum class UrlServer : uint8_t { unknown, victoria_metrics, questdb };
+
 struct UrlVerdict {
   enum class Kind : uint8_t {
     accepted,
-    wait,        // no line is at fault
+    wait,        // no line is at fault. With Errc::protocol, a 2xx response has confirmed nothing
     too_large,   // the body
-    bad_points,  // InfluxDB has understood the request, and will never take some of its lines
+    bad_points,  // the database has understood the request, and will never take some of its lines
     invalid,     // a line, or the request itself
     failed,      // because of a line, or of the target's state
   };
@@ -29,8 +32,10 @@ struct UrlVerdict {
   bool has_invalid_number = false;  // as InfluxDB 1 calls an unsigned one
   bool objects_to_empty_body = false;
   bool may_apply_later = false;  // the target, or a server behind it, may still be working on the request
+  UrlServer server = UrlServer::unknown;
 };
 
-UrlVerdict judge_response(const UrlResponse& response, UplinkFormat format);
+UrlVerdict judge_response(const UrlResponse& response, const UplinkSettings& uplink);
+bool has_known_write_path(std::string_view url);  // for line protocol
 
 }  // namespace ringlet
