@@ -21,6 +21,7 @@
 #include "core/features/fleet/updates/update_file.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/ingest.h"
+#include "core/features/rollup/rollups.h"
 #include "core/membership/formation.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"

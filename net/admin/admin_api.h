@@ -6,7 +6,6 @@
 
 #include "core/features/dataset/data_sets.h"
 #include "core/features/health/health_monitor.h"
-#include "core/features/rollup/rollups.h"
 #include "net/admin/file_commands.h"
 #include "net/admin/gate.h"
 #include "net/admin/mqtt_listener_requests.h"
@@ -16,6 +15,10 @@
 #include "net/admin/routes.h"
 #include "net/admin/snapshot_requests.h"
 #include "net/transport/certificate_keeper.h"
+
+namespace ringlet {
+class Rollups;
+}
 
 namespace ringlet::http {
 
