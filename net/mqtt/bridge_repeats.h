@@ -1,4 +1,4 @@
-// BridgeRepeats: which retained messages of a connection may be repetitions. Ingest then compares those with the newest stored row. Pure.
+// BridgeRepeats: which retained messages of a connection may be repetitions. Ingest then compares those with what it has stored. Pure.
 //
 // At each attempt to connect, Mosquitto queues a round of all its retained messages, which look like live ones. With the manual's settings
 // the bridge announces in its will that each round begins with a marker at QoS 1, and ends with one at QoS 2.

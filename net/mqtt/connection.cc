@@ -33,6 +33,7 @@ Task<void> Connection::run() {
     end(read.error().code == Errc::overloaded ? Reason::too_large : Reason::malformed);
   }
   co_await finish_storing();
+  co_await topic_memory_.close();
   if (has_given_up()) warn("its messages could not be stored: " + last_store().error().detail);
   if (is_logged_in()) {
     if (ending_) encode_disconnect(version_, *ending_, output_);
@@ -179,6 +180,7 @@ Status Connection::receive(const Packet& packet) {
   ingest::Message& message = enqueue(publish);
   message.may_repeat = repeats_.may_repeat(publish, waited, arrived);
   message.has_marked_rounds = repeats_.has_marked_rounds();
+  message.may_be_retained = message.has_marked_rounds && publish.is_retained;
   const bool may_wait =
       publish.qos == 0 || (ingest_.settings().shares_syncs && ingest::has_paused(arrived - answered_at_));
   if (!may_wait || repeats_.is_catching_up()) hurry();  // waiting would hide the pace of a bridge

@@ -19,6 +19,7 @@ constexpr Duration kEndWithin = seconds(1), kFirstRetry = millis(50), kLongestRe
 Receiver::Receiver(Node& node, std::unique_ptr<Stream> stream, Peer peer, Bytes& read_buffer)
     : ingest_(node.service<ingest::Ingest>()),
       messages_(node.service<ingest::MqttIngest>()),
+      topic_memory_(messages_.new_topic_memory()),
       stream_(std::move(stream)),
       reader_(peer),
       clock_(node.env().clock),
@@ -148,7 +149,8 @@ Task<void> Receiver::store_taken(size_t& acknowledged) {
       co_return;
     }
     size_t done = 0;
-    last_store_ = co_await messages_.store(std::span(taken_.messages).subspan(acknowledged), publisher_, done);
+    last_store_ =
+        co_await messages_.store(std::span(taken_.messages).subspan(acknowledged), publisher_, done, &topic_memory_);
     const Instant answered = now();
     for (const size_t end = acknowledged + done; acknowledged < end; ++acknowledged) {
       const auto [qos, id] = taken_.receipts[acknowledged];

@@ -58,6 +58,7 @@ class Receiver {
 
   ingest::Ingest& ingest_;
   ingest::MqttIngest& messages_;
+  ingest::TopicMemory topic_memory_;  // close it after finish_storing()
   const std::unique_ptr<Stream> stream_;
   PacketReader reader_;
   Bytes output_;

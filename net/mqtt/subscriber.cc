@@ -67,6 +67,7 @@ Task<ConnectionEnd> Subscriber::run() {
   is_reading_ = false;
   held_.changed.notify_all();
   co_await tasks_.join();
+  co_await topic_memory_.close();
 
   if (!last_store())
     end_.error = "messages cannot be stored: " + last_store().error().detail;
@@ -141,6 +142,7 @@ Status Subscriber::open_session(const Packet& packet) {
   ingest::SessionRecord& record = held_.source.session;
   const bool was_lost = !answer.has_session && record.version != 0 && !record.filters.empty();
   if (!answer.has_session) record.filters.clear();
+  resumed_filters_ = record.filters;
   held_.status.version = record.version = version_;
   held_.on_session_change(was_lost);
   return {};
@@ -160,8 +162,16 @@ Status Subscriber::receive(const Packet& packet) {
   ingest::Message& message = enqueue(publish);
   message.is_from_source = true;
   message.may_repeat = publish.is_retained;  // a broker sets that flag only on what it sends because of a SUBSCRIBE
+  message.may_be_retained = true;
+  message.was_subscribed = publish.is_retained && publish.qos > 0 && has_resumed_filter(publish.topic);
   if (!window_.may_wait(acks_queued(), now())) hurry();
   return {};
+}
+
+bool Subscriber::has_resumed_filter(BytesView topic) const {
+  std::vector<ingest::Tag> tags;
+  return std::ranges::any_of(resumed_filters_,
+                             [&](const auto& filter) { return ingest::match_topic(filter, topic, tags); });
 }
 
 // A broker has no use for the reason of a rejection, and some close the connection if they get one.
@@ -202,6 +212,7 @@ void Subscriber::request_what_is_due() {
     encode_pingreq(output_);
     next_ping_ = now() + between_pings_;
   }
+  std::erase_if(resumed_filters_, [this](const std::string& filter) { return !held_.wanted.contains(filter); });
   if (changes_.request(held_.wanted, version_, output_)) held_.on_session_change(false);
 }
 

@@ -39,6 +39,7 @@ class Subscriber final : public Receiver {
   Status handle(const Packet& packet);
   Status open_session(const Packet& packet);
   Status receive(const Packet& packet);
+  bool has_resumed_filter(BytesView topic) const;
   Task<void> keep_time();
   void request_what_is_due();
   void update_status();
@@ -47,6 +48,7 @@ class Subscriber final : public Receiver {
   ingest::HeldSource& held_;
   Session unreleased_;
   SubscriptionChanges changes_;
+  ingest::Filters resumed_filters_;  // that the session had before this connection, and has had ever since
   BrokerWindow window_;
   ConnectionEnd end_;
   std::string expiry_warning_;

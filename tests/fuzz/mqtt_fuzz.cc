@@ -26,6 +26,7 @@ Status decode(const Packet& packet, uint8_t& version, std::vector<ingest::Messag
     messages.push_back({Bytes(publish.topic), Bytes(publish.payload), publish.payload.size() + packet.skipped_bytes});
     messages.back().may_repeat = publish.is_retained;
     messages.back().has_marked_rounds = publish.qos == 1;
+    messages.back().replay = static_cast<ingest::Replay>(publish.is_retained ? publish.id % 3 : 0);
     encode_ack(PacketType::puback, version, publish.id, Reason::success, responses);
   } else if (packet.type == PacketType::pubrel) {
     TRY_STATUS(decode_release(packet));

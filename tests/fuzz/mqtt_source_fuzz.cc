@@ -1,11 +1,12 @@
 // Any bytes as what a broker sends, in pieces (the first byte says how large) and at once: both must give the same answers.
-// The bytes are also tried as a stored source, as a peer's report, and as lines with the filters of rules.
+// The bytes are also tried as a stored source, as a peer's report, as a topic's payloads, and as lines with the filters of rules.
 #include <algorithm>
 #include <cstdint>
 #include <ranges>
 #include <vector>
 
 #include "core/base/must.h"
+#include "core/features/ingest/mqtt/seen_payloads.h"
 #include "core/features/ingest/sources/holders.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/peer/peer_envelope.h"
@@ -67,6 +68,10 @@ void check_subscriptions(BytesView lines) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  if (auto seen = ingest::decode_seen_payloads({reinterpret_cast<const char*>(data), size})) {
+    seen->note(static_cast<uint32_t>(size), seen->judge(static_cast<uint32_t>(size), size % 2 == 0));
+    MUST(ingest::decode_seen_payloads(ingest::encode_seen_payloads(*seen)).value() == *seen);
+  }
   if (size == 0) return 0;
   const BytesView bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
   const uint8_t version = data[0] < 128 ? 4 : 5;

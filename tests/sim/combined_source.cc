@@ -1,5 +1,6 @@
 // Sensors behind a broker, in a keyspace of their own. They publish whether or not a node is connected, links are cut, and an overlapping
 // rule comes and goes. Every reading must become one row, and the broker's session must never count as lost.
+// One sensor has an old retained message without a time, which no replay may store again.
 #include <functional>
 #include <string>
 
@@ -30,6 +31,10 @@ class SourceFeature final : public Feature {
       co_await scene_.insist("mqtt add", [](Node& node) { return add_rule(node, "broker/{sensor}/a"); });
       co_await scene_.insist("mqtt source add", add_source);
       co_await wait_until("a source subscribes", [this] { return broker_.filters().contains("broker/+/a"); });
+      broker_.publish("broker/stale/a", "-7", true);
+      co_await drain();
+      stale_rows_ = co_await rows_of_stale_message();  // a live message is repeated if its acknowledgement is lost
+      broker_.publish("broker/stale/a", "-8");
     }
     if (round == 8) co_await scene_.insist("mqtt add", [](Node& node) { return add_rule(node, kOverlapping); });
     if (round == 16) co_await scene_.insist("mqtt remove", remove_rule);
@@ -40,7 +45,9 @@ class SourceFeature final : public Feature {
 
   Task<void> audit(bool is_last) override {
     co_await drain();
-    const size_t rows = (co_await scene_.select({"SELECT value FROM broker.t"})).size();
+    const size_t rows = (co_await scene_.select({"SELECT value FROM broker.t WHERE value > 0 ALLOW FILTERING"})).size();
+    if (co_await rows_of_stale_message() > stale_rows_ && !scene_.may_have_lost_unsynced)
+      scene_.violate("a retained message is stored once", "a replay became a new reading");
     if (rows > sent_ || (rows < sent_ && !scene_.may_have_lost_unsynced))
       scene_.violate("each message of a broker is one row",
                      std::to_string(rows) + " rows for " + std::to_string(sent_) + " messages");
@@ -60,6 +67,12 @@ class SourceFeature final : public Feature {
     for (; count > 0; --count, ++sent_)
       broker_.publish("broker/s" + std::to_string(scene_.below(3)) + "/a",
                       R"({"value": 1, "time": )" + std::to_string(1'700'000'000 + sent_) + "}", scene_.chance(20));
+  }
+
+  Task<size_t> rows_of_stale_message() {
+    co_return (
+        co_await scene_.select({"SELECT value FROM broker.t WHERE sensor = 'stale' AND value = -7 ALLOW FILTERING"}))
+        .size();
   }
 
   Task<void> drain() {
@@ -98,7 +111,7 @@ class SourceFeature final : public Feature {
 
   Scene& scene_;
   SimBroker broker_;
-  size_t sent_ = 0;
+  size_t sent_ = 0, stale_rows_ = 0;
 };
 
 }  // namespace

@@ -146,6 +146,69 @@ TEST_SUITE("mqtt sources") {
     });
   }
 
+  TEST_CASE("an old retained message is no new reading after a cut, a crash, a takeover or a lost session") {
+    for (const uint32_t machines : {1U, 3U})
+      with_source(machines, [](SourceScene& s) -> Task<void> {
+        s.broker.publish("d/meter", "1000", true);
+        s.broker.retain_at_qos_0("d/cheap", "1000");
+        for (const char* topic : {"d/meter", "d/cheap"})
+          for (int value = 1100; value < 1150; ++value) s.broker.publish(topic, std::to_string(value));
+        s.broker.publish("d/deleted", "85", true);
+        s.broker.retain_at_qos_0("d/deleted too", "85");
+        co_await s.expect_rows(104);
+        co_await s.wait(3);
+        CHECK((co_await s.cluster.query(0, "DELETE FROM s.t WHERE id IN ('deleted', 'deleted too')")));
+        const size_t holder = s.turn_from_holder();
+        co_await s.cluster.crash(holder);
+        if (s.cluster.size() > 1) co_await s.wait(15);
+        co_await s.cluster.wake(holder, 1);
+        for (int round = 0; round < 3; ++round) {
+          co_await s.wait(10);
+          co_await s.expect_rows(102);
+          if (round == 0) s.broker.cut_connections();
+          if (round == 1) s.broker.forget_sessions();
+        }
+        for (int i = 0; i < 2; ++i) s.broker.publish("d/meter", "1000", true);
+        co_await s.expect_rows(104);
+      });
+  }
+
+  TEST_CASE("a door that opened at QoS 0 while the node was away is stored, once") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      for (const char* state : {"closed", "open", "closed"}) s.broker.retain_at_qos_0("d/door", state);
+      co_await s.wait(3);
+      co_await s.cluster.crash(0);
+      s.broker.cut_connections();
+      s.broker.retain_at_qos_0("d/door", "open");
+      co_await s.cluster.wake(0, 1);
+      for (int round = 0; round < 2; ++round) {
+        co_await s.wait(5);
+        co_await s.expect_rows(4);
+        s.broker.cut_connections();
+      }
+    });
+  }
+
+  TEST_CASE("busy topics cost no further syncs, and their retained messages are still known after a crash") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      SimWorld& world = s.cluster.world(0);
+      uint64_t syncs = 0;
+      for (int second = 0; second < 100; ++second) {
+        if (second == 50) syncs = world.disk.operations(DiskOp::sync);
+        for (int topic = 0; topic < 5; ++topic)
+          s.broker.publish("d/" + std::to_string(topic), std::to_string(second), second == 60);
+        co_await s.wait(1);
+      }
+      CHECK_LT(world.disk.operations(DiskOp::sync) - syncs, 65);
+      co_await s.expect_rows(500);
+      co_await s.cluster.crash(0);
+      co_await s.cluster.wake(0, 1);
+      co_await s.wait(5);
+      co_await s.expect_rows(500);
+      CHECK_EQ(s.status().repeats, 5);
+    });
+  }
+
   TEST_CASE("a retained message with a time undoes no correction or deletion, and still fills a gap") {
     with_source(1, [](SourceScene& s) -> Task<void> {
       const auto reading = [](int value, int64_t second = 1'000'000) {

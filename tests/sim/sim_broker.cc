@@ -144,8 +144,22 @@ void SimBroker::change_subscription(Link& link, const mqtt::Packet& packet) {
   if (refused_filters.contains(filter)) return link.send(0x90, head + '\x80');
   session.filters.insert(filter);
   link.send(0x90, head + '\1');
-  for (const auto& [topic, payload] : retained_)
-    if (is_subscribed_topic(filter, topic)) session.queue.push_back({topic, payload, true});
+  for (const auto& [topic, payload] : retained_) {
+    if (!is_subscribed_topic(filter, topic)) continue;
+    if (retained_at_qos_0_.contains(topic))
+      send_at_qos_0(link, {topic, payload, true});
+    else
+      session.queue.push_back({topic, payload, true});
+  }
+}
+
+void SimBroker::send_at_qos_0(Link& link, const Queued& message) {
+  Bytes body;
+  ByteWriter out(body);
+  out.big(static_cast<uint16_t>(message.topic.size()));
+  out.bytes(message.topic);
+  if (link.version == 5) out.u8(0);
+  link.send(message.is_retained ? 0x31 : 0x30, body + message.payload);
 }
 
 void SimBroker::deliver(Session& session) const {
@@ -169,11 +183,20 @@ void SimBroker::deliver(Session& session) const {
 
 void SimBroker::publish(const std::string& topic, const std::string& payload, bool retains) {
   if (retains) retained_[topic] = payload;
+  if (retains) retained_at_qos_0_.erase(topic);
   for (auto& [id, session] : sessions_) {
     for (const std::string& filter : session.filters)
       if (is_subscribed_topic(filter, topic)) session.queue.push_back({topic, payload});
     deliver(session);
   }
+}
+
+void SimBroker::retain_at_qos_0(const std::string& topic, const std::string& payload) {
+  retained_[topic] = payload;
+  retained_at_qos_0_.insert(topic);
+  for (auto& [id, session] : sessions_)
+    for (const std::string& filter : session.filters)
+      if (session.link != nullptr && is_subscribed_topic(filter, topic)) send_at_qos_0(*session.link, {topic, payload});
 }
 
 void SimBroker::cut_connections() {

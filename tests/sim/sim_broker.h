@@ -25,6 +25,8 @@ class SimBroker {
 
   void serve(SimCluster& cluster);  // before its nodes start. The broker outlives them
   void publish(const std::string& topic, const std::string& payload, bool retains = false);  // at QoS 1
+  // Retained, and not queued for a session without a connection. It is replayed at QoS 0.
+  void retain_at_qos_0(const std::string& topic, const std::string& payload);
   void cut_connections();
   void forget_sessions();
 
@@ -58,11 +60,13 @@ class SimBroker {
   void handle(Link& link, const mqtt::Packet& packet);
   void connect(Link& link, const mqtt::Connect& request);
   void change_subscription(Link& link, const mqtt::Packet& packet);
+  static void send_at_qos_0(Link& link, const Queued& message);
   void deliver(Session& session) const;
 
   SeededRng rng_;
   std::map<std::string, Session> sessions_;
   std::map<std::string, std::string> retained_;
+  std::set<std::string> retained_at_qos_0_;  // topics
 };
 
 }  // namespace ringlet::sim

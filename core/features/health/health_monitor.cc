@@ -319,6 +319,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     if (Peers* const peers = node_.membership().peers()) note_histories(*peers, *ring, node_.info().address, facts);
     facts.short_keyspaces = keyspaces_without_quorum(*node_.catalog().schema(), ring->nodes());
     std::erase(facts.short_keyspaces, "ringlet_alerts");  // it needs no quorum, and follows the size of the ring
+    std::erase(facts.short_keyspaces, "ringlet_mqtt");    // likewise
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {
       const RingKeeper::Sight sight = node_.ring_keeper().sight_of(other.id);

@@ -60,6 +60,7 @@ struct Destination {
   bool charts_states = false;    // new columns get natural_type_with_states()
   bool may_be_outdated = false;  // with may_repeat: it is also dropped if it equals an older one
   bool is_replay = false;        // a point with a time is dropped if its row was written or deleted
+  bool was_delivered = false;    // with may_repeat: it is dropped without a comparison
   BytesView key_values = {};     // those of `tags` that are from the payload
   ObjectRows* objects = nullptr;  // of the point's message, if that has several
 };

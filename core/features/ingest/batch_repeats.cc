@@ -1,6 +1,6 @@
 // The part of Batch that drops a point if it only repeats the newest one of its series, or an older one if its bridge has marked it as
-// a repeat. A replayed point with a time is dropped if its row was written or deleted, so that it undoes no correction. The stored rows
-// are the only memory of that, so it survives a power cut and holds on every node.
+// a repeat. A replayed point with a time is dropped if its row was written or deleted, so that it undoes no correction. This decides only
+// about the replays that service/topic_memory.h does not know.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -17,6 +17,11 @@ void Batch::note_possible_repeat(const Series& series, const Destination& to, bo
   const uint32_t row = partitions_[last_partition_].rows.last;
   if (static_fields_.count > 0 || rows_[row].cells.count == series.regulars.count) return;
   PossibleRepeat point{row, last_partition_, series.regulars.count, rows_[row].position, to.may_be_outdated, has_time};
+  if (!has_time && to.was_delivered) {
+    point.found = Likeness::same;
+    possible_repeats_.push_back(point);
+    return;
+  }
   if (has_time) {
     if (!contested_.empty() && contested_.back().row == row) point.contested = contested_.back().labels;
     possible_repeats_.push_back(point);
@@ -53,6 +58,7 @@ Batch::Likeness Batch::likeness(const PossibleRepeat& point, const std::map<Colu
 
 std::optional<Batch::EarlierRows> Batch::check_repeat(size_t index) {
   PossibleRepeat& point = possible_repeats_[index];
+  if (point.is_decided()) return std::nullopt;
   const Partition& partition = partitions_[point.partition];
   std::vector<uint32_t> earlier;
   for (uint32_t row = partition.rows.first; row != point.row; row = rows_[row].next)

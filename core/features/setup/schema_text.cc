@@ -45,7 +45,8 @@ void add_types(const Type& type, std::set<std::string>& added, std::vector<Defin
 }  // namespace
 
 bool is_exported(const Keyspace& keyspace) {
-  return !is_system_keyspace(keyspace.name) && keyspace.name != "ringlet_alerts" && keyspace.name != "ringlet_fleet";
+  return !is_system_keyspace(keyspace.name) && keyspace.name != "ringlet_alerts" && keyspace.name != "ringlet_fleet" &&
+         keyspace.name != "ringlet_mqtt";
 }
 
 bool is_exported(const Table& table) { return !is_data_set(table.id) && !is_set_aside(table.name); }

@@ -9,7 +9,9 @@
 namespace ringlet {
 namespace {
 
-bool is_own_keyspace(const std::string& name) { return name == "ringlet_alerts" || name == "ringlet_fleet"; }
+bool is_own_keyspace(const std::string& name) {
+  return name == "ringlet_alerts" || name == "ringlet_fleet" || name == "ringlet_mqtt";
+}
 
 bool has_only_telemetry(const Keyspace& keyspace) {
   return !keyspace.tables.empty() &&

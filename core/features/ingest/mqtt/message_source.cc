@@ -116,9 +116,9 @@ void MessageSource::fill(Batch& batch) {
   opened_ = nullptr;
   while (filled_.message < messages_.size()) {
     Message& message = messages_[filled_.message];
-    if ((filled_.lines || filled_.objects > 0 || (!message.is_skipped && !message.rejection)) &&
-        !add_message(message, batch))
-      return;
+    message.is_repeat = message.replay == Replay::repeat;
+    const bool is_wanted = !message.is_skipped && !message.rejection && !message.is_repeat;
+    if ((filled_.lines || filled_.objects > 0 || is_wanted) && !add_message(message, batch)) return;
     filled_ = {filled_.message + 1, std::nullopt};
     if (batch.is_full()) return;
   }
@@ -156,6 +156,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   to.may_repeat = message.may_repeat && (to.is_only_point || message.is_from_source);
   to.may_be_outdated = message.has_marked_rounds;
   to.is_replay = message.may_repeat && (message.is_from_source || message.has_marked_rounds);
+  to.was_delivered = message.replay == Replay::delivered;
   to.charts_states = rule.flatten;
   Status added;
   if (payload.empty() && !is_binary) {

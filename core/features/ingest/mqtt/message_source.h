@@ -5,6 +5,7 @@
 #pragma once
 
 #include "core/features/ingest/mqtt/mqtt_rule.h"
+#include "core/features/ingest/mqtt/seen_payloads.h"
 #include "core/features/ingest/mqtt/suggestions.h"
 #include "core/features/ingest/point_source.h"
 
@@ -18,6 +19,12 @@ struct Message {
   bool may_repeat = false;         // it is retained, and from a source or a bridge that is catching up
   bool has_marked_rounds = false;  // its bridge does, so a live reading is not taken for a repeat
   bool is_from_source = false;     // whose subscriptions may be wider than the rules
+  bool may_be_retained = false;    // by a broker whose replays can be told from live messages
+  bool was_subscribed = false;     // see SeenPayloads::judge()
+
+  // Set by TopicMemory.
+  std::optional<uint64_t> topic_key = {};
+  Replay replay = Replay::unknown;
 
   // The outcome. Errc::not_found: no rule matches.
   std::optional<Error> rejection;

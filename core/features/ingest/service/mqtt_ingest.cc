@@ -62,13 +62,16 @@ std::vector<std::string> MqttIngest::suggestions() {
   return all;
 }
 
-Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& publisher, size_t& done) {
+Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& publisher, size_t& done,
+                               TopicMemory* memory) {
   const Rules current = rules();
   MessageSource source(messages, *current);
   Writer writer = publisher.writer;
   writer.level = source.level();
+  if (memory != nullptr) co_await memory->recall(messages, *current);
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
+  if (memory != nullptr) co_await memory->remember(messages.first(done));
   const Instant now = node_.env().clock.now();
   for (const auto& [index, clues] : source.clues())
     if (index < done && current == rules_)

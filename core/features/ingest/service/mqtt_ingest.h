@@ -9,6 +9,7 @@
 
 #include "core/features/ingest/mqtt/message_source.h"
 #include "core/features/ingest/service/ingest.h"
+#include "core/features/ingest/service/topic_memory.h"
 
 namespace ringlet::ingest {
 
@@ -36,7 +37,10 @@ class MqttIngest final : public Service {
   MqttIngest(Node& node, Ingest& ingest) : node_(node), ingest_(ingest) {}  // the node owns both
 
   // Sets each message's outcome. After an error, which is temporary, only the first `done` messages have one.
-  Task<Status> store(std::span<Message> messages, const Publisher& publisher, size_t& done);
+  // `memory` is that of their connection, if it has one.
+  Task<Status> store(std::span<Message> messages, const Publisher& publisher, size_t& done,
+                     TopicMemory* memory = nullptr);
+  TopicMemory new_topic_memory() { return {node_, cached_topics_}; }
   void count_lost(const Message& message, const Publisher& publisher, const Error& error);  // at QoS 0
 
   Rules rules();
@@ -65,6 +69,7 @@ class MqttIngest final : public Service {
   Rules rules_;
   ListenerState listener_;
   MessageCounts counts_;
+  size_t cached_topics_ = 0;
   std::map<std::string, MessageCounts> by_filter_;
   std::map<std::string, Suggestions> suggestions_;  // by filter
   Instant next_warning_{}, next_bridge_warning_{};
