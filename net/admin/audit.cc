@@ -65,6 +65,7 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"DELETE", "/api/v1/overview/links", "revoke the display link"},
                             {"POST", "/api/v1/rollups", "create the roll-up"},
                             {"DELETE", "/api/v1/rollups", "remove the roll-up"},
+                            {"POST", "/api/v1/rollups/recompute", "recompute the roll-up"},
                             {"POST", "/api/v1/tokens", "create the API token"},
                             {"POST", "/api/v1/tokens/device", "create the device token"},
                             {"DELETE", "/api/v1/tokens", "revoke the API token"},
@@ -90,9 +91,9 @@ struct Member {
   std::string_view name, words;
 };
 // Secrets, members that are not worth a word, and those that what_of() says.
-constexpr std::string_view kUnsaid[] = {"cert_key",     "password", "key",   "authority",     "wait",    "paused",
-                                        "copy",         "change",   "check", "skip",          "noted",   "run",
-                                        "goes_on_with", "token",    "ca",    "authorization", "template"};
+constexpr std::string_view kUnsaid[] = {"cert_key",     "password", "key",   "authority",     "wait",     "paused",
+                                        "copy",         "change",   "check", "skip",          "noted",    "run",
+                                        "goes_on_with", "token",    "ca",    "authorization", "template", "next"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},

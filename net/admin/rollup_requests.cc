@@ -2,6 +2,7 @@
 #include "net/admin/rollup_requests.h"
 
 #include "core/base/json.h"
+#include "core/data/time_text.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
@@ -11,6 +12,19 @@ namespace ringlet::http {
 namespace {
 
 using Json = JsonBody;
+
+Json left_windows_json(const std::vector<LeftStatus>& spans) {
+  Json all = Json::array();
+  for (const LeftStatus& span : spans) {
+    Json& one = all.emplace_back();
+    one["series"] = span.series;
+    one["from"] = timestamp_text(span.from_ms, 'T');
+    one["to"] = timestamp_text(span.to_ms, 'T');
+    one["reason"] = std::string(left_reason_name(span.reason));
+    one["explanation"] = std::string(left_reason_text(span.reason));
+  }
+  return all;
+}
 
 std::string rollups_json(const Rollups& rollups) {
   Json all = Json::array();
@@ -25,6 +39,7 @@ std::string rollups_json(const Rollups& rollups) {
     json["open_windows"] = one.open_windows;
     json["incomplete_windows"] = one.incomplete_windows;
     json["incomplete_since_start"] = one.incomplete_since_start;
+    json["left_windows"] = left_windows_json(rollups.left_windows(one.keyspace, one.target));
     if (one.scope != ColumnScope::unrecorded) json["takes_new_columns"] = one.scope == ColumnScope::all;
     if (!one.missing_columns.empty()) {
       json["missing_columns"] = one.missing_columns;
@@ -61,6 +76,55 @@ Task<Result<std::string>> change_rollups(const Call& call, Rollups& rollups) {
 
 Task<Response> answered(const Call& call, Rollups& rollups) {
   co_return answer(co_await change_rollups(call, rollups));
+}
+
+Result<std::optional<int64_t>> recompute_time(const JsonBody& json, const char* name) {
+  if (!json.contains(name)) return std::nullopt;
+  if (const std::optional<int64_t> ms = parse_timestamp_ms(string_of(json, name))) return ms;
+  return invalid(std::string("`") + name + "` is no time: write it like 2026-01-05 or 2026-01-05T12:00Z");
+}
+
+Task<Result<std::string>> recompute_windows(const JsonBody& body, Rollups& rollups) {
+  RecomputeWish wish{string_of(body, "keyspace"), string_of(body, "table"), strings_of(body, "series")};
+  CO_TRY(wish.from_ms, recompute_time(body, "from"));
+  CO_TRY(wish.to_ms, recompute_time(body, "to"));
+  wish.discards_history = is_set(body, "discard_history");
+  wish.is_dry_run = is_set(body, "dry_run");
+  if (!from_hex(string_of(body, "next"), wish.next)) co_return invalid("`next` must be that of the previous response");
+  CO_TRY(const RecomputeReport report, co_await rollups.recompute(std::move(wish)));
+  Json json;
+  json["recomputed"] = report.recomputed;
+  json["removed"] = report.removed;
+  json["unchanged"] = report.unchanged;
+  json["kept"] = report.kept;
+  json["dropped_samples"] = report.dropped_samples;
+  if (!report.next.empty()) json["next"] = to_hex(report.next);
+  co_return dump(json);
+}
+
+Task<Response> answer_recompute(const Call& call, Rollups& rollups) {
+  co_return answer(co_await recompute_windows(call.body, rollups));
+}
+
+RouteSpec recompute_spec() {
+  return RouteSpec("POST", "/api/v1/rollups/recompute", Need::administrator,
+                   "Recomputes a roll-up's windows from the readings that are left.")
+      .strict()
+      .field("keyspace", field::string.required(), "Keyspace of the table.")
+      .field("table", field::string.required(), "The roll-up table.")
+      .field("series", field::string.list_or_single(),
+             "Values of key columns, each as `COLUMN=VALUE`. Default: all series.")
+      .field("from", field::string, "Only windows that end after this time, which is UTC unless it has an offset.")
+      .field("to", field::string, "Only windows that begin before this time.")
+      .field("discard_history", field::boolean,
+             "Also recompute windows whose readings have partly expired, and remove those without readings.")
+      .field("dry_run", field::boolean, "Only count.")
+      .field("next", field::string, "Continues the request whose response had it.")
+      .example(R"({"keyspace": "plant", "table": "readings_60s", "series": ["sensor=boiler-1"], "from": "2026-01-05"})")
+      .returns(
+          "The numbers of windows that were `recomputed`, `removed`, `unchanged`, or `kept` for lack of "
+          "`discard_history`, and the `dropped_samples` that they no longer count. If there is a `next`, repeat the "
+          "request with it for the remaining windows.");
 }
 
 RouteSpec add_rollup_spec() {
@@ -140,14 +204,19 @@ SetupKind rollup_kind() {
 
 void add_rollup_requests(Routes& routes, Rollups& rollups) {
   const auto handler = [&rollups](const Call& call) { return answered(call, rollups); };
-  routes.add(RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
-                 .returns("`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
-                          "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
-                          "`incomplete_since_start`, `takes_new_columns` if that is recorded, `missing_columns` and a "
-                          "`columns_warning` if it lacks columns of the source, a "
-                          "`warning` if windows lack samples and, after an error, `trouble`."),
-             handler);
+  routes.add(
+      RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
+          .returns(
+              "`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
+              "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
+              "`incomplete_since_start`, `takes_new_columns` if that is recorded, `missing_columns` and a "
+              "`columns_warning` if it lacks columns of the source, a "
+              "`warning` if windows lack samples and, after an error, `trouble`. `left_windows` lists the windows that "
+              "this node left as they were after a change: `series`, `from`, `to`, a `reason` (`housekeeping`, "
+              "`period`, `partition`, `emptied`, `readings_gone` or `late_values`) and its `explanation`."),
+      handler);
   routes.add(add_rollup_spec(), handler);
+  routes.add(recompute_spec(), [&rollups](const Call& call) { return answer_recompute(call, rollups); });
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
                  .field("keyspace", field::string.required(), "Keyspace of the table.")
                  .field("table", field::string.required(), "The roll-up table.")

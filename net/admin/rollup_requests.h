@@ -4,6 +4,7 @@
 //                            "written_windows", "open_windows", "trouble"}]}; the others answer the same
 //   POST   /api/v1/rollups   {"keyspace", "table", "every_seconds", "keep": ["avg", ...], "columns": [C], or none for all}
 //   DELETE /api/v1/rollups   {"keyspace", "table": the one that is filled}
+//   POST   /api/v1/rollups/recompute
 #pragma once
 
 #include "core/features/rollup/rollups.h"

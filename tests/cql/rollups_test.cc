@@ -3,65 +3,15 @@
 
 #include <doctest/doctest.h>
 
-#include "tests/cql/with_node.h"
+#include "tests/cql/rollup_plant.h"
 
-namespace ringlet::cqltest {
+namespace ringlet::cqltest::rolled {
 namespace {
 
-constexpr const char* kReadings = "CREATE TABLE r (d int, ts timestamp, temp int, vib int, PRIMARY KEY (d, ts))";
 // As release 0.1.0 creates it.
 constexpr const char* kOldTarget =
     "CREATE TABLE r_60s (d int, ts timestamp, samples bigint, temp_sum double, PRIMARY KEY (d, ts))";
 
-struct Plant {
-  NodeScene& scene;
-  Rollups& rollups;
-
-  Task<void> run(std::string statement) const { (void)co_await scene.rows(std::move(statement)); }
-  Task<void> settle() const { co_await scene.pass(seconds(130)); }
-  Task<void> add(std::string table, uint64_t every = 60, std::string unit = "") const {
-    const RollupWish wish{"test", std::move(table), every, {"avg", "sum", "min", "max"}, {}, "", std::move(unit)};
-    const Status added = co_await rollups.add(wish);
-    CHECK_EQ(added ? "" : added.error().detail, "");
-    co_await settle();
-  }
-  Task<void> add_columns(std::vector<std::string> columns, std::string keep = "max") const {
-    const RollupWish wish{"test", "r", 60, {std::move(keep)}, std::move(columns)};
-    const Status added = co_await rollups.add(wish);
-    CHECK_EQ(added ? "" : added.error().detail, "");
-    co_await settle();
-  }
-  Task<std::string> columns_of(std::string table) const {
-    return shown("SELECT column_name FROM system_schema.columns WHERE keyspace_name = 'test' AND table_name = '" +
-                 table + "'");
-  }
-  // Cells joined by blanks, rows by semicolons.
-  Task<std::string> shown(std::string select) const {
-    std::string text;
-    for (const Row& row : co_await scene.rows(std::move(select)))
-      for (const std::string& cell : row) text += (text.empty() ? "" : &cell == row.data() ? "; " : " ") + cell;
-    co_return text;
-  }
-  RollupStatus status() const { return rollups.status().at(0); }
-};
-
-void with_plant(std::vector<std::string> setup, const std::function<Task<void>(const Plant&)>& work,
-                const Guardrails& guardrails = {}) {
-  SceneOptions options;
-  options.guardrails = guardrails;
-  options.setup = std::move(setup);
-  with_node(options, [&work](NodeScene& scene) -> Task<void> {
-    Rollups rollups(scene.node);
-    rollups.start();
-    const Plant plant{scene, rollups};
-    co_await work(plant);
-    co_await rollups.stop();
-  });
-}
-
-std::string insert(int ms, int temp, const std::string& usings = "") {
-  return "INSERT INTO r (d, ts, temp) VALUES (1, " + std::to_string(ms) + ", " + std::to_string(temp) + ") " + usings;
-}
 std::string set_vib(int ms, int vib, int ttl) {
   return "UPDATE r USING TTL " + std::to_string(ttl) + " SET vib = " + std::to_string(vib) +
          " WHERE d = 1 AND ts = " + std::to_string(ms);
@@ -110,7 +60,7 @@ TEST_SUITE("rollups") {
 
   TEST_CASE("late rows do not replace history that was deleted, however many they are, and are reported") {
     for (const char* loss :
-         {"TRUNCATE r", "DELETE FROM r WHERE d = 1 AND ts > 1 AND ts < 3", "DELETE FROM r WHERE d = 1"})
+         {"TRUNCATE r", "DELETE FROM r WHERE d = 1 AND ts > 0 AND ts < 3", "DELETE FROM r WHERE d = 1"})
       for (const int late : {1, 5}) {
         CAPTURE(std::string(loss));
         CAPTURE(late);
@@ -345,14 +295,14 @@ TEST_SUITE("rollups") {
   }
 
   TEST_CASE("deleted rows and cells leave their window and its chained window, and later corrections still work") {
-    const std::vector<std::string> setup = {kReadings,     insert(1, 85), insert(2, 20),    insert(3, 90),
-                                            insert(4, 10), insert(5, 70), set_vib(2, 7, 0), insert(60'000, 99)};
+    const std::vector<std::string> setup = {kReadings,     insert(1, 20), insert(2, 85),    insert(3, 90),
+                                            insert(4, 10), insert(5, 70), set_vib(1, 7, 0), insert(60'000, 99)};
     with_plant(setup, [](const Plant& plant) -> Task<void> {
       const char* select = "SELECT samples, temp_sum, temp_max, vib_max FROM r_60s";
       co_await plant.add("r");
       co_await plant.add("r_60s", 3600);
-      co_await plant.run("DELETE FROM r WHERE d = 1 AND ts IN (1, 3, 9, 60000)");
-      co_await plant.run("DELETE vib FROM r WHERE d = 1 AND ts = 2");
+      co_await plant.run("DELETE FROM r WHERE d = 1 AND ts IN (2, 3, 9, 60000)");
+      co_await plant.run("DELETE vib FROM r WHERE d = 1 AND ts = 1");
       co_await plant.run(insert(4, 11));
       co_await plant.run(insert(6, 1));
       co_await plant.settle();
@@ -360,7 +310,7 @@ TEST_SUITE("rollups") {
       CHECK_EQ(co_await plant.shown("SELECT samples, temp_avg_avg, vib_max_max FROM r_60s_3600s"), "4 25.5 null");
       co_await plant.run("UPDATE r SET temp = null WHERE d = 1 AND ts = 5");
       co_await plant.settle();
-      co_await plant.run(insert(2, 21));
+      co_await plant.run(insert(1, 21));
       co_await plant.settle();
       CHECK_EQ(co_await plant.shown(select), "4 33 21 null");
       CHECK_EQ(plant.status().incomplete_windows, 0);
@@ -398,13 +348,14 @@ TEST_SUITE("rollups") {
                                             set_vib(60'000, 7, 200),
                                             insert(120'000, 30, "USING TTL 200")};
     with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.run(insert(-1, 5));
       co_await plant.add("r");
       co_await plant.settle();
       co_await plant.run("DELETE temp FROM r WHERE d = 1 AND ts IN (1, 60000)");
       co_await plant.run("DELETE FROM r WHERE d = 1 AND ts = 120000");
       co_await plant.settle();
       CHECK_EQ(co_await plant.shown("SELECT room, samples, temp_max, vib_max FROM r_60s"),
-               "'a' 1 null null; 'a' 1 null 7");
+               "'a' 1 5 null; 'a' 1 null null; 'a' 1 null 7");
     });
   }
 
@@ -412,14 +363,14 @@ TEST_SUITE("rollups") {
     std::vector<std::string> setup = {
         "CREATE TABLE r (series text, time timestamp, nanos int, room text STATIC, v int, PRIMARY KEY (series, time, "
         "nanos))"};
-    for (const char* values : {"1, 777, 90", "2, 0, 80", "3, 5, 1"})
+    for (const char* values : {"1, 777, 90", "2, 0, 80", "0, 5, 1"})
       setup.push_back(std::string("INSERT INTO r (series, time, nanos, v) VALUES ('room=a', ") + values + ")");
     with_plant(setup, [](const Plant& plant) -> Task<void> {
       co_await plant.add("r");
       co_await plant.run("DELETE FROM r WHERE series = 'room=a' AND time IN (1, 2)");
       co_await plant.settle();
       CHECK_EQ(co_await plant.shown("SELECT room, samples, v_max FROM r_60s"), "'a' 1 1");
-      co_await plant.run("DELETE FROM r WHERE series = 'room=a' AND time = 3 AND nanos <= 5");
+      co_await plant.run("DELETE FROM r WHERE series = 'room=a' AND time = 0 AND nanos <= 5");
       co_await plant.settle();
       CHECK_EQ(co_await plant.shown("SELECT v_max FROM r_60s"), "1");
     });
@@ -511,4 +462,4 @@ TEST_SUITE("rollups") {
   }
 }
 
-}  // namespace ringlet::cqltest
+}  // namespace ringlet::cqltest::rolled

@@ -1,8 +1,9 @@
-// Any bytes as a roll-up's tally, cursors, record and definition, and as a change log's expiry spans:
+// Any bytes as a roll-up's tally, cursors, record, left windows and definition, and as a change log's expiry spans:
 // what is accepted survives another round trip.
 #include <cstdint>
 
 #include "core/base/must.h"
+#include "core/features/rollup/rollup_left.h"
 #include "core/features/rollup/rollup_plan.h"
 #include "core/features/rollup/rollup_record.h"
 #include "core/features/rollup/rollup_tally.h"
@@ -21,6 +22,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_rollup_cursors(encode_rollup_cursors(*cursors)).value() == *cursors);
   if (const auto records = decode_rollup_records(input))
     MUST(decode_rollup_records(encode_rollup_records(*records)).value() == *records);
+  if (const auto left = decode_left_windows(input))
+    MUST(decode_left_windows(encode_left_windows(*left)).value() == *left);
   if (const auto spans = decode_expiry_spans(input))
     MUST(decode_expiry_spans(encode_expiry_spans(*spans)).value() == *spans);
   const RollupDefinition definition = decode_rollup_definition(input);

@@ -53,15 +53,18 @@ class Window {
 
   void note_deletions() {
     int64_t corrected_by = 0, first_loss = kEndOfTime;
-    bool keeps_row = false, is_certain = !facts_.may_drop_changes;
+    int64_t kept_since = kEndOfTime;  // the first write among the rows so far that were never deleted
+    bool is_certain = !facts_.may_drop_changes;
     for (const auto* row : rows_)
       for (const auto& [name, history] : row->second) {
-        keeps_row |= std::ranges::all_of(
-            history, [this](const Version& one) { return one.value && model_.write_of(one).is_sure(); });
+        const auto is_kept = [this](const Version& one) { return one.value && model_.write_of(one).is_sure(); };
+        if (std::ranges::all_of(history, is_kept))
+          kept_since = std::min(kept_since, model_.write_of(history.front()).time.to);
         for (const Version& version : history) {
           const Write& write = model_.write_of(version);
           is_certain &= !version.is_local && write.is_sure() && !write.is_import;
           first_loss = std::min({first_loss, write.expiry().from, version.retired_at});
+          is_certain &= !version.is_single || kept_since <= write.time.from;  // or it may be housekeeping
           if (version.is_single) corrected_by = std::max(corrected_by, turn_of(write));
           if (version.value || version.is_single)
             complete_by_ = std::max(complete_by_, version.is_local ? kEndOfTime : turn_of(write));
@@ -69,7 +72,7 @@ class Window {
             first_loss = std::min(first_loss, write.time.from);
         }
       }
-    is_corrected_ = is_certain && keeps_row && corrected_by != 0 && corrected_by < first_loss;
+    is_corrected_ = is_certain && corrected_by != 0 && corrected_by < first_loss;
   }
 
   // "": of any column.
@@ -105,11 +108,17 @@ class Window {
     return removals_.counted > turn && !(is_late && std::ranges::any_of(removals_.by_age, went_before));
   }
 
+  bool takes_oldest_row(const Version& deletion) const {
+    return std::ranges::any_of(rows_.front()->second, [&deletion](const auto& cell) {
+      return std::ranges::count(cell.second, deletion.write, &Version::write) > 0;
+    });
+  }
+
   Choices choices_of(const History& history, bool may_be_incomplete) const {
     Choices choices;
     for (const Version& version : history | std::views::reverse) {
-      const bool is_old_range =
-          !version.value && !version.is_single && complete_by_ <= model_.write_of(version).time.from;
+      const bool is_old_range = !version.value && !version.is_single &&
+                                complete_by_ <= model_.write_of(version).time.from && takes_oldest_row(version);
       if (version.is_local || is_old_range) continue;
       choices.push_back(version.value ? &version : nullptr);
       if (is_required(version, may_be_incomplete)) return choices;

@@ -3,8 +3,8 @@
 // An acknowledged value must be in its window, unless a value of its window and column went away before the roll-up had to be done:
 //   - by a deletion, by the operator, or by a power cut with a periodic log. Nothing need be counted then
 //   - by a TTL or max_bytes, or by max_age before a late value arrived or after an import. The window must then be counted as incomplete
-// The deletion of a single row or cell is no such excuse while its window keeps a row and loses nothing else: the window must then lose
-// exactly that value. The deletion of a range must not change a window that was complete by then.
+// The deletion of a single row or cell is no such excuse while its window keeps an older row and loses nothing else: the window must then lose
+// exactly that value. The deletion of a range must not change a window that was complete by then, if it takes that window's oldest row.
 #pragma once
 
 #include <set>

@@ -158,7 +158,7 @@ Task<void> readings_are_deleted(Scene& scene) {
   co_await scene.check_all_windows();
   for (int64_t burst = 0; burst < kBursts; ++burst) {
     co_await site.sleep(millis(kWindowMs - (scene.now_ms() % kWindowMs) + kPassAtMs - 5));
-    for (int64_t row = 0; row < kBurstRows; ++row) co_await site.cql.must(deletion(1, (burst * kBurstRows) + row));
+    for (int64_t row = 0; row < kBurstRows; ++row) co_await site.cql.must(deletion(1, 1 + (burst * kBurstRows) + row));
     if (burst % 3 == 1) co_await scene.lose_power();
     if (burst % 3 == 2) {
       co_await scene.end();
@@ -217,7 +217,7 @@ TEST_CASE("sim: deleting one value of a reading that went with its period leaves
       co_await scene.begin();
       co_await site.cql.must("ALTER TABLE k.t ADD w int");
       require_ok(co_await scene.rollups->add(kWish));
-      co_await site.cql.must(reading(1, 1000, 1));
+      co_await site.cql.must(reading(1, 7000, 1));
       co_await site.cql.must(std::string("INSERT INTO k.t ") + insertion);
       for (const char* const change : {"DELETE FROM k.t WHERE id = 1 AND at >= 2000 AND at < 5000",
                                        "DELETE w FROM k.t WHERE id = 1 AND at = 2000"}) {
@@ -225,8 +225,37 @@ TEST_CASE("sim: deleting one value of a reading that went with its period leaves
         co_await site.cql.must(change);
       }
       co_await site.sleep(seconds(200));
-      const std::vector<int64_t> both_readings = {1, 0, 2, 3, 1, 2, 2};
+      const std::vector<int64_t> both_readings = {1, 0, 2, 3, 1, 2, 1};
       CHECK(co_await site.numbers(kWindows) == both_readings);
+      co_await scene.end();
+    });
+}
+
+TEST_CASE("sim: a slow job that deletes the oldest readings one by one changes no window, in either order") {
+  for (const bool goes_backward : {false, true})
+    play(1, [goes_backward](Scene& scene) -> Task<void> {
+      Site& site = scene.site;
+      co_await scene.begin();
+      require_ok(co_await scene.rollups->add(kWish));
+      for (int64_t at = 0; at < 18; ++at) co_await site.cql.must(reading(1, at * 10'000, static_cast<uint64_t>(at)));
+      co_await scene.check_all_windows();
+      const auto before = co_await site.numbers(kWindows);
+      for (int64_t step = 0; step < 11; ++step) {
+        co_await site.cql.must(deletion(1, (goes_backward ? 10 - step : step) * 10'000));
+        co_await site.sleep(seconds(step < 2 ? 20 : 45));
+        if (step == 8 && !goes_backward) co_await scene.lose_power();
+      }
+      co_await site.sleep(seconds(400));
+      co_await scene.end();
+      co_await site.start();
+      scene.roll_up();
+      co_await site.sleep(seconds(100));
+      CHECK(co_await site.numbers(kWindows) == before);
+      const std::vector<LeftStatus> left = scene.rollups->left_windows("k", "t_60s");
+      CHECK_EQ(left.size(), 1);
+      for (const LeftStatus& span : left)
+        CHECK((span.reason == LeftReason::housekeeping && span.from_ms == 0 && span.to_ms == 2 * kWindowMs));
+      CHECK_EQ(scene.rollups->status().at(0).incomplete_windows, 0);
       co_await scene.end();
     });
 }
@@ -262,11 +291,35 @@ TEST_CASE("sim: a roll-up that one node of a ring is asked for has the rows of a
       CHECK((co_await cluster.query(i % 3, reading(i % 20, static_cast<int64_t>(i) * 1500, i))).has_value());
       co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(i < 59 ? 3 : 100));
     }
-    for (uint64_t i = 0; i < 10; ++i)
-      CHECK((co_await cluster.query(i % 3, deletion(i, static_cast<int64_t>(i) * 1500))).has_value());
-    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(70));
+    for (uint64_t i = 20; i < 30; ++i)
+      CHECK((co_await cluster.query(i % 3, deletion(i % 20, static_cast<int64_t>(i) * 1500))).has_value());
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(100));
     const auto readings = co_await cluster.query(1, kReadings), windows = co_await cluster.query(2, kWindows);
     CHECK(numbers_in(windows.value()) == rolled_up(numbers_in(readings.value())));
+
+    // Whichever node holds a series lists its windows, and any node recomputes them.
+    const auto left_spans = [&all] {
+      size_t spans = 0;
+      for (const auto& rollups : all) spans += rollups->left_windows("k", "t_60s").size();
+      return spans;
+    };
+    for (int id = 0; id < 20; ++id)
+      CHECK((co_await cluster.query(0, "DELETE FROM k.t WHERE id = " + std::to_string(id) + " AND at < 30000"))
+                .has_value());
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(70));
+    CHECK(numbers_in((co_await cluster.query(2, kWindows)).value()) == numbers_in(windows.value()));
+    CHECK_EQ(left_spans(), 20);
+    const auto recompute = [&all](Node&) -> Task<Status> {
+      const RecomputeWish wish{.keyspace = "k", .table = "t_60s", .discards_history = true};
+      CO_TRY(const RecomputeReport report, co_await all[1]->recompute(wish));
+      CHECK_EQ(report.dropped_samples, 20);
+      co_return Status{};
+    };
+    require_ok(co_await cluster.ask(1, recompute));
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(130));
+    const auto rest = co_await cluster.query(1, kReadings), recomputed = co_await cluster.query(2, kWindows);
+    CHECK(numbers_in(recomputed.value()) == rolled_up(numbers_in(rest.value())));
+    CHECK_EQ(left_spans(), 0);
     for (size_t machine = 0; machine < cluster.size(); ++machine) {
       const auto stop = [&](Node&) -> Task<Status> {
         co_await all[machine]->stop();

@@ -1,5 +1,5 @@
-// SingleDeletions: the rows and cells of one window that were deleted one by one. These are corrections, so the window may lose
-// their values. Pure.
+// SingleDeletions: the rows and cells of one window that were deleted one by one. If they are corrections
+// (rollup_housekeeping.h), the window may lose their values. Pure.
 //
 // Always holds
 //   - a value that was written again after its deletion is not among them, so its later expiry is no correction

@@ -190,6 +190,51 @@ KeyLists plan_key(Rollup& rollup, const WindowKey& key, const Table& target) {
   return lists;
 }
 
+// " ORDER BY" with the clustering columns up to `time`, so that it is descending or ascending.
+std::string order_by_time(const Table& table, const Column& time, bool descends) {
+  std::string order;
+  for (const Column& column : std::span(table.clustering).first(time.position + size_t{1}))
+    append(order,
+           quote_if_needed(column.name) + (column.descending != (time.descending != descends) ? " DESC" : " ASC"));
+  return " ORDER BY " + order;
+}
+
+void plan_stored_windows(Rollup& rollup, const KeyLists& lists) {
+  const Table& target = *rollup.target;
+  const series::Columns columns = target.star();
+  const Column& time = *columns[rollup.leading_columns()];
+  std::string where = " WHERE ";
+  for (const Column* column : std::span(columns).first(rollup.leading_columns()))
+    where += quote_if_needed(column->name) + " = ? AND ";
+  where += quote_if_needed(time.name) + " >= ? AND " + quote_if_needed(time.name) + " <= ?";
+  rollup.select_all_windows =
+      "SELECT " + lists.window.substr(0, lists.window.size() - 2) + " FROM " + rollup.target_name;
+  rollup.select_windows = rollup.select_all_windows + where;
+  rollup.select_first_window = rollup.select_windows + order_by_time(target, time, false) + " LIMIT 1";
+  rollup.select_last_window = rollup.select_windows + order_by_time(target, time, true) + " LIMIT 1";
+}
+
+// `bound` is the term for a time in ticks.
+void plan_earlier_readings(Rollup& rollup, const WindowKey& key, const std::string& bound) {
+  series::Columns columns = key.leading;
+  columns.insert(columns.end(), key.trailing.begin(), key.trailing.end());
+  std::string own, any;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const std::string is_given = quote_if_needed(columns[i]->name) + " = ? AND ";
+    own += is_given;
+    if (rollup.description.is_bucket(*columns[i])) continue;
+    any += is_given;
+    rollup.identity_cells.push_back(i);
+  }
+  const std::string time = quote_if_needed(key.time->name), before = time + " < " + bound;
+  const std::string select =
+      "SELECT " + time + " FROM " + cql_name(rollup.source->keyspace, rollup.source->name) + " WHERE ";
+  // Backward, because housekeeping leaves its tombstones at the series' beginning.
+  rollup.select_earlier =
+      select + own + before + order_by_time(*rollup.source, *key.time, true) + " LIMIT 1 ALLOW FILTERING";
+  if (own != any) rollup.select_earlier_elsewhere = select + any + before + " LIMIT 1 ALLOW FILTERING";
+}
+
 struct TagLists {  // each name follows a comma
   std::string in_source, in_target;
 };
@@ -362,6 +407,8 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, FormatVe
   if (!source) return invalid("there is no table " + target->keyspace + "." + rollup_source(*target));
   Rollup rollup;
   rollup.source = source;
+  rollup.target = target;
+  rollup.target_name = cql_name(target->keyspace, target->name);
   rollup.description = series::describe(*source);
   rollup.log = schema.table(source->keyspace, change_log_name(source->name));
   if (!rollup.log || !is_change_log(rollup.log->id)) return invalid(no_change_log(*source, *target));
@@ -381,7 +428,8 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, FormatVe
                     ", which its key lacks. A new roll-up with another --every keeps them apart. If they are one "
                     "series, say so in the source's table option series";
 
-  const auto [series, of_series, window, of_window] = plan_key(rollup, key, *target);
+  const KeyLists lists = plan_key(rollup, key, *target);
+  const auto& [series, of_series, window, of_window] = lists;
   const std::vector<KeptColumn> kept = kept_columns(*source, *target, definition, format);
   const std::string results = find_inputs(rollup, kept), read = place_source_cells(rollup);
   const TagLists tags = plan_tags(rollup, *target, kept);
@@ -394,7 +442,7 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, FormatVe
   const std::string log = " FROM " + cql_name(rollup.log->keyspace, rollup.log->name);
   const std::string of_stream = log + R"( WHERE "cdc$stream_id" = ?)";
   const std::string from = " FROM " + cql_name(source->keyspace, source->name);
-  const std::string into = cql_name(target->keyspace, target->name);
+  const std::string& into = rollup.target_name;
   rollup.key_selection = series + ticks;
   const std::string bound = key.time->type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) ?)" : "?";
   rollup.select_streams = R"(SELECT "cdc$stream_id", "cdc$position")" + log + " PER PARTITION LIMIT 1";
@@ -407,6 +455,8 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, FormatVe
   rollup.insert_window = "INSERT INTO " + into + " (" + window + results + tags.in_target + ") VALUES (" +
                          markers(written) + ") USING TIMESTAMP ?";
   rollup.delete_window = "DELETE FROM " + into + " USING TIMESTAMP ? WHERE " + of_window;
+  plan_stored_windows(rollup, lists);
+  plan_earlier_readings(rollup, key, bound);
   return rollup;
 }
 
@@ -432,6 +482,22 @@ std::optional<int64_t> Rollup::window_of(int64_t ticks) const {
   const int64_t second_max = std::min(kTimeMsMax / kMillisPerSecond, INT64_MAX / ticks_per_second - every);
   if (second > second_max || second < -second_max) return std::nullopt;
   return floor_divide(second, every) * every_ms;
+}
+
+int64_t Rollup::beginning_at(int64_t ms) const {
+  return floor_divide(std::clamp(ms, -kTimeMsMax, kTimeMsMax), every_ms) * every_ms;
+}
+
+bool Rollup::is_beginning(int64_t ms) const {
+  const int64_t second = ms / kMillisPerSecond, second_max = INT64_MAX / ticks_per_second;
+  return second > -second_max && second < second_max && window_of(second * ticks_per_second) == ms;
+}
+
+std::vector<Bytes> Rollup::leading_cells(const Cells& key) const {
+  std::vector<Bytes> cells;
+  for (const std::optional<Bytes>& cell : std::span(key).first(leading_columns()))
+    cells.push_back(cell.value_or(Bytes()));
+  return cells;
 }
 
 std::pair<int64_t, int64_t> Rollup::ticks_of(int64_t beginning_ms) const {

@@ -59,6 +59,8 @@ struct Rollup {
   static Result<Rollup> of(const Schema& schema, const TableRef& target, FormatVersion format);
 
   std::optional<int64_t> window_of(int64_t ticks) const;  // its beginning in ms; none: too far from 1970
+  int64_t beginning_at(int64_t ms) const;                 // of the nearest window that there can be
+  bool is_beginning(int64_t ms) const;                    // a user can write rows with any time to the target
   // The bounds of select_rows for the window that begins then.
   std::pair<int64_t, int64_t> ticks_of(int64_t beginning_ms) const;
   // Answers the series, the ticks, and a cell for each of these columns that is null unless the row has a value in it.
@@ -85,12 +87,15 @@ struct Rollup {
   // Replaces the nulls among the source's tags by what the tag set says. `key` begins with the partition key.
   void complete_tags(const Cells& key, Cells& values) const;
 
-  TableRef source, log;
+  TableRef source, log, target;
+  std::string target_name;  // as in CQL
   int64_t every_ms = 0, ticks_per_second = kMillisPerSecond;
   series::Description description;     // of the source
   size_t series_columns = 0;           // those before the time, and then those after it
   std::vector<size_t> trailing_cells;  // of the latter in select_rows' result
   size_t leading_columns() const { return series_columns - trailing_cells.size(); }
+  std::vector<Bytes> leading_cells(const Cells& key) const;
+  std::vector<size_t> identity_cells;  // the series' columns without its buckets
   size_t key_cells = 0;  // clustering columns from the time on, which follow the time in select_rows' result
   std::optional<size_t> source_samples, source_tally;  // cells of select_rows' result, if the source is a roll-up
   bool has_time_unit = false;                          // the time is a bigint
@@ -117,7 +122,12 @@ struct Rollup {
   std::string select_tags;    //   partition                       the source's tags
   std::string
       select_stored_tags;  //   partition                each tag and its write timestamp, then the first window's samples
-  std::string insert_tags;  //   partition, the tags, the write timestamp
+  std::string insert_tags;                              //   partition, the tags, the write timestamp
+  std::string select_all_windows;                       //                               series, beginning
+  std::string select_windows;                           // leading columns, first, last  the same
+  std::string select_first_window, select_last_window;  // the same, with one row
+  std::string select_earlier;            // series, ticks           a row if the series has one before that time
+  std::string select_earlier_elsewhere;  // identity_cells, ticks   the same in any bucket; empty: there are no buckets
 };
 
 // How far this node has read a source's change log: every window with a change up to there is in the target.

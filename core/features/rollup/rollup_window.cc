@@ -22,6 +22,13 @@ std::optional<T> if_ok(Result<T> result) {
   return result ? std::optional(*std::move(result)) : std::nullopt;
 }
 
+bool has_unexcused_loss(const Recount& recount, const DeletedItems& deleted, Timestamp horizon, Excuse excuse) {
+  if (excuse == Excuse::none) return recount.has_lost(horizon);
+  if (excuse == Excuse::everything || (excuse == Excuse::deletions && !recount.may_have_been_removed(horizon)))
+    return false;
+  return recount.has_lost_more_than(deleted, horizon);
+}
+
 }  // namespace
 
 void RollupWindow::FloatingSum::add(double value) {
@@ -132,13 +139,19 @@ bool RollupWindow::seems_lost(const Rollup::Input& input, const Values& values) 
   });
 }
 
-std::vector<bool> RollupWindow::lost_fields(bool lost_rows, Timestamp horizon) const {
+bool RollupWindow::may_have_expired(Timestamp horizon) const {
+  const auto is_reached = [horizon](const Values& values) { return values.recount.may_have_been_removed(horizon); };
+  return !tally_ || tally_->rows.span == 0 || rows_.may_have_been_removed(horizon) ||
+         std::ranges::any_of(columns_, is_reached);
+}
+
+std::vector<bool> RollupWindow::lost_fields(bool lost_rows, Timestamp horizon, Excuse excuse) const {
   std::vector<bool> lost(rollup_.reads.size());
-  for (size_t i = 0; i < columns_.size(); ++i) {
+  for (size_t i = 0; excuse != Excuse::everything && i < columns_.size(); ++i) {
     const Rollup::Input& input = rollup_.inputs[i];
     if (!lost_rows && !has_stored_aggregate(input)) continue;
     const DeletedItems deleted = deletions_.of_column(column_bit(input), counted_before(&input));
-    if (tally_ ? columns_[i].recount.has_lost_more_than(deleted, horizon) : seems_lost(input, columns_[i]))
+    if (tally_ ? has_unexcused_loss(columns_[i].recount, deleted, horizon, excuse) : seems_lost(input, columns_[i]))
       lost[input.reads.front()] = true;
   }
   return lost;
@@ -166,30 +179,37 @@ std::string RollupWindow::unfit_aggregate(const Cells& row, const std::vector<bo
   return "";
 }
 
-RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) const {
+RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon, Excuse excuse) const {
   constexpr const char* kNotAdded = "late values were not added to a window whose earlier values are gone";
   const Counted& rows = rows_.counted();
   const bool is_stored = !stored_.empty();
+  // An old row does not record when its values expire, so only the horizon speaks against a deletion.
+  if (excuse == Excuse::deletions && (!tally_ || tally_->rows.span == 0))
+    excuse = may_be_cut || rows.count == 0 ? Excuse::single_deletions : Excuse::everything;
   // A row can go with its last cell. That explains missing rows only if values are missing too, and each was deleted singly.
   const auto misses_values = [horizon](const Values& values) { return values.recount.has_lost(horizon); };
   const bool cells_explain_rows = !rows_.may_have_been_removed(horizon) &&
                                   std::ranges::any_of(columns_, misses_values) &&
-                                  std::ranges::count(lost_fields(false, horizon), true) == 0;
+                                  std::ranges::count(lost_fields(false, horizon, excuse), true) == 0;
   const bool lost_rows =
-      tally_ && rows_.has_lost_more_than(deletions_.of_rows(tally_->rows, !cells_explain_rows), horizon);
-  const std::vector<bool> lost = lost_fields(lost_rows, horizon);
+      tally_ && has_unexcused_loss(rows_, deletions_.of_rows(tally_->rows, !cells_explain_rows), horizon, excuse);
+  const std::vector<bool> lost = lost_fields(lost_rows, horizon, excuse);
   Outcome outcome{.has_lost = lost_rows || std::ranges::count(lost, true) > 0};
   // The window of a single row that has expired keeps its sample, and loses only the deleted values.
-  const bool corrects_lost_row = lost_rows && tally_->rows.count == 1 && deletions_.size() != 0;
+  const bool is_singly = excuse == Excuse::single_deletions;
+  const bool corrects_lost_row = is_singly && lost_rows && tally_->rows.count == 1 && deletions_.size() != 0;
   if (rows.count == 0 && !corrects_lost_row) {
-    // Deleting all of several readings is housekeeping. The rows of a source that is a roll-up have passed this test already.
-    const bool is_emptied = tally_ && !outcome.has_lost && (tally_->rows.count == 1 || rollup_.source_samples);
+    // Deleting all of several readings leaves their window. The rows of a source that is a roll-up have passed this test already.
+    const bool is_corrected =
+        is_singly && tally_ && !outcome.has_lost && (tally_->rows.count == 1 || rollup_.source_samples);
+    const bool is_emptied = is_stored && (is_corrected || excuse == Excuse::everything);
     return {.is_emptied = is_emptied, .has_lost = is_stored && !is_emptied};
   }
-  if (is_stored && !tally_ && (may_be_cut || static_cast<int64_t>(rows.count) < number_in(stored_.front())))
-    return {.omission = rows_.has_newer() ? kNotAdded : ""};
+  const bool lacks_samples = static_cast<int64_t>(rows.count) < stored_samples();
+  if (is_stored && !tally_ && excuse != Excuse::everything && (may_be_cut || lacks_samples))
+    return {.omission = rows_.has_newer() ? kNotAdded : "", .has_lost = lacks_samples, .is_late = rows_.has_newer()};
 
-  if (lost_rows && rows_.has_newer()) outcome.omission = kNotAdded;
+  outcome.is_late = lost_rows && rows_.has_newer();
   Tally tally{.rows = lost_rows ? tally_->rows : rows, .columns = {}};
   // The entries of other columns stay: the source may get such a column back, or another node may know it already.
   if (tally_) tally.columns = tally_->columns;
@@ -210,7 +230,7 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) c
       row.push_back(is_kept ? stored_[output.cell] : std::move(fresh));
     }
     // To a new sibling, all values of its field look new.
-    if (keeps && values.recount.has_newer() && !is_new_column(input)) outcome.omission = kNotAdded;
+    outcome.is_late |= keeps && values.recount.has_newer() && !is_new_column(input);
     has_tally &= tally_ || !differs;  // nothing says which values the stored aggregates have
     if (is_new_column(input) && (keeps || values.recount.counted().count == 0))
       continue;  // no reason to rewrite the row
@@ -220,7 +240,7 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) c
   for (const Rollup::Input& input : rollup_.inputs)
     if (input.name != input.column->name && tally.columns.contains(input.name))
       tally.columns[input.column->name].weight = tally.columns[input.name].weight;
-  if (outcome.omission.empty()) outcome.omission = unfit_aggregate(row, lost);
+  outcome.omission = outcome.is_late ? kNotAdded : unfit_aggregate(row, lost);
   row.front() = number_bytes(static_cast<int64_t>(has_tally ? tally.rows.weight : tally.rows.count));
   if (rollup_.has_tally) row.push_back(has_tally ? std::optional(encode_tally(tally)) : std::nullopt);
   for (size_t i = 0; is_stored && i < row.size(); ++i)

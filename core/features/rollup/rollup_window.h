@@ -1,8 +1,8 @@
 // RollupWindow: computes the row of one window from its source rows and its stored row. Pure.
 //
 // Always holds
-//   - a field's stored aggregates stay as they are once a value that went into them is gone, unless that was a single deletion
-//     (rollup_deletions.h). The tally detects a loss;
+//   - a field's stored aggregates stay as they are once a value that went into them is gone, unless the Excuse covers it.
+//     The tally detects a loss;
 //     for a stored row without one, the samples, the extremes and the write timestamps are the evidence
 //   - sums of integers and decimals are exact until the result is converted to the type of its column
 //   - an aggregate is that of the whole field, or null if the type of its column cannot hold that
@@ -16,6 +16,14 @@
 
 namespace ringlet {
 
+// Which of the values that are gone a window may lose.
+enum class Excuse : uint8_t {
+  none,
+  single_deletions,  // those in its SingleDeletions
+  deletions,         // any, unless a TTL or retention may have removed one
+  everything,
+};
+
 class RollupWindow {
  public:
   // `stored`: the result of Rollup::select_window, or empty. `rollup` outlives this. `time`: see Recount.
@@ -28,9 +36,15 @@ class RollupWindow {
     std::string omission;        // not empty: why the row lacks something that the source has
     bool is_emptied = false;     // the stored row must be deleted
     bool has_lost = false;       // the stored row counts values that are gone
+    bool is_late = false;        // and therefore lacks newer ones
   };
   // `may_be_cut`: retention may have removed rows that the stored row counts.
-  Outcome finish(bool may_be_cut, Timestamp horizon) const;
+  Outcome finish(bool may_be_cut, Timestamp horizon, Excuse excuse) const;
+
+  bool has_tally() const { return tally_.has_value(); }
+  bool has_rows() const { return rows_.counted().count != 0; }  // in the source
+  int64_t stored_samples() const { return stored_.empty() ? 0 : number_in(stored_.front()); }
+  bool may_have_expired(Timestamp horizon) const;  // something that the stored row counts, by a TTL or retention
 
  private:
   // Kahan's sum, as in the CQL function sum().
@@ -53,7 +67,8 @@ class RollupWindow {
   void add_value(Values& values, const TypedValue& value, uint64_t weight) const;
   static std::optional<Bytes> aggregate(const Values& values, const Rollup::Output& output);
   bool seems_lost(const Rollup::Input& input, const Values& values) const;
-  std::vector<bool> lost_fields(bool lost_rows, Timestamp horizon) const;  // by the first of Input::reads
+  std::vector<bool> lost_fields(bool lost_rows, Timestamp horizon,
+                                Excuse excuse) const;  // by the first of Input::reads
   std::string unfit_aggregate(const Cells& row, const std::vector<bool>& lost) const;
 
   const Rollup& rollup_;

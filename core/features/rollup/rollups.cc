@@ -19,6 +19,7 @@ namespace {
 constexpr std::string_view kComponent = "roll-up";
 constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
 constexpr const char* kRecordsSetting = "rollup_records";
+constexpr const char* kLeftSetting = "rollup_left";
 constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
 constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows are incomplete
 constexpr Duration kRestoreCheckEvery = seconds(1);
@@ -164,6 +165,8 @@ Task<void> Rollups::load() {
     if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
   if (const auto kept = co_await node_.local().setting(kRecordsSetting); kept && *kept)
     if (auto records = decode_rollup_records(**kept)) stored_records_ = *std::move(records);
+  if (const auto kept = co_await node_.local().setting(kLeftSetting); kept && *kept)
+    if (auto left = decode_left_windows(**kept)) left_ = stored_left_ = *std::move(left);
   stored_at_ = node_.env().clock.now();
 }
 
@@ -196,6 +199,7 @@ Task<void> Rollups::run() {
   const std::vector<TableRef> all = targets();
   const Timestamp listed_at{clock.wall().raw - kGraceMs * 1000};
   std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
+  std::erase_if(left_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
   bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
   for (const TableRef& target : all) {
     if (!work_.contains(target->id) && !stored_.contains(target->id) && is_restoring_ && is_restoring_()) {
@@ -224,7 +228,9 @@ Task<void> Rollups::run() {
       work.lacks_space = !passed && node_.local().reserve().full();
       wants_store |= work.done.has_value() != was_done;
       const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
-      const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
+      Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
+      if (passed && work.waits_until_us)
+        pause = std::min(pause, millis(std::max<int64_t>(*work.waits_until_us - clock.wall().raw, 0) / 1000 + 1));
       work.next_pass =
           clock.now() + (passed && (work.scans || work.scans_again || work.has_stale_plan) ? Duration{} : pause);
     }
@@ -241,6 +247,9 @@ Task<void> Rollups::run() {
 Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   const Clock& clock = node_.env().clock;
   work.has_stale_plan = false;
+  work.is_hurried = work.scans_again;
+  work.waits_until_us.reset();
+  std::erase_if(work.runs, [&clock](const auto& run) { return !run.second.is_current(clock.wall().raw); });
   const SchemaRef schema = node_.catalog().schema();
   const TableRef current = schema->table(target->id);  // which may have gained columns
   if (!current || rollup_seconds(*current) == 0) co_return Status{};
@@ -249,6 +258,7 @@ Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   CO_TRY_STATUS(co_await follow_log(rollup, work));
   if (work.has_stale_plan) co_return Status{};
   const Status scanned = work.scans ? co_await scan_some(rollup, work) : Status{};
+  CO_TRY_STATUS(co_await review_left(rollup, work));
   const Instant written_through = clock.now();
   CO_TRY_STATUS(co_await write_windows(rollup, work, false));
   work.has_passed = true;
@@ -313,7 +323,8 @@ Task<Status> Rollups::read_stream(const Rollup& rollup, Work& work, Cells range)
   Cells range_start;
   do {
     CO_TRY(changes, co_await query(rollup.select_changes, range, changes.next, true));
-    keep_row_changes(rollup, changes.rows, from, range_start);
+    const std::vector<DeletedRange> deleted = take_deleted_ranges(rollup, changes.rows, from, range_start);
+    for (const DeletedRange& one : deleted) CO_TRY_STATUS(co_await note_range(rollup, work, one));
     CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
     // A change without a time sets static columns. If a row of its partition follows, that row's window brings the tags.
     for (auto row = changes.rows.begin(); row != changes.rows.end(); ++row)
@@ -375,7 +386,7 @@ void Rollups::count_omission(Work& work, BytesView key, std::string omission) {
 // --- the node -----------------------------------------------------------------------------------------------------------
 
 // No cursor and no column's mark is on the medium before the windows that it stands for. Either may be older than the other: the work
-// since then is repeated. The count goes first, because nothing behind a stored cursor is counted again.
+// since then is repeated. The count and the left windows go first, because nothing behind a stored cursor is counted again.
 Task<Status> Rollups::store() {
   stored_at_ = node_.env().clock.now();
   std::map<TableId, RollupCursors> done;
@@ -388,7 +399,11 @@ Task<Status> Rollups::store() {
     record.columns = work.done ? work.columns : ColumnMarks{};
     record.waited_seconds = static_cast<uint64_t>(work.waited.nanos / seconds(1).nanos);
   }
-  if ((done == stored_ && records == stored_records_) || (task().is_stopping() && work_.empty())) co_return Status{};
+  LeftWindowsByTarget left = left_;
+  std::erase_if(left, [](const auto& one) { return one.second.spans.empty(); });
+  if ((done == stored_ && records == stored_records_ && left == stored_left_) ||
+      (task().is_stopping() && work_.empty()))
+    co_return Status{};
   for (const TableRef& target : targets()) {
     auto flush = [&target](Shard& shard) { return shard.engine.flush(target->id); };
     if (!target->durable_writes) CO_TRY_STATUS(co_await node_.shards().run_on_all(flush));
@@ -398,6 +413,8 @@ Task<Status> Rollups::store() {
     CO_TRY_STATUS(co_await node_.local().set_setting(kRecordsSetting, encode_rollup_records(records)));
   stored_records_ = std::move(records);
   has_unstored_count_ = false;
+  if (left != stored_left_) CO_TRY_STATUS(co_await node_.local().set_setting(kLeftSetting, encode_left_windows(left)));
+  stored_left_ = std::move(left);
   if (done != stored_) CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
   stored_ = std::move(done);
   co_return Status{};

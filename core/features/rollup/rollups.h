@@ -3,7 +3,8 @@
 //
 // Always holds
 //   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
-//   - a source may expire or be deleted, and its roll-up stays. Only single deletions correct it (rollup_window.h)
+//   - a source may expire or be deleted, and its roll-up stays. Only deletions behind older readings correct it (rollup_housekeeping.h)
+//   - a window that is left as it was after a change is listed by left_windows(), and recompute() makes it anew
 //   - a window that lacks samples which were written to the source is counted, logged and reported by status()
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
@@ -25,8 +26,11 @@
 #include "core/features/retention/retention_hold.h"
 #include "core/features/rollup/rollup_deletions.h"
 #include "core/features/rollup/rollup_expiry.h"
+#include "core/features/rollup/rollup_housekeeping.h"
 #include "core/features/rollup/rollup_plan.h"
+#include "core/features/rollup/rollup_ranges.h"
 #include "core/features/rollup/rollup_record.h"
+#include "core/features/rollup/rollup_window.h"
 #include "core/storage/change_expiry.h"
 
 namespace ringlet {
@@ -49,6 +53,27 @@ struct RollupStatus {
   std::string gap, gap_advice;               // what follows from those, and the commands that end it
 };
 
+struct LeftStatus {
+  std::vector<std::string> series;  // COLUMN=VALUE, as RecomputeWish takes them; none: several series
+  LeftReason reason = LeftReason::housekeeping;
+  int64_t from_ms = 0, to_ms = 0;  // the end is excluded
+};
+
+struct RecomputeWish {
+  std::string keyspace, table;           // of the roll-up
+  std::vector<std::string> series = {};  // COLUMN=VALUE; none: all
+  std::optional<int64_t> from_ms = {}, to_ms = {};
+  bool discards_history = false;  // also where no reading is left, or readings have expired
+  bool is_dry_run = false;
+  Bytes next = {};  // of the previous report
+};
+
+struct RecomputeReport {  // counts windows
+  uint64_t recomputed = 0, removed = 0, unchanged = 0, kept = 0;
+  uint64_t dropped_samples = 0;  // that the recomputed and removed ones no longer count
+  Bytes next;                    // empty: that was all
+};
+
 class Rollups final : public RetentionHold {
  public:
   explicit Rollups(Node& node);  // which outlives it
@@ -63,6 +88,9 @@ class Rollups final : public RetentionHold {
   Task<Status> remove(std::string keyspace,
                       std::string target);  // its table stays, and so does the source's change log
   std::vector<RollupStatus> status() const;
+  std::vector<LeftStatus> left_windows(const std::string& keyspace, const std::string& target) const;  // by this node
+  // Makes stored windows anew from the readings that are left. It works for a few seconds, and the report says how to go on.
+  Task<Result<RecomputeReport>> recompute(RecomputeWish wish);
   void follow_schema() { task_.wake(); }  // without it, a roll-up that others define begins within a minute
 
   Timestamp needed_from(const TableId& table) const override;
@@ -84,6 +112,9 @@ class Rollups final : public RetentionHold {
         kNothingNeeded;  // a scan found it, and may have found writes since then that the log lacks
     int64_t beginning_ms = 0;
     SingleDeletions deletions = {};
+    Removals removals = {};
+    bool is_only_checked = false;    // no change has made it pending
+    bool has_all_neighbors = false;  // the stored windows that differ only in their trailing columns are pending too
     size_t heap_bytes() const { return expiring.heap_bytes() + deletions.heap_bytes(); }
   };
   // By the series' leading columns, the beginning and its trailing columns, so that windows which share a read are neighbors.
@@ -92,6 +123,11 @@ class Rollups final : public RetentionHold {
   struct Unapplied {
     SingleDeletions deletions;
     Instant since;
+  };
+  struct Request {  // of recompute()
+    Excuse excuse;
+    bool is_dry_run;
+    RecomputeReport report;
   };
   struct Work {  // of one roll-up
     RollupCursors read;
@@ -131,11 +167,23 @@ class Rollups final : public RetentionHold {
     std::optional<int64_t> unwatched_expiry_us;
     Timestamp dropped_from = kNothingNeeded;  // the oldest write whose change was dropped before the first pass
     std::map<ShardId, uint64_t> empty_at;     // the log's flushes on each shard, when its stream was last seen empty
+    std::map<Cells, DeletionRun> runs;        // by Rollup::identity_cells
+    std::map<Cells, int64_t> none_before;     // likewise: ticks before which this pass found no reading
+    std::optional<int64_t> waits_until_us;    // of this pass: the first window that waits for its run to pause
+    bool is_hurried = false;                  // by add(), for this pass
+    Instant next_review{};
+    size_t reviewed = 0;                // spans of left windows
+    bool has_found_recomputed = false;  // since the last review
+    std::optional<Request> request;     // set: this Work is not the loop's
   };
   struct Write {
     const std::string* statement = nullptr;
     Cells values;                     // a null leaves the stored cell as it is and writes no tombstone,
     std::vector<size_t> erased = {};  // except at these indexes
+  };
+  struct Judgement {
+    std::optional<LeftReason> leaves;
+    bool waits = false;
   };
   struct Computation;
   struct Batch;
@@ -160,18 +208,34 @@ class Rollups final : public RetentionHold {
   Task<Status> store();
 
   // rollups_windows.cc
-  // Leaves the changes that concern single rows. `range_start` carries the first half of a range from one page to the next.
-  static void keep_row_changes(const Rollup& rollup, std::vector<Cells>& changes, int64_t from, Cells& range_start);
-  void note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells, Pending& pending);
+  Task<Status> make_room(const Rollup& rollup, Work& work);  // for a page of further windows
+  Pending& pending_for(const Rollup& rollup, Work& work, const Cells& series, int64_t beginning_ms, bool only_checks);
+  void note_change(const Rollup& rollup, Work& work, const Cells& change, Pending& pending);
   Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
   Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
   // The windows differ only in their trailing columns.
   Task<Status> compute_windows(const Rollup& rollup, Work& work, std::span<const Windows::iterator> windows,
                                Batch& batch);
   Task<Status> finish_window(const Rollup& rollup, Work& work, Computation& computed, Batch& batch);
+  Task<Result<std::optional<RollupWindow::Outcome>>> decide_window(const Rollup& rollup, Work& work,
+                                                                   Computation& computed, Timestamp horizon,
+                                                                   bool may_wait);  // none: it waits
+  static void report_outcome(const Computation& computed, RollupWindow::Outcome& outcome, Request& request);
   Task<Status> write_batch(Work& work, Batch& batch);
   void keep_unapplied(Work& work, const Windows::value_type& window);
   void count_incomplete(Work& work, const Windows::value_type& window, const std::string& why);
+
+  // rollups_deletions.cc
+  void note_run(const Rollup& rollup, Work& work, const Cells& key, int64_t ticks, int64_t written_us);
+  Task<Status> note_range(const Rollup& rollup, Work& work, const DeletedRange& range);
+  Task<Status> note_whole_series(const Rollup& rollup, Work& work, const DeletedRange& range);
+  Task<Result<bool>> trim_to_stored(const Rollup& rollup, LeftSpan& span);
+  Task<Status> note_stored(const Rollup& rollup, Work& work, const std::vector<Bytes>& series, int64_t first_ms,
+                           int64_t last_ms, const DeletedRange* range = nullptr);
+  Task<Result<bool>> has_reading_before(const Rollup& rollup, const Cells& key, int64_t ticks);
+  Task<Result<Judgement>> judge(const Rollup& rollup, Work& work, const Pending& pending, const Cells& key,
+                                Remains remains, bool may_wait);
+  Task<Status> review_left(const Rollup& rollup, Work& work);
 
   // rollups_statements.cc
   Task<Status> write(const Write& one);
@@ -208,6 +272,7 @@ class Rollups final : public RetentionHold {
   std::map<TableId, Work> work_;  // by target; run() alone adds and removes
   std::map<TableId, RollupCursors> stored_;
   RollupRecords stored_records_;
+  LeftWindowsByTarget left_, stored_left_;
   Instant stored_at_{}, next_count_store_{};
   Timestamp listed_at_ = kNoTimestamp;  // when every roll-up last had its Work
   bool has_loaded_ = false;             // stored_ and stored_records_

@@ -108,6 +108,7 @@ void Rollups::advance_cursors(const Rollup& rollup, Work& work, Instant written_
         work, "ttl" + number_bytes(*std::exchange(work.unwatched_expiry_us, std::nullopt)),
         "windows may be incomplete: values with a TTL may have expired before they were counted, because the "
         "change log dropped them unread or the roll-up lacked their columns. Raise the TTL or the log's limits");
+  if (work.waits_until_us) return;  // after a restart, only the log has the deletions that wait
   // A deletion may have come between the reads of the log and of its window. After a restart, the earlier ones are then needed again.
   if (std::exchange(work.has_new_unapplied, false) && ++work.held_passes <= kHeldPassesMax) return;
   work.held_passes = 0;

@@ -9,7 +9,6 @@
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/features/retention/retention.h"
-#include "core/features/rollup/rollup_window.h"
 #include "core/features/rollup/rollups.h"
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
@@ -22,8 +21,6 @@ constexpr FormatVersion kTallyLimitsFormat{3};
 constexpr size_t kMemoryParts = 64, kWindowBytes = 240;
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 constexpr int64_t kLikelyFromMs = 31'536'000'000, kLikelyUntilMs = 253'402'300'800'000;  // the years 1971 to 9999
-// Cells of select_changes after the series.
-enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstKey };
 // Of the windows that are computed from one read, and of those that are written together.
 constexpr size_t kBatchBytes = 512u << 10, kBatchCellBytes = 256;
 constexpr size_t kUnappliedWindowsMax = 64;
@@ -31,10 +28,6 @@ constexpr size_t kUnappliedWindowsMax = 64;
 constexpr size_t kNullRowsOfOpenWindowMax = 4;
 
 Timestamp timestamp_of(int64_t ms) { return Timestamp{std::clamp(ms, INT64_MIN / 1000, INT64_MAX / 1000) * 1000}; }
-
-ChangeOperation operation_in(const std::optional<Bytes>& cell) {
-  return static_cast<ChangeOperation>(cell ? ByteReader(*cell).u8() : 0);
-}
 
 Bytes window_name(const Rollup& rollup, const Cells& series, int64_t beginning_ms) {
   Bytes name;
@@ -97,6 +90,8 @@ struct Rollups::Computation {
   ExpiryCheck expiry;
   RollupWindow sum;
   Cells tags = {};
+  std::optional<int64_t> oldest = {};  // the ticks of its oldest reading
+  bool matches_source = false;         // once it is written
 };
 
 struct Rollups::Batch {
@@ -104,32 +99,19 @@ struct Rollups::Batch {
   std::vector<Windows::iterator> windows;  // that are done once those are written
   size_t bytes = 0;
   bool has_deferred = false;  // a window was left out, because it has just been counted as incomplete
+  bool may_wait = false;      // for deletions to pause
 };
 
-// A deletion that names a time but leaves out `nanos` is logged as a range. Its last half stands for it.
-void Rollups::keep_row_changes(const Rollup& rollup, std::vector<Cells>& changes, int64_t from, Cells& range_start) {
-  using enum ChangeOperation;
-  const auto is_one_instant = [&](const Cells& end) {
-    for (size_t i = 0; i <= rollup.series_columns + kTicks; ++i)
-      if (range_start.empty() || !end[i] || end[i] != range_start[i]) return false;
-    // Bounds within a millisecond are the last piece of a longer period.
-    const size_t last = rollup.series_columns + kFirstKey + rollup.key_cells - 1;
-    return rollup.key_cells == 1 || (!range_start[last] && !end[last]);
-  };
-  for (Cells& change : changes) {
-    const ChangeOperation operation = operation_in(change[rollup.series_columns + kOperation]);
-    if (operation == range_start_inclusive || operation == range_start_exclusive) range_start = change;
-    const bool is_of_row = operation <= row_deletion || (operation >= range_end_inclusive && is_one_instant(change));
-    if (!is_of_row || number_in(change[rollup.series_columns + kTimestamp]) < from) change.clear();
+void Rollups::note_change(const Rollup& rollup, Work& work, const Cells& change, Pending& pending) {
+  const std::span cells = std::span(change).subspan(rollup.series_columns);
+  const int64_t written = number_in(cells[kChangeTimestamp]), ttl = number_in(cells[kChangeTtl]);
+  const ChangeOperation operation = operation_of(rollup, change);
+  const std::span key = cells.subspan(kChangeFirstKey, rollup.key_cells),
+                  flags = cells.subspan(kChangeFirstKey + rollup.key_cells);
+  if (operation >= ChangeOperation::row_deletion) {
+    pending.removals.note_row(number_in(cells[kChangeTicks]));
+    note_run(rollup, work, change, number_in(cells[kChangeTicks]), written);
   }
-  std::erase(changes, Cells());
-}
-
-void Rollups::note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells,
-                          Pending& pending) {
-  const int64_t written = number_in(cells[kTimestamp]), ttl = number_in(cells[kTtl]);
-  const ChangeOperation operation = operation_in(cells[kOperation]);
-  const std::span key = cells.subspan(kFirstKey, rollup.key_cells), flags = cells.subspan(kFirstKey + rollup.key_cells);
   const uint64_t row = row_hash(key);
   if (operation == ChangeOperation::row_deletion)
     return pending.deletions.note_deletion(row, SingleDeletions::kAllColumns, written);
@@ -158,30 +140,43 @@ void Rollups::note_change(const Rollup& rollup, Work& work, std::span<const std:
   if (writes_row && changed.deleted != 0) pending.deletions.note_values(row, 0, std::min(written, INT64_MAX - 1) + 1);
 }
 
-Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
+Task<Status> Rollups::make_room(const Rollup& rollup, Work& work) {
   const size_t bytes_max = node_.info().memory_bytes / kMemoryParts / work_.size();
   if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, false));
   if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, true));
-  const Instant latest = node_.env().clock.now() + millis(rollup.every_ms + kGraceMs);
+  co_return Status{};
+}
+
+Rollups::Pending& Rollups::pending_for(const Rollup& rollup, Work& work, const Cells& series, int64_t beginning_ms,
+                                       bool only_checks) {
+  const Bytes window = window_name(rollup, series, beginning_ms);
+  const auto [at, is_new] =
+      work.windows.try_emplace(window, node_.env().clock.now() + millis(rollup.every_ms + kGraceMs));
+  Pending& pending = at->second;
+  if (is_new) {
+    pending.beginning_ms = beginning_ms;
+    pending.is_only_checked = true;
+    work.windows_bytes += window.size() + kWindowBytes;
+  }
+  if (only_checks || !std::exchange(pending.is_only_checked, false)) return pending;
+  if (const auto earlier = work.unapplied.extract(window)) pending.deletions = std::move(earlier.mapped().deletions);
+  work.windows_bytes += pending.heap_bytes();
+  return pending;
+}
+
+Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
+  CO_TRY_STATUS(co_await make_room(rollup, work));
   for (const Cells& row : rows) {
     const std::span cells = std::span(row).subspan(rollup.series_columns);
-    const std::optional<Bytes>& time = cells[kTicks];  // a static row has none
+    const std::optional<Bytes>& time = cells[kChangeTicks];  // a static row has none
     const std::optional<int64_t> beginning = time && !time->empty() ? rollup.window_of(number_in(time)) : std::nullopt;
     if (!beginning) continue;
     if (rollup.has_time_unit)
       (*beginning < kLikelyFromMs || *beginning >= kLikelyUntilMs ? work.has_odd_times : work.has_likely_times) = true;
-    const Bytes window = window_name(rollup, row, *beginning);
-    const auto [at, is_new] = work.windows.try_emplace(window, latest);
-    Pending& pending = at->second;
-    if (is_new) {
-      pending.beginning_ms = *beginning;
-      if (const auto earlier = work.unapplied.extract(window))
-        pending.deletions = std::move(earlier.mapped().deletions);
-      work.windows_bytes += window.size() + kWindowBytes + pending.heap_bytes();
-    }
-    if (cells.size() > kTimestamp) {
+    Pending& pending = pending_for(rollup, work, row, *beginning, false);
+    if (cells.size() > kChangeTimestamp) {
       work.windows_bytes -= pending.heap_bytes();
-      note_change(rollup, work, cells, pending);
+      note_change(rollup, work, row, pending);
       work.windows_bytes += pending.heap_bytes();
     } else {
       if (work.scans_for.empty())
@@ -202,8 +197,9 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
   const Instant now = clock.now();
   const size_t together_max =
       1 + (kBatchBytes / (kBatchCellBytes * kAggregateNames.size() * (rollup.inputs.size() + 1)));
+  work.none_before.clear();
   // A written window leaves no trace of what it lacks, so the count is stored first: once for all windows of the first round.
-  for (Batch batch{.has_deferred = true}; std::exchange(batch.has_deferred, false);) {
+  for (Batch batch{.has_deferred = true, .may_wait = !open_ones_too}; std::exchange(batch.has_deferred, false);) {
     Status computed;
     for (auto at = work.windows.begin(); computed && at != work.windows.end();) {
       std::vector<Windows::iterator> due;
@@ -212,7 +208,9 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
         if (open_ones_too || at->second.beginning_ms <= over_before_ms || at->second.latest <= now) due.push_back(at);
       if (!due.empty()) computed = co_await compute_windows(rollup, work, due, batch);
       if (!computed && computed.error().code == Errc::tombstones) {  // no later attempt would read them
-        for (const auto window : due) count_incomplete(work, *window, "it was skipped: " + computed.error().detail);
+        for (const auto window : due)
+          if (!window->second.is_only_checked)
+            count_incomplete(work, *window, "it was skipped: " + computed.error().detail);
         batch.windows.insert(batch.windows.end(), due.begin(), due.end());
         computed = {};
       }
@@ -256,11 +254,73 @@ Task<Status> Rollups::compute_windows(const Rollup& rollup, Work& work, std::spa
       Computation& computed = found->second;
       computed.sum.add(row);
       computed.expiry.add(row);
+      computed.oldest = std::min(computed.oldest.value_or(INT64_MAX), number_in(row.front()));
       if (computed.tags.empty()) computed.tags.assign(row.end() - std::ssize(rollup.tags), row.end());
     }
   } while (page.next);
   for (auto& one : all) CO_TRY_STATUS(co_await finish_window(rollup, work, one.second, batch));
+  // The list does not tell windows apart by their trailing columns.
+  const Pending& first = windows.front()->second;
+  const bool are_all = rollup.trailing_cells.empty() || first.has_all_neighbors;
+  const auto matches = [](const auto& one) { return one.second.matches_source; };
+  if (!are_all || !std::ranges::all_of(all, matches) || (work.request && work.request->is_dry_run)) co_return Status{};
+  LeftWindows& left = left_[rollup.target->id];
+  const std::vector<Bytes> series = rollup.leading_cells(span);
+  work.has_found_recomputed |= first.is_only_checked && left.find(series, first.beginning_ms);
+  left.remove(series, first.beginning_ms, first.beginning_ms, rollup.every_ms);
   co_return Status{};
+}
+
+// Chooses what the window may lose, and lists it if it keeps values that were deleted, or lacks values that came later.
+Task<Result<std::optional<RollupWindow::Outcome>>> Rollups::decide_window(const Rollup& rollup, Work& work,
+                                                                          Computation& computed, Timestamp horizon,
+                                                                          bool may_wait) {
+  const Pending& pending = computed.window->second;
+  const RollupWindow& sum = computed.sum;
+  const bool may_be_cut = timestamp_of(pending.beginning_ms) < horizon || computed.stored_at < horizon.raw;
+  const std::vector<Bytes> series = rollup.leading_cells(computed.key);
+  const std::optional<LeftReason> was_left = left_[rollup.target->id].find(series, pending.beginning_ms);
+  Excuse excuse = work.request ? work.request->excuse : Excuse::single_deletions;
+  Judgement judgement;
+  if (pending.removals.any() && sum.finish(may_be_cut, horizon, Excuse::none).has_lost) {
+    const Remains remains{.oldest = computed.oldest, .was_left = was_left};
+    CO_TRY(judgement, co_await judge(rollup, work, pending, computed.key, remains, may_wait));
+    if (judgement.waits) co_return std::nullopt;
+    if (judgement.leaves)
+      excuse = Excuse::none;
+    else if (pending.removals.range && sum.has_tally())
+      excuse = Excuse::deletions;
+  }
+  RollupWindow::Outcome outcome = sum.finish(may_be_cut, horizon, excuse);
+  computed.matches_source = !outcome.has_lost && !outcome.is_late;
+  if (outcome.has_lost && !judgement.leaves && pending.deletions.size() != 0) keep_unapplied(work, *computed.window);
+  const bool has_deletions = pending.removals.any() || pending.deletions.size() != 0;
+  // Expiry is no change of the source's readings, and a window that is listed already needs a new reason.
+  const bool is_news =
+      has_deletions || (outcome.is_late && !pending.is_only_checked) || (!was_left && !sum.may_have_expired(horizon));
+  if (!computed.matches_source && is_news && !(work.request && work.request->is_dry_run)) {
+    const LeftReason other = outcome.is_late && !has_deletions ? LeftReason::late_values
+                             : sum.has_rows()                  ? LeftReason::readings_gone
+                                                               : LeftReason::emptied;
+    left_[rollup.target->id].add({series, judgement.leaves.value_or(other), pending.beginning_ms, pending.beginning_ms},
+                                 rollup.every_ms);
+  }
+  if (work.request) report_outcome(computed, outcome, *work.request);
+  co_return outcome;
+}
+
+// A dry run's outcome then changes nothing.
+void Rollups::report_outcome(const Computation& computed, RollupWindow::Outcome& outcome, Request& request) {
+  RecomputeReport& report = request.report;
+  if (computed.matches_source) {
+    --report.kept;
+    ++(outcome.is_emptied ? report.removed : outcome.row ? report.recomputed : report.unchanged);
+  }
+  if (outcome.row || outcome.is_emptied) {
+    const int64_t samples = outcome.row ? number_in(outcome.row->front()) : 0, before = computed.sum.stored_samples();
+    if (before > samples) report.dropped_samples += static_cast<uint64_t>(before - samples);
+  }
+  if (request.is_dry_run) outcome = {};
 }
 
 Task<Status> Rollups::finish_window(const Rollup& rollup, Work& work, Computation& computed, Batch& batch) {
@@ -270,7 +330,10 @@ Task<Status> Rollups::finish_window(const Rollup& rollup, Work& work, Computatio
   const Timestamp horizon = node_.service<Retention>().holds().horizon(rollup.source->id);
   const bool begins_below = timestamp_of(pending.beginning_ms) < horizon;
   const bool is_stored = stored_at != INT64_MIN;
-  RollupWindow::Outcome outcome = computed.sum.finish(begins_below || stored_at < horizon.raw, horizon);
+  CO_TRY(std::optional<RollupWindow::Outcome> decided,
+         co_await decide_window(rollup, work, computed, horizon, batch.may_wait));
+  if (!decided) co_return Status{};
+  RollupWindow::Outcome& outcome = *decided;
   // After a restart, changes are noted again that the stored row already has.
   const bool is_news = stored_at < pending.newest;
   const int64_t longest_wait_ms = rollup.every_ms + kGraceMs + (kPassEveryMost.nanos / 1'000'000);
@@ -282,14 +345,13 @@ Task<Status> Rollups::finish_window(const Rollup& rollup, Work& work, Computatio
     outcome.omission =
         "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
         "shorter windows";
-  if (!outcome.omission.empty() && !std::exchange(pending.is_counted, true)) {
+  if (!outcome.omission.empty() && !pending.is_only_checked && !std::exchange(pending.is_counted, true)) {
     count_incomplete(work, *computed.window, outcome.omission);
     if (outcome.row && has_unstored_count_) {
       batch.has_deferred = true;
       co_return Status{};
     }
   }
-  if (outcome.has_lost && pending.deletions.size() != 0) keep_unapplied(work, *computed.window);
   Write change{.values = computed.key, .erased = std::move(outcome.erased)};
   Cells& values = change.values;
   if (outcome.row) {
@@ -320,7 +382,7 @@ Task<Status> Rollups::write_batch(Work& work, Batch& batch) {
     work.windows_bytes -= window->first.size() + kWindowBytes + window->second.heap_bytes();
     work.windows.erase(window);
   }
-  batch = {.has_deferred = batch.has_deferred};
+  batch = {.has_deferred = batch.has_deferred, .may_wait = batch.may_wait};
   co_return Status{};
 }
 
