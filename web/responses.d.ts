@@ -803,6 +803,17 @@ export interface DeleteRollups {
   table: string;
 }
 
+export interface PostRollupsRecompute {
+  keyspace: string;
+  table: string;
+  series?: string[];
+  from?: string;
+  to?: string;
+  discard_history?: boolean;
+  dry_run?: boolean;
+  next?: string;
+}
+
 export interface PostDatasets {
   keyspace: string;
   table: string;
@@ -965,6 +976,7 @@ export interface Bodies {
   "/api/v1/restart": PostRestart;
   "/api/v1/uplinks": PostUplinks | DeleteUplinks;
   "/api/v1/rollups": PostRollups | DeleteRollups;
+  "/api/v1/rollups/recompute": PostRollupsRecompute;
   "/api/v1/datasets": PostDatasets | DeleteDatasets;
   "/api/v1/datasets/follow": PostDatasetsFollow | DeleteDatasetsFollow;
   "/api/v1/datasets/switch": PostDatasetsSwitch;

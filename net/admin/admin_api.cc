@@ -96,7 +96,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   relay_.add_to(routes_);
   routes_.begin_section("Uplinks and roll-ups");
   add_uplink_requests(routes_, node);
-  add_rollup_requests(routes_, rollups);
+  add_rollup_requests(routes_, relay_.routes(), node, rollups);
   routes_.begin_section("Data sets");
   add_data_set_requests(routes_, data_sets);
   routes_.begin_section("Sessions, tokens and certificates");

@@ -1,17 +1,61 @@
 // Bodies into wishes, and the state of all roll-ups as the answer to each.
 #include "net/admin/rollup_requests.h"
 
+#include <algorithm>
+
 #include "core/base/json.h"
 #include "core/data/time_text.h"
+#include "core/membership/ring_keeper.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/relay_message.h"
 #include "net/admin/setup/setup_kind.h"
 
 namespace ringlet::http {
 namespace {
 
 using Json = JsonBody;
+
+constexpr Duration kRollupPeersWithin = seconds(1);
+constexpr const char *kOwnRollupsPath = "/api/v1/rollups/own", *kRecomputedPath = "/api/v1/rollups/recomputed";
+
+Task<void> ask_rollup_peer(Node& node, NodeId peer, const Request& request, std::vector<Json>& answers) {
+  const auto reply = co_await node.env().net.call(peer, Traffic::data, encode_relayed(request),
+                                                  node.env().clock.now() + kRollupPeersWithin);
+  const Result<Response> response = reply ? decode_relayed_response(*reply) : fail(reply.error());
+  if (response && response->status == 200) answers.push_back(parse_json(response->body));
+}
+
+// The answers of the other data nodes that are up. A node of release 0.4.0 has none.
+Task<std::vector<Json>> ask_rollup_peers(Node& node, const char* method, const char* path, std::string body) {
+  std::vector<Json> answers;
+  const RingRef ring = node.ring_keeper().ring();
+  if (!ring || node.catalog().format() == kFirstFormat) co_return answers;  // release 0.1.0 has no relay
+  Request request;
+  request.method = method;
+  request.path = path;
+  request.body = std::move(body);
+  const RingState state = node.ring_keeper().state_of(ring, {});
+  TaskGroup asking;
+  for (size_t i = 0; i < ring->nodes().size(); ++i)
+    if (const RingNode& peer = ring->nodes()[i]; peer.id != node.info().host_id && !state.down[i] && !peer.is_witness())
+      asking.spawn(ask_rollup_peer(node, peer.id, request, answers));
+  co_await asking.join();
+  co_return answers;
+}
+
+// Each node lists the windows of the series that it holds.
+void add_left_windows_of_peer(Json& own, const Json& peer) {
+  const Json& theirs = member_of(peer, "rollups");
+  for (Json& rollup : own["rollups"])
+    for (const Json& other : theirs) {
+      if (member_of(other, "keyspace") != rollup["keyspace"] || member_of(other, "into") != rollup["into"]) continue;
+      Json& spans = rollup["left_windows"];
+      for (const Json& span : member_of(other, "left_windows"))
+        if (span.is_object() && std::find(spans.begin(), spans.end(), span) == spans.end()) spans.push_back(span);
+    }
+}
 
 Json left_windows_json(const std::vector<LeftStatus>& spans) {
   Json all = Json::array();
@@ -26,7 +70,7 @@ Json left_windows_json(const std::vector<LeftStatus>& spans) {
   return all;
 }
 
-std::string rollups_json(const Rollups& rollups) {
+Json rollups_json(const Rollups& rollups) {
   Json all = Json::array();
   for (const RollupStatus& one : rollups.status()) {
     Json json;
@@ -49,7 +93,7 @@ std::string rollups_json(const Rollups& rollups) {
     if (!one.trouble.empty()) json["trouble"] = one.trouble;
     all.push_back(std::move(json));
   }
-  return dump(Json{{"rollups", std::move(all)}});
+  return Json{{"rollups", std::move(all)}};
 }
 
 RollupWish wish_of(const JsonBody& json) {
@@ -65,17 +109,21 @@ RollupWish wish_of(const JsonBody& json) {
   return wish;
 }
 
-Task<Result<std::string>> change_rollups(const Call& call, Rollups& rollups) {
+Task<Result<std::string>> change_rollups(const Call& call, Node& node, Rollups& rollups) {
   if (call.request.method == "POST" || call.request.method == "DELETE") {
     RollupWish wish = wish_of(call.body);
     CO_TRY_STATUS(call.request.method == "POST" ? co_await rollups.add(std::move(wish))
                                                 : co_await rollups.remove(wish.keyspace, wish.table));
   }
-  co_return rollups_json(rollups);
+  Json json = rollups_json(rollups);
+  if (json["rollups"].empty()) co_return dump(json);
+  const std::vector<Json> peers = co_await ask_rollup_peers(node, "GET", kOwnRollupsPath, "");
+  for (const Json& peer : peers) add_left_windows_of_peer(json, peer);
+  co_return dump(json);
 }
 
-Task<Response> answered(const Call& call, Rollups& rollups) {
-  co_return answer(co_await change_rollups(call, rollups));
+Task<Response> answered(const Call& call, Node& node, Rollups& rollups) {
+  co_return answer(co_await change_rollups(call, node, rollups));
 }
 
 Result<std::optional<int64_t>> recompute_time(const JsonBody& json, const char* name) {
@@ -84,14 +132,24 @@ Result<std::optional<int64_t>> recompute_time(const JsonBody& json, const char* 
   return invalid(std::string("`") + name + "` is no time: write it like 2026-01-05 or 2026-01-05T12:00Z");
 }
 
-Task<Result<std::string>> recompute_windows(const JsonBody& body, Rollups& rollups) {
+Result<RecomputeWish> recompute_wish(const JsonBody& body) {
   RecomputeWish wish{string_of(body, "keyspace"), string_of(body, "table"), strings_of(body, "series")};
-  CO_TRY(wish.from_ms, recompute_time(body, "from"));
-  CO_TRY(wish.to_ms, recompute_time(body, "to"));
+  TRY(wish.from_ms, recompute_time(body, "from"));
+  TRY(wish.to_ms, recompute_time(body, "to"));
   wish.discards_history = is_set(body, "discard_history");
   wish.is_dry_run = is_set(body, "dry_run");
-  if (!from_hex(string_of(body, "next"), wish.next)) co_return invalid("`next` must be that of the previous response");
-  CO_TRY(const RecomputeReport report, co_await rollups.recompute(std::move(wish)));
+  if (!from_hex(string_of(body, "next"), wish.next)) return invalid("`next` must be that of the previous response");
+  return wish;
+}
+
+Task<Result<std::string>> recompute_windows(const JsonBody& body, Node& node, Rollups& rollups) {
+  CO_TRY(const RecomputeWish wish, recompute_wish(body));
+  CO_TRY(const RecomputeReport report, co_await rollups.recompute(wish));
+  if (report.next.empty() && !wish.is_dry_run) {
+    Json news = body;
+    news["has_kept"] = report.has_kept;
+    std::ignore = co_await ask_rollup_peers(node, "POST", kRecomputedPath, dump(news));
+  }
   Json json;
   json["recomputed"] = report.recomputed;
   json["removed"] = report.removed;
@@ -102,13 +160,21 @@ Task<Result<std::string>> recompute_windows(const JsonBody& body, Rollups& rollu
   co_return dump(json);
 }
 
-Task<Response> answer_recompute(const Call& call, Rollups& rollups) {
-  co_return answer(co_await recompute_windows(call.body, rollups));
+Task<Response> answer_recompute(const Call& call, Node& node, Rollups& rollups) {
+  co_return answer(co_await recompute_windows(call.body, node, rollups));
 }
 
-RouteSpec recompute_spec() {
-  return RouteSpec("POST", "/api/v1/rollups/recompute", Need::administrator,
-                   "Recomputes a roll-up's windows from the readings that are left.")
+Task<Response> answer_own_rollups(const Rollups& rollups) { co_return answer(dump(rollups_json(rollups))); }
+
+Task<Response> answer_recomputed(const Call& call, Rollups& rollups) {
+  const Result<RecomputeWish> wish = recompute_wish(call.body);
+  if (!wish) co_return refuse(wish.error());
+  rollups.note_recomputed(*wish, is_set(call.body, "has_kept"));
+  co_return answer(std::string("{}"));
+}
+
+RouteSpec recompute_spec(const char* path) {
+  return RouteSpec("POST", path, Need::administrator, "Recomputes a roll-up's windows from the readings that are left.")
       .strict()
       .field("keyspace", field::string.required(), "Keyspace of the table.")
       .field("table", field::string.required(), "The roll-up table.")
@@ -202,8 +268,13 @@ SetupKind rollup_kind() {
           .follow_up = begin_rollup};
 }
 
-void add_rollup_requests(Routes& routes, Rollups& rollups) {
-  const auto handler = [&rollups](const Call& call) { return answered(call, rollups); };
+void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node, Rollups& rollups) {
+  for_peers.add(RouteSpec("GET", kOwnRollupsPath, Need::login, "Lists the roll-ups as this node knows them.")
+                    .returns("`rollups`."),
+                [&rollups](const Call&) { return answer_own_rollups(rollups); });
+  for_peers.add(recompute_spec(kRecomputedPath).field("has_kept", field::boolean, "Whether a window was kept."),
+                [&rollups](const Call& call) { return answer_recomputed(call, rollups); });
+  const auto handler = [&node, &rollups](const Call& call) { return answered(call, node, rollups); };
   routes.add(
       RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
           .returns(
@@ -212,11 +283,13 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
               "`incomplete_since_start`, `takes_new_columns` if that is recorded, `missing_columns` and a "
               "`columns_warning` if it lacks columns of the source, a "
               "`warning` if windows lack samples and, after an error, `trouble`. `left_windows` lists the windows that "
-              "this node left as they were after a change: `series`, `from`, `to`, a `reason` (`housekeeping`, "
+              "the nodes that are up left as they were after a change: `series`, `from`, `to`, a `reason` "
+              "(`housekeeping`, "
               "`period`, `partition`, `emptied`, `readings_gone` or `late_values`) and its `explanation`."),
       handler);
   routes.add(add_rollup_spec(), handler);
-  routes.add(recompute_spec(), [&rollups](const Call& call) { return answer_recompute(call, rollups); });
+  routes.add(recompute_spec("/api/v1/rollups/recompute"),
+             [&node, &rollups](const Call& call) { return answer_recompute(call, node, rollups); });
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
                  .field("keyspace", field::string.required(), "Keyspace of the table.")
                  .field("table", field::string.required(), "The roll-up table.")

@@ -12,6 +12,7 @@
 
 namespace ringlet::http {
 
-void add_rollup_requests(Routes& routes, Rollups& rollups);  // they outlive every request
+void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node,
+                         Rollups& rollups);  // they outlive every request
 
 }  // namespace ringlet::http

@@ -23,6 +23,7 @@ constexpr const char* kLeftSetting = "rollup_left";
 constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
 constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows are incomplete
 constexpr Duration kRestoreCheckEvery = seconds(1);
+constexpr Duration kReviewAgainAfter = seconds(1);  // while left windows turn out to be recomputed
 constexpr int kScanPagesAtOnce = 100;
 constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
 // A roll-up that stays behind for longer releases its source, whose disk would otherwise fill.
@@ -229,6 +230,7 @@ Task<void> Rollups::run() {
       wants_store |= work.done.has_value() != was_done;
       const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
       Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
+      if (passed && work.has_found_recomputed) pause = std::min(pause, kReviewAgainAfter);
       if (passed && work.waits_until_us)
         pause = std::min(pause, millis(std::max<int64_t>(*work.waits_until_us - clock.wall().raw, 0) / 1000 + 1));
       work.next_pass =

@@ -71,6 +71,7 @@ struct RecomputeWish {
 struct RecomputeReport {  // counts windows
   uint64_t recomputed = 0, removed = 0, unchanged = 0, kept = 0;
   uint64_t dropped_samples = 0;  // that the recomputed and removed ones no longer count
+  bool has_kept = false;         // in this part or an earlier one
   Bytes next;                    // empty: that was all
 };
 
@@ -91,6 +92,8 @@ class Rollups final : public RetentionHold {
   std::vector<LeftStatus> left_windows(const std::string& keyspace, const std::string& target) const;  // by this node
   // Makes stored windows anew from the readings that are left. It works for a few seconds, and the report says how to go on.
   Task<Result<RecomputeReport>> recompute(RecomputeWish wish);
+  // After the last part of a recomputation on any node. `has_kept`: it kept a window as it was.
+  void note_recomputed(const RecomputeWish& wish, bool has_kept);
   void follow_schema() { task_.wake(); }  // without it, a roll-up that others define begins within a minute
 
   Timestamp needed_from(const TableId& table) const override;

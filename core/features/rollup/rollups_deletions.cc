@@ -190,7 +190,7 @@ Task<Result<Rollups::Judgement>> Rollups::judge(const Rollup& rollup, Work& work
 
 Task<Status> Rollups::review_left(const Rollup& rollup, Work& work) {
   const Instant now = node_.env().clock.now();
-  if (now < work.next_review) co_return Status{};
+  if (now < work.next_review && !work.has_found_recomputed) co_return Status{};
   work.next_review = now + kReviewEvery;
   const int64_t depth_ms =
       std::exchange(work.has_found_recomputed, false) ? kWindowsReviewedAtOnce * rollup.every_ms : 0;

@@ -104,22 +104,27 @@ Task<Result<RecomputeReport>> Rollups::recompute(RecomputeWish wish) {
     CO_TRY_STATUS(co_await write_windows(rollup, work, true));
   } while (page.next && node_.env().clock.now() < until);
 
-  const bool has_kept = report.kept > 0 || wish.next.starts_with(kHasKeptSome);
-  if (page.next) report.next = (has_kept ? kHasKeptSome : kHasKeptNone) + *page.next;
-  if (wish.is_dry_run) co_return report;
-  if (!page.next && !has_kept && wish.series.empty()) {
-    // No single window takes anything out of a span of several series.
-    const int64_t first_ms = rollup.beginning_at(wish.from_ms.value_or(INT64_MIN));
-    const int64_t last_ms = rollup.beginning_at(std::max(wish.to_ms.value_or(INT64_MAX), INT64_MIN + 1) - 1);
-    left_[target->id].remove({}, first_ms, last_ms, rollup.every_ms);
-  }
-  if (const auto own = work_.find(target->id); own != work_.end()) {
-    own->second.written += work.written;
-    own->second.has_found_recomputed = true;
-    own->second.next_review = own->second.next_pass = {};
-    task().wake();
-  }
+  report.has_kept = report.kept > 0 || wish.next.starts_with(kHasKeptSome);
+  if (page.next) report.next = (report.has_kept ? kHasKeptSome : kHasKeptNone) + *page.next;
+  if (const auto own = work_.find(target->id); own != work_.end()) own->second.written += work.written;
+  if (!page.next && !wish.is_dry_run) note_recomputed(wish, report.has_kept);
   co_return report;
+}
+
+void Rollups::note_recomputed(const RecomputeWish& wish, bool has_kept) {
+  const SchemaRef schema = node_.catalog().schema();
+  const TableRef target = schema->table(wish.keyspace, wish.table);
+  const auto work = target && rollup_seconds(*target) != 0 ? work_.find(target->id) : work_.end();
+  if (work == work_.end()) return;
+  work->second.has_found_recomputed = true;
+  work->second.next_pass = {};
+  task().wake();
+  // No single window takes anything out of a span of several series.
+  const Result<Rollup> rollup = Rollup::of(*schema, target, node_.catalog().format());
+  if (!rollup || has_kept || !wish.series.empty()) return;
+  const int64_t first_ms = rollup->beginning_at(wish.from_ms.value_or(INT64_MIN));
+  const int64_t last_ms = rollup->beginning_at(std::max(wish.to_ms.value_or(INT64_MAX), INT64_MIN + 1) - 1);
+  left_[target->id].remove({}, first_ms, last_ms, rollup->every_ms);
 }
 
 }  // namespace ringlet

@@ -201,11 +201,15 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
   // A written window leaves no trace of what it lacks, so the count is stored first: once for all windows of the first round.
   for (Batch batch{.has_deferred = true, .may_wait = !open_ones_too}; std::exchange(batch.has_deferred, false);) {
     Status computed;
+    bool continues = false;  // the last read had no room for all windows that share it
     for (auto at = work.windows.begin(); computed && at != work.windows.end();) {
       std::vector<Windows::iterator> due;
       const BytesView shared = shared_part(rollup, at->first);
       for (; at != work.windows.end() && at->first.starts_with(shared) && due.size() < together_max; ++at)
         if (open_ones_too || at->second.beginning_ms <= over_before_ms || at->second.latest <= now) due.push_back(at);
+      const bool is_cut = at != work.windows.end() && at->first.starts_with(shared);
+      if (std::exchange(continues, is_cut) || is_cut)
+        for (const auto window : due) window->second.has_all_neighbors = false;
       if (!due.empty()) computed = co_await compute_windows(rollup, work, due, batch);
       if (!computed && computed.error().code == Errc::tombstones) {  // no later attempt would read them
         for (const auto window : due)

@@ -106,6 +106,32 @@ def stopped_rollup():
 
 
 @test
+def left_rollup_windows():
+    """any node lists the windows that housekeeping left on the others, without a finding, and recomputes them"""
+    with Ring(2) as ring:
+        one, two = ring.members
+        rows = "".join(f"INSERT INTO k.t (id, at, v) VALUES ({n}, {at}, 1);" for n in range(12) for at in (1, 2))
+        done(cql(one, f"CREATE KEYSPACE k {ONE_REPLICA}; CREATE TABLE k.t (id int, at timestamp, v int, PRIMARY KEY (id, at))"))
+        for node in (one, two):
+            done(node.ask("rollup", "add", "k.t", "--every", "1s"))
+        done(cql(one, rows))
+
+        def listed(node):
+            return json.loads(done(node.ask("rollup", "list", "--json")).out)["rollups"][0]
+
+        until("the windows are written", lambda: " 24" in done(cql(one, "SELECT sum(samples) FROM k.t_1s")).out)
+        done(cql(one, "".join(f"DELETE FROM k.t WHERE id = {n} AND at = 1;" for n in range(12))))
+        until("all are listed", lambda: len(listed(two)["left_windows"]) == 12)
+        assert "the series' oldest readings were deleted" in done(one.ask("rollup", "list")).out
+        assert not any("rollup" in code for code in findings(one))
+        assert one.ask("rollup", "remove", "k.t_1s", "--dry-run").code == 2
+        assert "would recompute 12 windows" in done(two.ask("rollup", "recompute", "k.t_1s", "--dry-run")).out
+        assert "recomputed 1 window, dropping 1 sample" in done(two.ask("rollup", "recompute", "k.t_1s", "--series", "id=3")).out
+        assert "recomputed 11 windows" in done(two.ask("rollup", "recompute", "k.t_1s")).out
+        until("none is listed", lambda: not listed(one)["left_windows"])
+
+
+@test
 def full_disk_advice():
     """on a full disk the error and the finding give the same true advice, and an import stops without passing over rows"""
     if not CAN_FILL:
