@@ -34,6 +34,25 @@ def source_outages() -> None:
 
 
 @test
+def source_replays() -> None:
+    """A retained message without a time is stored once, although other values have followed it or its reading was deleted"""
+    for version, qos in (("5", 0), ("3.1.1", 1)):
+        with Server(has_mqtt_flag=False) as node, (broker := Broker(node)).run(), Publisher(broker) as device:
+            node.mqtt("add", "{sensor}/door", "--table", "plant.t")
+            subscribe(node, broker.url, "--protocol", version)
+            device.publish("false/door", "85", qos=qos, retain=True)
+            for value in (1000, 1100, 1200, 1300):
+                device.publish("meter/door", str(value), qos=qos, retain=value == 1000)
+            until("all are stored", lambda: source_of(node)["stored"] == 5)
+            node.rows("DELETE FROM plant.t WHERE sensor = 'false'")
+            node.kill()
+            node.start()
+            until("both are replayed", lambda: source_of(node)["repeats"] == 2)
+            assert {value for value, in node.values("SELECT value FROM plant.t")} == {1000, 1100, 1200, 1300}
+            assert node.values("SELECT count(*) FROM plant.t WHERE value = 1000 ALLOW FILTERING") == [(1,)]
+
+
+@test
 def source_session() -> None:
     """A broker that restarts without its sessions is a finding, and only a take-over gives a restored source the old session"""
     with Server() as node, Server() as spare:
