@@ -1,10 +1,15 @@
 // Bodies into wishes, and the state of all roll-ups as the answer to each.
 #include "net/admin/rollup_requests.h"
 
+#include <algorithm>
+
 #include "core/base/json.h"
+#include "core/data/time_text.h"
+#include "core/membership/ring_keeper.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/relay_message.h"
 #include "net/admin/setup/setup_kind.h"
 
 namespace ringlet::http {
@@ -12,7 +17,60 @@ namespace {
 
 using Json = JsonBody;
 
-std::string rollups_json(const Rollups& rollups) {
+constexpr Duration kRollupPeersWithin = seconds(1);
+constexpr const char *kOwnRollupsPath = "/api/v1/rollups/own", *kRecomputedPath = "/api/v1/rollups/recomputed";
+
+Task<void> ask_rollup_peer(Node& node, NodeId peer, const Request& request, std::vector<Json>& answers) {
+  const auto reply = co_await node.env().net.call(peer, Traffic::data, encode_relayed(request),
+                                                  node.env().clock.now() + kRollupPeersWithin);
+  const Result<Response> response = reply ? decode_relayed_response(*reply) : fail(reply.error());
+  if (response && response->status == 200) answers.push_back(parse_json(response->body));
+}
+
+// The answers of the other data nodes that are up. A node of release 0.4.0 has none.
+Task<std::vector<Json>> ask_rollup_peers(Node& node, const char* method, const char* path, std::string body) {
+  std::vector<Json> answers;
+  const RingRef ring = node.ring_keeper().ring();
+  if (!ring || node.catalog().format() == kFirstFormat) co_return answers;  // release 0.1.0 has no relay
+  Request request;
+  request.method = method;
+  request.path = path;
+  request.body = std::move(body);
+  const RingState state = node.ring_keeper().state_of(ring, {});
+  TaskGroup asking;
+  for (size_t i = 0; i < ring->nodes().size(); ++i)
+    if (const RingNode& peer = ring->nodes()[i]; peer.id != node.info().host_id && !state.down[i] && !peer.is_witness())
+      asking.spawn(ask_rollup_peer(node, peer.id, request, answers));
+  co_await asking.join();
+  co_return answers;
+}
+
+// Each node lists the windows of the series that it holds.
+void add_left_windows_of_peer(Json& own, const Json& peer) {
+  const Json& theirs = member_of(peer, "rollups");
+  for (Json& rollup : own["rollups"])
+    for (const Json& other : theirs) {
+      if (member_of(other, "keyspace") != rollup["keyspace"] || member_of(other, "into") != rollup["into"]) continue;
+      Json& spans = rollup["left_windows"];
+      for (const Json& span : member_of(other, "left_windows"))
+        if (span.is_object() && std::find(spans.begin(), spans.end(), span) == spans.end()) spans.push_back(span);
+    }
+}
+
+Json left_windows_json(const std::vector<LeftStatus>& spans) {
+  Json all = Json::array();
+  for (const LeftStatus& span : spans) {
+    Json& one = all.emplace_back();
+    one["series"] = span.series;
+    one["from"] = timestamp_text(span.from_ms, 'T');
+    one["to"] = timestamp_text(span.to_ms, 'T');
+    one["reason"] = std::string(left_reason_name(span.reason));
+    one["explanation"] = std::string(left_reason_text(span.reason));
+  }
+  return all;
+}
+
+Json rollups_json(const Rollups& rollups) {
   Json all = Json::array();
   for (const RollupStatus& one : rollups.status()) {
     Json json;
@@ -25,6 +83,7 @@ std::string rollups_json(const Rollups& rollups) {
     json["open_windows"] = one.open_windows;
     json["incomplete_windows"] = one.incomplete_windows;
     json["incomplete_since_start"] = one.incomplete_since_start;
+    json["left_windows"] = left_windows_json(rollups.left_windows(one.keyspace, one.target));
     if (one.scope != ColumnScope::unrecorded) json["takes_new_columns"] = one.scope == ColumnScope::all;
     if (!one.missing_columns.empty()) {
       json["missing_columns"] = one.missing_columns;
@@ -34,7 +93,7 @@ std::string rollups_json(const Rollups& rollups) {
     if (!one.trouble.empty()) json["trouble"] = one.trouble;
     all.push_back(std::move(json));
   }
-  return dump(Json{{"rollups", std::move(all)}});
+  return Json{{"rollups", std::move(all)}};
 }
 
 RollupWish wish_of(const JsonBody& json) {
@@ -50,17 +109,88 @@ RollupWish wish_of(const JsonBody& json) {
   return wish;
 }
 
-Task<Result<std::string>> change_rollups(const Call& call, Rollups& rollups) {
+Task<Result<std::string>> change_rollups(const Call& call, Node& node, Rollups& rollups) {
   if (call.request.method == "POST" || call.request.method == "DELETE") {
     RollupWish wish = wish_of(call.body);
     CO_TRY_STATUS(call.request.method == "POST" ? co_await rollups.add(std::move(wish))
                                                 : co_await rollups.remove(wish.keyspace, wish.table));
   }
-  co_return rollups_json(rollups);
+  Json json = rollups_json(rollups);
+  if (json["rollups"].empty()) co_return dump(json);
+  const std::vector<Json> peers = co_await ask_rollup_peers(node, "GET", kOwnRollupsPath, "");
+  for (const Json& peer : peers) add_left_windows_of_peer(json, peer);
+  co_return dump(json);
 }
 
-Task<Response> answered(const Call& call, Rollups& rollups) {
-  co_return answer(co_await change_rollups(call, rollups));
+Task<Response> answered(const Call& call, Node& node, Rollups& rollups) {
+  co_return answer(co_await change_rollups(call, node, rollups));
+}
+
+Result<std::optional<int64_t>> recompute_time(const JsonBody& json, const char* name) {
+  if (!json.contains(name)) return std::nullopt;
+  if (const std::optional<int64_t> ms = parse_timestamp_ms(string_of(json, name))) return ms;
+  return invalid(std::string("`") + name + "` is no time: write it like 2026-01-05 or 2026-01-05T12:00Z");
+}
+
+Result<RecomputeWish> recompute_wish(const JsonBody& body) {
+  RecomputeWish wish{string_of(body, "keyspace"), string_of(body, "table"), strings_of(body, "series")};
+  TRY(wish.from_ms, recompute_time(body, "from"));
+  TRY(wish.to_ms, recompute_time(body, "to"));
+  wish.discards_history = is_set(body, "discard_history");
+  wish.is_dry_run = is_set(body, "dry_run");
+  if (!from_hex(string_of(body, "next"), wish.next)) return invalid("`next` must be that of the previous response");
+  return wish;
+}
+
+Task<Result<std::string>> recompute_windows(const JsonBody& body, Node& node, Rollups& rollups) {
+  CO_TRY(const RecomputeWish wish, recompute_wish(body));
+  CO_TRY(const RecomputeReport report, co_await rollups.recompute(wish));
+  if (report.next.empty() && !wish.is_dry_run) {
+    Json news = body;
+    news["has_kept"] = report.has_kept;
+    std::ignore = co_await ask_rollup_peers(node, "POST", kRecomputedPath, dump(news));
+  }
+  Json json;
+  json["recomputed"] = report.recomputed;
+  json["removed"] = report.removed;
+  json["unchanged"] = report.unchanged;
+  json["kept"] = report.kept;
+  json["dropped_samples"] = report.dropped_samples;
+  if (!report.next.empty()) json["next"] = to_hex(report.next);
+  co_return dump(json);
+}
+
+Task<Response> answer_recompute(const Call& call, Node& node, Rollups& rollups) {
+  co_return answer(co_await recompute_windows(call.body, node, rollups));
+}
+
+Task<Response> answer_own_rollups(const Rollups& rollups) { co_return answer(dump(rollups_json(rollups))); }
+
+Task<Response> answer_recomputed(const Call& call, Rollups& rollups) {
+  const Result<RecomputeWish> wish = recompute_wish(call.body);
+  if (!wish) co_return refuse(wish.error());
+  rollups.note_recomputed(*wish, is_set(call.body, "has_kept"));
+  co_return answer(std::string("{}"));
+}
+
+RouteSpec recompute_spec(const char* path) {
+  return RouteSpec("POST", path, Need::administrator, "Recomputes a roll-up's windows from the readings that are left.")
+      .strict()
+      .field("keyspace", field::string.required(), "Keyspace of the table.")
+      .field("table", field::string.required(), "The roll-up table.")
+      .field("series", field::string.list_or_single(),
+             "Values of key columns, each as `COLUMN=VALUE`. Default: all series.")
+      .field("from", field::string, "Only windows that end after this time, which is UTC unless it has an offset.")
+      .field("to", field::string, "Only windows that begin before this time.")
+      .field("discard_history", field::boolean,
+             "Also recompute windows whose readings have partly expired, and remove those without readings.")
+      .field("dry_run", field::boolean, "Only count.")
+      .field("next", field::string, "Continues the request whose response had it.")
+      .example(R"({"keyspace": "plant", "table": "readings_60s", "series": ["sensor=boiler-1"], "from": "2026-01-05"})")
+      .returns(
+          "The numbers of windows that were `recomputed`, `removed`, `unchanged`, or `kept` for lack of "
+          "`discard_history`, and the `dropped_samples` that they no longer count. If there is a `next`, repeat the "
+          "request with it for the remaining windows.");
 }
 
 RouteSpec add_rollup_spec() {
@@ -138,16 +268,28 @@ SetupKind rollup_kind() {
           .follow_up = begin_rollup};
 }
 
-void add_rollup_requests(Routes& routes, Rollups& rollups) {
-  const auto handler = [&rollups](const Call& call) { return answered(call, rollups); };
-  routes.add(RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
-                 .returns("`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
-                          "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
-                          "`incomplete_since_start`, `takes_new_columns` if that is recorded, `missing_columns` and a "
-                          "`columns_warning` if it lacks columns of the source, a "
-                          "`warning` if windows lack samples and, after an error, `trouble`."),
-             handler);
+void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node, Rollups& rollups) {
+  for_peers.add(RouteSpec("GET", kOwnRollupsPath, Need::login, "Lists the roll-ups as this node knows them.")
+                    .returns("`rollups`."),
+                [&rollups](const Call&) { return answer_own_rollups(rollups); });
+  for_peers.add(recompute_spec(kRecomputedPath).field("has_kept", field::boolean, "Whether a window was kept."),
+                [&rollups](const Call& call) { return answer_recomputed(call, rollups); });
+  const auto handler = [&node, &rollups](const Call& call) { return answered(call, node, rollups); };
+  routes.add(
+      RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
+          .returns(
+              "`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
+              "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
+              "`incomplete_since_start`, `takes_new_columns` if that is recorded, `missing_columns` and a "
+              "`columns_warning` if it lacks columns of the source, a "
+              "`warning` if windows lack samples and, after an error, `trouble`. `left_windows` lists the windows that "
+              "the nodes that are up left as they were after a change: `series`, `from`, `to`, a `reason` "
+              "(`housekeeping`, "
+              "`period`, `partition`, `emptied`, `readings_gone` or `late_values`) and its `explanation`."),
+      handler);
   routes.add(add_rollup_spec(), handler);
+  routes.add(recompute_spec("/api/v1/rollups/recompute"),
+             [&node, &rollups](const Call& call) { return answer_recompute(call, node, rollups); });
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
                  .field("keyspace", field::string.required(), "Keyspace of the table.")
                  .field("table", field::string.required(), "The roll-up table.")
