@@ -14,6 +14,7 @@
 #include "core/features/influxql/influxql_spec.h"
 #include "core/features/ingest/ingest_spec.h"
 #include "core/features/jobs/ring_jobs.h"
+#include "core/features/origins/origin_watch.h"
 #include "core/features/overview/board.h"
 #include "core/features/retention/retention_feature.h"
 #include "core/features/retention/retention_spec.h"
@@ -38,6 +39,7 @@ constexpr FeatureSpec (*kFeatures[])() = {
     alerts::alerts_spec,
     ingest::ingest_spec,
     influxql_spec,
+    origins_spec,  // after ingest, and before the uplinks send
     uplink_spec,
     fleet::sites_spec,
     updates_spec,             // needs sites

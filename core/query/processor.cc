@@ -18,6 +18,7 @@
 #include "core/query/ddl/role_statements.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
+#include "core/query/origin_warning.h"
 #include "core/query/paging_state.h"
 #include "core/query/processor_impl.h"
 #include "core/replication/replicas.h"
@@ -274,6 +275,8 @@ static Result<TableRef> table_to_read(const TableRef& planned, std::optional<Byt
   return fail(Errc::invalid, "the data set that this query started on was removed: run the query again");
 }
 
+OriginsRef& origins_in(QueryProcessor& processor) { return static_cast<Processor&>(processor).origins(); }
+
 void stop_kept_scans(QueryProcessor& processor) { static_cast<Processor&>(processor).kept_scans().stop(); }
 
 static RequestContext with_timeout(const RequestContext& context, std::optional<int64_t> timeout_ns) {
@@ -333,12 +336,18 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
   } else {
     const RequestTiming timing(home().requests, services_.env.clock, plan.table()->id,
                                bound.where.by_key ? RequestKind::read : RequestKind::scan);
+    const OriginsRef origins =
+        who.site ? nullptr : origins_;  // from before the read, which then has all that they cover
     StoredSource source(services_.coordinator, *table, statement.replication_factor, options.consistency);
     CO_TRY(result.body, co_await run_select(request, source, own, result.warnings, size));
     home().requests.of(plan.table()->id).add_read(size.rows, size.tombstones);
     if (std::string gap = services_.coordinator.gap_warning(*table); !gap.empty())
       result.warnings.push_back(std::move(gap));
     if (read_despite_gaps) result.warnings.emplace_back(kGapWarning);
+    if (const TableOrigins* const of_table = origins ? origins->of(table->id) : nullptr)
+      if (std::string late = origin_warning(*of_table, bound, *std::get<RowsResult>(result.body).metadata);
+          !late.empty())
+        result.warnings.push_back(std::move(late));
   }
   auto& rows = std::get<RowsResult>(result.body);
   rows.metadata_renewed = rows.metadata->id != statement.first_result_id;

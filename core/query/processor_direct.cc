@@ -101,6 +101,9 @@ QueryProcessor::Direct Processor::read_directly(const PlanCache::Entry& entry, c
       guardrails.may_say(Guardrail::page_size, static_cast<uint64_t>(options.page_size)) ||
       (point.plan().says_allow_filtering() && !guardrails.allows_filtering()) || !point.bind(evaluation))
     return Direct::declined;
+  if (origins_) [[unlikely]]
+    if (const TableOrigins* const of_table = origins_->of(point.plan().table()->id); of_table && of_table->may_warn())
+      return Direct::declined;
   const Clock& clock = services_.env.clock;
   const Instant begun = home().requests.times_next_direct() ? clock.now() : Instant{};
   const TableId& table = point.plan().table()->id;

@@ -4,6 +4,7 @@
 #include "core/cql/syntax/parser.h"
 #include "core/query/ddl/schema_statements.h"
 #include "core/query/groups/kept_scans.h"
+#include "core/query/origins.h"
 #include "core/query/prepared.h"
 #include "core/query/processor.h"
 #include "core/query/select.h"
@@ -57,6 +58,7 @@ class Processor final : public QueryProcessor {
   std::unique_ptr<Trace> begin_trace(const ClientState& client) override;
   void end_trace(std::unique_ptr<Trace> trace) override;
   KeptScans& kept_scans() { return kept_scans_; }
+  OriginsRef& origins() { return origins_; }
 
  private:
   Shard& home() { return services_.shards[services_.shard]; }
@@ -115,6 +117,7 @@ class Processor final : public QueryProcessor {
   uint64_t node_bits_;
   SchemaRef catalog_schema_, schema_;
   PlanCache plans_;
+  OriginsRef origins_;
   uint32_t traces_writing_ = 0;
   cql::PlainWrite plain_write_;  // of execute_directly()
   struct {

@@ -67,6 +67,7 @@ Task<ConnectionEnd> Subscriber::run() {
   is_reading_ = false;
   held_.changed.notify_all();
   co_await tasks_.join();
+  held_.on_progress(std::nullopt);
 
   if (!last_store())
     end_.error = "messages cannot be stored: " + last_store().error().detail;
@@ -106,6 +107,8 @@ Status Subscriber::handle(const Packet& packet) {
     case PacketType::pubrel:  // a session that another program opened may have subscriptions at QoS 2
       return release(packet);
     case PacketType::pingresp:
+      probe_.note_pong();
+      report_progress();
       return {};
     case PacketType::disconnect:
       end_.was_closed_by_broker = true;
@@ -158,6 +161,7 @@ Status Subscriber::receive(const Packet& packet) {
   }
   if (publish.qos > 0) window_.note_arrival(acks_owed(), now());
   ingest::Message& message = enqueue(publish);
+  probe_.note_message(publish.qos > 0, acks_owed().messages);
   message.is_from_source = true;
   message.may_repeat = publish.is_retained;  // a broker sets that flag only on what it sends because of a SUBSCRIBE
   if (!window_.may_wait(acks_queued(), now())) hurry();
@@ -174,6 +178,8 @@ Reason Subscriber::on_settled(const ingest::Message& message) {
   else
     ++(message.rejection ? status.rejected : status.stored);
   if (!std::exchange(has_settled_any_, true)) update_status();
+  probe_.note_settled();
+  report_progress();
   return Reason::success;
 }
 
@@ -186,6 +192,7 @@ Task<void> Subscriber::keep_time() {
     }
     request_what_is_due();
     update_status();
+    if (!probe_.is_caught_up(now())) held_.on_progress(std::nullopt);
     if (!output_.empty()) tasks_.spawn(send());
     co_await held_.changed.wait_until(now() + kSubscriberTick);
   }
@@ -198,11 +205,18 @@ void Subscriber::request_what_is_due() {
     next_retry_ = now() + kBetweenSubscriptionRetries;
   }
   // Without pings, the limit on silence also ends a connection whose requests get no answer.
-  if (now() >= next_ping_ && (!changes_.is_waiting() || !is_idle())) {
+  const bool wants_probe = !changes_.is_waiting() && probe_.is_due(now(), held_.confirm_pause);
+  if (wants_probe || (now() >= next_ping_ && (!changes_.is_waiting() || !is_idle()))) {
     encode_pingreq(output_);
+    probe_.note_ping(now(), acks_owed().messages, !changes_.is_waiting());
     next_ping_ = now() + between_pings_;
   }
   if (changes_.request(held_.wanted, version_, output_)) held_.on_session_change(false);
+}
+
+// A connection that is ending has skipped messages.
+void Subscriber::report_progress() {
+  if (const auto confirmed = probe_.take_confirmation(now()); confirmed && !ending_) held_.on_progress(confirmed);
 }
 
 // A new connection alone does not end an error, which may have been a full disk.

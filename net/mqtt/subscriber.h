@@ -11,6 +11,7 @@
 
 #include "core/features/ingest/service/held_source.h"
 #include "net/mqtt/broker_window.h"
+#include "net/mqtt/queue_probe.h"
 #include "net/mqtt/receiver.h"
 #include "net/mqtt/subscription_changes.h"
 
@@ -42,12 +43,14 @@ class Subscriber final : public Receiver {
   Task<void> keep_time();
   void request_what_is_due();
   void update_status();
+  void report_progress();
   Task<void> leave();
 
   ingest::HeldSource& held_;
   Session unreleased_;
   SubscriptionChanges changes_;
   BrokerWindow window_;
+  QueueProbe probe_;
   ConnectionEnd end_;
   std::string expiry_warning_;
   Duration between_pings_{};

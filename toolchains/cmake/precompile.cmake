@@ -57,7 +57,8 @@ ringlet_header_set(node    HEADERS ${query} ${json} core/node/node_parts.h core/
                                    net/admin/admin_api.h net/cql/server.h
                            FOR core/node core/features/retention core/features/uplink core/features/ingest core/features/influxql core/features/jobs
                                core/features/alerts core/features/dataset core/features/rollup core/features/health core/features/backup core/features
-                               core/features/fleet core/features/fleet/intake core/features/spec core/features/verify net/cql net/mqtt net/admin ringlet)
+                               core/features/fleet core/features/fleet/intake core/features/spec core/features/verify net/cql net/mqtt net/admin ringlet
+                               core/features/origins)
 ringlet_header_set(cli     HEADERS ${data} ${json} cli/client/admin_client.h cli/client/cql_client.h cli/words/command_line.h
                            FOR ringlet_cli_parts)
 ringlet_header_set(tests   EXCEPTIONS HEADERS ${data} ${storage} filesystem random doctest/doctest.h)

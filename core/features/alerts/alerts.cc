@@ -13,6 +13,7 @@
 #include "core/features/alerts/peers.h"
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/intake/delivery_records.h"
+#include "core/features/origins/origin_watch.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/consistency.h"
 #include "core/replication/rules/node_info.h"
@@ -202,10 +203,11 @@ class AlertService final : public Alerts {
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
     dispatcher_.configure(destinations);
-    if (auto* const records = node_.find_service<DeliveryRecords>()) {
-      records->waits.clear();
+    if (auto* const origins = node_.find_service<OriginWatch>()) {
+      std::vector<ProgressWait> waits;
       for (const Rule& rule : rules_)
-        if (rule.for_ms > 0) records->waits.push_back({rule.keyspace, rule.for_ms, rule.every_ms});
+        if (rule.for_ms > 0) waits.push_back({rule.keyspace, rule.for_ms, rule.every_ms});
+      origins->set_waits(std::move(waits));
     }
     choose_tables_at_ = {};
     if (was_active || is_active())

@@ -3,6 +3,7 @@
 
 #include "core/features/influxql/deletion.h"
 #include "core/features/influxql/measurements.h"
+#include "core/features/influxql/origin_warnings.h"
 #include "core/features/influxql/select.h"
 #include "core/features/influxql/show.h"
 #include "core/features/ingest/service/ingest.h"
@@ -46,6 +47,8 @@ Task<Status> run(Node& node, const Statement& statement, const RunOptions& optio
   const bool is_show = query.kind != Query::Kind::select;
   SchemaMeasurements measurements(*execution.schema, options.who, database, options.policy, is_show);
   CO_TRY(const Plan plan, plan_query(query, measurements, now));
+  if (const OriginsRef& origins = origins_in(node.processor(options.shard)); origins && options.warnings && !is_show)
+    add_origin_warnings(*origins, plan, *options.warnings);
   co_return co_await (is_show ? show_contents(execution, query, plan, sink) : run_select(execution, plan, sink));
 }
 

@@ -45,6 +45,7 @@ struct RunOptions {
   ShardId shard{0};                   // where the caller runs
   LevelFallback* fallback = nullptr;  // replaces `level`
   std::string address = {};           // of the client, for the audit log
+  std::string* warnings = nullptr;    // gets those about origins that are behind or have lost points
 };
 
 // Errc::schema_conflict: a table was truncated, restored or dropped meanwhile, or lost a column.

@@ -2,12 +2,16 @@
 #include "core/features/rollup/rollup_spec.h"
 
 #include "core/features/health/ring_findings.h"
+#include "core/features/rollup/rollup_progress.h"
 #include "core/features/rollup/rollups.h"
 
 namespace ringlet {
 namespace {
 
-void add_rollups(Node& node, const FeatureContext& /*context*/) { add_part(node, std::make_shared<Rollups>(node)); }
+void add_rollups(Node& node, const FeatureContext& /*context*/) {
+  node.add_service(std::make_unique<RollupProgress>());
+  add_part(node, std::make_shared<Rollups>(node));
+}
 
 void add_idle_rollups(Node& node, const FeatureContext& /*context*/) { add_idle<Rollups>(node); }
 

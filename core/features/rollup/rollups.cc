@@ -9,6 +9,7 @@
 #include "core/env/run_on.h"
 #include "core/features/retention/retention.h"
 #include "core/features/retention/scoped_hold.h"
+#include "core/features/rollup/rollup_progress.h"
 #include "core/membership/repairs.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
@@ -33,6 +34,13 @@ int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step
 bool same_partition(const Rollup& rollup, const Cells& a, const Cells& b) {
   return std::ranges::equal(std::span(a).first(rollup.source->partition_key.size()),
                             std::span(b).first(rollup.source->partition_key.size()));
+}
+
+RollupProgress::Pass begin_pass(Node& node, const TableRef& source, int64_t grace_ms) {
+  const OriginsRef& origins = origins_in(node.processor(ShardId{0}));
+  const TableOrigins* const of_source = origins && source ? origins->of(source->id) : nullptr;
+  return {node.env().clock.now(), (node.env().clock.wall().raw / 1000) - grace_ms,
+          of_source != nullptr ? *of_source : TableOrigins{}};
 }
 
 }  // namespace
@@ -213,7 +221,10 @@ Task<void> Rollups::run() {
       // The periodic commit log may still lose a window that was just written, so its rows stay until the log is synced.
       std::optional<ScopedHold> hold;
       if (ages_out) hold.emplace(node_.service<Retention>().holds(), source->id, needed_from(source->id));
+      RollupProgress::Pass begun = begin_pass(node_, source, kGraceMs);
       const Status passed = co_await pass(target, work);
+      if (auto* const progress = node_.find_service<RollupProgress>())
+        progress->note(target->id, std::move(begun), !passed, !work.scans && !work.has_stale_plan);
       if (ages_out && work.written != written_before) std::ignore = co_await node_.log().sync();
       hold.reset();
       count_wait(*target, work);

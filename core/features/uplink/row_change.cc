@@ -6,7 +6,9 @@
 
 #include "core/base/checksum.h"
 #include "core/base/murmur3.h"
+#include "core/cql/expr/time_window.h"
 #include "core/data/keys.h"
+#include "core/data/value.h"
 
 namespace ringlet {
 
@@ -42,6 +44,17 @@ RowTimes times_of(const RowChange& change) {
       note_value(cell.kind == CellKind::expiring ? cell.local : kNoExpiry, cell.boot);
   }
   return times;
+}
+
+int64_t reading_time_of(const RowChange& change, const Table& table, const Column& time) {
+  if (change.kind != RowChange::Kind::row || time.kind != ColumnKind::clustering) return INT64_MAX;
+  ByteReader in(change.position);
+  for (const Column& column : table.clustering) {
+    const auto value = read_ordered(*column.type, column.descending, in);
+    if (!value) break;
+    if (&column == &time) return value->empty() ? INT64_MAX : cql::milliseconds_of(time.type->kind, *value);
+  }
+  return INT64_MAX;
 }
 
 uint64_t hash_of(const RowChange& change, const TableId& table, uint64_t copy) {

@@ -28,6 +28,8 @@ struct RowTimes {
   Seconds deleted = kNoExpiry;  // when the first of its tombstones was made, or the first of its values expires
 };
 RowTimes times_of(const RowChange& change);
+// The value of the table's time column in milliseconds. INT64_MAX: it is no row, or its key has no time.
+int64_t reading_time_of(const RowChange& change, const Table& table, const Column& time);
 
 // Identifies the change's whole content, timestamps included. Nodes compare it, so it is part of the peer protocol. `copy` is 0 for a
 // write, and the number of the `uplink copy` that found the row otherwise.

@@ -29,17 +29,26 @@ void block_mark_fields(Fields& f, BlockMark& mark) {
 }
 
 void site_progress_fields(Fields& f, SiteProgress& progress) {
-  f.version(1);
+  const bool has_details = f.version(progress.details ? 2 : 1, 1, 2) == 2;
   f(progress.node);
   site_time_field(f, progress.clock_ms, 0);
   site_time_field(f, progress.through_ms, progress.clock_ms);
   site_time_field(f, progress.last_write_ms, progress.clock_ms);
   f(progress.interval_seconds);
+  if (!has_details) return;
+  ProgressDetails& details = f.is_reading() ? progress.details.emplace() : *progress.details;
+  f(details.reporting_node);
+  site_time_field(f, details.complete_ms, progress.clock_ms);
+  f.flags({&details.is_lagging, &details.has_origins, &details.is_of_report});
+  span_fields(f, details.lost, kLostSpansMax);
+  f.list(details.origins, [&f](Origin& origin) { origin_fields(f, origin); });
+  f.require(details.origins.size() <= kUpstreamOriginsMax);
 }
 
 void progress_request_fields(Fields& f, ProgressRequest& request) {
-  f.version(1);
+  const bool has_wait = f.version(request.wait_seconds != 0 ? 2 : 1, 1, 2) == 2;
   f(request.least_seconds, request.again_seconds);
+  if (has_wait) f(request.wait_seconds, request.check_seconds);
 }
 
 }  // namespace
@@ -69,9 +78,12 @@ Result<ProgressRequest> decode_progress_request(BytesView bytes) {
   return decode_record<ProgressRequest>(bytes, progress_request_fields, "the response to the progress of a site");
 }
 
+int64_t overdue_after_ms(int64_t pause_ms) { return pause_ms + std::min<int64_t>(pause_ms / 2, 300'000) + 30'000; }
+
 Instant ProgressPacer::due_at(const SiteProgress& present) const {
   if (!acknowledged_) return earliest_;
   const SiteProgress& known = *acknowledged_;
+  if (present.details && (!known.details || present.details->digest != known.details->digest)) return earliest_;
   const auto has_backlog = [](const SiteProgress& of) {
     return of.through_ms < std::min(of.last_write_ms, of.clock_ms);
   };

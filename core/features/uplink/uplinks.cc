@@ -15,6 +15,10 @@ namespace {
 constexpr size_t kBufferBytesLeast = 64U << 10, kBufferBytesMost = 1U << 20;  // of each uplink in each shard
 constexpr Duration kRetryWorkAfter = seconds(5);
 
+ProgressRequest hub_request_in(const UplinkShared& shared) {
+  return {.wait_seconds = shared.hub_waits_seconds, .check_seconds = shared.hub_checks_seconds};
+}
+
 }  // namespace
 
 struct Uplinks::Parts {
@@ -187,6 +191,34 @@ Task<Status> Uplinks::resend(std::string name, uint64_t id, Duration ago) {
 void Uplinks::count_bytes(const std::string& name, uint64_t bytes) {
   if (const auto uplink = parts_->registry.find(name))
     if (UplinkBacklog* const first = (*uplink)->first_backlog()) first->account().count_wire_bytes(bytes);
+}
+
+// An uplink that sends in rounds is woken only for a new delay or loss, because its modem should sleep.
+void Uplinks::pass_on(const MakeUpstream& make) {
+  for (const RunningUplinkRef& uplink : parts_->registry.all()) {
+    if (uplink->settings->site.empty()) continue;
+    UplinkShared& shared = *uplink->shared;
+    Upstream upstream = make(*uplink->settings, hub_request_in(shared));
+    const std::pair news(upstream.digest() + (upstream.is_known ? 1 : 0),
+                         uplink->settings->every_seconds == 0 ? upstream.live_ms : 0);
+    shared.upstream.add(parts_->node.env.clock.now(), std::move(upstream));
+    if (UplinkBacklog* const first = uplink->first_backlog();
+        first && std::exchange(shared.last_upstream, news) != news)
+      first->account().wake_sender();
+  }
+}
+
+std::vector<ProgressRequest> Uplinks::hub_requests() const {
+  std::vector<ProgressRequest> all;
+  for (const RunningUplinkRef& uplink : parts_->registry.all())
+    if (!uplink->settings->site.empty()) all.push_back(hub_request_in(*uplink->shared));
+  return all;
+}
+
+std::optional<SiteProgress> Uplinks::progress(const std::string& name) const {
+  const auto uplink = parts_->registry.find(name);
+  UplinkBacklog* const first = uplink ? (*uplink)->first_backlog() : nullptr;
+  return first != nullptr ? measure_progress(first->account()) : std::nullopt;
 }
 
 Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, bool creates) {

@@ -12,6 +12,7 @@
 #include "core/features/retention/retention_hold.h"
 #include "core/features/uplink/report.h"
 #include "core/features/uplink/service/settings_check.h"
+#include "core/features/uplink/site_progress.h"
 #include "core/features/uplink/target.h"
 #include "core/peer/node_service.h"
 #include "core/query/system/system_tables.h"
@@ -57,6 +58,12 @@ class Uplinks final : public NodeService, private RetentionHold {
   // effect is durable on return. Errc::invalid: the uplink has no site.
   Task<Status> resend(std::string name, uint64_t id, Duration ago);
   void count_bytes(const std::string& name, uint64_t bytes);  // that another connection has used, towards this month's
+
+  // --- what the uplinks of a site tell their hub ----------------------------------------------------------------------
+  using MakeUpstream = std::function<Upstream(const UplinkSettings&, const ProgressRequest& of_hub)>;
+  void pass_on(const MakeUpstream& make);
+  std::vector<ProgressRequest> hub_requests() const;                    // only their waits, one for each such uplink
+  std::optional<SiteProgress> progress(const std::string& name) const;  // also while it is paused or cannot connect
 
   struct TableCheck {
     enum class Finding : uint8_t { ok, created, missing, different, unreachable, denied };

@@ -244,6 +244,8 @@ class QueryRequest final : influxql::ResultSink {
     StatementRun counted(&counts(), clock_, text_);
     counted.is(StatementKind::select);
     Status done = context_.check();
+    std::string origin_warnings;
+    options_.warnings = &origin_warnings;
     read_despite_gaps_ = false;
     if (!style_.is_csv) context_.read_despite_gaps = &read_despite_gaps_;  // CSV cannot carry a warning
     for (int retries = 0; done; ++retries) {
@@ -262,6 +264,8 @@ class QueryRequest final : influxql::ResultSink {
     }
     context_.read_despite_gaps = nullptr;
     if (read_despite_gaps_) warning_ = kGapWarning;
+    options_.warnings = nullptr;
+    if (!origin_warnings.empty()) warning_.append(warning_.empty() ? "" : ". ").append(origin_warnings);
     if (!done && done.error().code == Errc::timeout && clock_.now() >= context_.deadline)
       done.error().detail = "query-timeout limit exceeded (" + std::to_string(kInfluxqlSecondsMax) +
                             " seconds): select a shorter time range, or query a roll-up";

@@ -5,6 +5,7 @@
 
 #include "core/catalog/catalog.h"
 #include "core/catalog/sites/site_role.h"
+#include "core/node/calls.h"
 #include "core/node/node.h"
 #include "core/node/own_tables.h"
 #include "core/replication/rules/node_info.h"
@@ -14,6 +15,25 @@ namespace {
 
 bool has_deliveries_table(const Node& node) {
   return node.catalog().schema()->table("ringlet_fleet", "deliveries") != nullptr;
+}
+
+// A node alone does not store each progress, so the site may have been released from these since.
+SiteDelivery without_deadlines(SiteDelivery stored) {
+  for (auto& [id, node] : stored.standing.nodes) node.progress_due_ms = 0;
+  return stored;
+}
+
+// The tables that the site has sent, or else all that it may send.
+std::vector<uint32_t> site_scopes(const SiteRole& role, std::initializer_list<const SiteDelivery*> records) {
+  std::vector<uint32_t> scopes;
+  for (const SiteDelivery* record : records)
+    for (const auto& [name, table] : record->tables)
+      if (const size_t dot = name.find('.'); dot != name.npos)
+        scopes.push_back(table_scope(std::string_view(name).substr(0, dot), std::string_view(name).substr(dot + 1)));
+  if (scopes.empty())
+    for (const std::string& keyspace : role.keyspaces) scopes.push_back(table_scope(keyspace, ""));
+  std::ranges::sort(scopes);
+  return scopes;
 }
 
 }  // namespace
@@ -39,8 +59,9 @@ Task<void> DeliveryRecords::load(std::string site) {
     if ((*cells)[at + 1] != self)
       record->second.others.merge(*stored);
     else if (!record->second.is_loaded)
-      record->second.own.merge(*stored);
+      record->second.own.merge(without_deadlines(*stored));
   }
+  if (site.empty()) refreshed_ms_ = now_ms();
   for (auto& [name, record] : records_) record.is_loaded |= site.empty() || name == site;
 }
 
@@ -53,7 +74,9 @@ Task<void> DeliveryRecords::store(std::string site) {
                                        "record blob, PRIMARY KEY (site, node))");
   }
   const uint64_t changes = records_[site].changes;
-  std::vector<Bytes> row{site, to_string(node_.info().host_id), encode_site_delivery(records_[site].own)};
+  SiteDelivery stored = records_[site].own;
+  if (node_.catalog().format() < kProgressDetailsFormat) stored.standing = {};
+  std::vector<Bytes> row{site, to_string(node_.info().host_id), encode_site_delivery(stored)};
   if (co_await run_as_node_on_any(
           node_, "INSERT INTO ringlet_fleet.deliveries (site, node, record) VALUES (?, ?, ?) USING TTL 2764800",
           std::move(row)))
@@ -64,10 +87,11 @@ Task<void> DeliveryRecords::add_block(std::string site, std::string table, std::
   if (!records_[site].is_loaded) co_await load(site);
   Record& record = records_[site];
   started_ms_ = std::min(started_ms_, now_ms());
+  if (!record.own.tables.contains(table) && mark && on_change) on_change();
   if (mark) {
     record.changes += record.own.add(table, *mark, now_ms(), started_ms_) ? 1 : 0;
   } else if ((record.own.heard_ms >= record.others.heard_ms ? record.own : record.others).sends_marks) {
-    record.own = {.heard_ms = now_ms()};
+    record.own = {.heard_ms = now_ms(), .standing = std::move(record.own.standing)};
     ++record.changes;
   }
   co_await store(std::move(site));
@@ -78,13 +102,88 @@ Task<ProgressRequest> DeliveryRecords::add_progress(std::string site, SiteProgre
   const SiteRoleRef role = find_site(*node_.catalog().schema(), site);
   std::vector<ProgressWait> its_waits;
   for (const ProgressWait& wait : waits)
-    if (role && std::ranges::count(role->keyspaces, wait.keyspace) > 0) its_waits.push_back(wait);
-  const ProgressRequest request = progress_request(progress, its_waits);
+    if (role && (wait.keyspace.empty() || std::ranges::count(role->keyspaces, wait.keyspace) > 0))
+      its_waits.push_back(wait);
+  ProgressRequest request = progress_request(progress, its_waits);
   Record& record = records_[site];
-  record.own.add(progress, request, now_ms());
-  if (!its_waits.empty() || !node_.is_alone()) ++record.changes;
+  SiteStanding& standing = record.own.standing;
+  standing.merge(record.others.standing);
+  if (on_change) on_change();
+  if (progress.details && progress.details->is_of_report) {
+    request = {};
+  } else {
+    record.own.add(progress, request, now_ms());
+    if (request.again_seconds == 0) request.again_seconds = standing.follow_up_seconds(progress, now_ms());
+    if (!progress.details) progress.through_ms = record.own.slowest_node(now_ms())->through_ms;
+  }
+  const bool is_news = standing.add(progress, request.again_seconds, now_ms());
+  if (is_news || !its_waits.empty() || !node_.is_alone()) ++record.changes;
   co_await store(std::move(site));
   co_return request;
+}
+
+// The site's progress may have gone to another node.
+Task<void> DeliveryRecords::add_report(std::string site, ReportedDelivery report) {
+  if (!records_[site].is_loaded || !node_.is_alone()) co_await load(site);
+  Record& record = records_[site];
+  record.own.standing.merge(record.others.standing);
+  record.own.standing.add(report, now_ms());
+  if (on_change) on_change();
+  if (node_.catalog().format() < kProgressDetailsFormat) co_return;
+  ++record.changes;
+  co_await store(std::move(site));
+}
+
+Task<void> DeliveryRecords::refresh() {
+  const SchemaRef schema = node_.catalog().schema();
+  bool must_load = !node_.is_alone() || !has_refreshed();
+  if (schema->access)
+    for (const SiteRoleRef& role : schema->access->sites) must_load |= !records_[role->name].is_loaded;
+  if (must_load) co_await load({});
+}
+
+std::vector<Origin> DeliveryRecords::origins() const {
+  constexpr int64_t kRefreshMillisMax = 120'000;
+  static const Record kNoRecord;
+  const SchemaRef schema = node_.catalog().schema();
+  const FormatVersion format = node_.catalog().format();
+  const bool is_known = format >= kProgressDetailsFormat || (node_.is_alone() && node_.calls().offers_progress());
+  // A site is not overdue only because this node has not yet read what another one has heard.
+  const int64_t now = now_ms(),
+                as_of = node_.is_alone() ? now : std::clamp(refreshed_ms_, now - kRefreshMillisMax, now);
+  std::vector<Origin> all;
+  if (!schema->access) return all;
+  for (const SiteRoleRef& role : schema->access->sites) {
+    if (role->secret_hash.empty()) continue;  // it is only invited, or is revoked
+    const auto found = records_.find(role->name);
+    const auto remark = remarks.find(role->name);
+    const Record& record = found == records_.end() ? kNoRecord : found->second;
+    SiteStanding standing;
+    if (is_known) (standing = record.own.standing).merge(record.others.standing);
+    const size_t first = all.size();
+    standing.list_origins(role->name, remark == remarks.end() ? SiteRemarks{} : remark->second, as_of, all);
+    for (Origin& origin : std::span(all).subspan(first)) {
+      // Rows that are known to be missing may be the first ones of a table.
+      const bool lacks_rows = origin.state == Origin::State::lagging || !origin.lost.empty();
+      if (origin.scopes.empty())
+        origin.scopes = lacks_rows ? site_scopes(*role, {}) : site_scopes(*role, {&record.own, &record.others});
+    }
+  }
+  return all;
+}
+
+uint32_t DeliveryRecords::window_seconds(const std::string& table) const {
+  for (const auto& [site, record] : records_)
+    for (const SiteDelivery* delivery : {&record.own, &record.others})
+      if (const auto marks = delivery->tables.find(table); marks != delivery->tables.end())
+        return marks->second.window_seconds;
+  return 0;
+}
+
+int64_t DeliveryRecords::last_write_ms(const std::string& site) const {
+  const auto found = records_.find(site);
+  if (found == records_.end()) return 0;
+  return std::max(found->second.own.standing.last_write_ms(), found->second.others.standing.last_write_ms());
 }
 
 Task<SiteDeliveries> DeliveryRecords::read(std::string site) {

@@ -6,6 +6,7 @@
 //   - a failure to store a record keeps no row out. The site's next message repeats the attempt
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,7 +30,16 @@ class DeliveryRecords final : public Service {
   // What all nodes know of that site, or with an empty name, of all. If the table cannot be read, its last content is used.
   Task<SiteDeliveries> read(std::string site = {});
 
-  std::vector<ProgressWait> waits;  // set by the alerts
+  Task<void> add_report(std::string site, ReportedDelivery report);
+  Task<void> refresh();  // reads what the other nodes know
+  bool has_refreshed() const { return refreshed_ms_ != 0; }
+  std::vector<Origin> origins() const;  // the sites that have joined, and their troubled origins. It reads nothing
+  uint32_t window_seconds(const std::string& table) const;  // 0: the sites do not fill it from a roll-up
+  int64_t last_write_ms(const std::string& site) const;
+
+  std::vector<ProgressWait> waits;             // set by core/features/origins
+  std::map<std::string, SiteRemarks> remarks;  // set by the hub, for the sites that have any
+  std::function<void()> on_change;             // of origins()
 
  private:
   struct Record {
@@ -42,7 +52,7 @@ class DeliveryRecords final : public Service {
   int64_t now_ms() const;
 
   Node& node_;
-  int64_t started_ms_;
+  int64_t started_ms_, refreshed_ms_ = 0;
   std::map<std::string, Record> records_;
 };
 

@@ -20,7 +20,7 @@ void delivery_times(Fields& f, std::initializer_list<int64_t*> times) {
 }
 
 void site_delivery_fields(Fields& f, SiteDelivery& site) {
-  f.version(1);
+  const bool has_standing = f.version(site.standing.nodes.empty() ? 1 : 2, 1, 2) == 2;
   f(site.sends_marks, site.interval_seconds);
   delivery_times(f, {&site.heard_ms, &site.ahead_ms});
   f.list(site.nodes, [&f](std::pair<uint32_t, SiteDelivery::OfNode>& node) {
@@ -33,6 +33,7 @@ void site_delivery_fields(Fields& f, SiteDelivery& site) {
       delivery_times(f, {&period.opened_ms, &period.oldest_ms, &period.newest_ms});
     });
   });
+  if (has_standing) site_standing_fields(f, site.standing);
 }
 
 void add_delivery_period(TableDelivery& table, const TableDelivery::Period& period) {
@@ -95,6 +96,7 @@ void SiteDelivery::add(const SiteProgress& progress, const ProgressRequest& requ
 }
 
 void SiteDelivery::merge(const SiteDelivery& other) {
+  standing.merge(other.standing);
   const bool is_newer = other.heard_ms >= heard_ms;
   if (is_newer) {
     sends_marks = other.sends_marks;
@@ -147,9 +149,13 @@ ProgressRequest progress_request(const SiteProgress& progress, std::span<const P
   ProgressRequest request{.least_seconds = static_cast<uint32_t>(least_ms / 1000)};
   if (again_ms != INT64_MAX)
     request.again_seconds = std::max(static_cast<uint32_t>(again_ms / 1000), progress.interval_seconds);
+  if (!progress.details || waits.empty()) return request;
+  const auto in_seconds = [](int64_t ms) {
+    return static_cast<uint32_t>(std::min<int64_t>((ms + 999) / 1000, UINT32_MAX));
+  };
+  request.wait_seconds = in_seconds(std::ranges::max(waits, {}, &ProgressWait::for_ms).for_ms);
+  request.check_seconds = in_seconds(std::ranges::min(waits, {}, &ProgressWait::every_ms).every_ms);
   return request;
 }
-
-int64_t overdue_after_ms(int64_t pause_ms) { return pause_ms + std::min<int64_t>(pause_ms / 2, 300'000) + 30'000; }
 
 }  // namespace ringlet

@@ -1,4 +1,5 @@
-// SiteDelivery: what a hub knows from one site's marks and progress (uplink/site_progress.h). Version 1 (core/base/fields.h). Pure.
+// SiteDelivery: what a hub knows from one site's marks and progress (uplink/site_progress.h). Pure.
+// Version 1 (core/base/fields.h), or 2 with a standing, which is stored from format version 5 on.
 //
 // Always holds
 //   - times are milliseconds. Those of writing are by the site's clock, and all others are by the hub's
@@ -13,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "core/features/fleet/intake/site_standing.h"
 #include "core/features/uplink/site_progress.h"
 
 namespace ringlet {
@@ -50,6 +52,7 @@ struct SiteDelivery {
   uint32_t interval_seconds = 0;
   std::map<uint32_t, OfNode> nodes;
   std::map<std::string, TableDelivery> tables;  // by KEYSPACE.TABLE at the hub
+  SiteStanding standing = {};
 };
 using SiteDeliveries = std::map<std::string, SiteDelivery>;  // by site
 
@@ -60,12 +63,9 @@ Result<SiteDelivery> decode_site_delivery(BytesView bytes);
 struct ProgressWait {
   int64_t pause_ms() const;  // between the site's messages meanwhile
 
-  std::string keyspace;
+  std::string keyspace;  // empty: all
   int64_t for_ms = 0, every_ms = 0;
 };
 ProgressRequest progress_request(const SiteProgress& progress, std::span<const ProgressWait> waits);
-
-// A site is overdue when it has not advanced for so long, although it should after each pause.
-int64_t overdue_after_ms(int64_t pause_ms);
 
 }  // namespace ringlet

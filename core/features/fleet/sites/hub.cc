@@ -10,6 +10,7 @@
 #include "core/catalog/member_names.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
+#include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub_backup.h"
 #include "core/features/fleet/updates/update_file.h"
@@ -324,6 +325,7 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
   }
   add_limit_findings(lines);
   facts_ = facts_of(lines);
+  if (auto* const records = node_.find_service<DeliveryRecords>()) records->remarks = remarks_on(lines);
   const std::vector<HubNode> serving = lines.empty() ? std::vector<HubNode>() : nodes();
   for (const SiteLine& line : lines)
     if (only_node_dialed(line.total.dialed, serving) != nullptr) facts_.on_one_node.push_back(line.role->name);
@@ -535,6 +537,7 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
     answer.authorities.clear();
   heard_at_[role->name] = answer.at;
   (void)co_await store(*role, *report, answer);
+  co_await node_.service<DeliveryRecords>().add_report(role->name, delivery_in(*report, answer));
   // An older copy of the hub may have forgotten that a rollout was stopped. One site's claim does not delay the others' updates.
   const bool awaits_review = restores().needs_review && answer.restore.id != kNeverRestored;
   if (report->update && offer_update && !awaits_review)

@@ -447,10 +447,21 @@ void HubClient::add_details(SiteReport& report, const UplinkSettings& settings) 
                            : "This node has sent all 24 diagnoses of a day. Ask again tomorrow.";
 }
 
+// A report says enough unless rows wait or are lost, or the node has origins of its own. The uplink may be unable to say so itself.
+Task<void> HubClient::send_progress(const SiteReport& report) {
+  std::optional<SiteProgress> progress = node_.service<Uplinks>().progress(kHubUplink);
+  if (!progress || !progress->details) co_return;
+  if (report.backlog_rows == 0 && report.lost_rows == 0 && !progress->details->has_origins) co_return;
+  progress->details->is_of_report = true;
+  Bytes message = encode_site_progress(*progress);
+  std::ignore = co_await exchange(uplink(), CallKind::progress, message);
+}
+
 Task<Status> HubClient::send_report() {
   CO_TRY(const std::vector<Uplinks::Line> uplinks, co_await node_.service<Uplinks>().report());
   if (run_ == 0) run_ = short_hash(node_.env().rng.secret(8));
   SiteReport report = describe(node_, ring_, uplinks);
+  if (reports_.failures == 0) co_await send_progress(report);
   report.run = run_;
   report.last_answer = last_answer_;
   report.last_stored = last_stored_;
@@ -480,6 +491,7 @@ Task<Status> HubClient::send_report() {
   if (report.update && on_offer) on_offer(answer.update);
   if (report.setup && on_setup_offer) on_setup_offer(answer.setup);
   diagnosis_request_ = report.allows_diagnosis ? answer.diagnosis_request : 0;
+  if (reports_.failures > 0) co_await send_progress(report);  // only now, so that an outage costs no second attempt
   co_return co_await follow(std::move(answer));
 }
 

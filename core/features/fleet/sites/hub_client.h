@@ -80,6 +80,7 @@ class HubClient final : public NodeService {
   Task<Status> remove_link();
   Task<Status> report();
   Task<Status> send_report();
+  Task<void> send_progress(const SiteReport& report);
   void add_details(SiteReport& report, const UplinkSettings& settings);
   HubMove move() const;  // without addresses if none counts
   Task<Status> begin_move(std::vector<UplinkHost> hosts);

@@ -241,6 +241,28 @@ SiteFacts facts_of(const std::vector<SiteLine>& lines) {
   return facts;
 }
 
+std::map<std::string, SiteRemarks> remarks_on(const std::vector<SiteLine>& lines) {
+  std::map<std::string, SiteRemarks> remarks;
+  for (const SiteLine& line : lines) {
+    if (line.state == SiteState::silent) remarks[line.role->name].silent_since_ms = line.last_contact.raw / 1000;
+    if (std::ranges::count(line.total.findings, "site_replaced", &SiteFinding::code) > 0)
+      remarks[line.role->name].has_left_rows = true;
+  }
+  return remarks;
+}
+
+// A site that learns of a restore from the answer has yet to queue what the hub has lost.
+ReportedDelivery delivery_in(const SiteReport& report, const ReportAnswer& answer) {
+  const HubRestore& restore = answer.restore;
+  const bool must_resend = restore.id != 0 && restore.id != report.known_restore && restore.to != Timestamp{INT64_MAX};
+  return {.node = report.node,
+          .peers = report.peers,
+          .next_seconds = static_cast<uint32_t>(report.next_seconds),
+          .has_backlog = report.backlog_rows > 0 || must_resend,
+          .sends_progress = !report.version.starts_with("0.3."),
+          .lost_rows = report.lost_rows};
+}
+
 void add_restore(HubRestores& restores, HubRestore restore) {
   std::vector<HubRestore>& all = restores.all;
   restore.id = std::max<uint64_t>(restore.id, all.empty() ? 2 : all.back().id + 1);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/catalog/sites/site_role.h"
+#include "core/features/fleet/intake/site_standing.h"
 #include "core/features/fleet/sites/records.h"
 
 namespace ringlet::fleet {
@@ -43,6 +44,8 @@ Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Time
 SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_ca, Timestamp now);
 std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines);
 SiteFacts facts_of(const std::vector<SiteLine>& lines);
+std::map<std::string, SiteRemarks> remarks_on(const std::vector<SiteLine>& lines);
+ReportedDelivery delivery_in(const SiteReport& report, const ReportAnswer& answer);
 
 void add_restore(HubRestores& restores, HubRestore restore);
 // Earlier by a margin, because a snapshot takes its time after it has flushed, and the hub's nodes do not share a clock.

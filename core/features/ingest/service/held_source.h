@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <functional>
+#include <optional>
 
 #include "core/env/event.h"
 #include "core/features/ingest/sources/holders.h"
@@ -24,6 +25,9 @@ struct HeldSource {
   std::function<bool()> has_current_rules;  // false: the ring may have a rule that this node does not know
 
   Filters wanted = {};
+  // All that the broker had at that time is stored. Without a time, the connection has ended or stalled, so a queue may be forming.
+  std::function<void(std::optional<Instant>)> on_progress = [](std::optional<Instant>) {};
+  Duration confirm_pause = kConfirmPauseMax;
   std::atomic<bool> is_ending = false;  // any thread may read it
   Event changed = {};
 };

@@ -6,6 +6,7 @@
 
 #include "core/catalog/catalog_retry.h"
 #include "core/data/time_text.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/node/node.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
@@ -41,6 +42,7 @@ RingRef MqttSources::ring() const {
 }
 
 Task<Status> MqttSources::start() {
+  co_await load_progress();
   started_at_ = stepped_at_ = now();
   records_.start(PeriodicTask::FirstRun::after_pause);
   steps_.start(PeriodicTask::FirstRun::after_pause);
@@ -61,6 +63,7 @@ Task<Status> MqttSources::join() {
   co_await steps_.join();
   co_await clients_.join();
   co_await records_.join();
+  co_await store_progress();
   co_return Status{};
 }
 
@@ -74,6 +77,7 @@ void MqttSources::follow_catalog() {
   entries_ = node_.catalog().entries();
   for (auto& [name, slot] : slots_) slot.is_removed = true;
   for (MqttSource& source : sources_in(*entries_)) {
+    const bool is_new = !slots_.contains(source.name);
     Slot& slot = slots_[source.name];
     if (!source.connects_like(slot.source)) {
       end_client(slot.held.get());
@@ -81,8 +85,13 @@ void MqttSources::follow_catalog() {
     }
     slot.source = std::move(source);
     slot.is_removed = false;
+    if (is_new) begin_progress(slot);
   }
-  filters_ = slots_.empty() ? Filters() : subscriptions_for(rules_in(*entries_));
+  const std::vector<MqttRule> rules = slots_.empty() ? std::vector<MqttRule>() : rules_in(*entries_);
+  filters_ = slots_.empty() ? Filters() : subscriptions_for(rules);
+  scopes_.clear();
+  for (const MqttRule& rule : rules) scopes_.push_back(table_scope(rule.keyspace, rule.table));
+  std::ranges::sort(scopes_);
   for (auto& [name, slot] : slots_) follow_claim(slot);
   if (!slots_.empty()) steps_.wake();
 }
@@ -97,7 +106,10 @@ Task<void> MqttSources::step() {
     if (slot.held) status.failing_ms = status.error.empty() ? 0 : status.failing_ms + passed.nanos / millis(1).nanos;
     decide(slot);
     follow_claim(slot);
+    follow_progress(slot);
   }
+  if (on_change) on_change();
+  if (now() >= store_progress_at_) records_.wake();
   steps_.run_by(now() + kSourceStep);
 }
 
@@ -126,6 +138,8 @@ Task<void> MqttSources::ask(NodeId peer) {
 Task<Bytes> MqttSources::answer(PeerRequest /*request*/) {
   SourcesReport report{node_.catalog().schema()->version.raw, can_hold()};
   for (const auto& [name, slot] : slots_) report.sources[name] = slot.view;
+  report.has_progress = shares_progress();
+  if (report.has_progress) report.writes = node_.service<MqttIngest>().writes();
   co_return encode_sources_report(report);
 }
 
@@ -189,14 +203,20 @@ void MqttSources::follow_claim(Slot& slot) {
 
 Task<void> MqttSources::hold(Slot& slot) {
   const auto on_change = [this, &slot](bool was_lost) {
-    if (was_lost)
-      unrecorded_losses_[slot.source.name] = "The broker of " + slot.source.name + " had no session at " +
-                                             timestamp_text(node_.env().clock.wall().raw / 1000);
+    if (was_lost) {
+      unrecorded_losses_[slot.source.name] =
+          "The broker of " + slot.source.name + " had no session at " + timestamp_text(wall_ms());
+      slot.view.progress.note_lost_session(wall_ms());
+      store_progress_at_ = {};
+    }
     records_.wake();
   };
   slot.view.status.is_subscribed = false;
   slot.held = std::make_unique<HeldSource>(
       slot.source, slot.view.status, on_change, [this] { return has_current_rules(); }, filters_);
+  slot.held->on_progress = [this, &slot](std::optional<Instant> confirmed) { note_progress(slot, confirmed); };
+  slot.held->confirm_pause = confirm_pause_;
+  slot.view.progress.is_caught_up = false;
   slot.held_since = now();
   if (!peers_.empty() && slot.view.status.error.empty())  // a failing source moves on every 20 seconds
     node_.env().log.info("mqtt", "this node now holds the session of the source " + slot.source.name);
@@ -208,6 +228,7 @@ Task<void> MqttSources::hold(Slot& slot) {
 }
 
 Task<void> MqttSources::record_sessions() {
+  if (now() >= store_progress_at_) co_await store_progress();
   Catalog& catalog = node_.catalog();
   const auto losses = unrecorded_losses_;
   CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {

@@ -35,6 +35,14 @@ class MqttSources final : public NodeService {
   const Filters& filters() const { return filters_; }
   std::vector<Reminder> lost_sessions() const;  // including those that the catalog does not have yet
 
+  // For core/features/origins, which describes them.
+  std::vector<Origin> origins() const;
+  TimeSpans backlogs(const Table& table) const;
+  bool has_written(const Table& table, int64_t written_ms) const;
+  Task<void> hear_peers();
+  void set_confirm_pause(Duration pause);
+  std::function<void()> on_change;  // of origins()
+
   Task<Status> start() override;
   Task<void> stop() override;
   Task<Status> join() override;
@@ -49,6 +57,8 @@ class MqttSources final : public NodeService {
     SourceView view;
     std::unique_ptr<HeldSource> held;
     Instant held_since;
+    Instant advanced_at;  // when its time or its count of messages last changed
+    std::pair<int64_t, uint64_t> advance;
   };
   struct Peer {
     SourcesReport report;
@@ -63,6 +73,16 @@ class MqttSources final : public NodeService {
   void follow_claim(Slot& slot);
   Task<void> hold(Slot& slot);
   Task<void> record_sessions();
+
+  // mqtt_sources_progress.cc
+  Task<void> load_progress();
+  Task<void> store_progress();
+  void begin_progress(Slot& slot);
+  void note_progress(Slot& slot, std::optional<Instant> confirmed);
+  void follow_progress(Slot& slot);
+  bool shares_progress() const;
+  int64_t wall_ms() const;
+
   RingRef ring() const;
   bool can_hold() const;
   bool has_current_rules() const;
@@ -72,6 +92,10 @@ class MqttSources final : public NodeService {
   const BrokerClient client_;
   CatalogEntriesRef entries_;  // that the slots and filters were read from
   Filters filters_;
+  std::vector<uint32_t> scopes_;  // of the rules, sorted
+  SourceProgresses stored_progress_;
+  Instant store_progress_at_{};
+  Duration confirm_pause_ = kConfirmPauseMax;
   std::map<std::string, Slot> slots_;
   std::map<NodeId, Peer> peers_;  // those that have answered lately
   bool has_unheard_peer_ = false;

@@ -10,15 +10,18 @@ namespace ringlet::ingest {
 namespace {
 
 void sources_report_fields(Fields& f, SourcesReport& report) {
-  f.version(1);
+  const bool has_progress = f.version(report.has_progress ? 2 : 1, 1, 2) == 2;
+  if (f.is_reading()) report.has_progress = has_progress;
   f(report.catalog_version, report.can_hold);
-  f.list(report.sources, [&f](std::pair<std::string, SourceView>& source) {
+  f.list(report.sources, [&f, has_progress](std::pair<std::string, SourceView>& source) {
     SourceView& view = source.second;
     SourceStatus& s = view.status;
     f(source.first, view.claim.turn, view.claim.holder);
     f.flags({&view.reaches_holder, &s.is_subscribed});
     f(s.version, s.error, s.warning, s.failing_ms, s.stored, s.rejected, s.repeats, s.ignored);
+    if (has_progress) source_progress_fields(f, view.progress);
   });
+  if (has_progress) mqtt_writes_fields(f, report.writes);
 }
 
 }  // namespace

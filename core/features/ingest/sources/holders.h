@@ -3,7 +3,8 @@
 // Every data node asks the others for their report once a second. The highest claim wins, and needs no majority: a broker serves one
 // connection of a session at a time and resends what was not acknowledged, so two holders can repeat a message but not lose it.
 //
-// A request is an empty envelope. The response, version 1, has the fields that holders.cc lists. Both exist only in a ring that has a source.
+// A request is an empty envelope. The response has the fields that holders.cc lists: version 1, or 2 from format version 5 on. Both
+// exist only in a ring that has a source, or has alerts on rows from MQTT.
 #pragma once
 
 #include <compare>
@@ -13,6 +14,7 @@
 #include <string>
 
 #include "core/env/net.h"
+#include "core/features/ingest/sources/source_progress.h"
 
 namespace ringlet::ingest {
 
@@ -37,12 +39,15 @@ struct SourceView {
   SourceClaim claim;
   bool reaches_holder = false;
   SourceStatus status;
+  SourceProgress progress = {};  // in version 2
 };
 
 struct SourcesReport {
   uint64_t catalog_version = 0;
   bool can_hold = false;
   std::map<std::string, SourceView> sources;
+  bool has_progress = false;  // it is version 2
+  MqttWrites writes = {};
 };
 
 Bytes encode_sources_report(const SourcesReport& report);  // with its envelope

@@ -44,10 +44,9 @@ void UplinkAccount::wake_sender() const {
   if (on_work) on_work();
 }
 
-void UplinkAccount::note_write(Instant arrived) const {
+void UplinkAccount::note_write(Instant arrived, int64_t reading_ms) const {
   if (settings->site.empty()) return;
-  std::atomic<int64_t>& since = shared->undelivered_since[here.shard.id.raw].nanos;
-  if (arrived.nanos < since) since = arrived.nanos;
+  debt().note_write(arrived, reading_ms);
   shared->last_write.store(here.env.clock.wall().raw, std::memory_order_relaxed);
 }
 
@@ -78,6 +77,7 @@ void UplinkAccount::count(const UplinkRows& rows, const std::vector<RowFate>& fa
         break;
       case RowFate::rejected:
         rejected.push_back(&row);
+        debt().note_rejected(row.times.oldest, row.times.newest);
         break;
       case RowFate::ignored:
         break;
@@ -102,6 +102,7 @@ void UplinkAccount::count_loss(const RowSpan& rows, const std::string& why) {
 void UplinkAccount::forget_losses() {
   progress.losses = {};
   progress.refused_rows = progress.expired_rows = progress.unsent_deletions = 0;
+  wake_sender();
 }
 
 void UplinkAccount::note_serial(const Acceptance& acceptance) {

@@ -11,6 +11,7 @@
 
 #include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
+#include "core/features/uplink/backlog/debt.h"
 #include "core/features/uplink/backlog/segment_file.h"
 #include "core/features/uplink/receipts.h"
 #include "core/features/uplink/report.h"
@@ -41,7 +42,7 @@ struct UplinkShared {
         receipts(env, uplink_folder(store) + "/receipts"),
         needed_from(env.shards.size()),
         phase(env.rng.stream("uplink rounds " + store)->below(INT64_MAX)),
-        undelivered_since(env.shards.size()),
+        debts(env.shards.size()),
         last_write(env.clock.wall().raw) {}
   const std::string store;  // UplinkMark::store
   UplinkReceipts receipts;
@@ -54,13 +55,14 @@ struct UplinkShared {
   const uint64_t phase;  // random; all shards end their intervals together, so that a modem wakes once
 
   // For sender/progress_reporter.h.
-  struct Arrival {
-    std::atomic<int64_t> nanos{INT64_MIN};  // an Instant, which is unknown at first
-  };
-  std::vector<Arrival> undelivered_since;  // by shard
-  std::atomic<int64_t> last_write;         // by the wall clock
+  std::vector<ShardDebt> debts;     // by shard
+  std::atomic<int64_t> last_write;  // by the wall clock
   std::atomic<bool> is_pacer_taken{false};
   ProgressPacer pacer;
+  std::atomic<int64_t> details_after{INT64_MIN};                      // an Instant
+  std::atomic<uint32_t> hub_waits_seconds{0}, hub_checks_seconds{0};  // from its last ProgressRequest
+  UpstreamHistory upstream;
+  std::pair<uint64_t, int64_t> last_upstream;  // its digest and its live time; on shard 0
 };
 
 using UplinkSettingsRef = std::shared_ptr<const UplinkSettings>;
@@ -77,7 +79,8 @@ class UplinkAccount {
   void wake_sender() const;
   void warn(const std::string& text) const { here.env.log.warning("uplink", settings->name + text); }
 
-  void note_write(Instant arrived) const;
+  ShardDebt& debt() const { return shared->debts[here.shard.id.raw]; }
+  void note_write(Instant arrived, int64_t reading_ms) const;
   void count(const UplinkRows& rows, const std::vector<RowFate>& fates);
   void count_loss(const RowSpan& rows, const std::string& why);
   void forget_losses();

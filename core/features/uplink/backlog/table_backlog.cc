@@ -9,6 +9,7 @@
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
 #include "core/features/uplink/targets/target_columns.h"
+#include "core/series/description.h"
 #include "core/storage/compaction/tombstone_gc.h"
 #include "core/storage/table_removals.h"
 
@@ -103,6 +104,8 @@ void TableBacklog::written(const TableRef& table, const Memtable* memtable, Byte
   MutationChanges changes(mutation);
   RowSpan rows;
   bool has_static_row = false, has_row = false;
+  const Column* const time = account_.settings->site.empty() ? nullptr : series::time_column(*table);
+  int64_t reading_ms = INT64_MAX;
   if (!filter_ || filter_->takes_partition(changes.partition_key()))
     while (const std::optional<RowChange> change = changes.next()) {
       if (filter_ && !filter_->takes_columns_of(*change)) continue;
@@ -110,6 +113,7 @@ void TableBacklog::written(const TableRef& table, const Memtable* memtable, Byte
       rows.add({1, times.oldest, times.newest});
       has_static_row |= change->kind == RowChange::Kind::static_row;
       has_row |= change->kind == RowChange::Kind::row;
+      if (time != nullptr) reading_ms = std::min(reading_ms, reading_time_of(*change, *table, *time));
     }
   rows.rows -= has_static_row && has_row ? 1 : 0;  // shown_rows.h
   const Instant now = account_.now();
@@ -120,7 +124,7 @@ void TableBacklog::written(const TableRef& table, const Memtable* memtable, Byte
   const bool collects = account_.settings->every_seconds > 0;
   queue.written(
       {table, memtable, mutation, end, changes.token(), rows, now, collects ? memtable->newest() : Sequence{0}});
-  if (rows.rows > 0) account_.note_write(now);
+  if (rows.rows > 0) account_.note_write(now, reading_ms);
   if (rows.rows > 0 && !collects) account_.wake_sender();
 }
 
@@ -419,6 +423,13 @@ RowSpan TableBacklog::waiting() const {
   RowSpan rows = queue.waiting();
   rows.add(backfill.waiting());
   return rows;
+}
+
+Timestamp TableBacklog::oldest_waiting() const {
+  RowSpan rows = backfill.waiting();
+  if (!queue.buffer().empty()) rows.add(queue.buffer().begin()->second.owed());
+  for (const auto& [number, segment] : queue.segments()) rows.add(segment.owed());
+  return rows.first;
 }
 
 Timestamp TableBacklog::needed_from() const {

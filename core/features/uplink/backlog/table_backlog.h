@@ -74,7 +74,8 @@ class TableBacklog {
   bool is_reading() const { return open && queue.segments().contains(open->number); }
   bool is_finished() const;  // its table was dropped, and nothing of it is needed
   RowSpan waiting() const;
-  Timestamp needed_from() const;  // by retention
+  Timestamp oldest_waiting() const;  // cheap, because the buffer's first write stands for all of them
+  Timestamp needed_from() const;     // by retention
   void add_to(UplinkReport& report) const;
   ReplicaStatus replica_status(bool has_sent_own_backfill) const;
 

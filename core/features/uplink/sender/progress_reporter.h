@@ -1,8 +1,5 @@
-// ProgressReporter: tells a hub the time through which this node has delivered its writes. Each shard publishes its own time, and a shard
-// that has a connection sends the lowest one.
-//
-// Always holds
-//   - a write lowers its shard's time as it arrives, so a time that is out of date is too early and never too late
+// ProgressReporter: tells a hub the time through which this node has delivered its writes. Each shard publishes what it owes
+// (backlog/debt.h), and a shard that has a connection sends the lowest time, held back by the node's own origins (upstream.h).
 #pragma once
 
 #include <optional>
@@ -11,14 +8,16 @@
 
 namespace ringlet {
 
+// From any shard. None: a shard or an origin has not told its time since the start.
+std::optional<SiteProgress> measure_progress(const UplinkAccount& account);
+
 class ProgressReporter {
  public:
   ProgressReporter(UplinkAccount& account, UplinkConnection& connection) : account_(account), connection_(connection) {}
 
-  Task<Instant> report(Instant undelivered_since);  // of this shard. Returns when to call again
+  Task<Instant> report(ShardDebt::Survey survey);  // of this shard. Returns when to call again
 
  private:
-  std::optional<SiteProgress> measure() const;
   Task<Instant> send_if_due(ProgressPacer& pacer);
 
   UplinkAccount& account_;

@@ -111,9 +111,14 @@ Task<Instant> UplinkSender::serve(TableSender& table) {
 Task<Instant> UplinkSender::report_progress() {
   if (connection_.is_stopped() || account_.settings->site.empty()) co_return kNever;
   if (tables_version_ != backlog_->tables_version()) co_return account_.now();  // a new table may have writes
-  Instant oldest = kNever;
-  for (const auto& table : tables_) oldest = std::min(oldest, table->undelivered_since());
-  co_return co_await progress_.report(oldest);
+  ShardDebt::Survey survey;
+  for (const auto& table : tables_) {
+    survey.undelivered_since = std::min(survey.undelivered_since, table->undelivered_since());
+    if (table->table()->is_idle()) continue;
+    survey.oldest_write = std::min(survey.oldest_write, table->table()->oldest_waiting());
+    survey.is_stalled |= table->is_blocked();
+  }
+  co_return co_await progress_.report(survey);
 }
 
 void UplinkSender::add_to(UplinkReport& report) const {

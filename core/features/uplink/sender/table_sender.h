@@ -29,6 +29,7 @@ class TableSender {
   void retry_now();
 
   ReplicaStatus replica_status() const;
+  bool is_blocked() const { return static_cast<bool>(blocked_); }
   Instant undelivered_since() const;  // the arrival of the oldest write that the target can expect. Only between turns
   void add_to(UplinkReport& report) const;
   void describe_failing_rows(std::string& text) const;

@@ -1,0 +1,214 @@
+// Each run builds everything again from the producers' memory. Only a hub reads a table, to learn what its other nodes have heard.
+#include "core/features/origins/origin_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/catalog/catalog.h"
+#include "core/features/fleet/intake/delivery_records.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_sources.h"
+#include "core/features/rollup/rollup_definition.h"
+#include "core/features/rollup/rollup_progress.h"
+#include "core/features/uplink/uplinks.h"
+#include "core/node/node.h"
+#include "core/series/description.h"
+#include "core/storage/shard/shard.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kOriginsSettleWithin = seconds(5);  // after a start, in which a healthy source has caught up
+constexpr Duration kConfirmPauseOfSite = seconds(5);   // well below the patience of a hub's rules
+constexpr int kRollupDepthMax = 8;
+
+TableOrigins::Part part_for(const OriginListRef& list, const Table& table) {
+  return {list, table_scope(table.keyspace, table.name), table_scope(table.keyspace, "")};
+}
+
+void add_if_fed(const OriginListRef& list, const Table& table, Origins& origins) {
+  if (list->all().empty()) return;
+  const TableOrigins::Part part = part_for(list, table);
+  if (std::ranges::any_of(list->all(), [&part](const Origin& one) { return one.feeds(part.table, part.keyspace); }))
+    origins.tables[table.id].parts.push_back(part);
+}
+
+void add_origin_watch(Node& node, const FeatureContext& /*context*/) {
+  node.add_service(std::make_unique<OriginWatch>(node));
+}
+
+}  // namespace
+
+OriginWatch::OriginWatch(Node& node)
+    : node_(node), task_(node.env().clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
+
+// The uplinks start later, so their first progress is held back already.
+Task<Status> OriginWatch::start() {
+  started_at_ = node_.env().clock.now();
+  node_.service<RollupProgress>().on_change = [this] { run_soon(); };
+  node_.service<DeliveryRecords>().on_change = [this] { run_soon(); };
+  node_.service<ingest::MqttSources>().on_change = [this] { run_soon(); };
+  co_await publish();
+  task_.start(PeriodicTask::FirstRun::now);
+  co_return Status{};
+}
+
+Task<void> OriginWatch::stop() {
+  task_.stop();
+  co_return;
+}
+
+Task<Status> OriginWatch::join() {
+  co_await task_.join();
+  co_return Status{};
+}
+
+Task<void> OriginWatch::on_catalog_change(const CatalogState& /*before*/, const CatalogState& /*after*/) {
+  run_soon();
+  co_return;
+}
+
+// The pause grows with the fleet, so that the work stays a small part of one core.
+void OriginWatch::run_soon() { task_.run_by(published_at_ + millis(20 + static_cast<int64_t>(sites_))); }
+
+void OriginWatch::set_waits(std::vector<ProgressWait> waits) {
+  waits_ = std::move(waits);
+  set_paces();
+}
+
+Task<void> OriginWatch::run() {
+  const Clock& clock = node_.env().clock;
+  const auto sites = static_cast<int64_t>(sites_);
+  if (sites > 0 && clock.now() >= read_sites_at_) {
+    read_sites_at_ = clock.now() + millis(3000 + (20 * sites));
+    co_await node_.service<DeliveryRecords>().refresh();
+  }
+  co_await publish();
+  if (sites_ > 0) task_.run_by(std::max(read_sites_at_, clock.now() + millis(100)));
+  if (!origins_->tables.empty()) task_.run_by(clock.now() + seconds(60));
+}
+
+Task<OriginsRef> OriginWatch::refresh() {
+  co_await node_.service<ingest::MqttSources>().hear_peers();
+  if (sites_ > 0) co_await node_.service<DeliveryRecords>().refresh();
+  co_await publish();
+  co_return origins_;
+}
+
+Task<void> OriginWatch::publish() {
+  const SchemaRef schema = node_.catalog().schema();
+  const bool had_origins = !origins_->tables.empty();
+  published_at_ = node_.env().clock.now();
+  origins_ = std::make_shared<const Origins>(collect(*schema));
+  pass_on(*schema);
+  set_paces();
+  if (!had_origins && origins_->tables.empty()) co_return;
+  // Two calls may overlap, but each shard takes their visits in order.
+  const OriginsRef published = origins_->tables.empty() ? nullptr : origins_;
+  auto hand_over = [this, &published](Shard& shard) -> Task<void> {
+    origins_in(node_.processor(shard.id)) = published;
+    co_return;
+  };
+  co_await node_.shards().visit_all(hand_over);
+}
+
+Origins OriginWatch::collect(const Schema& schema) {
+  const auto sources = std::make_shared<const OriginList>(node_.service<ingest::MqttSources>().origins());
+  const auto sites = std::make_shared<const OriginList>(node_.service<DeliveryRecords>().origins());
+  sites_ = schema.access ? schema.access->sites.size() : 0;
+  Origins origins;
+  for (const auto& [name, keyspace] : schema.keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables) {
+      if (rollup_seconds(*table) != 0) continue;
+      add_if_fed(sources, *table, origins);
+      if (table->partition_key.size() < 2 || table->partition_key.front().name != series::kSiteColumn) continue;
+      add_if_fed(sites, *table, origins);
+      if (origins.tables.contains(table->id) && table->find(series::kSamplesColumn) != nullptr)
+        origins.tables[table->id].window_ms =
+            int64_t{1000} * node_.service<DeliveryRecords>().window_seconds(table->keyspace + '.' + table->name);
+    }
+  add_rollups(schema, origins);
+  return origins;
+}
+
+// A roll-up is an origin of its table, and so are its source's origins: as its last pass saw them, and as they are now.
+void OriginWatch::add_rollups(const Schema& schema, Origins& origins) {
+  auto& progress = node_.service<RollupProgress>().rollups;
+  std::erase_if(progress, [&schema](const auto& one) {
+    const TableRef target = schema.table(one.first);
+    return !target || rollup_seconds(*target) == 0;
+  });
+  for (const auto& [id, rollup] : progress) {
+    const TableRef target = schema.table(id);
+    const Origin own{.kind = Origin::Kind::rollup,
+                     .name = target->keyspace + '.' + target->name,
+                     .state = rollup.state(published_at_),
+                     .through_ms = rollup.finished.through_ms,
+                     .live_ms = rollup.finished.through_ms};
+    TableOrigins table{rollup.finished.source.parts, int64_t{1000} * rollup_seconds(*target)};
+    table.parts.push_back(part_for(std::make_shared<const OriginList>(std::vector{own}), *target));
+    TableRef source = target;
+    for (int depth = 0; source && rollup_seconds(*source) != 0 && depth < kRollupDepthMax; ++depth)
+      source = schema.table(source->keyspace, rollup_source(*source));
+    if (const TableOrigins* present = source && rollup_seconds(*source) == 0 ? origins.of(source->id) : nullptr)
+      table.parts.insert(table.parts.end(), present->parts.begin(), present->parts.end());
+    origins.tables[id] = std::move(table);
+  }
+}
+
+// The hub's alerts wait for every source, but for a site or a roll-up only while it is behind or has just had rows. Otherwise one idle
+// site would delay them until its next report.
+void OriginWatch::pass_on(const Schema& schema) {
+  const auto& records = node_.service<DeliveryRecords>();
+  const bool is_settling = published_at_ < started_at_ + kOriginsSettleWithin;
+  node_.service<Uplinks>().pass_on([&](const UplinkSettings& settings, const ProgressRequest& hub) {
+    Upstream upstream{.is_known = sites_ == 0 || records.has_refreshed()};
+    if (origins_->tables.empty()) return upstream;
+    const int64_t wait_ms = int64_t{1000} * hub.wait_seconds;
+    for (const UplinkTable& forwarded : forwarded_tables(settings, schema)) {
+      const TableRef table = schema.table(forwarded.keyspace, forwarded.table);
+      const TableOrigins* const origins = table ? origins_->of(table->id) : nullptr;
+      if (origins == nullptr) continue;
+      const uint32_t scope = table_scope(forwarded.route.keyspace, forwarded.route.table);
+      origins->visit(false, {}, [&](const Origin& origin) {
+        const bool is_local = origin.sites.empty();
+        const bool is_awaited = is_local ? origin.kind == Origin::Kind::source
+                                         : wait_ms > 0 && origin.state != Origin::State::unknown &&
+                                               origin.live_ms <= records.last_write_ms(origin.sites.front()) + wait_ms;
+        // A roll-up's copy of its source's origins is up to a minute old, which must not delay the alerts on other tables.
+        const bool is_copy = rollup_seconds(*table) != 0 && origin.kind != Origin::Kind::rollup;
+        upstream.add(origin, scope, !is_copy && (is_awaited || origin.is_behind()));
+        if (is_settling && is_local && origin.is_behind()) upstream.is_known = false;
+      });
+    }
+    return upstream;
+  });
+  if (is_settling && !origins_->tables.empty()) task_.run_by(started_at_ + kOriginsSettleWithin);
+}
+
+// The rules of this node's hub wait for this node's origins too.
+void OriginWatch::set_paces() {
+  std::vector<ProgressWait> waits = waits_;
+  Duration confirm_pause = ingest::kConfirmPauseMax;
+  for (const ProgressRequest& hub : node_.service<Uplinks>().hub_requests()) {
+    confirm_pause = std::min(confirm_pause, kConfirmPauseOfSite);
+    if (hub.wait_seconds > 0)
+      waits.push_back({{}, int64_t{1000} * hub.wait_seconds, int64_t{1000} * hub.check_seconds});
+  }
+  for (const ProgressWait& wait : waits_)
+    confirm_pause = std::min(confirm_pause, millis(std::min(wait.every_ms, wait.for_ms / 4)));
+  node_.service<ingest::MqttSources>().set_confirm_pause(confirm_pause);
+  node_.service<DeliveryRecords>().waits = std::move(waits);
+}
+
+bool OriginWatch::is_from_mqtt(const Table& table, int64_t written_ms) const {
+  return node_.service<ingest::MqttSources>().has_written(table, written_ms);
+}
+
+TimeSpans OriginWatch::broker_backlogs(const Table& table) const {
+  return node_.service<ingest::MqttSources>().backlogs(table);
+}
+
+FeatureSpec origins_spec() { return {.add_services = add_origin_watch}; }
+
+}  // namespace ringlet

@@ -1,0 +1,62 @@
+// OriginWatch: collects the origins of this node's tables, and publishes them to the shards and to the uplinks. On shard 0's executor.
+//
+// Always holds
+//   - every row that a published time covers was stored before that time was published. So take the origins first, and then read
+//   - a node without sources, sites and roll-ups publishes nothing and has no timer
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "core/env/periodic_task.h"
+#include "core/features/fleet/intake/site_delivery.h"
+#include "core/features/spec/feature_spec.h"
+#include "core/peer/node_service.h"
+#include "core/query/origins.h"
+
+namespace ringlet {
+
+class OriginWatch final : public NodeService {
+ public:
+  explicit OriginWatch(Node& node);
+
+  const OriginsRef& current() const {
+    return origins_;
+  }  // never null; at most a few seconds old, or half a minute in a large ring
+  Task<OriginsRef> refresh();  // asks the ring's other nodes first
+
+  // Whether MQTT, from a source or the listener, stored rows in the table with that write timestamp. It is exact to a second for the last
+  // 32 bursts since a node's start. In a ring, call refresh() after reading the rows.
+  bool is_from_mqtt(const Table& table, int64_t written_ms) const;
+  // The recent outages of the sources that feed the table, each until its queue was stored. A row from MQTT that was written within one
+  // has waited at the broker, at most since that span's beginning.
+  TimeSpans broker_backlogs(const Table& table) const;
+
+  // The rules that wait for origins. Sites and brokers are asked for their progress at that pace.
+  void set_waits(std::vector<ProgressWait> waits);
+
+  Task<Status> start() override;
+  Task<void> stop() override;
+  Task<Status> join() override;
+  Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override;
+
+ private:
+  Task<void> run();
+  void run_soon();
+  Task<void> publish();
+  Origins collect(const Schema& schema);
+  void add_rollups(const Schema& schema, Origins& origins);
+  void pass_on(const Schema& schema);
+  void set_paces();
+
+  Node& node_;
+  OriginsRef origins_ = std::make_shared<const Origins>();
+  std::vector<ProgressWait> waits_;
+  size_t sites_ = 0;
+  Instant started_at_{}, published_at_{}, read_sites_at_{};
+  PeriodicTask task_;
+};
+
+FeatureSpec origins_spec();
+
+}  // namespace ringlet
