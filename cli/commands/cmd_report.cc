@@ -27,6 +27,7 @@ struct ReportWork {
   http::PeriodText period{.every = "1d", .zone = "UTC"};
   std::string table, column, aggregate = "avg", consistency;
   std::vector<std::string> tags;
+  bool requires_complete = false;
 };
 
 // A series needs one of the values of each tag, so the node gets every combination.
@@ -63,6 +64,7 @@ Result<std::string> report_body(const ReportWork& work) {
                {"every", work.period.every}, {"time_zone", work.period.zone},
                {"aggregate", work.aggregate}};
   if (!work.consistency.empty()) body["consistency"] = work.consistency;
+  if (work.requires_complete) body["require_complete"] = true;
   TRY(body["series"], selected_series(work.tags));
   return body.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
@@ -127,6 +129,8 @@ void add_report(CommandLine& line) {
           "how many replicas must respond (default: quorum, or one with a warning while one of two nodes is down)")
       ->type_name("LEVEL")
       ->one_of({"one", "local_quorum", "quorum", "all"});
+  command->add_flag("--require-complete", work->requires_complete,
+                    "fail unless every site, broker and roll-up has delivered the whole period");
   add_admin_options(*command, work->admin, /*has_json=*/false);
   command->add_examples({{"ringlet report plant.meters --month last --aggregate increase --time-zone Europe/Berlin",
                           "print what each meter counted on each day of last month"}});

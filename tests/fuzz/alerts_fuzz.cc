@@ -22,8 +22,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   BytesView payload = bytes;
   if (const auto mark = take_block_mark(payload)) site.add("k.t", *mark, 5, 0);
   const ProgressWait wait{"k", 1000, 1000};
-  if (const auto progress = decode_site_progress(bytes))
+  if (const auto progress = decode_site_progress(bytes)) {
     site.add(*progress, progress_request(*progress, {&wait, 1}), 5);
+    site.standing.add(*progress, site.standing.follow_up_seconds(*progress, 5), 5);
+  }
+  site.standing.add(ReportedDelivery{.node = static_cast<uint32_t>(size), .lost_rows = size % 2}, 4);
+  std::vector<Origin> origins;
+  site.standing.list_origins("north", {.has_left_rows = true}, 6, origins);
+  const TableOrigins table{{{std::make_shared<const OriginList>(std::move(origins))}}, 1000};
+  MUST(is_valid_utf8(table.warning({}, {})) && is_valid_utf8(table.missing_proof({0, 5}, {})));
   if (const auto request = decode_progress_request(bytes)) ProgressPacer().sent({}, *request, {});
   MUST(site.slowest_node(5).has_value() != site.nodes.empty() && decode_site_delivery(encode_site_delivery(site)));
 

@@ -75,6 +75,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto source = ingest::decode_source(bytes)) MUST(ingest::decode_source(encode_source(*source)) == *source);
   Bytes envelope = begin_envelope(PeerTag::mqtt_sources).append(bytes);
   seal_envelope(envelope);
+  if (const auto all = ingest::decode_source_progresses(bytes))
+    MUST(ingest::decode_source_progresses(ingest::encode_source_progresses(*all)).has_value());
   if (const auto report = ingest::decode_sources_report(envelope))
     MUST(ingest::decode_sources_report(encode_sources_report(*report)).has_value());
   return 0;

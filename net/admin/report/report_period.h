@@ -28,6 +28,7 @@ class ReportPeriod {
  public:
   static Result<ReportPeriod> parse(const PeriodText& text, series::Time now);  // Errc::invalid
 
+  series::Window times_left() const { return {next_, end_ - 1}; }
   bool has_ended() const { return next_ >= end_; }
   ReportBlock take_block(size_t windows_max);  // REQUIRES: !has_ended()
   const series::WindowRule& rule() const { return windows_.rule(); }

@@ -14,6 +14,7 @@
 #include "core/base/utf8.h"
 #include "core/data/original_names.h"
 #include "core/env/event.h"
+#include "core/features/origins/origin_watch.h"
 #include "core/query/processor.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/current_copies.h"
@@ -24,6 +25,7 @@
 #include "net/admin/influxql/value_text.h"
 #include "net/admin/json_body.h"
 #include "net/admin/report/report_endings.h"
+#include "net/admin/report/report_origins.h"
 #include "net/admin/report/report_plan.h"
 #include "net/http/limits.h"
 #include "net/http/responder.h"
@@ -115,13 +117,29 @@ class ReportRun {
                                      original_name_hint(*schema, text("keyspace"), text("table")));
   }
 
+  bool requires_complete() const { return flag_of(body_, "require_complete").value_or(false); }
+
+  Status check_origins(const TableOrigins* origins, const ReportPlan& plan, TimeSpan period) {
+    if (origins == nullptr) return {};
+    if (!requires_complete()) {
+      warning_ += origins->warning(period, sites_without_series(plan, report_selection(body_)));
+      return {};
+    }
+    const std::string missing = origins->missing_proof(period, sites_of_report(plan, report_selection(body_)));
+    return missing.empty() ? Status{} : fail(Errc::busy, "the period is not known to be complete: " + missing);
+  }
+
   Task<Status> write_all() {
     const PeriodText wanted{text("month"), text("from"), text("to"), text("every"), text("time_zone")};
     CO_TRY(ReportPeriod period, ReportPeriod::parse(wanted, context_.clock.wall().raw / 1000));
     CO_TRY_STATUS(find_table());
     CO_TRY(ReportPlan plan, ReportPlan::make(table_, text("column"), text("aggregate"), report_selection(body_)));
+    auto* const watch = node_.find_service<OriginWatch>();
+    OriginsRef origins = watch != nullptr ? watch->current() : nullptr;
+    if (watch != nullptr && requires_complete()) origins = co_await watch->refresh();
     const TakeRow list = [&plan](ReportPlan::Row row, const ResultMetadata&) { return plan.add_listed(row); };
     CO_TRY_STATUS(co_await read(plan.listing(), list));
+    CO_TRY_STATUS(check_origins(origins ? origins->of(table_->id) : nullptr, plan, period.times_left()));
     if (plan.all_series().empty())
       co_return fail(Errc::not_found, member_of(body_, "series").empty()
                                           ? "the table has no readings to report"
@@ -165,7 +183,7 @@ class ReportRun {
   // Two data nodes have no quorum without each other. A level that the caller has named is never lowered.
   bool may_use_one_copy(const Error& error) const {
     const Replicas* const replicas = node_.coordinator(ShardId{0}).replicas();
-    return !is_of_one_copy_ && text("consistency").empty() && replicas != nullptr &&
+    return !is_of_one_copy_ && !requires_complete() && text("consistency").empty() && replicas != nullptr &&
            (error.code == Errc::unavailable || error.code == Errc::timeout) &&
            partner_of(*replicas->ring(), node_.info().host_id) != nullptr;
   }
@@ -266,6 +284,9 @@ void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, 
                  "Only the series that have all `tags` of any one element. Default: all series.")
           .field("consistency", field::string.one_of("one|local_quorum|quorum|all"),
                  "Default: `quorum`, or `one` with a warning while one of two data nodes is down.")
+          .field("require_complete", field::boolean,
+                 "Fail with 409 unless every site, broker and roll-up has delivered the whole period, and has lost "
+                 "none of it.")
           .strict()
           .example(R"({"keyspace": "plant", "table": "readings", "month": "2026-01", "time_zone": "Europe/Berlin"})")
           .succeeds_with({{200, "text/csv"}})

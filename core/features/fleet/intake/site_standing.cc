@@ -8,7 +8,7 @@ namespace ringlet {
 namespace {
 
 constexpr size_t kStandingNodesMax = 17;
-constexpr int64_t kReportTransitMillis = 1000, kSteadyGapMillisMax = 120'000;
+constexpr int64_t kClockSetBackMillis = 300'000, kReportTransitMillis = 1000, kSteadyGapMillisMax = 120'000;
 
 int64_t standing_time(int64_t ms) { return std::clamp<int64_t>(ms, 0, kOriginMillisMax); }
 
@@ -176,11 +176,14 @@ void SiteStanding::list_origins(const std::string& site, const SiteRemarks& rema
       origin.sites.resize(std::min(origin.sites.size(), kOriginDepthMax));
     }
   }
-  if (own.through_ms == INT64_MAX) own.through_ms = own.live_ms = kUnknownThrough;
-  if (nodes.empty() ? remarks.silent_since_ms.has_value() : is_overdue) {
+  // After the hub's clock was set back, the times say nothing until the site is heard again.
+  if (own.through_ms == INT64_MAX || last_heard_ms > now_ms + kClockSetBackMillis)
+    own.through_ms = own.live_ms = kUnknownThrough;
+  if (nodes.empty() || last_heard_ms > now_ms + kClockSetBackMillis ? remarks.silent_since_ms.has_value()
+                                                                    : is_overdue) {
     own.state = overdue;
     if (own.live_ms == kUnknownThrough && own.through_ms == kUnknownThrough)
-      own.through_ms = own.live_ms = remarks.silent_since_ms.value_or(last_heard_ms);
+      own.through_ms = own.live_ms = std::min(remarks.silent_since_ms.value_or(last_heard_ms), now_ms);
   } else if (own.state == current && own.through_ms == kUnknownThrough && own.live_ms == kUnknownThrough) {
     own.state = unknown;
   }

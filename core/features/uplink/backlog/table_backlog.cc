@@ -425,9 +425,10 @@ RowSpan TableBacklog::waiting() const {
   return rows;
 }
 
-Timestamp TableBacklog::oldest_waiting() const {
+Timestamp TableBacklog::oldest_waiting(Instant arrived_before) const {
   RowSpan rows = backfill.waiting();
-  if (!queue.buffer().empty()) rows.add(queue.buffer().begin()->second.owed());
+  if (!queue.buffer().empty() && queue.buffer().begin()->second.arrived < arrived_before)
+    rows.add(queue.buffer().begin()->second.owed());
   for (const auto& [number, segment] : queue.segments()) rows.add(segment.owed());
   return rows.first;
 }

@@ -74,8 +74,9 @@ class TableBacklog {
   bool is_reading() const { return open && queue.segments().contains(open->number); }
   bool is_finished() const;  // its table was dropped, and nothing of it is needed
   RowSpan waiting() const;
-  Timestamp oldest_waiting() const;  // cheap, because the buffer's first write stands for all of them
-  Timestamp needed_from() const;     // by retention
+  // Cheap, because the buffer's first write stands for all of it. That one counts only if it arrived before that moment.
+  Timestamp oldest_waiting(Instant arrived_before) const;
+  Timestamp needed_from() const;  // by retention
   void add_to(UplinkReport& report) const;
   ReplicaStatus replica_status(bool has_sent_own_backfill) const;
 

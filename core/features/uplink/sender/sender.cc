@@ -115,7 +115,9 @@ Task<Instant> UplinkSender::report_progress() {
   for (const auto& table : tables_) {
     survey.undelivered_since = std::min(survey.undelivered_since, table->undelivered_since());
     if (table->table()->is_idle()) continue;
-    survey.oldest_write = std::min(survey.oldest_write, table->table()->oldest_waiting());
+    // A fresh write may have an old timestamp, and is no sign of a delay.
+    const Instant stale = table->is_blocked() ? kNever : account_.now() - account_.interval() - seconds(30);
+    survey.oldest_write = std::min(survey.oldest_write, table->table()->oldest_waiting(stale));
     survey.is_stalled |= table->is_blocked();
   }
   co_return co_await progress_.report(survey);
