@@ -30,10 +30,11 @@ struct OriginDoubt {
 
 std::string delay_sentence(const Origin& origin) {
   using enum Origin::State;
-  if (origin.state == unknown) return origin.title() + " has sent no progress so its deliveries are unknown";
   const bool is_rollup = origin.kind == Origin::Kind::rollup;
+  if (origin.state == unknown && !is_rollup)
+    return origin.title() + " has sent no progress so its deliveries are unknown";
   std::string text = origin.title();
-  if (origin.state != current) text += origin.state == overdue ? " is overdue and" : " is lagging and";
+  if (origin.is_behind()) text += origin.state == overdue ? " is overdue and" : " is lagging and";
   if (origin.through_ms <= kUnknownThrough)
     return text + (is_rollup ? " has not computed all of its windows" : " has not confirmed any delivery");
   return text + (is_rollup ? " has computed its windows" : " has delivered its rows") + " only through " +

@@ -119,7 +119,10 @@ Origins OriginWatch::collect(const Schema& schema) {
   Origins origins;
   for (const auto& [name, keyspace] : schema.keyspaces)
     for (const auto& [table_name, table] : keyspace->tables) {
-      if (rollup_seconds(*table) != 0) continue;
+      if (rollup_seconds(*table) != 0) {
+        node_.service<RollupProgress>().rollups.try_emplace(table->id, RollupProgress::OfRollup{{published_at_}});
+        continue;
+      }
       add_if_fed(sources, *table, origins);
       if (table->partition_key.size() < 2 || table->partition_key.front().name != series::kSiteColumn) continue;
       add_if_fed(sites, *table, origins);
@@ -145,6 +148,7 @@ void OriginWatch::add_rollups(const Schema& schema, Origins& origins) {
                      .state = rollup.state(published_at_),
                      .through_ms = rollup.finished.through_ms,
                      .live_ms = rollup.finished.through_ms};
+    if (own.state == Origin::State::unknown) task_.run_by(rollup.finished.began + RollupProgress::kFirstPassWithin);
     TableOrigins table{rollup.finished.source.parts, int64_t{1000} * rollup_seconds(*target)};
     table.parts.push_back(part_for(std::make_shared<const OriginList>(std::vector{own}), *target));
     TableRef source = target;
@@ -177,8 +181,10 @@ void OriginWatch::pass_on(const Schema& schema) {
                                                origin.live_ms <= records.last_write_ms(origin.sites.front()) + wait_ms;
         // A roll-up's copy of its source's origins is up to a minute old, which must not delay the alerts on other tables.
         const bool is_copy = rollup_seconds(*table) != 0 && origin.kind != Origin::Kind::rollup;
-        upstream.add(origin, scope, !is_copy && (is_awaited || origin.is_behind()));
-        if (is_settling && is_local && origin.is_behind()) upstream.is_known = false;
+        // Nor does a first scan, which has no time at which to hold them.
+        const bool is_filling = origin.kind == Origin::Kind::rollup && origin.live_ms == kUnknownThrough;
+        upstream.add(origin, scope, !is_copy && !is_filling && (is_awaited || origin.is_behind()));
+        if (is_settling && is_local && origin.state != Origin::State::current) upstream.is_known = false;
       });
     }
     return upstream;

@@ -7,6 +7,7 @@ namespace ringlet {
 
 Origin::State RollupProgress::OfRollup::state(Instant now) const {
   constexpr Duration kLaggingAfter = seconds(180);
+  if (!has_passed && now < finished.began + kFirstPassWithin) return Origin::State::unknown;
   const bool is_late = now > finished.began + kLaggingAfter;
   if (is_late && is_failing) return Origin::State::overdue;
   return is_late || is_failing || finished.through_ms == kUnknownThrough ? Origin::State::lagging
@@ -16,6 +17,7 @@ Origin::State RollupProgress::OfRollup::state(Instant now) const {
 void RollupProgress::note(const TableId& target, Pass pass, bool has_failed, bool is_finished) {
   OfRollup& rollup = rollups.try_emplace(target, OfRollup{{pass.began}}).first->second;
   rollup.is_failing = has_failed;
+  rollup.has_passed = true;
   if (!has_failed && is_finished) rollup.finished = std::move(pass);
   if (on_change) on_change();
 }

@@ -15,6 +15,8 @@ namespace ringlet {
 
 class RollupProgress final : public Service {
  public:
+  static constexpr Duration kFirstPassWithin = seconds(5);
+
   struct Pass {
     Instant began;
     int64_t through_ms = kUnknownThrough;  // the windows that had ended by then are written
@@ -24,13 +26,13 @@ class RollupProgress final : public Service {
     Origin::State state(Instant now) const;
 
     Pass finished;  // before the first one, only `began` is set
-    bool is_failing = false;
+    bool is_failing = false, has_passed = false;
   };
 
   // `is_finished`: it has left no part of a scan for the next pass.
   void note(const TableId& target, Pass pass, bool has_failed, bool is_finished);
 
-  std::map<TableId, OfRollup> rollups;  // by target. The reader removes those that no longer exist
+  std::map<TableId, OfRollup> rollups;  // by target. The reader adds and removes them as the schema does
   std::function<void()> on_change;
 };
 

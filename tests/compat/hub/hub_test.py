@@ -1,5 +1,6 @@
 """Sites join a hub, and stay with it through a new CA, a rebuild and an upgrade from the last release's published binary."""
 
+import base64
 import json
 import os
 import shutil
@@ -192,6 +193,59 @@ def stranded_on_purpose() -> None:
             until(lambda: hub.ask("ring").out.count(" up "), 2)
             until(lambda: "cut off: north" in hub.ask("decommission").err, True)
             until(lambda: hub.ask("decommission", "--strand-sites").code, 0)
+
+
+def bills(hub_binary: str | None, site_binary: str | None) -> None:
+    with Folder() as folder, Hub(folder, hub_binary) as hub, Box(folder / "a", binary=site_binary) as box:
+        def read_meter(day: int) -> None:
+            line = f"meter kwh={10 * day} {1_767_139_200 + 86400 * day}"  # day 0 is 31 December 2025
+            urllib.request.urlopen(f"http://127.0.0.1:{box.http_port}/write?db=k&precision=s", line.encode()).close()
+
+        def bill(month: str, *flags: str) -> Outcome:
+            return hub.ask("report", "k.meter", "--month", month, "--every", "1mo", "--aggregate", "increase", *flags)
+
+        def select() -> Outcome:
+            return hub.cql("SELECT kwh FROM k.meter", *hub.login)
+
+        read_meter(0)
+        done(box.ask("hub", "join", hub.invite("north"), "--report-every", "1s"))
+        read_meter(20)
+        until(lambda: ",200\n" in bill("2026-01").out, True)
+        if hub_binary is None:
+            until(lambda: bill("2026-01", "--require-complete").code, 0)
+            assert "incomplete" not in done(select()).err
+        done(box.ask("uplink", "pause", "hub"))
+        read_meter(31)
+        done(box.ask("hub", "report"))
+        if hub_binary is None:
+            until(lambda: "the site north is lagging" in done(select()).err, True)
+        if hub_binary is None and site_binary is None:
+            incomplete = bill("2026-01", "--require-complete")
+            refused(incomplete, "north is lagging and has delivered its rows only through 2026-01-31")
+            assert incomplete.code == 1 and not incomplete.out, incomplete
+            done(bill("2025-12", "--require-complete"))
+            query = urllib.request.Request(f"http://127.0.0.1:{hub.http_port}/query?db=k&q=SELECT+kwh+FROM+meter")
+            query.add_header("Authorization", "Basic " + base64.b64encode(b"admin:a long secret").decode())
+            with urllib.request.urlopen(query) as answer:
+                assert "north" in json.load(answer)["results"][0]["messages"][0]["text"]
+        done(box.ask("uplink", "resume", "hub"))
+        flags = [] if hub_binary else ["--require-complete"]
+        until(lambda: bill("2026-01", *flags).out.endswith(",310\n"), True)
+
+
+@test
+def complete_bill() -> None:
+    """A hub warns while a site holds readings back, and `--require-complete` bills only once they have arrived"""
+    bills(None, None)
+
+
+@test
+def bills_across_releases() -> None:
+    """A hub learns the backlog of a site of the last release from its reports, and a hub of that release still gets all rows"""
+    if not PREVIOUS:
+        raise Skip("the last release's binary is missing")
+    bills(None, PREVIOUS)
+    bills(PREVIOUS, None)
 
 
 def across_releases(hub_binary: str | None, site_binary: str | None) -> None:
