@@ -24,6 +24,7 @@ class SimBroker {
   explicit SimBroker(uint64_t seed) : rng_(seed) {}
 
   void serve(SimCluster& cluster);  // before its nodes start. The broker outlives them
+  void serve(NodeDriver& driver, SimWorld& world, size_t machine);
   void publish(const std::string& topic, const std::string& payload, bool retains = false);  // at QoS 1
   // Retained, and not queued for a session without a connection. It is replayed at QoS 0.
   void retain_at_qos_0(const std::string& topic, const std::string& payload);
