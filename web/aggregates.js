@@ -126,13 +126,14 @@ export function pointsOfWindows(rows, fields) {
  * @param {(string | null)[]} wanted values of the tag; without a tag, any one value
  * @param {Range} shown only windows that overlap it are returned
  * @returns {Promise<import("./readings.js").Loaded[]>} one for each wanted value
+ * @param {import("./warnings.js").Warn} [warn]
  */
-export async function loadWindows(layout, question, wanted, shown) {
+export async function loadWindows(layout, question, wanted, shown, warn) {
   const { tag, fields, interval } = question,
     values = /** @type {string[]} */ ([]);
   const text = aggregateStatement(layout, question, (value) => (values.push(value), "?"), true),
     most = 100 * windowsMost,
-    rows = await rowsOf(text, values, most);
+    rows = await rowsOf(text, values, most, warn);
   if (rows.length >= most)
     throw new Error("The chart has too many windows. Choose a longer window or a shorter range.");
   return wanted.map((value) => {

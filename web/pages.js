@@ -51,12 +51,17 @@ function save({ columns, isCut }, known, state, page) {
 
 // question: what was asked for, as /api/v1/query takes it. { told, tools, element, counted }: how many rows, buttons, the rows, and when
 // it is known whether these are all.
-export function pages(answer, question, label) {
+export function pages(answer, question, label, warn = () => {}) {
   const rows = grid(answer.columns, label),
     none = h("p", { class: "nothing" }, "No rows."),
     wrong = h("p", { class: "failed", role: "alert", hidden: true }),
     told = h("b", {});
-  const page = answer.page ?? ((page_state, page_size) => ask("/api/v1/query", { ...question, page_state, page_size, trace: false }));
+  const page = answer.page ?? askFor;
+  async function askFor(page_state, page_size) {
+    const found = await ask("/api/v1/query", { ...question, page_state, page_size, trace: false });
+    warn(found.warnings);
+    return found;
+  }
   let state = null;
   const next = button("More rows", async () => {
     next.disabled = true;

@@ -13,6 +13,7 @@ import { pageRows, pages } from "./pages.js";
 import { cql, placeOf, statements, tokens, weight } from "./cql.js";
 import { resultChart } from "./result_chart.js";
 import { bytes, many, millis, quoted, short, when } from "./words.js";
+import { warningList } from "./warnings.js";
 import { waterfall } from "./waterfall.js";
 
 const heavyRows = 100000, // fewer are read without a question
@@ -75,8 +76,11 @@ const failure = (words) => h("p", { class: "failed", role: "alert" }, prose(word
 
 // What came of a statement that was done: { told, body }.
 function outcome(answer, question) {
-  const rows = answer.columns.length > 0 || answer.all ? pages(answer, question, "Result rows") : null;
-  const chart = resultChart(answer, question);
+  const warnings = warningList(String);
+  const warn = (texts) => (warnings.add(texts), warnings.show());
+  warn(answer.warnings);
+  const rows = answer.columns.length > 0 || answer.all ? pages(answer, question, "Result rows", warn) : null;
+  const chart = resultChart(answer, question, warn);
   const tabs = {
     ...(chart?.isSeries && { Chart: chart.open }),
     ...(rows && { Rows: () => rows.element }),
@@ -87,7 +91,7 @@ function outcome(answer, question) {
     told: [rows ? rows.told : h("b", {}, "Done"), ` in ${millis(answer.micros / 1000)}`],
     tools: rows?.tools,
     counted: rows?.counted,
-    body: [...answer.warnings.map((warning) => h("p", { class: "warned" }, prose(warning))), Object.keys(tabs).length > 0 && tabbed(tabs)].filter(Boolean),
+    body: [(rows || !warnings.isEmpty()) && warnings.element, Object.keys(tabs).length > 0 && tabbed(tabs)].filter(Boolean),
   };
 }
 const toldOf = (came) => came.told[0].textContent.toLowerCase();

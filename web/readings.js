@@ -12,6 +12,7 @@ import { quoted } from "./words.js";
 /**
  * @typedef {import("./plot.js").Point} Point
  * @typedef {import("./plot.js").Range} Range
+ * @typedef {import("./warnings.js").Warn} Warn
  * @typedef {import("./layout.js").Column} Column
  * @typedef {import("./layout.js").Field} Field
  * @typedef {import("./layout.js").Layout} Layout
@@ -44,14 +45,16 @@ export const timeBounds = ({ from, to }, timeType) =>
  * @param {string} text
  * @param {(string | number)[]} values
  * @param {number} most
+ * @param {Warn} [warn]
  * @returns {Promise<string[][]>}
  */
-export async function rowsOf(text, values, most) {
+export async function rowsOf(text, values, most, warn) {
   const rows = [];
   let page_state = null;
   do {
-    /** @type {{ rows: string[][], page_state: string | null }} */
+    /** @type {{ rows: string[][], page_state: string | null, warnings: string[] }} */
     const page = await ask("/api/v1/query", { text, values, page_state });
+    warn?.(page.warnings);
     rows.push(...page.rows);
     page_state = page.page_state;
   } while (page_state && rows.length < most);
@@ -203,9 +206,10 @@ export function pointOf(time, ...figures) {
  * @param {string[]} selected follows the time in each row
  * @param {Range} range
  * @param {number} most
+ * @param {Warn} [warn]
  * @returns {Promise<string[][]>} in the order of time
  */
-export async function rowsInRange(layout, series, selected, range, most, order = "DESC") {
+export async function rowsInRange(layout, series, selected, range, most, order = "DESC", warn = undefined) {
   const { where, slices } = await slicesOf(layout, series, range),
     text = `SELECT ${[timeSelector(layout), ...selected].join(", ")} FROM ${tableOf(layout)} WHERE ${where} ORDER BY ${quoted(layout.time.name)} ${order} LIMIT ? ALLOW FILTERING`;
   const rankOf = (/** @type {string[]} */ [time]) => (order === "DESC" ? -1 : 1) * millisecondsOf(time),
@@ -215,7 +219,7 @@ export async function rowsInRange(layout, series, selected, range, most, order =
   for (const slice of slices.sort((a, b) => bestOf(a) - bestOf(b))) {
     const wanted = most - rows.filter((row) => rankOf(row) <= bestOf(slice)).length;
     if (wanted === 0) break;
-    rows = [...rows, ...(await rowsOf(text, [...slice.values, wanted], wanted))]
+    rows = [...rows, ...(await rowsOf(text, [...slice.values, wanted], wanted, warn))]
       .sort((a, b) => rankOf(a) - rankOf(b))
       .slice(0, most);
   }
@@ -229,10 +233,11 @@ export async function rowsInRange(layout, series, selected, range, most, order =
  * @param {Field[]} fields
  * @param {Range} range
  * @param {number} most
+ * @param {Warn} [warn]
  * @returns {Promise<{ times: number[], points: Point[][] }>}
  */
-export async function readingsOf(layout, series, fields, range, most, order = "DESC") {
-  const rows = await rowsInRange(layout, series, fields.map(valueSelector), range, most, order);
+export async function readingsOf(layout, series, fields, range, most, order = "DESC", warn = undefined) {
+  const rows = await rowsInRange(layout, series, fields.map(valueSelector), range, most, order, warn);
   return {
     times: rows.map((row) => Date.parse(row[0])).filter(Number.isFinite),
     points: fields.map((_, i) => rows.flatMap((row) => pointOf(row[0], row[1 + i]))),
@@ -285,10 +290,10 @@ function joined(points) {
  * @param {{ layout: Layout, figures: Figures[] }} source
  * @param {Series} series
  * @param {Range} range
- * @param {{ interval: number, pageSize: number }} how
+ * @param {{ interval: number, pageSize: number, warn?: Warn }} how
  * @returns {AsyncGenerator<string[][]>}
  */
-async function* bucketPages({ layout, figures }, series, range, { interval, pageSize }) {
+async function* bucketPages({ layout, figures }, series, range, { interval, pageSize, warn }) {
   const { where, slices } = await slicesOf(layout, series, range),
     bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`,
     calls = figures.flatMap(({ avg, min, max }) => [
@@ -301,13 +306,14 @@ async function* bucketPages({ layout, figures }, series, range, { interval, page
   for (const { values } of slices.sort((a, b) => b.last - a.last)) {
     let page_state = null;
     do {
-      /** @type {{ rows: string[][], page_state: string | null, micros: number }} */
+      /** @type {{ rows: string[][], page_state: string | null, micros: number, warnings: string[] }} */
       const page = await ask("/api/v1/query", {
         text,
         values,
         page_state,
         page_size: Math.max(1, Math.min(1000, Math.round(pageSize))),
       });
+      warn?.(page.warnings);
       page_state = page.page_state;
       if (page_state) pageSize = Math.max(1, page.rows.length) * Math.min(4, requestMicros / page.micros);
       yield page.rows;
@@ -362,13 +368,13 @@ export async function rollupsOf(layout, fields) {
  * @param {Series} series
  * @param {Field[]} fields
  * @param {Range} range `to` is excluded
- * @param {{ rollups?: Rollup[], interval?: number }} known an interval continues an earlier result
+ * @param {{ rollups?: Rollup[], interval?: number, warn?: Warn }} known an interval continues an earlier result
  * @returns {AsyncGenerator<Loaded>}
  */
-export async function* load(layout, series, fields, range, { rollups = [], interval = 0 }) {
+export async function* load(layout, series, fields, range, { rollups = [], interval = 0, warn }) {
   let rowsPerBucket = 0;
   if (interval === 0) {
-    const { times, points } = await readingsOf(layout, series, fields, range, readingsMost);
+    const { times, points } = await readingsOf(layout, series, fields, range, readingsMost, "DESC", warn);
     if (times.length < readingsMost) return yield { points, interval };
     interval = intervalFor(range.to - range.from, bucketsMost);
     rowsPerBucket = (readingsMost * interval) / (times[times.length - 1] - times[0] + 1);
@@ -386,11 +392,16 @@ export async function* load(layout, series, fields, range, { rollups = [], inter
             rollup,
             series,
             { from, to: border },
-            { interval, pageSize: (rowsPerRequest * rollup.window) / interval },
+            { interval, pageSize: (rowsPerRequest * rollup.window) / interval, warn },
           ),
         ]
       : []),
-    bucketPages(own, series, { from: border, to: range.to }, { interval, pageSize: rowsPerRequest / rowsPerBucket }),
+    bucketPages(
+      own,
+      series,
+      { from: border, to: range.to },
+      { interval, pageSize: rowsPerRequest / rowsPerBucket, warn },
+    ),
   ];
   /** @type {Point[][]} */
   let points = fields.map(() => []);

@@ -11,7 +11,7 @@ import { many } from "./words.js";
 /**
  * @typedef {import("./plot.js").Line} Line
  * @typedef {import("./responses.js").SeriesDescription} Description
- * @typedef {{ columns: { name: string, type: string }[], rows: string[][], page_state: string | null, all?: string[][], labels?: number, isCut?: boolean, series?: Description }} Result
+ * @typedef {{ columns: { name: string, type: string }[], rows: string[][], page_state: string | null, warnings?: string[], all?: string[][], labels?: number, isCut?: boolean, series?: Description }} Result
  *   A result of InfluxQL has `all` its rows, whose first `labels` columns name the series.
  */
 
@@ -90,9 +90,10 @@ export function linesOf(columns, rows, known = {}) {
 /**
  * @param {Result} result the first page
  * @param {{ text: string }} request
+ * @param {import("./warnings.js").Warn} [warn] gets the warnings of later pages
  * @returns {{ isSeries: boolean, open: () => HTMLElement } | null} `isSeries`: the chart says more than the rows
  */
-export function resultChart(result, request) {
+export function resultChart(result, request, warn) {
   const rows = [...(result.all ?? result.rows)],
     known = {
       labels: result.labels,
@@ -137,6 +138,7 @@ export function resultChart(result, request) {
           page_size: Math.min(1000, wanted - rows.length),
           trace: false,
         });
+        warn?.(page.warnings);
         rows.push(...page.rows);
         state = page.page_state;
       }

@@ -31,6 +31,7 @@ import { tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
 import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { pinForm } from "./tile_forms.js";
+import { warningList } from "./warnings.js";
 import { quoted, span as spanText } from "./words.js";
 
 /**
@@ -170,6 +171,7 @@ export async function seriesView(path) {
     ending = h("label", { hidden: true }, atLast, " End at the last reading"),
     note = h("p", { class: "quiet chart-note" }),
     failure = h("p", { class: "failed", role: "alert", hidden: true }),
+    warnings = warningList(),
     ranges = choice("range", "Time range", presets, span, (length) => {
       wantedSpan = length;
       writeAddress();
@@ -206,7 +208,7 @@ export async function seriesView(path) {
         `Each ${isTotal(options.aggregate) ? "value" : "point"} is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
       options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
       isGrouped() && `A group covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
-      options.aggregate === "increase" && "A drop of a tenth or more counts as a reset to zero.",
+      options.aggregate === "increase" && "Restarts count what flowed, and false readings are left out.",
       fields.some(({ numbers }) => numbers.some(({ type }) => type === "boolean")) && "True is 1 and false is 0.",
       rollup && `Older points come from the roll-up ${rollup}.`,
       `Times are in ${zone}.`,
@@ -331,6 +333,7 @@ export async function seriesView(path) {
     isBusy = false;
     updatedAt = Date.now();
     took = updatedAt - started;
+    warnings.show();
     failure.hidden = !error;
     failure.replaceChildren(...prose(error));
     draw(error ? "Not updating" : undefined);
@@ -397,13 +400,16 @@ export async function seriesView(path) {
     ];
   }
 
+  /** @type {(isWanted: () => boolean) => import("./warnings.js").Warn} */
+  const warnIf = (isWanted) => (texts) => void (isWanted() && warnings.add(texts));
+
   /** @param {() => boolean} isWanted */
   async function loadAggregates(isWanted) {
     const shown = range(),
       values = isGrouped() ? subjects.map(({ value }) => value) : [null],
       fresh = [];
     for (const question of questions())
-      if (isWanted()) fresh.push(...(await loadWindows(layout, question, values, shown)));
+      if (isWanted()) fresh.push(...(await loadWindows(layout, question, values, shown, warnIf(isWanted))));
     if (isWanted()) loaded = fresh;
   }
 
@@ -411,11 +417,18 @@ export async function seriesView(path) {
   async function loadAll(isWanted) {
     await loadSubjects(isWanted);
     if (!isWanted()) return;
+    warnings.clear();
     if (isAggregated()) return loadAggregates(isWanted);
     const { from, to } = range(),
       rollups = await rollupsOf(layout, fields);
     for (const [i, series] of chosen.entries())
-      for await (const part of load(layout, series, fields, { from, to: to + 1 }, { rollups })) {
+      for await (const part of load(
+        layout,
+        series,
+        fields,
+        { from, to: to + 1 },
+        { rollups, warn: warnIf(isWanted) },
+      )) {
         if (!isWanted()) return;
         loaded[i] = part;
         draw("Loading…");
@@ -439,7 +452,7 @@ export async function seriesView(path) {
         series,
         fields,
         { from: since, to: Math.max(since, subjects[i].extent.newest) + 1 },
-        { interval: known.interval },
+        { interval: known.interval, warn: warnIf(isWanted) },
       ))
         if (!isWanted()) return;
       if (news.interval !== known.interval || known.points.some((points) => points.length > 2 * readingsMost))
@@ -540,6 +553,7 @@ export async function seriesView(path) {
     ),
     h("div", { class: "tools" }, ranges, ending),
     failure,
+    warnings.element,
     chart.element,
     controls.element,
     layout.fields.length > 1 && columns,
@@ -552,13 +566,14 @@ export async function seriesView(path) {
     refresh: alerts.refresh,
     tick() {
       alerts.tick();
-      // Aggregates are read whole each time, so they rest in proportion to their cost.
+      // Aggregates are read whole each time, and so is a range until its warnings have gone. They rest in proportion to their cost.
+      const readsAll = isAggregated() || !warnings.isEmpty();
       const pause = Math.max(
         Math.min(minute, Math.max(second, ...loaded.map(({ interval }) => interval / 20))),
-        isAggregated() ? 10 * took : 0,
+        readsAll ? 10 * took : 0,
       );
       if (isBusy || zoomed || Date.now() - updatedAt < pause * (failure.hidden ? 1 : 5)) return;
-      run(failure.hidden && !isAggregated() && loaded.length === chosen.length ? loadNews : loadAll);
+      run(failure.hidden && !readsAll && loaded.length === chosen.length ? loadNews : loadAll);
     },
   };
 }

@@ -530,7 +530,7 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
       continue;
     }
     if (reader->needs_rows()) continue;
-    if (!reader->warning().empty()) warnings.push_back(reader->warning());
+    warnings.insert(warnings.end(), reader->warnings().begin(), reader->warnings().end());
     co_return report(std::move(result), reader->counts());
   }
   SelectRun run(request, source, context);

@@ -1,45 +1,11 @@
-// Operators on the step from one reading of a series to the next: the increase of a meter, and the time-weighted mean. Pure.
-//
-// Always holds
-//   - a step depends only on its reading and the two before it, so steps add up however a period is split
+// The time-weighted mean, from the holds between one reading of a series and the next. Pure.
 #pragma once
 
-#include <algorithm>
 #include <cmath>
 
 #include "core/series/summary.h"
 
 namespace ringlet::series {
-
-// The last two readings of a meter. A drop of less than a tenth is a negative step. After a larger drop the meter was reset, and has
-// counted its new value since then. A single zero between two readings within a tenth of each other is ignored.
-class Meter {
- public:
-  // Returns the increase since the last reading, or 0 for the first.
-  double step_to(Kind kind, Word value) {
-    double increase = has_reading_ ? step(kind, last_, value) : 0;
-    if (has_reading_ && real_of(kind, last_) == 0 && are_near(real_of(kind, earlier_), real_of(kind, value)))
-      increase = step(kind, earlier_, value) - step(kind, earlier_, last_);
-    earlier_ = last_;
-    last_ = value;
-    has_reading_ = true;
-    return increase;
-  }
-
- private:
-  static bool are_near(double a, double b) { return 10 * std::abs(a - b) <= std::max(std::abs(a), std::abs(b)); }
-  static double difference(Kind kind, Word from, Word to) {
-    if (kind == Kind::real) return real_of(kind, to) - real_of(kind, from);
-    return integer_of(to) < integer_of(from) ? -static_cast<double>(from - to) : static_cast<double>(to - from);
-  }
-  static double step(Kind kind, Word from, Word to) {
-    const double rise = difference(kind, from, to);
-    return rise >= 0 || -10 * rise < std::abs(real_of(kind, from)) ? rise : real_of(kind, to);
-  }
-
-  Word earlier_ = 0, last_ = 0;
-  bool has_reading_ = false;
-};
 
 // The values that several series hold at one time. The sum keeps what rounding loses, so a huge value leaves no trace once it is removed.
 class HeldValues {

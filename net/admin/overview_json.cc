@@ -107,6 +107,9 @@ std::vector<std::string> tile_warnings(const overview::TileView& view) {
   if (view.latest && view.latest->lacks_replicas)
     warnings.emplace_back("too few replicas respond, so readings may be missing");
   if (view.latest && view.latest->has_more_groups) warnings.emplace_back("only the first eight groups are shown");
+  for (const overview::Lines* lines : {view.latest.get(), view.windows.get()})
+    for (size_t i = 0; lines != nullptr && i < lines->warnings.size(); ++i)
+      if (std::ranges::count(warnings, lines->warnings[i]) == 0) warnings.push_back(lines->warnings[i]);
   return warnings;
 }
 

@@ -106,9 +106,7 @@ struct Group {
 
 double rise_to(const std::vector<Reading>& series, size_t i) {
   if (i == 0) return 0;
-  const double value = *series[i].value, earlier = i > 1 ? *series[i - 2].value : 0;
-  const bool skips_zero = series[i - 1].value == 0 && 10 * std::abs(value - earlier) <= std::max(value, earlier);
-  const double before = skips_zero ? earlier : *series[i - 1].value;
+  const double value = *series[i].value, before = *series[i - 1].value;
   return 10 * value > 9 * before ? value - before : value;
 }
 
@@ -221,7 +219,8 @@ std::string table_text(bool descends) {
   return std::string(
              "CREATE TABLE test.t (k bigint, room bigint STATIC, ts timestamp, nanos int, mode bigint, v double, "
              "PRIMARY KEY ") +
-         (descends ? "(k, ts)) WITH CLUSTERING ORDER BY (ts DESC)" : "(k, ts, nanos))");
+         (descends ? "(k, ts)) WITH CLUSTERING ORDER BY (ts DESC) AND" : "(k, ts, nanos)) WITH") +
+         " series = {'meter': 'resetting', 'max_rate': '50/s'}";  // so that any values are those of a counter
 }
 
 struct Trial {

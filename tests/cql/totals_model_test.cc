@@ -61,7 +61,7 @@ class Plant {
   Task<void> write(Node& node) {
     for (int64_t id = 0; id < kDevices; ++id) {
       std::string batch = "BEGIN UNLOGGED BATCH ";
-      int64_t level = 1000 * (id + 1);
+      int64_t level = id % 2 == 0 ? 100'000 * (id + 1) : 10 * id;  // lifetime meters, and counters that start again
       for (int64_t time = kStart - kHour + id; time < kEnd; time += (1 + below(below(12) == 0 ? 60 : 5)) * kHour)
         batch += next_row(id, time, level);
       co_await tell(node, batch + "APPLY BATCH");
@@ -91,13 +91,13 @@ class Plant {
       readings.push_back({time, level, 0});
     } else if (event < 3) {
       return has_bad_rows_ ? insert(0, "77777") : insert(1, "null");
-    } else if (event < 6 && readings.back().value != 0) {
+    } else if (event < 6 && id % 2 == 0) {
       readings.push_back({time, 0, 0});
-    } else if (event == 6 && level > 600) {
-      level = 400 + below(50);
+    } else if (event < 6 && level > 60) {
+      level = below(5);
       readings.push_back({time, level, level});
     } else {
-      const int64_t counted = below(25) - 4;
+      const int64_t counted = below(25) - (id % 2 == 0 ? 4 : 0);
       level += counted;
       readings.push_back({time, level, counted});
     }

@@ -27,6 +27,9 @@ class MeterFeature final : public Feature {
     }
     co_await scene_.insist("the meter writes", [this](Node& node) { return write(node); });
     co_await scene_.sleep(millis(2));  // two nodes may give writes within one millisecond the same timestamp
+    if (round == 0)
+      co_await scene_.execute(std::string("ALTER TABLE meter.\"") + kMeterTable +
+                              "\" WITH series = {'meter.v': 'net', 'max_rate': '1000/s'}");
     if (is_limited()) co_await change_limits(round);
   }
 
@@ -46,6 +49,8 @@ class MeterFeature final : public Feature {
     if (found != readings_ && !scene_.may_have_lost_unsynced)
       scene_.violate("a field and its sibling give the last value", "after " + last_line_);
     if (!found.empty() && !scene_.may_have_lost_unsynced) co_await check_held_value(found.rbegin()->second);
+    if (!found.empty() && !scene_.may_have_lost_unsynced)
+      co_await check_increase(found.rbegin()->second - found.begin()->second);
     co_await scene_.insist("the meter's table learns its name", [this](Node& node) { return check_table(node); });
     co_await scene_.sleep(millis(2));
   }
@@ -60,6 +65,14 @@ class MeterFeature final : public Feature {
     if (rows.empty() || !rows[0].contains("held") ||
         std::bit_cast<double>(load_big<uint64_t>(rows[0].at("held").data())) != last)
       scene_.violate("a field's last value holds into a later range", "after " + last_line_);
+  }
+
+  Task<void> check_increase(double net) {
+    const Records rows = co_await scene_.select({std::string("SELECT increase(v) AS net FROM meter.\"") + kMeterTable +
+                                                 "\" WHERE time < 5000 ALLOW FILTERING"});
+    if (rows.empty() || !rows[0].contains("net") ||
+        std::bit_cast<double>(load_big<uint64_t>(rows[0].at("net").data())) != net)
+      scene_.violate("a net meter counts from its first reading to its last", "after " + last_line_);
   }
 
   Task<void> change_limits(int round) {

@@ -6,8 +6,11 @@
 #include <cmath>
 #include <utility>
 
+#include "core/base/utf8.h"
 #include "core/cql/expr/number.h"
 #include "core/cql/groups/group_table.h"
+#include "core/series/series_option.h"
+#include "core/series/tags.h"
 
 namespace ringlet::cql {
 
@@ -15,15 +18,48 @@ void GroupTable::bind_tracks(series::Window times) {
   holds_from_ = times.first;
   const series::Time now = state_.evaluation.context.now().raw / 1000;
   holds_until_ = times.last < now ? times.last + 1 : now;
-  for (size_t i = 0; i < calls_.size(); ++i)
-    if (takes_steps(calls_[i]->kind()))
-      rules_.push_back({.sink = this,
-                        .call = i,
-                        .kind = word_kind(*calls_[i]->argument()->type()),
-                        .holds = calls_[i]->kind() == AggregateKind::time_weighted,
-                        .has_windows = plan_.window != nullptr,
-                        .from = holds_from_,
-                        .until = holds_until_});
+  const series::SeriesOption option = series::series_option(select_.table()->options);
+  for (size_t i = 0; i < calls_.size(); ++i) {
+    if (!takes_steps(calls_[i]->kind())) continue;
+    has_meters_ |= calls_[i]->kind() == AggregateKind::increase;
+    const series::Field* const field = field_of(i);
+    rules_.push_back({.sink = this,
+                      .call = i,
+                      .kind = word_kind(*calls_[i]->argument()->type()),
+                      .meter = field != nullptr ? series::meter_facts(option, field->name) : series::MeterFacts{},
+                      .holds = calls_[i]->kind() == AggregateKind::time_weighted,
+                      .has_windows = plan_.window != nullptr,
+                      .from = holds_from_,
+                      .until = holds_until_});
+  }
+}
+
+const series::Field* GroupTable::field_of(size_t call) const {
+  const SelectionNode& argument = *calls_[call]->argument();
+  if (!argument.field_columns().empty()) return plan_.description.field_of(*argument.field_columns()[0]);
+  const auto [source, slot] = argument.source();
+  return source == SelectionNode::Source::simple_cell ? plan_.description.field_of(*select_.shape().columns()[slot])
+                                                      : nullptr;
+}
+
+// Like "site=north,meter=7".
+Result<std::string> GroupTable::label_of(const RowInput& row) const {
+  constexpr size_t kLabelBytesMax = 200;
+  std::string label;
+  const auto add = [&label](const std::string& tag, const std::string& value) {
+    if (label.size() < kLabelBytesMax) label += (label.empty() ? "" : ",") + tag + '=' + value;
+  };
+  for (const auto& [tag, value] : series::identifying_tags(plan_.description, row.partition_key())) add(tag, value);
+  for (size_t i = 0; i < row.clustering().size(); ++i)
+    if (const Column& column = select_.table()->clustering[i]; plan_.identifies_series(column))
+      add(column.name, series::text_of(*column.type, row.clustering()[i]));
+  for (size_t i = 0; i < plan_.keys.size(); ++i) {
+    if (plan_.key_sources[i]->kind != ColumnKind::regular) continue;
+    TRY(const TermValue value, plan_.keys[i]->value(row, state_));
+    add(plan_.key_sources[i]->name, value.is_null() ? "" : series::text_of(*plan_.keys[i]->type(), value.bytes()));
+  }
+  label.resize(valid_utf8_prefix(std::string_view(label).substr(0, kLabelBytesMax)));
+  return label;
 }
 
 bool GroupTable::is_in_pass(BytesView line) const {
@@ -62,21 +98,27 @@ Result<GroupTable::Series*> GroupTable::find_series(const RowInput& row, BytesVi
     TRY_STATUS(plan_.append_series_keys(row, state_, name_));
   else
     name_ += line;
-  if (const auto known = series_.find(name_); known != series_.end()) return &known->second;
-  if (!creates) return nullptr;
-  const auto entry = series_.try_emplace(name_, Series{Bytes(line), std::vector<SeriesTrack>(rules_.size())}).first;
-  series_bytes_ += bytes_of(*entry);
+  auto entry = series_.find(name_);
+  if (entry == series_.end()) {
+    if (!creates) return nullptr;
+    TRY(std::string label, has_meters_ ? label_of(row) : Result<std::string>());
+    entry = series_.try_emplace(name_, Series{Bytes(line), std::move(label), std::vector<SeriesTrack>(rules_.size())})
+                .first;
+    series_bytes_ += bytes_of(*entry);
+  }
+  tracked_ = &entry->second;
   return &entry->second;
 }
 
 size_t GroupTable::bytes_of(const AllSeries::value_type& entry) {
-  size_t bytes = kEntryBytes + entry.first.size() + entry.second.line.size();
+  size_t bytes = kEntryBytes + entry.first.size() + entry.second.line.size() + entry.second.label.size();
   for (const SeriesTrack& track : entry.second.tracks) bytes += sizeof track + track.bytes();
   return bytes;
 }
 
 GroupTable::AllSeries::iterator GroupTable::erase(AllSeries::iterator entry) {
   series_bytes_ -= bytes_of(*entry);
+  tracked_ = nullptr;
   return series_.erase(entry);
 }
 
@@ -132,7 +174,7 @@ Status GroupTable::add_to_tracks(const RowInput& row, const Points* points) {
 }
 
 bool GroupTable::admits_series(EdgeSide side, series::Time time) const {
-  return plan_.has_time_weights && side == EdgeSide::before && rules_[0].is_before_range(time);
+  return is_first_round_ && plan_.has_time_weights && side == EdgeSide::before && rules_[0].is_before_range(time);
 }
 
 Result<bool> GroupTable::add_edges(EdgeSide side, const RowInput& row, const Points* points, bool is_selected_bucket) {
@@ -146,7 +188,7 @@ Result<bool> GroupTable::add_edges(EdgeSide side, const RowInput& row, const Poi
     SeriesTrack& track = found->tracks[i];
     series_bytes_ -= track.bytes();
     for (size_t at = 0; at < values_.size(); ++at) {
-      if (!track.add_edge(rules_[i], side, {times_[at], values_[at]}) || !has_selected_line) continue;
+      if (!track.add_edge(rules_[i], side, bucket_, {times_[at], values_[at]}) || !has_selected_line) continue;
       TRY(Bytes kept, kept_of(row));
       track.show_as(key_, std::move(kept));
     }
@@ -168,18 +210,38 @@ bool GroupTable::wants_edges(EdgeSide side, series::Time time, bool of_slice) co
 
 bool GroupTable::wants_edges_of_partition(EdgeSide side) const {
   const Bytes scope = name_.substr(0, partition_name_bytes_);
-  const auto entry = series_.lower_bound(scope);
-  return wants_more_ &&
-         (admits_series(side, holds_from_) || (entry != series_.end() && entry->first.starts_with(scope)));
+  if (!wants_more_ || admits_series(side, holds_from_)) return wants_more_;
+  const auto is_reading = [side](const SeriesTrack& track) { return track.is_reading(side); };
+  for (auto entry = series_.lower_bound(scope); entry != series_.end() && entry->first.starts_with(scope); ++entry)
+    if (is_first_round_ || std::ranges::any_of(entry->second.tracks, is_reading)) return true;
+  return false;
+}
+
+void GroupTable::end_round_of_edges() {
+  is_first_round_ = false;
+  for (auto& entry : series_) {
+    series_bytes_ -= bytes_of(entry);
+    for (size_t i = 0; i < rules_.size(); ++i) entry.second.tracks[i].end_round(rules_[i]);
+    series_bytes_ += bytes_of(entry);
+  }
+}
+
+bool GroupTable::wants_round_of_edges(EdgeSide side) const {
+  for (const auto& [name, one] : series_)
+    for (const SeriesTrack& track : one.tracks)
+      if (track.is_reading(side)) return true;
+  return false;
 }
 
 GroupTable::AllSeries::iterator GroupTable::finish(AllSeries::iterator entry) {
+  tracked_ = &entry->second;
   for (size_t i = 0; i < rules_.size(); ++i) entry->second.tracks[i].finish(rules_[i]);
   return erase(entry);
 }
 
 void GroupTable::finish_series() {
   for (auto entry = series_.begin(); entry != series_.end();) entry = finish(entry);
+  is_first_round_ = true;
 }
 
 void GroupTable::finish_silent_series() {
@@ -200,6 +262,32 @@ void GroupTable::shrink() {
 
 void GroupTable::add_step(size_t call, const Bytes& key, double increase) {
   if (const auto group = groups_.find(key); group != groups_.end()) group->second.states[call]->add_step(increase);
+}
+
+// Each series is named once, with its earliest doubtful step. A later pass may report a step again.
+void GroupTable::add_doubt(size_t call, const Bytes& key, const series::DoubtfulStep& step) {
+  constexpr size_t kDoubtedMax = 10;
+  MUST(tracked_ != nullptr);
+  if (!groups_.contains(key)) return;
+  for (Doubted& known : doubted_) {
+    if (known.call != call || known.label != tracked_->label) continue;
+    known.has_others |= step.time != known.first.time;
+    if (step.time < known.first.time) known.first = step;
+    return;
+  }
+  has_more_doubts_ |= doubted_.size() == kDoubtedMax;
+  if (!has_more_doubts_) doubted_.push_back({call, tracked_->label, step});
+}
+
+std::vector<std::string> GroupTable::doubt_warnings() const {
+  std::vector<std::string> warnings;
+  for (const Doubted& one : doubted_) {
+    const series::Field* const field = field_of(one.call);
+    const std::string call = "increase(" + (field != nullptr ? field->name : "") + ")";
+    warnings.push_back(printable(series::doubt_warning(call, one.label, one.first, one.has_others)));
+  }
+  if (has_more_doubts_) warnings.emplace_back("increase() may be wrong for more series: select fewer to see which");
+  return warnings;
 }
 
 series::TimeWeightedMean* GroupTable::find_mean(size_t call, const Hold& hold, series::Time window) {

@@ -76,7 +76,8 @@ Status GroupTable::find_group(const RowInput& row) {
   if (ceiling_ && key_ >= *ceiling_) {
     const bool keys_ascend =
         plan_.has_only_tags && (!plan_.window || plan_.window_column == select_.table()->clustering.data());
-    wants_more_ = !keys_ascend || plan_.spans_partitions;
+    // The verdict on a meter's step can depend on the readings after it.
+    wants_more_ = !keys_ascend || plan_.spans_partitions || (has_meters_ && is_in_pass(rules_[0].line_of(key_)));
     return {};
   }
   group_ = &make_group(key_);

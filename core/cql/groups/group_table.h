@@ -46,10 +46,15 @@ class GroupTable final : private TrackSink {
   // `of_slice`: only the series count that agree with the last named row in the clustering columns before the time.
   bool wants_edges(EdgeSide side, series::Time time, bool of_slice) const;
   void name_row(const RowInput& row);
+  // The first round finds the readings next to the range. Later ones go farther, for the meters whose steps are not plain.
+  void end_round_of_edges();
+  bool wants_round_of_edges(EdgeSide side) const;
+  bool is_first_round_of_edges() const { return is_first_round_; }
   // These two are for series that get no more readings or edges, and free their memory.
   void finish_series();
   void finish_silent_series();  // those of this partition without a selected reading
   size_t series_bytes() const { return series_bytes_; }
+  std::vector<std::string> doubt_warnings() const;  // about the meters of all passes so far
 
   size_t size() const { return groups_.size(); }
   size_t bytes() const { return bytes_ + series_bytes_; }
@@ -71,7 +76,14 @@ class GroupTable final : private TrackSink {
   using Groups = std::map<Bytes, Group>;
   struct Series {
     Bytes line;
+    std::string label;                // for warnings, if a meter is followed
     std::vector<SeriesTrack> tracks;  // by `rules_`
+  };
+  struct Doubted {  // a series with doubtful steps
+    size_t call;
+    std::string label;
+    series::DoubtfulStep first;
+    bool has_others = false;
   };
   using AllSeries = std::map<Bytes, Series>;
 
@@ -102,6 +114,9 @@ class GroupTable final : private TrackSink {
   Status gather(const TrackRules& rules, const RowInput& row, const Points* points);  // into `times_` and `values_`
   Status add_to_tracks(const RowInput& row, const Points* points);
   void add_step(size_t call, const Bytes& key, double increase) override;
+  void add_doubt(size_t call, const Bytes& key, const series::DoubtfulStep& step) override;
+  const series::Field* field_of(size_t call) const;  // null if the argument is computed
+  Result<std::string> label_of(const RowInput& row) const;
   void add_hold(size_t call, Hold hold) override;
   series::TimeWeightedMean* find_mean(size_t call, const Hold& hold, series::Time window);
   Status carry_holds(const Group& group, FinishedGroup& finished);
@@ -133,6 +148,10 @@ class GroupTable final : private TrackSink {
   Bytes name_, clustering_buckets_;  // of the last row
   size_t partition_name_bytes_ = 0, slice_name_bytes_ = 0, drops_ = 0;
   uint64_t bucket_ = 0;  // changes whenever the rows' bucket does
+  bool has_meters_ = false, is_first_round_ = true;
+  const Series* tracked_ = nullptr;  // whose track is being called
+  std::vector<Doubted> doubted_;
+  bool has_more_doubts_ = false;
   Bytes carried_line_;
   std::vector<series::HeldValues> carried_;  // by aggregate: what holds after the group that was taken last
 };

@@ -10,31 +10,23 @@ namespace ringlet::cql {
 
 BytesView TrackRules::line_of(BytesView key) const { return has_windows ? line_of_key(key) : key; }
 
-bool SeriesTrack::Earlier::add(series::Sample sample) {
-  const bool is_newest = count == 0 || sample.time > samples[0].time;
-  if (is_newest)
-    samples[1] = std::exchange(samples[0], sample);
-  else if (count == 1 || sample.time > samples[1].time)
-    samples[1] = sample;
-  count = std::min(count + 1, samples.size());
-  return is_newest;
-}
-
-bool SeriesTrack::Earlier::wants(const TrackRules& rules, series::Time time) const {
-  const size_t needed = !rules.holds && series::real_of(rules.kind, samples[0].value) == 0 ? 2 : 1;
-  return count < needed || time > samples[needed - 1].time;
-}
-
 size_t SeriesTrack::runs_before(series::Time time) const {
   const auto first_time = [](const Run& run) { return run.first.sample.time; };
   return static_cast<size_t>(std::ranges::lower_bound(runs_, time, {}, first_time) - runs_.begin());
 }
 
 size_t SeriesTrack::bytes() const {
-  return runs_.capacity() * sizeof(Run) + key_bytes_ + (shown_ ? shown_->line.size() + shown_->kept.size() : 0);
+  return meter_.bytes() + runs_.capacity() * sizeof(Run) + key_bytes_ +
+         (shown_ ? shown_->line.size() + shown_->kept.size() : 0);
 }
 
 bool SeriesTrack::add(const TrackRules& rules, const Readings& readings) {
+  if (!rules.holds) {
+    const Bytes* const key = readings.state != nullptr ? &readings.key : nullptr;
+    const double plain = meter_.add(rules.meter_context(), readings.bucket, key, readings.times, readings.values);
+    if (key != nullptr) readings.state->add_step(plain);
+    return false;
+  }
   const bool begins_run = runs_.empty() || open_bucket_ != readings.bucket;
   if (begins_run) {
     open_bucket_ = readings.bucket;
@@ -42,25 +34,14 @@ bool SeriesTrack::add(const TrackRules& rules, const Readings& readings) {
     if (runs_.size() == runs_.capacity()) runs_.reserve(runs_.size() + runs_.size() / 8 + 1);
     const auto run = runs_.emplace(runs_.begin() + static_cast<ptrdiff_t>(open_run_));
     run->first = {{readings.times[0], readings.values[0]}, readings.key};
-    key_bytes_ += 3 * readings.key.size();
+    key_bytes_ += 2 * readings.key.size();
   }
   Run& run = runs_[open_run_];
-  if (rules.holds)
-    add_holds(rules, readings, run);
-  else
-    add_steps(rules, readings, run);
+  add_holds(rules, readings, run);
   run.count += readings.times.size();
   run.last.sample = {readings.times.back(), readings.values.back()};
   run.last.key = readings.key;
-  return rules.holds && begins_run && open_run_ == 0;
-}
-
-void SeriesTrack::add_steps(const TrackRules& rules, const Readings& readings, Run& run) {
-  for (size_t i = 0; i < readings.values.size(); ++i) {
-    const double increase = run.meter.step_to(rules.kind, readings.values[i]);
-    if (run.count + i == 1) run.second = {{readings.times[i], readings.values[i]}, readings.key};
-    if (run.count + i > 1 && readings.state != nullptr) readings.state->add_step(increase);
-  }
+  return begins_run && open_run_ == 0;
 }
 
 void SeriesTrack::add_holds(const TrackRules& rules, const Readings& readings, const Run& run) {
@@ -86,65 +67,56 @@ void SeriesTrack::hold_between(const TrackRules& rules, const Reading& reading, 
   rules.sink->add_hold(rules.call, hold);
 }
 
-bool SeriesTrack::add_edge(const TrackRules& rules, EdgeSide side, series::Sample sample) {
-  if (!wants(rules, side, sample.time)) return false;
+bool SeriesTrack::add_edge(const TrackRules& rules, EdgeSide side, uint64_t bucket, series::Sample sample) {
+  if (!rules.holds) meter_.add_edge(rules.meter_context(), side, bucket, sample);
+  if (!rules.holds || !wants(rules, side, sample.time)) return false;
   if (runs_.empty()) {
     shown_.reset();
-    return before_range_.add(sample);
+    before_range_ = sample;
+    return true;
   }
   const size_t next = runs_before(sample.time);
   if (side == EdgeSide::before)
-    runs_[next].earlier.add(sample);
+    runs_[next].earlier = sample;
   else
     runs_[next - 1].next_edge = sample.time;
   return false;
 }
 
 bool SeriesTrack::wants(const TrackRules& rules, EdgeSide side, series::Time time) const {
+  if (!rules.holds) return meter_.wants(side, time);
+  if (has_all_edges_) return false;
   const size_t next = runs_before(time);
-  if (side == EdgeSide::after) return rules.holds && next != 0 && time < runs_[next - 1].next_edge;
-  if (runs_.empty()) return rules.holds && rules.is_before_range(time) && before_range_.wants(rules, time);
-  return next != runs_.size() && runs_[next].earlier.wants(rules, time);
+  const auto is_newer_than = [time](const std::optional<series::Sample>& edge) { return !edge || time > edge->time; };
+  if (side == EdgeSide::after) return next != 0 && time < runs_[next - 1].next_edge;
+  if (runs_.empty()) return rules.is_before_range(time) && is_newer_than(before_range_);
+  return next != runs_.size() && is_newer_than(runs_[next].earlier);
+}
+
+void SeriesTrack::end_round(const TrackRules& rules) {
+  has_all_edges_ = true;
+  if (is_reading(EdgeSide::before) || is_reading(EdgeSide::after)) meter_.deepen(rules.meter_context());
 }
 
 const SeriesTrack::Run* SeriesTrack::run_leading_to(size_t index) const {
   return index != 0 && runs_[index - 1].last.sample.time < runs_[index].first.sample.time ? &runs_[index - 1] : nullptr;
 }
 
-void SeriesTrack::finish(const TrackRules& rules) const {
-  if (rules.holds)
-    finish_holds(rules);
-  else
-    finish_steps(rules);
-}
-
-void SeriesTrack::finish_steps(const TrackRules& rules) const {
-  series::Meter meter;
-  for (size_t i = 0; i < runs_.size(); ++i) {
-    const Run& run = runs_[i];
-    if (run_leading_to(i) == nullptr) meter = {};
-    for (size_t age = run.earlier.count; age > 0; --age) meter.step_to(rules.kind, run.earlier.samples[age - 1].value);
-    rules.sink->add_step(rules.call, run.first.key, meter.step_to(rules.kind, run.first.sample.value));
-    if (run.count == 1) continue;
-    rules.sink->add_step(rules.call, run.second.key, meter.step_to(rules.kind, run.second.sample.value));
-    meter = run.meter;
-  }
-}
-
 // Nothing says at what time a bucket begins. Without a range or a window, the time before its first reading is that of the bucket before.
 void SeriesTrack::hold_into_run(const TrackRules& rules, const Run& run) const {
-  if (run.earlier.count == 0) return;
-  const series::Sample edge = run.earlier.samples[0];
+  if (!run.earlier) return;
+  const series::Sample edge = *run.earlier;
   const bool begins_range = rules.is_before_range(edge.time);
   if (!begins_range && !rules.has_windows) return;
   rules.sink->add_hold(rules.call, {rules.line_of(run.first.key), series::real_of(rules.kind, edge.value), edge.time,
                                     run.first.sample.time, begins_range && shown_ ? &shown_->kept : nullptr});
 }
 
-void SeriesTrack::finish_holds(const TrackRules& rules) const {
+void SeriesTrack::finish(const TrackRules& rules) const {
+  if (!rules.holds) return meter_.finish(rules.meter_context());
   if (runs_.empty() && shown_)
-    rules.sink->add_hold(rules.call, {shown_->line, series::real_of(rules.kind, before_range_.samples[0].value),
-                                      rules.from, rules.until, &shown_->kept});
+    rules.sink->add_hold(rules.call, {shown_->line, series::real_of(rules.kind, before_range_->value), rules.from,
+                                      rules.until, &shown_->kept});
   for (size_t i = 0; i < runs_.size(); ++i) {
     const Run& run = runs_[i];
     if (const Run* previous = run_leading_to(i); previous != nullptr && previous->next_edge == INT64_MAX)

@@ -101,12 +101,14 @@ bool has_slices_of_time(const Table& table, const Column& time, const BoundRestr
          });
 }
 
-std::optional<Slice> slice_before(const Slice& whole, const Column& time, const BoundRestrictions& where) {
+std::optional<Slice> slice_beside(const Slice& whole, const Column& time, const BoundRestrictions& where,
+                                  bool is_earlier) {
   const std::vector<Slice> parts = intersected({whole}, where.slices);
   if (parts.empty()) return std::nullopt;
-  Slice before = time.descending ? Slice{parts.back().end, whole.end} : Slice{whole.start, parts.front().start};
-  if (before.start >= before.end) return std::nullopt;
-  return before;
+  Slice beside =
+      time.descending == is_earlier ? Slice{parts.back().end, whole.end} : Slice{whole.start, parts.front().start};
+  if (beside.start >= beside.end) return std::nullopt;
+  return beside;
 }
 
 }  // namespace ringlet::cql

@@ -15,7 +15,8 @@ series::Window selected_times(const Table& table, const Column& column, const Bo
 bool has_slices_of_time(const Table& table, const Column& time, const BoundRestrictions& where,
                         const BoundRestrictions& any_time);
 
-// The part of such a slice that is older than all that `where` selects of it.
-std::optional<Slice> slice_before(const Slice& whole, const Column& time, const BoundRestrictions& where);
+// The part of such a slice that is earlier, or else later, than all that `where` selects of it.
+std::optional<Slice> slice_beside(const Slice& whole, const Column& time, const BoundRestrictions& where,
+                                  bool is_earlier);
 
 }  // namespace ringlet::cql

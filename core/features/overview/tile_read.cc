@@ -12,6 +12,7 @@
 #include "core/features/alerts/status.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/query/shown_warnings.h"
 #include "core/series/field_value.h"
 #include "core/series/tags.h"
 
@@ -20,6 +21,7 @@ namespace {
 
 constexpr size_t kRecentReadings = 60, kStretchesMax = 16, kMembersMax = 10'000, kTextBytesMax = 200;
 constexpr size_t kLookBackRowsMax = 100'000, kPaceRowsMax = 1000, kPageBytesMax = 2U << 20;
+constexpr size_t kAlikeWarningsMax = 3;
 constexpr int32_t kFirstPageRows = 64, kPageRows = 1000;
 constexpr int64_t kClockSkewMs = 60'000;
 constexpr series::Window kAllTimes{-12'000'000'000'000, 100'000'000'000'000};  // what a time UUID can hold
@@ -93,6 +95,7 @@ class TileReader {
         CO_TRY_STATUS(co_await std::move(reading));
       }
     }
+    lines_.warnings = warnings_.all();
     co_return std::move(lines_);
   }
 
@@ -244,6 +247,7 @@ class TileReader {
       co_return co_await read_page(text, options);
     }
     if (!result) co_return fail(result.error());
+    warnings_.add(result->warnings);
     const TableRef current = node_.catalog().schema()->table(plan_.table->keyspace, plan_.table->name);
     if (!current || current->id != plan_.table->id)
       co_return fail(Errc::schema_conflict, "the table was replaced while it was read");
@@ -258,6 +262,7 @@ class TileReader {
   const RequestContext context_;
   series::Window past_;
   std::vector<Subject> subjects_;
+  ShownWarnings warnings_{kAlikeWarningsMax};
   Lines lines_;
 };
 

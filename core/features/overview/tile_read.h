@@ -43,6 +43,7 @@ struct Lines {
   std::vector<Line> all{};
   int64_t read_ms = 0;
   bool has_more_groups = false, lacks_replicas = false;
+  std::vector<std::string> warnings{};  // of its statements
 };
 
 enum class Part : uint8_t { latest, windows };

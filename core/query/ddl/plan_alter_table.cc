@@ -83,6 +83,7 @@ class TableChange {
       auto& columns = column->kind == ColumnKind::static_ ? table_.statics : table_.regulars;
       std::erase_if(columns, [&](const Column& c) { return c.name == name; });
     }
+    series::forget_missing_meters(table_);
     return {};
   }
 

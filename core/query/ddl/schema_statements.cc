@@ -136,6 +136,9 @@ Status check_series_options(const CatalogCommand& command, FormatVersion format)
     if (put == nullptr || !series::series_option(put->table->options).any()) continue;
     TRY_STATUS(series::check_series_option(*put->table));
     TRY_STATUS(require_format(format, FormatVersion{series::kSeriesOptionFormat}, "the table option series"));
+    if (!series::series_option(put->table->options).meters.empty())
+      TRY_STATUS(
+          require_format(format, FormatVersion{series::kMeterOptionFormat}, "a meter in the table option series"));
   }
   return {};
 }

@@ -34,12 +34,19 @@ class EdgeReader final : public SelectReader {
   }
 
   Task<Result<RowsResult>> run() override {
-    const bool ends_with_bucket = groups_.has_time_weights && !groups_.restricted_buckets.empty() &&
-                                  cql::selected_times(table_, *groups_.time, where_).last == INT64_MAX;
-    for (size_t i = 0; i < (is_sorted_ ? any_time_.slices.size() : 1); ++i) {
-      slices_ = is_sorted_ ? std::vector{any_time_.slices[i]} : any_time_.slices;
-      CO_TRY_STATUS(co_await read_side(EdgeSide::before));
-      if (ends_with_bucket) CO_TRY_STATUS(co_await read_side(EdgeSide::after));
+    bool reads_before = true;
+    bool reads_after = groups_.has_time_weights && !groups_.restricted_buckets.empty() &&
+                       cql::selected_times(table_, *groups_.time, where_).last == INT64_MAX;
+    while (reads_before || reads_after) {
+      for (size_t i = 0; i < (is_sorted_ ? any_time_.slices.size() : 1); ++i) {
+        slices_ = is_sorted_ ? std::vector{any_time_.slices[i]} : any_time_.slices;
+        if (reads_before) CO_TRY_STATUS(co_await read_side(EdgeSide::before));
+        if (reads_after) CO_TRY_STATUS(co_await read_side(EdgeSide::after));
+      }
+      search_.groups.end_round_of_edges();
+      CO_TRY_STATUS(search_.fit_memory());
+      reads_before = search_.groups.wants_round_of_edges(EdgeSide::before);
+      reads_after = search_.groups.wants_round_of_edges(EdgeSide::after);
     }
     co_return RowsResult{};
   }
@@ -52,8 +59,9 @@ class EdgeReader final : public SelectReader {
     stage_ = Stage::selected;
     is_done_ = false;
     std::vector<Slice> outside = is_sorted_ ? std::vector<Slice>{} : slices_;
-    if (is_sorted_ && side == EdgeSide::before)
-      if (auto before = cql::slice_before(slices_[0], *groups_.time, where_)) outside.push_back(*std::move(before));
+    if (is_sorted_)
+      if (auto beside = cql::slice_beside(slices_[0], *groups_.time, where_, side == EdgeSide::before))
+        outside.push_back(*std::move(beside));
     if (!outside.empty()) CO_TRY_STATUS(co_await read_outwards(selected_, outside));
     const series::Columns& buckets = groups_.restricted_buckets;
     const auto cuts_partitions = [](const Column* column) { return column->kind == ColumnKind::partition_key; };
@@ -80,11 +88,11 @@ class EdgeReader final : public SelectReader {
     const auto selected_day = load_big<uint32_t>(date.data());
     rows_ = 0;
     is_done_ = false;
+    const series::Time now = search_.request.now.raw * 1000;
+    const series::Time end = search_.groups.is_first_round_of_edges() ? search_.groups.holds_until() : now;
     for (uint32_t distance = 1; distance <= kEdgeDaysMax && !is_done_; ++distance) {
       store_big(date.data(), side_ == EdgeSide::before ? selected_day - distance : selected_day + distance);
-      if (side_ == EdgeSide::after &&
-          cql::milliseconds_of(TypeKind::date, date) - kZoneOffsetMax > search_.groups.holds_until())
-        break;
+      if (side_ == EdgeSide::after && cql::milliseconds_of(TypeKind::date, date) - kZoneOffsetMax > end) break;
       CO_TRY(const Bytes key, make_partition_key(table_, parts));
       std::vector<ReadRange> day(1);
       day[0].one_partition = true;
@@ -161,7 +169,8 @@ class EdgeReader final : public SelectReader {
   void check_if_done() {
     const bool wants_more = search_.groups.wants_edges(side_, *farthest_, is_sorted_);
     const bool is_at_limit = rows_ >= (scan_ != nullptr ? kEdgePointsMax : kEdgeRowsMax);
-    search_.has_met_limit |= wants_more && is_at_limit;
+    // In a later round, the verdict on the step says whether the missing readings matter.
+    search_.has_met_limit |= wants_more && is_at_limit && search_.groups.is_first_round_of_edges();
     skips_partition_ = is_done_ = !wants_more || is_at_limit;
   }
 
@@ -198,9 +207,11 @@ void end_ranges_at(const Bytes& end, std::vector<ReadRange>& ranges) {
 
 bool has_edges(const cql::BoundSelect& bound) {
   const cql::GroupPlan& groups = *bound.plan->group_plan();
-  return groups.has_steps && !bound.where.nothing &&
-         (!groups.restricted_buckets.empty() ||
-          cql::selected_times(*bound.plan->table(), *groups.time, bound.where).first != INT64_MIN);
+  if (!groups.has_steps || bound.where.nothing) return false;
+  const series::Window times = cql::selected_times(*bound.plan->table(), *groups.time, bound.where);
+  const auto is_increase = [](const auto& call) { return call->kind() == cql::AggregateKind::increase; };
+  return !groups.restricted_buckets.empty() || times.first != INT64_MIN ||
+         (times.last != INT64_MAX && std::ranges::any_of(bound.plan->selection().calls(), is_increase));
 }
 
 Task<Status> read_edges(EdgeSearch& search, std::vector<ReadRange> selected, Bytes end) {

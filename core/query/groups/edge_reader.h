@@ -3,6 +3,7 @@
 // Always holds
 //   - an edge meets all conditions of WHERE other than those on the time and its buckets
 //   - a slice that is sorted by time is read outwards from the range, until no series wants more or a limit of rows is reached
+//   - a meter gets at most six rounds on each side, and each goes 16 times as far as the one before
 //   - deleted and expired rows outside the range never make the statement fail
 #pragma once
 

@@ -60,6 +60,7 @@ class GroupedSelect final : public SelectReader {
     }
     if (sorted_ceiling_) rows_left_in_page_ = 0;
     if (rows_left_in_page_ == 0 && state_.remaining != 0) co_await prepare_next_page();
+    for (std::string& doubt : table_.doubt_warnings()) warnings_.push_back(std::move(doubt));
     co_return take_page();
   }
 
@@ -73,9 +74,10 @@ class GroupedSelect final : public SelectReader {
   void warn_of_undecided_column() {
     for (const Column* column : groups_.description.undecided)
       if (std::ranges::count(groups_.key_sources, column) == 0)
-        warning_ = "increase() and time_weighted_avg() take each value of the column " + column->name +
-                   " for a series of its own. If it is a sequence number, they are wrong: name the columns of a series "
-                   "with the table option `series`";
+        warnings_.push_back(
+            "increase() and time_weighted_avg() take each value of the column " + column->name +
+            " for a series of its own. If it is a sequence number, they are wrong: name the columns of a series "
+            "with the table option `series`");
   }
 
   // One more is for the last group of the previous page, and some are for groups that only carry held values.
@@ -106,10 +108,10 @@ class GroupedSelect final : public SelectReader {
     const Status status = co_await read_edges(search, std::move(ranges), std::move(end));
     counts_.rows += search.rows;
     needs_rows_ |= search.needs_rows;
-    if (search.has_met_limit)
-      warning_ =
+    if (search.has_met_limit && !std::exchange(has_met_look_back_, true))
+      warnings_.emplace_back(
           "increase() or time_weighted_avg() may lack a series' last reading before the range, because the search "
-          "reached the limit \"look-back\": begin the range earlier, or give each device its own partition";
+          "reached the limit \"look-back\": begin the range earlier, or give each device its own partition");
     co_return status;
   }
 
@@ -363,7 +365,7 @@ class GroupedSelect final : public SelectReader {
   std::unique_ptr<SortedPieces> pieces_;
   std::optional<TableWatch> watch_;  // since before they were read or taken
   Bytes key_;
-  bool ranks_parts_ = false, is_batch_full_ = false, may_sort_ = false;
+  bool ranks_parts_ = false, is_batch_full_ = false, may_sort_ = false, has_met_look_back_ = false;
   std::map<Bytes, SortedRow> sorted_;    // by their keys
   std::optional<Bytes> sorted_ceiling_;  // rows from this key on are left to later pages
   size_t sorted_bytes_ = 0;

@@ -23,7 +23,7 @@ class SelectReader {
   virtual Task<Result<RowsResult>> run() = 0;
   bool needs_rows() const { return needs_rows_; }
   const SelectCounts& counts() const { return counts_; }
-  const std::string& warning() const { return warning_; }  // for the client, or empty
+  const std::vector<std::string>& warnings() const { return warnings_; }  // for the client
 
  protected:
   virtual Status begin_partition() = 0;  // `input_` has its tags
@@ -58,7 +58,7 @@ class SelectReader {
   bool skips_partition_ = false, stops_ = false, had_row_ = false;  // a subclass may set these
   bool needs_rows_ = false;
   uint32_t rows_hint_ = 1024;
-  std::string warning_;
+  std::vector<std::string> warnings_;
   ReadSource& source_;
 
  private:

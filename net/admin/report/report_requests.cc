@@ -15,10 +15,10 @@
 #include "core/data/original_names.h"
 #include "core/env/event.h"
 #include "core/query/processor.h"
+#include "core/query/shown_warnings.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/current_copies.h"
 #include "core/series/field_value.h"
-#include "core/storage/gap.h"
 #include "core/storage/log/commit_log.h"
 #include "net/admin/answers.h"
 #include "net/admin/influxql/value_text.h"
@@ -34,6 +34,7 @@ namespace {
 
 constexpr size_t kReportsRunningMax = 2, kReportsMax = 16;  // the others wait
 constexpr size_t kReportBlockValuesMax = 64U << 10, kReportBlockWindowsMax = 1000, kReportPieceBytes = 32U << 10;
+constexpr size_t kReportAlikeWarningsMax = 20;
 constexpr int32_t kReportPageRows = 1024;
 constexpr Duration kReportPageTimeMax = seconds(120);
 
@@ -83,13 +84,7 @@ class ReportRun {
 
   Task<Response> respond() {
     Status done = co_await write_all();
-    if (is_of_one_copy_)
-      warning_ = std::string(
-                     "this report comes from one copy because the other node did not respond. It may miss "
-                     "readings that only that node has") +
-                 (warning_.empty() ? "" : ". ") + warning_;
-    std::erase_if(warning_, [](char c) { return std::string_view(",;\"\t\r\n").contains(c); });  // so it stays one cell
-    if (done && !warning_.empty()) response_.body.append(kReportWarning).append(warning_) += '\n';
+    if (done) append_warnings();
     if (done) co_return std::move(response_);
     if (done.error().code == Errc::unavailable)
       done.error().detail +=
@@ -106,6 +101,22 @@ class ReportRun {
   using TakeRow = std::function<Status(ReportPlan::Row, const ResultMetadata&)>;
 
   std::string text(const char* member) const { return string_of(body_, member); }
+
+  // All on the last line, which stays one cell.
+  void append_warnings() {
+    std::string line = is_of_one_copy_ ? "this report comes from one copy because the other node did not respond. It "
+                                         "may miss readings that only that node has"
+                                       : "";
+    for (const std::string& warning : warnings_.all()) line += (line.empty() ? "" : ". ") + printable(warning);
+    if (line.empty()) return;
+    response_.body += kReportWarning;
+    for (size_t i = 0; i < line.size(); ++i)
+      if (!std::string_view(",;\"").contains(line[i]))
+        response_.body += line[i];
+      else if (line[i] != '"' && line[i + 1] != ' ')
+        response_.body += ' ';
+    response_.body += '\n';
+  }
 
   Status find_table() {
     const SchemaRef schema = node_.catalog().schema();
@@ -209,10 +220,7 @@ class ReportRun {
     CO_TRY_STATUS(context_.check());
     CO_TRY(QueryResult result, co_await node_.processor(ShardId{0}).query(statement, options, client_, context_));
     pace_.charge(began, clock.now());
-    // CQL's other warnings are about speed.
-    for (const std::string& warning : result.warnings)
-      if ((warning.contains("time_weighted_avg()") || warning == kGapWarning) && !warning_.contains(warning))
-        warning_ += (warning_.empty() ? "" : ". ") + warning;
+    warnings_.add(result.warnings);
     const TableRef current = node_.catalog().schema()->table(table_->keyspace, table_->name);
     if (!current || current->id != table_->id)
       co_return fail(Errc::schema_conflict, "the table was replaced while it was read: run the report again");
@@ -229,7 +237,7 @@ class ReportRun {
   TableRef table_;
   Response response_{.content_type = "text/csv; charset=utf-8"};
   bool has_sent_ = false, is_of_one_copy_ = false;
-  std::string warning_;
+  ShownWarnings warnings_{kReportAlikeWarningsMax};
 };
 
 Task<Response> run_report(Node& node, ReportQueue& queue, const Call& call, const Identity& who) {

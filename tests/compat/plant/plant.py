@@ -2,6 +2,7 @@
 
 Times are seconds since 1970, and a period excludes its end."""
 
+import math
 import random
 from dataclasses import dataclass, field
 
@@ -82,3 +83,60 @@ def site(seed, first):
     return {"meter": [meter("A", rng), meter("B", rng, starts_in_1970=True)],
             "logger": [meter("C", rng), meter("D", rng)],
             "climate": [probe("E", rng, first), probe("F", rng, 3, starts_in_1970=True)]}
+
+
+def counting(name, rng, start, power, shown=lambda time, register: register, changed=lambda before, time, register: register):
+    """`changed` gives the register just after a reading, and `shown` what the device sends. What flows while it sends anything but its
+    register belongs to its next true reading."""
+    device, register, unseen, before, has_shown = Device(name), start, 0, None, False
+    for time in range(START - DAY + rng.randrange(900), END, 900):
+        amount = round(power(time) / 4, 3)
+        register, unseen = round((changed(before, time, register) if before else register) + amount, 3), unseen + amount
+        value, before = shown(time, register), time
+        device.sent.append((time, float(value)))
+        if isinstance(value, Rolled) or value == register:
+            device.used.append((time, unseen if has_shown else 0))
+            unseen, has_shown = 0, True
+    return device
+
+
+class Rolled(float):
+    """A true reading of a register with few digits."""
+
+
+def meters(seed):
+    """The devices of a healthy plant, and those of one with every fault of meters."""
+    rng = random.Random(seed)
+
+    def load(_):
+        return rng.uniform(1, 9)
+
+    def roof(time):
+        return max(0, math.sin((time % DAY / HOUR - 6) * math.pi / 12)) * rng.uniform(3, 8)
+
+    def pump(time):
+        return rng.uniform(2, 3) if time // HOUR % 5 < 2 else 0.02
+
+    def daily(before, time, register):
+        return register if before // DAY == time // DAY else 0
+
+    def once(new):
+        at = rng.randrange(START, END - DAY)
+        return lambda before, time, register: new if before < at <= time else register
+
+    def glitching(*values):
+        starts = {rng.randrange(START + i * DAY // 2, START + i * DAY // 2 + 6 * HOUR): rng.choice([1, 2, 20]) for i in range(8)}
+        return lambda time, register: next((values[at % len(values)] for at, count in starts.items() if 0 <= time - at < 900 * count), register)
+
+    healthy = [counting("house", rng, 48211, load), counting("roof", rng, 12000, roof), counting("pump", rng, 3100, pump),
+               counting("new", rng, 0, load), counting("house-today", rng, 0, load, changed=daily),
+               counting("roof-today", rng, 0, roof, changed=daily), counting("pump-today", rng, 0, pump, changed=daily),
+               counting("jitter", rng, 7000, lambda time: -0.004 if rng.random() < 0.1 else load(time))]
+    faulty = [counting("nightly", rng, 12000, roof, lambda time, register: register if roof(time) else 0),
+              counting("away", rng, 9000, load, lambda time, register: 0 if START + 9 * HOUR < time < END - DAY else register),
+              counting("low", rng, 5000, load, glitching(0, -1, 14.21)), counting("high", rng, 8591, pump, glitching(65535, 4294967.295)),
+              counting("digits", rng, 99700, load, lambda time, register: Rolled(round(register % 100000, 3))),
+              counting("bits", rng, 65300, load, lambda time, register: Rolled(round(register % 65536, 3))),
+              counting("reset", rng, 31000, load, changed=once(0)), counting("new-below", rng, 25000, load, changed=once(212)),
+              counting("new-above", rng, 2500, load, changed=once(80000))]
+    return {"healthy": healthy, "faulty": faulty}

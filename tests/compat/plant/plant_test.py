@@ -1,5 +1,6 @@
 """Every part that reads series agrees with plant.py, at each site and at their hub, however a period is split."""
 
+import collections
 import contextlib
 import csv
 import itertools
@@ -7,6 +8,7 @@ import json
 import math
 import os
 import random
+import re
 import subprocess
 import time
 import urllib.parse
@@ -143,7 +145,7 @@ class Audit:
         for aggregate in self.aggregates:
             text = self.box.ask("report", f"p.{self.table}", "--column", "v", "--from", iso(edges[0]), "--to", iso(edges[-1]),
                                 "--every", every, "--aggregate", aggregate, "--time-zone", "Europe/Berlin")
-            header, *lines = csv.reader(text.splitlines())
+            header, *lines = csv.reader(line for line in text.splitlines() if not line.startswith("WARNING: increase("))
             keys = [self.key(dict(tag.split("=") for tag in name.split(","))) for name in header[1:]]
             assert sorted(keys) == sorted(self.devices) and len(lines) == len(edges) - 1, text
             answers = {(key, index): float(cell) for index, line in enumerate(lines) for key, cell in zip(keys, line[1:], strict=True) if cell}
@@ -199,6 +201,96 @@ def all_parts_agree():
     for seed in os.environ.get("RINGLET_PLANT_SEEDS", "1").split():
         print(f"seed {seed}", flush=True)
         audit_plant(int(seed))
+
+
+class MeterAudit:
+    """Counts the answers about the meters of one table. An answer is a window of a series."""
+
+    def __init__(self, box, table, devices, counts):
+        self.box, self.table, self.devices, self.counts = box, table, devices, counts
+
+    def judge(self, what, edges, answers, warnings):
+        named = {name: (seconds_of(at), later) for name, at, later in re.findall(r"id=(\S+) may be wrong at (\S+ \S+Z)( and later)?", warnings)}
+        assert bool(named) == bool(warnings), f"{what}: {warnings}"
+        for device, (begin, end) in itertools.product(self.devices, itertools.pairwise(edges)):
+            got, right = answers.get((device.name, begin), 0), device.answer("increase", begin, end)
+            at, later = named.get(device.name, (END, False))
+            is_right, warns = math.isclose(got, right, abs_tol=1e-6), at < end and bool(later or at >= begin)
+            assert is_right or warns, f"{what}: {device.name} from {iso(begin)} to {iso(end)} is {got}, not {right}: {warnings}"
+            self.counts.update(answers=1, right=int(is_right), warned=int(warns))
+        return [sum(value for (name, _), value in answers.items() if name == device.name) for device in self.devices]
+
+    def cql(self, edges, window=""):
+        floor = window and f", floor(time, {window})"
+        statement = (f"SELECT id{floor and floor + ' AS at'}, increase(v) AS x FROM p.{self.table} "
+                     f"WHERE time >= {edges[0] * 1000} AND time < {edges[-1] * 1000} GROUP BY id{floor} ALLOW FILTERING")
+        outcome = done(self.box.cql(statement, "--json", *self.box.login))
+        answers = {(row["id"], seconds_of(row["at"]) if window else edges[0]): row["x"] for row in outcome.rows()}
+        return self.judge(statement, edges, answers, outcome.err)
+
+    def report(self, edges, every):
+        outcome = done(ringlet("report", f"p.{self.table}", "--from", iso(edges[0]), "--to", iso(edges[-1]), "--every", every,
+                               "--aggregate", "increase", "--http-port", self.box.http_port, *self.box.login))
+        header, *lines = csv.reader(outcome.out.splitlines())
+        if outcome.err:
+            assert lines.pop() == ["WARNING: " + outcome.err.strip().removeprefix("warning: ")], outcome
+        answers = {(name.split("id=")[1], begin): float(cell) for begin, line in zip(edges[:-1], lines, strict=True)
+                   for name, cell in zip(header[1:], line[1:], strict=True) if cell}
+        return self.judge("the report", edges, answers, outcome.err)
+
+    def run(self, rng):
+        whole = self.cql([START, END])
+        falls = [at for one in self.devices for (_, before), (at, value) in itertools.pairwise(one.sent) if value < before * 0.9 and at > START]
+        cuts = sorted({START, END, *rng.sample(range(START, END), 4), *(at + rng.randrange(2) for at in rng.sample(falls, 8))})
+        splits = [[sum(parts) for parts in zip(*(self.cql(period) for period in itertools.pairwise(cuts)), strict=True)]]
+        for length, window in ((HOUR, "1h"), (DAY, "1d")):
+            splits += [self.cql(range(START, END + 1, length), window), self.report(range(START, END + 1, length), window)]
+        for sums in splits:
+            assert all(math.isclose(a, b, abs_tol=1e-5) for a, b in zip(sums, whole, strict=True)), f"{sums} do not add up to {whole}"
+
+
+@test
+def meters_are_right_or_warn():
+    """Each total of a meter is what flowed or has a warning with its series and time, and a healthy plant gets none, also at a hub"""
+    counts = collections.defaultdict(collections.Counter)
+    for seed in os.environ.get("RINGLET_PLANT_SEEDS", "1").split():
+        with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
+            tables = plant.meters(int(seed))
+            box.write(*(f"{table},id={one.name} v={value} {at}" for table, devices in tables.items() for one in devices for at, value in one.sent))
+            hub.admit(box, "north")
+            for table, devices in tables.items():
+                until(f"the hub has {table}", lambda table=table: hub.count(table) == box.count(table))
+                for node in (box, hub):
+                    MeterAudit(node, table, devices, counts[table]).run(random.Random(seed))
+    for table, count in counts.items():
+        print(f"{table} meters: of {count['answers']} answers, {count['right'] / count['answers']:.2%} are right, "
+              f"{count['warned'] / count['answers']:.2%} have a warning, and none is wrong without one", flush=True)
+    assert counts["healthy"]["warned"] == 0, counts
+
+
+@test
+def option_settles_a_meter():
+    """A warning about a meter reaches its tile, the option settles it, and a hub takes the option"""
+    with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
+        now = int(time.time())
+        box.write(*(f"m,id=a kwh={value},m3=1 {now - (5 - hour) * HOUR}" for hour, value in enumerate((5000, 5001, 5400, 5401))))
+        total = "SELECT increase(kwh) AS x FROM p.m"
+        assert "increase(kwh) of id=a may be wrong at" in done(box.cql(total)).err
+        box.post("/api/v1/overview/tiles", json.dumps({"name": "e", "keyspace": "p", "table": "m", "columns": ["kwh"], "kind": "chart",
+                                                       "series": [{"key": {"series": "id=a"}}], "aggregate": "increase"}))
+        until("the tile warns", lambda: "of id=a may be wrong at" in box.post("/api/v1/overview", None))
+        option = "series = {'max_rate.kwh': '500/h', 'meter': 'lifetime', 'meter.m3': 'net'}"
+        box.rows(f"ALTER TABLE p.m WITH {option}")
+        assert "no numeric field kw" in box.cql("ALTER TABLE p.m WITH series = {'meter.kw': 'net'}").err
+        assert option in box.ask("setup", "export")
+        hub.admit(box, "north")
+        until("the rows have arrived", lambda: hub.count("m") == 4)
+        for node in (box, hub):
+            outcome = done(node.cql(total, "--json", *node.login))
+            assert (outcome.rows(), "increase" in outcome.err) == ([{"x": 401}], False), outcome
+            assert option in done(node.cql("DESCRIBE TABLE p.m", *node.login)).out
+        box.rows("ALTER TABLE p.m DROP m3")
+        assert "series = {'max_rate.kwh': '500/h', 'meter': 'lifetime'}" in done(box.cql("DESCRIBE TABLE p.m")).out
 
 
 def firing(box):
@@ -323,6 +415,18 @@ def older_hub():
         box.rows(KEYSPACE + LOGGER + logged("a", START, 1))
         hub.admit(box, "north")
         until("the row has arrived", lambda: hub.count("logger") == 1)
+
+
+@test
+def hub_without_meters():
+    """A hub of release 0.4.0 gets the rows and the key of a table whose option describes a meter"""
+    if not os.environ.get("RINGLET_0_4"):
+        raise Skip("the published binary of release 0.4.0 is missing")
+    with Folder() as folder, Hub(folder, os.environ["RINGLET_0_4"]) as hub, Box(folder / "a") as box:
+        box.rows(KEYSPACE + LOGGER.replace("'id'}", "'id', 'meter': 'lifetime'}") + logged("a", START, 1))
+        hub.admit(box, "north")
+        until("the row has arrived", lambda: hub.count("logger") == 1)
+        assert "series = {'key': 'id'}" in done(hub.cql("DESCRIBE TABLE p.logger", *hub.login)).out
 
 
 run_all()

@@ -7,5 +7,6 @@ source "$(dirname "$0")/../lib.sh"
 python_with "$here/../python/requirements.txt" python
 need mosquitto_pub mosquitto-clients
 RINGLET_PREVIOUS=$("$here/../releases/unpack.sh" d7b394f)
-export RINGLET_PREVIOUS PYTHONPATH=$here/..:$here/../alerts:$here/../backup
+RINGLET_0_4=$("$here/../releases/unpack.sh" 17eb2ff)
+export RINGLET_PREVIOUS RINGLET_0_4 PYTHONPATH=$here/..:$here/../alerts:$here/../backup
 exec "$python" -B -W ignore "$here/plant_test.py" "$@"

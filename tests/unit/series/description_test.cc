@@ -73,6 +73,27 @@ TEST_SUITE("description of readings") {
     CHECK(*decode_series_option(encode_series_option(option)) == option);
     CHECK(*parse_series_option(series_option_map(option)) == option);
   }
+
+  TEST_CASE("the option describes all meters or that of one field, and follows the table's fields") {
+    const SeriesOption option = *parse_series_option({{"meter", "lifetime"}, {"max_rate.\"kWh\"", "36/h"}});
+    CHECK_EQ(to_hex(encode_series_option(option)), "0200000002000100036b5768000433362f68");
+    CHECK(*decode_series_option(encode_series_option(option)) == option);
+    CHECK(*parse_series_option(series_option_map(option)) == option);
+    CHECK(meter_facts(option, "kWh").kind == MeterKind::lifetime);
+    CHECK_EQ(meter_facts(option, "kWh").max_rate * 3'600'000, doctest::Approx(36));
+    CHECK_EQ(meter_facts(option, "m3").max_rate, 0);
+    for (const char* rate : {"", "5", "/h", "0/h", "-1/h", "nan/h", "5/y", "5 kW/h"})
+      CHECK_FALSE(parse_series_option({{"max_rate", rate}}));
+    for (const char* entry : {"meter.", "meter.a,b", "meters"}) CHECK_FALSE(parse_series_option({{entry, "net"}}));
+    CHECK_FALSE(parse_series_option({{"meter", ""}}));
+
+    Table table = table_with({{"id", TypeKind::int_}}, {{"at", TypeKind::timestamp}}, {{"m3", TypeKind::double_}});
+    set_series_option(table.options, option);
+    CHECK_FALSE(check_series_option(table));
+    forget_missing_meters(table);
+    CHECK(check_series_option(table));
+    CHECK_EQ(series_option_map(series_option(table.options)).size(), 1);
+  }
 }
 
 }  // namespace

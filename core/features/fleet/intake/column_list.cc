@@ -1,6 +1,8 @@
 // The two messages, and the site's use of them.
 #include "core/features/fleet/intake/column_list.h"
 
+#include <array>
+
 #include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/utf8.h"
@@ -44,6 +46,7 @@ void list_fields(Fields& f, ColumnList& list) {
   });
   f.require(!list.columns.empty() && list.columns.front().kind == ColumnKind::partition_key);
   f.trailing(list.series);
+  f.trailing(list.meters);
 }
 
 void hub_table_fields(Fields& f, HubTable& table) {
@@ -76,7 +79,9 @@ ColumnList list_of(const Table& table) {
   if (option.key)
     std::ranges::replace(*option.key, std::string(series::kSiteColumn),
                          series::kSiteColumn + std::string(series::kTagSuffix));
-  if (option.any()) list.series = series::encode_series_option(option);
+  if (!option.any()) return list;
+  if (!option.meters.empty()) list.meters = series::encode_series_option({.meters = std::exchange(option.meters, {})});
+  list.series = series::encode_series_option(option);
   return list;
 }
 
@@ -142,8 +147,10 @@ bool is_site_uplink(const UplinkSettings& settings) {
 Task<Result<HubTable>> declare_columns(UplinkTarget& hub, TableRef table, Instant deadline) {
   ColumnList list = list_of(*table);
   Result<Bytes> response = co_await hub.call(CallKind::columns, encode_column_list(list), deadline);
-  if (!response && response.error().code == Errc::config && std::exchange(list.series, std::nullopt))
-    response = co_await hub.call(CallKind::columns, encode_column_list(list), deadline);
+  const std::array additions{&list.meters, &list.series};  // the newest first
+  for (std::optional<Bytes>* newer : additions)
+    if (!response && response.error().code == Errc::config && std::exchange(*newer, std::nullopt))
+      response = co_await hub.call(CallKind::columns, encode_column_list(list), deadline);
   if (!response) co_return fail(std::move(response).error());
   co_return decode_hub_table(*response);
 }

@@ -16,6 +16,8 @@ struct ColumnList {
   OriginalNames names;
   std::vector<Column> columns;       // in the order of SELECT *, without `site`. IDs and positions are not sent
   std::optional<Bytes> series = {};  // the encoded table option. Hubs before release 0.4.0 reject a list that has it
+  // The same with only its meters, which `series` lacks. It needs `series`, and hubs before release 0.5.0 reject it.
+  std::optional<Bytes> meters = {};
 };
 
 // Where the hub stores the listed columns.

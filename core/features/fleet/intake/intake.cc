@@ -189,6 +189,7 @@ class ColumnLists {
     const SchemaPlanning planning{{},    {},      home.stamps,
                                   *rng_, kNobody, node_.admission(home.id).author(*home.schema, who).guardrails};
     if (node_.catalog().format() < FormatVersion{series::kSeriesOptionFormat}) list.series.reset();
+    if (node_.catalog().format() < FormatVersion{series::kMeterOptionFormat}) list.meters.reset();
     std::string table = list.keyspace + "." + list.table;
     TRY(SiteSchemaPlan planned,
         plan_site_schema(std::move(list), home.schema, who.site->name, planning, node_.info().memory_bytes));

@@ -150,13 +150,19 @@ class Planner {
     return {};
   }
 
-  // Returns whether it has changed the table.
+  // The hub keeps its own key and time, and its own meters. Returns whether it has changed the table.
   bool give_series_option(Table& table) const {
-    if (!list_.series || series::series_option(table.options).any() || charges_of(table).creator != site_) return false;
-    series::set_series_option(table.options,
-                              series::decode_series_option(*list_.series).value_or(series::SeriesOption{}));
-    if (!series::check_series_option(table)) series::set_series_option(table.options, {});
-    return series::series_option(table.options).any();
+    if (!list_.series || charges_of(table).creator != site_) return false;
+    const auto decoded = [](const std::optional<Bytes>& bytes) {
+      return series::decode_series_option(bytes.value_or("")).value_or(series::SeriesOption{});
+    };
+    const series::SeriesOption own = series::series_option(table.options);
+    series::SeriesOption option = own.key || !own.time.empty() ? own : decoded(list_.series);
+    option.meters = own.meters.empty() ? decoded(list_.meters).meters : own.meters;
+    series::set_series_option(table.options, option);
+    series::forget_missing_meters(table);
+    if (!series::check_series_option(table)) series::set_series_option(table.options, own);
+    return series::series_option(table.options) != own;
   }
 
   void take_series_option() {

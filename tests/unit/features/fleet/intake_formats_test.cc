@@ -182,6 +182,11 @@ TEST_SUITE("intake_formats") {
     CHECK_EQ(to_hex(encode_column_list(list)),
              "01016b01740003612e62030170010d00000163010d010101760c20003001016b01750101780d0300");
     CHECK(decode_column_list(encode_column_list(list)));
+    ColumnList described = list;
+    described.series = "s";
+    described.meters = "m";
+    CHECK_EQ(encode_column_list(described), encode_column_list(list) + "\x01s\x01m");
+    CHECK(decode_column_list(encode_column_list(described))->meters == "m");
     CHECK_EQ(to_hex(encode_hub_table({"t", 7, {{"v", "v::text"}}, "k.t \"v\""})),
              "0101740701017607763a3a74657874076b2e7420227622");
     CHECK_EQ(to_hex(encode_site_charges({"north", {{"north", 4}}})), "01056e6f72746801056e6f72746804");

@@ -1,0 +1,61 @@
+// is_plain() runs for every reading, and usually ends at the first pair of steps that it looks at.
+#include "core/series/meter_levels.h"
+
+#include "core/base/must.h"
+
+namespace ringlet::series {
+
+bool MeterSteps::is_within_rate(size_t i) const {
+  constexpr double kTicksMin = 1000;
+  const double time = std::max(kTicksMin, ticks_between(levels_[i - 1].first, levels_[i].first));
+  return std::abs(rise(i)) <= rules_.facts.max_rate * time * (1 + kJitterShare);
+}
+
+double MeterSteps::sustained(size_t i, double time) const {
+  if (!is_step(i) || !is_step(i - 1)) return 0;
+  const bool rises = rise(i) > 0;
+  if (rises != (rise(i - 1) > 0)) return 0;
+  if (rises ? is_steep(i) && is_steep(i - 1) : is_fall(i) || is_fall(i - 1)) return 0;
+  return std::min(at_pace_of(i, time), at_pace_of(i - 1, time));
+}
+
+bool MeterSteps::is_plain(size_t i) const {
+  if (levels_[i].is_plain) return true;
+  const double size = std::abs(rise(i));
+  if (size <= kJitterShare * std::abs(value(i - 1))) return true;
+  if (is_fall(i) || (!is_net() && 4 * rise(i) > value(i - 1))) return false;  // garbage takes such steps all the time
+  if (has_max_rate()) return is_within_rate(i);
+  const double time = ticks(i);
+  for (size_t away = 1; away < kNearSteps; ++away)
+    if ((i > away && size <= kPlainFactor * sustained(i - away, time)) ||
+        size <= kPlainFactor * sustained(i + away + 1, time))
+      return true;
+  return false;
+}
+
+// A level is left out by adding it to the `skipped` of the next one, whose step then spans both.
+void thin_out(std::vector<Level>& levels, const MeterRules& rules) {
+  const MeterSteps steps(levels, rules);
+  const auto as_peak = [](double rise) { return static_cast<float>(std::clamp(rise, 0., 1e38)); };
+  const size_t count = levels.size();
+  size_t kept = 0, previous_open = 0, next_open = 0;  // the nearest steps that are not plain; both ends count as such
+  for (size_t i = 0; i < count; ++i) {
+    if (next_open <= i) {
+      previous_open = i;
+      for (next_open = i + 1; next_open < count && levels[next_open].is_plain;) ++next_open;
+    }
+    if (i - previous_open <= kNearSteps || next_open - i <= kNearSteps + 1) {
+      levels[kept++] = levels[i];
+      continue;
+    }
+    Level& next = levels[i + 1];
+    MUST(levels[i].owner == Level::kNoOwner);
+    if (levels[i].skipped == 0) levels[i].peak = as_peak(steps.difference(kept - 1, i));
+    if (next.skipped == 0) next.peak = as_peak(steps.rise(i + 1));
+    next.peak = std::max(next.peak, levels[i].peak);
+    next.skipped = static_cast<uint32_t>(std::min<uint64_t>(uint64_t{1} + next.skipped + levels[i].skipped, INT32_MAX));
+  }
+  levels.resize(kept);
+}
+
+}  // namespace ringlet::series

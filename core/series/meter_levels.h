@@ -1,0 +1,92 @@
+// A meter's readings as a list of levels, and the test of whether the step between two levels is plain. Pure.
+//
+// Equal readings in a row are one level, so a glitch or a sleep that repeats a value is one level however long it lasts. A plain step is
+// one that the steps around it make credible. It counts as it is. All other steps are for meter_verdicts.h.
+//
+// Always holds
+//   - whether a step is plain depends only on the kNearSteps steps on either side, and more readings never make a plain step doubtful
+//   - thin_out() keeps those steps around each step that is not plain, and at both ends
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+#include <span>
+#include <vector>
+
+#include "core/series/meter_facts.h"
+#include "core/series/number.h"
+
+namespace ringlet::series {
+
+inline constexpr size_t kNearSteps = 5;
+inline constexpr double kPlainFactor = 8;     // a step may be so many times as large as the pace around it
+inline constexpr double kJitterShare = 1e-5;  // of the reading. It covers the rounding of a float
+
+struct MeterRules {
+  Kind kind = Kind::real;
+  MeterFacts facts = {};
+};
+
+// The members after `last` describe the step from the previous level to this one.
+struct Level {
+  static constexpr uint32_t kNoOwner = UINT32_MAX;
+
+  Word value = 0;
+  Time first = 0, last = 0;
+  uint32_t skipped = 0;       // levels that were left out before this one. All their steps were plain
+  float peak = 0;             // the largest of those steps
+  uint32_t owner = kNoOwner;  // for the caller, who has yet to count the step
+  bool is_plain = false;      // if false, it may not have been tested yet
+};
+
+// Step i leads from level i - 1 to level i.
+class MeterSteps {
+ public:
+  MeterSteps(std::span<const Level> levels, const MeterRules& rules) : levels_(levels), rules_(rules) {}
+
+  bool is_plain(size_t i) const;
+  // A quick test that most plain steps pass: the third of three similar rises. REQUIRES: none of them has skipped levels
+  bool keeps_rising(size_t i) const {
+    if (i < 3 || has_max_rate() || !levels_[i - 1].is_plain || !levels_[i - 2].is_plain) return false;
+    const double size = rise(i);
+    return size > 0 && 4 * size <= value(i - 1) && size <= kPlainFactor * std::min(rise(i - 1), rise(i - 2));
+  }
+
+  double value(size_t i) const { return real_of(rules_.kind, levels_[i].value); }
+  double difference(size_t from, size_t to) const {  // exact for large integers too
+    const Word a = levels_[from].value, b = levels_[to].value;
+    if (rules_.kind == Kind::real) return value(to) - value(from);
+    return integer_of(b) < integer_of(a) ? -static_cast<double>(a - b) : static_cast<double>(b - a);
+  }
+  double rise(size_t i) const { return difference(i - 1, i); }
+
+ protected:
+  static double ticks_between(Time from, Time to) {
+    return to > from ? static_cast<double>(word_of(to) - word_of(from)) : 1;
+  }
+  double ticks(size_t i) const { return ticks_between(levels_[i - 1].last, levels_[i].first); }
+  bool is_step(size_t i) const { return i >= 1 && i < levels_.size() && levels_[i].skipped == 0; }
+  bool is_net() const { return rules_.facts.kind == MeterKind::net; }
+  bool has_max_rate() const { return rules_.facts.max_rate > 0; }
+  // The reading drops by a tenth or more, or it more than doubles.
+  bool is_fall(size_t i) const { return !is_net() && -10 * rise(i) >= std::abs(value(i - 1)); }
+  bool is_steep(size_t i) const { return !is_net() && rise(i) > value(i - 1); }
+  // Whether the owner's largest rate allows the step. It has had all the time since the previous level began.
+  bool is_within_rate(size_t i) const;
+
+  // What the meter counts in that time at the pace of step i, but at least that step: clocks jitter, and registers count whole units.
+  double at_pace_of(size_t i, double time) const {
+    const double own = ticks(i), size = std::abs(rise(i));
+    return time > own ? size * (time / own) : size;
+  }
+  // The same for the smaller of the steps i - 1 and i, or 0 unless they go the same way. A glitch never takes two such steps.
+  double sustained(size_t i, double time) const;
+
+  std::span<const Level> levels_;
+  const MeterRules& rules_;
+};
+
+// Leaves out the levels that no verdict can depend on. REQUIRES: no plain step has an owner
+void thin_out(std::vector<Level>& levels, const MeterRules& rules);
+
+}  // namespace ringlet::series

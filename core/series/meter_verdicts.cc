@@ -1,0 +1,479 @@
+// Finds the excursions first, because both their ends would pass for restarts or jumps, and then judges the steps that remain.
+#include "core/series/meter_verdicts.h"
+
+#include <array>
+#include <charconv>
+#include <optional>
+#include <tuple>
+
+#include "core/data/time_text.h"
+
+namespace ringlet::series {
+namespace {
+
+constexpr size_t kExcursionPlacesMax = 64;           // see `places_`
+constexpr double kFarFactor = 30;                    // times the pace: no jitter and no restart is so large
+constexpr double kImpossibleFactor = 1000;           // times every step nearby
+constexpr double kEstablishedSteps = 300;            // more than a day of quarter-hourly readings
+constexpr double kCycleTicksMax = 35 * 86'400'000.;  // a counter that starts again does so at least monthly
+
+struct Register {
+  double size = 0;  // the value at which it shows 0 again
+  bool is_binary = false, is_scaled = false;
+};
+
+// The smallest register that can show the value: decimal digits, or 16 to 32 bits with up to three decimal places.
+Register register_for(double value) {
+  Register best{1000};
+  while (best.size <= value && best.size < 1e18) best.size *= 10;
+  for (const double bits : {0x1p16, 0x1p24, 0x1p31, 0x1p32})
+    for (const double scale : {1., 10., 100., 1000.})
+      if (bits / scale > value && bits / scale < best.size) best = {bits / scale, true, scale != 1};
+  return best;
+}
+
+class StepJudge : MeterSteps {
+ public:
+  StepJudge(std::span<const Level> levels, const MeterRules& rules, Beginning beginning)
+      : MeterSteps(levels, rules), beginning_(beginning), verdicts_(levels.size()) {}
+
+  std::vector<Verdict> run() && {
+    for (size_t i = 1; i < levels_.size(); ++i)
+      if (is_plain(i))
+        verdicts_[i].amount = rise(i);
+      else
+        open_.push_back(i);
+    if (open_.empty()) return std::move(verdicts_);
+    measure();
+    const std::vector<Excursion> excursions = find_excursions();
+    std::vector<bool> is_taken(levels_.size());
+    for (const Excursion& excursion : excursions) count_excursion(excursion, is_taken);
+    for (const size_t i : open_) {
+      want_changes(i, i, i, 2 * kNearSteps + 1);
+      if (!is_taken[i]) {
+        is_fall(i) ? judge_fall(i) : judge_jump(i);
+        if (!is_taken[i - 1] && (is_fall(i) ? verdicts_[i - 1].amount == 0 : value(i - 1) == 0)) share_doubt(i);
+      }
+      if (verdicts_[i].doubt == Doubt::none && verdicts_[i].amount != 0 && is_in_noise(i))
+        verdicts_[i].doubt = Doubt::noise;
+    }
+    return std::move(verdicts_);
+  }
+
+ private:
+  enum class Sides : uint8_t { both, before, after };
+  struct Excursion {
+    size_t leaves, returns;
+    bool is_doubtful = false;
+  };
+  struct Cycle {  // what shows that a counter starts again by itself
+    bool is_known = false;
+    size_t other_restart = 0;  // 0: only that it is young
+  };
+
+  bool is_lifetime() const { return rules_.facts.kind == MeterKind::lifetime; }
+  bool is_resetting() const { return rules_.facts.kind == MeterKind::resetting; }
+
+  void measure() {
+    changes_.assign(levels_.size(), 0);
+    paces_.assign(levels_.size(), -1);
+    places_.assign(levels_.size(), 0);
+    for (size_t i = 1; i < levels_.size(); ++i) changes_[i] = changes_[i - 1] + 1 + levels_[i].skipped;
+    size_t previous = 0;
+    for (const size_t i : open_) {
+      places_[i] = places_[previous] + std::min<uint64_t>(changes_[i] - changes_[previous], 2 * kNearSteps + 2);
+      previous = i;
+    }
+  }
+
+  bool are_in_reach(size_t earlier, size_t later) const {
+    return places_[later] - places_[earlier] <= kExcursionPlacesMax &&
+           changes_[later] - changes_[earlier] < kContextChanges;
+  }
+
+  // Notes that the verdict on `step` needs so many changes before `first` and after `last`.
+  void want_changes(size_t step, size_t first, size_t last, uint64_t changes) {
+    verdicts_[step].wants_earlier |= first < kContextLevels && changes_[first] < changes;
+    verdicts_[step].wants_later |= levels_.size() - last < kContextLevels && changes_.back() - changes_[last] < changes;
+  }
+  void want_all(size_t step) { want_changes(step, step, step, kContextChanges); }
+
+  // --- the pace ---
+
+  // Whether a step next to this rise undoes it, as at an end of a short excursion.
+  bool is_mirrored(size_t i) const {
+    if (is_step(i - 1) ? 2 * rise(i - 1) <= -rise(i) && value(i) >= 0.99 * value(i - 2) : is_steep(i)) return true;
+    return is_step(i + 1) && 2 * rise(i + 1) <= -rise(i) && value(i - 1) > 0 && value(i + 1) >= 0.99 * value(i - 1);
+  }
+
+  // What the meter counts in that time, to judge by the steps before `first` and after `last`. 0: they do not tell.
+  double pace(size_t first, size_t last, double time, Sides sides = Sides::both) const {
+    std::array<double, 2 * kNearSteps> singles{};
+    size_t count = 0;
+    double most = 0;
+    for (size_t away = 1; away < kNearSteps; ++away) {
+      const size_t before = first > away && sides != Sides::after ? first - away : 0;
+      const size_t after = sides != Sides::before ? last + away : levels_.size();
+      most = std::max({most, sustained(before, time), sustained(after + 1, time)});
+      for (const size_t i : {before, after})
+        if (is_step(i) && (is_net() || (rise(i) > 0 && !is_mirrored(i)))) singles[count++] = at_pace_of(i, time);
+    }
+    if (count == 0) return most;
+    std::ranges::sort(std::span(singles).first(count));
+    return std::max(most, singles[(count - 1) / 2]);
+  }
+
+  // The same around one step. Where it leads from or to a level that took long to count, the other side may be garbage.
+  double pace_at(size_t i) const {
+    if (paces_[i] < 0) paces_[i] = find_pace_at(i);
+    return paces_[i];
+  }
+  double find_pace_at(size_t i) const {
+    if (is_steep(i) || is_fall(i)) {
+      const Sides lower = is_steep(i) ? Sides::before : Sides::after;
+      const double step = pace(i, i, ticks(i), lower);
+      if (step > 0 && std::min(value(i - 1), value(i)) >= kEstablishedSteps * step) return step;
+    }
+    return pace(i, i, ticks(i));
+  }
+
+  double largest_near(size_t step) const {
+    double most = 0;
+    for (size_t i = step >= kNearSteps ? step - kNearSteps + 1 : 1; i < step + kNearSteps; ++i)
+      if (i != step && is_step(i) && rise(i) > 0 && !is_mirrored(i)) most = std::max(most, at_pace_of(i, ticks(step)));
+    return most;
+  }
+
+  // The most that can have flowed during the step without raising suspicion.
+  double credible(size_t i) const {
+    const double own = pace_at(i);
+    return has_max_rate() ? std::max(own, rules_.facts.max_rate * ticks(i)) : kPlainFactor * own;
+  }
+  bool is_mild(size_t i) const {
+    return !is_fall(i) && (has_max_rate() ? is_within_rate(i) : std::abs(rise(i)) <= credible(i));
+  }
+  bool falls_to_start(size_t i) const { return is_fall(i) && value(i) >= 0 && value(i) <= credible(i); }
+
+  // --- counters that start again ---
+
+  bool is_restart(size_t i) const {
+    return is_step(i + 1) && falls_to_start(i) && rise(i + 1) > 0 && value(i + 1) < 0.9 * value(i - 1) &&
+           rise(i + 1) <= kPlainFactor * pace(i, i + 1, ticks(i + 1));
+  }
+
+  // A daily or session counter has another restart within a cycle of this fall, or has grown as if it had begun within one.
+  Cycle cycle_around(size_t fall, std::initializer_list<size_t> askers) {
+    if (is_lifetime() || is_resetting()) return {is_resetting()};
+    const auto is_near = [&](size_t earlier, size_t later) {
+      return ticks_between(levels_[earlier].last, levels_[later - 1].first) <= kCycleTicksMax;
+    };
+    const auto at = std::ranges::lower_bound(open_, fall);
+    const double top = value(fall - 1);
+    bool only_climbs = true, grows_fast = false;
+    for (auto i = at; i != open_.begin() && are_in_reach(i[-1], fall) && is_near(i[-1], fall); --i) {
+      const size_t step = i[-1];
+      if (is_restart(step)) return {true, step};
+      only_climbs &= rise(step) > 0 && (rise(step) <= top / 4 || is_mild(step));
+      const double share = 1 - value(step) / top, time = ticks_between(levels_[step].first, levels_[fall - 1].first);
+      grows_fast |= only_climbs && share >= 0.05 && time <= share * kCycleTicksMax;
+    }
+    const bool reaches_start = fall < kContextLevels && is_near(0, fall);
+    for (const size_t asker : askers) verdicts_[asker].wants_earlier |= reaches_start;
+    for (auto i = at + 1; i != open_.end() && are_in_reach(fall, *i) && is_near(fall, *i); ++i)
+      if (is_restart(*i)) return {true, *i};
+    const bool began_low =
+        only_climbs && beginning_ == Beginning::of_series && value(0) <= top / 2 && (is_plain(1) || is_mild(1));
+    if (grows_fast || (reaches_start && began_low)) return {true};
+    if (!reaches_start || beginning_ != Beginning::open)
+      for (const size_t asker : askers)
+        verdicts_[asker].wants_later |= levels_.size() - fall < kContextLevels && is_near(fall, levels_.size());
+    return {};
+  }
+
+  // --- excursions ---
+
+  // Whether the second step leads back to the level that the first has left.
+  std::optional<Excursion> excursion_between(size_t leaves, size_t returns) {
+    const double level = value(leaves - 1), gain = difference(leaves - 1, returns), off = value(returns - 1) - level;
+    const double depth = std::abs(rise(leaves)), away = std::min(depth, std::abs(off));
+    const uint64_t length = changes_[returns] - changes_[leaves];
+    if (gain < -away / 10 || (off < 0 ? rise(returns) <= 0 : gain >= off / 2) || (level <= 0 && !is_net())) return {};
+    if (length > kNearSteps && is_mild(returns)) return {};
+    if (is_resetting() && is_fall(leaves) && (has_max_rate() ? is_within_rate(returns) : pace(leaves, returns, 0) == 0))
+      return {};
+
+    // A meter does not come back below its level.
+    const double step = pace(leaves, returns, 0);
+    if (gain < -std::max(step > 0 ? step : away / 1000, kJitterShare * std::abs(level))) return {};
+    if (is_lifetime() && is_fall(leaves) && gain <= away / 10) return Excursion{leaves, returns};
+    // A reading that rose and went on moving is a counter's day, unless the level or the rise is huge.
+    const bool is_spike = off > 0 && away > kImpossibleFactor * std::max(level, step);
+    const bool has_wandered =
+        (off > 0) != (rise(leaves) > 0) || (off > 0 && kPlainFactor * std::abs(off - depth) > level);
+    if (has_wandered && !is_spike && (depth < level / 2 || level < kImpossibleFactor * step)) return {};
+    // The level must stand out from the pace. Otherwise this is how any small counter behaves.
+    if (!is_lifetime() && !is_spike && std::min(depth, is_net() ? depth : level) < kPlainFactor * step) return {};
+    // A level that stands still while the reading moves is itself the glitch.
+    if (gain == 0 && length > kNearSteps && off < 0) return {};
+    if (step == 0) {
+      if (gain > away / 10 || (level == 1 && gain == 0)) return {};  // the second is a switch
+      return Excursion{leaves, returns, gain == 0 || gain > away / 100};
+    }
+
+    // It lands where the meter would be by now. If it does not, only a direct return to a high level is taken for one.
+    const double time = ticks_between(levels_[leaves - 1].last, levels_[returns].first);
+    const double reach = pace(leaves, returns, time);
+    const bool lands = gain <= std::max(kPlainFactor * reach, rules_.facts.max_rate * time);
+    if (!lands && gain > away / 10 && (length > 1 || depth < kFarFactor * step || gain > kImpossibleFactor * reach))
+      return {};
+
+    // A counter that starts again can pass its old level in a burst or during an outage.
+    const bool has_climbed = length > 1 && rise(leaves + 1) > 0;
+    const bool resumes =
+        depth >= kImpossibleFactor * step && std::abs(gain - difference(leaves, returns - 1)) <= kPlainFactor * step;
+    const bool is_sudden = std::abs(rise(returns)) >= kPlainFactor * pace(leaves, returns, ticks(returns));
+    Cycle cycle;
+    if (is_fall(leaves) && ((has_climbed && !resumes) || ((gain > 2 * reach || !is_sudden) && falls_to_start(leaves))))
+      cycle = cycle_around(leaves, {leaves, returns});
+    if (off > 0 && length > 1 && is_fall(returns) && !is_spike) cycle = cycle_around(returns, {leaves, returns});
+    if (cycle.is_known && (cycle.other_restart != 0 || length > 1 || is_resetting())) return {};
+    return Excursion{leaves, returns, !lands || cycle.is_known};
+  }
+
+  // The time between two glitches of the same value looks like an excursion too. So where two share a step or cross, the one wins in
+  // which the meter moved least, then the one after which it had advanced. Returns the inner ones first.
+  std::vector<Excursion> find_excursions() {
+    std::vector<Excursion> all;
+    for (auto leaves = open_.begin(); leaves != open_.end(); ++leaves) {
+      if (is_mild(*leaves)) continue;
+      std::optional<Excursion> found;
+      for (auto back = leaves + 1; !found && back != open_.end() && are_in_reach(*leaves, *back); ++back)
+        found = excursion_between(*leaves, *back);
+      if (found) all.push_back(*found);
+    }
+    std::ranges::sort(all, {}, [this](const Excursion& one) {
+      const bool borders_plain_step =
+          (one.leaves > 1 && is_plain(one.leaves - 1)) || (is_step(one.returns + 1) && is_plain(one.returns + 1));
+      return std::tuple(changes_[one.returns] - changes_[one.leaves], value(one.returns) <= value(one.leaves - 1),
+                        !borders_plain_step, rise(one.leaves) > 0, one.leaves);
+    });
+    std::erase_if(all, [this](const Excursion& one) {
+      for (size_t i = one.leaves; i <= one.returns; ++i)
+        if (const size_t other = verdicts_[i].partner;
+            other != 0 && (i == one.leaves || i == one.returns || other < one.leaves || other > one.returns))
+          return true;
+      verdicts_[one.leaves].partner = one.returns;
+      verdicts_[one.returns].partner = one.leaves;
+      return false;
+    });
+    return all;
+  }
+
+  // Steps far inside a long excursion look ordinary to a query that sees neither end, so they count, and the return makes up for them.
+  void count_excursion(const Excursion& one, std::vector<bool>& is_taken) {
+    const uint64_t length = changes_[one.returns] - changes_[one.leaves];
+    double inside = 0;
+    for (size_t i = one.leaves; i <= one.returns; ++i) {
+      if (!is_taken[i] && !is_plain(i)) {
+        if (is_mild(i) && value(i - 1) >= 0) verdicts_[i].amount = rise(i);
+        if (length > kNearSteps && falls_to_start(i)) verdicts_[i].amount = value(i);
+        if (length > kNearSteps && verdicts_[i].amount == 0) verdicts_[i].doubt = Doubt::shifted;
+        want_changes(i, one.leaves, one.returns, length + kNearSteps + 1);
+      }
+      is_taken[i] = true;
+      if (i != one.returns) inside += verdicts_[i].amount;
+    }
+    verdicts_[one.returns].amount = difference(one.leaves - 1, one.returns) - inside;
+    verdicts_[one.leaves].doubt = verdicts_[one.returns].doubt = one.is_doubtful ? Doubt::excursion
+                                                                 : inside != 0   ? Doubt::shifted
+                                                                                 : Doubt::none;
+  }
+
+  // --- single steps ---
+
+  void doubt(size_t i, Doubt why, double amount) {
+    verdicts_[i].amount = amount;
+    verdicts_[i].doubt = why;
+    want_all(i);
+  }
+
+  // The step begins at a reading that may be false.
+  void share_doubt(size_t i) {
+    Verdict &own = verdicts_[i], &previous = verdicts_[i - 1];
+    if (own.doubt != Doubt::none || previous.doubt == Doubt::none) return;
+    own.doubt = Doubt::jump;
+    own.wants_earlier |= previous.wants_earlier;
+    own.wants_later |= previous.wants_later;
+  }
+
+  // Whether the reading falls repeatedly, but neither to near zero nor back to where it was.
+  bool is_in_noise(size_t step) const {
+    size_t falls = 0;
+    for (size_t i = step > 2 * kNearSteps ? step - 2 * kNearSteps : 1; i <= step + 2 * kNearSteps; ++i)
+      if (is_step(i) && is_fall(i) && verdicts_[i].partner == 0 && value(i) > value(i - 1) / 4) ++falls;
+    return falls >= 2 && !is_resetting();
+  }
+
+  double over_the_top(size_t i, const Register& full) const { return full.size - value(i - 1) + value(i); }
+  bool may_roll_over(size_t i, const Register& full) const {
+    return value(i - 1) < full.size && value(i - 1) >= 0.9 * full.size && value(i) <= full.size / 2 &&
+           over_the_top(i, full) <= std::max(credible(i), pace(i, i, 0) == 0 ? full.size / 100 : 0);
+  }
+
+  // A daily counter often ends near a round number, so one that is known to start again rolls over only at a binary limit.
+  bool judge_roll_over(size_t i) {
+    const Register full = register_for(value(i - 1));
+    if (is_resetting() || !may_roll_over(i, full)) return false;
+    const double amount = over_the_top(i, full), step = pace_at(i);
+    const Cycle cycle = cycle_around(i, {i});
+    if (cycle.is_known) {
+      if (!full.is_binary || (full.is_scaled && (amount > 3 * step || full.size < 200 * step))) return false;
+      if (cycle.other_restart != 0 && !may_roll_over(cycle.other_restart, full)) return false;
+    }
+    verdicts_[i].amount = amount;
+    if (step > 0 && amount > 3 * std::max(step, largest_near(i))) doubt(i, Doubt::restart, amount);
+    if (value(i) != 0) return true;
+    want_all(i);  // it may only have fallen asleep
+    if (!is_step(i + 1) || (levels_[i].first != levels_[i].last && amount != 1)) doubt(i, Doubt::restart, amount);
+    return true;
+  }
+
+  // Whether the meter takes steps of this size at other times too.
+  bool is_habit(size_t step, double amount) const {
+    size_t similar = 0;
+    for (size_t i = step > kContextLevels ? step - kContextLevels : 1;
+         i < std::min(levels_.size(), step + kContextLevels); ++i) {
+      if (i == step || verdicts_[i].partner != 0) continue;
+      const double other = levels_[i].skipped != 0 ? levels_[i].peak : rise(i);
+      if (4 * other < amount || other > kFarFactor * amount) continue;
+      if (is_plain(i) || is_mild(i)) return true;
+      if (amount <= kEstablishedSteps * pace_at(step)) ++similar;  // larger ones may all be glitches
+    }
+    return similar >= 2;
+  }
+
+  // A fall that no return follows: a roll-over, a restart from zero, or a new meter.
+  void judge_fall(size_t i) {
+    const double to = value(i), step = pace_at(i);
+    if (to < 0) return doubt(i, Doubt::left_out, 0);
+    if (judge_roll_over(i)) return;
+    verdicts_[i].amount = to;
+    if (to == 0 && (!is_step(i + 1) || (step == 0 && value(i - 1) == 1))) return;  // nothing has flowed so far
+    // The next step is back at the old level, and too small to be told from an ordinary one.
+    if (to > 2 * step && is_step(i + 1) && value(i + 1) >= value(i - 1) && is_plain(i + 1) && !is_resetting())
+      return doubt(i, Doubt::excursion, rise(i));
+    const bool starts_again = cycle_around(i, {i}).is_known;
+    if (to <= credible(i)) {
+      const bool is_settled = has_max_rate() && (to != 0 || levels_[i].first == levels_[i].last);
+      const bool is_like_restart =
+          starts_again && (is_resetting() || (to <= value(i - 1) / 2 &&
+                                              (to <= 3 * std::max(step, largest_near(i)) || to <= value(i - 1) / 10)));
+      if (!is_like_restart && !is_settled) doubt(i, Doubt::restart, to);
+      return;
+    }
+    want_all(i);
+    if (has_max_rate()) return doubt(i, Doubt::too_fast, 0);
+    if (!starts_again) return step == 0 ? doubt(i, Doubt::restart, to) : doubt(i, Doubt::left_out, 0);
+    if (step > 0 && (!is_habit(i, to) || to > value(i - 1) / 2 || to > kImpossibleFactor * step))
+      doubt(i, Doubt::restart, to);
+  }
+
+  // A young meter's return from zero is hardly larger than its steps.
+  bool may_be_return(size_t i) {
+    if (is_resetting() || !is_step(i - 1) || !is_fall(i - 1)) return false;
+    const double step = pace(i - 1, i, 0), gain = difference(i - 2, i);
+    if (step == 0 || gain < -step / 10) return false;
+    if (cycle_around(i - 1, {i}).other_restart != 0)
+      return gain <= 2 * step && rise(i) > 3 * std::max(step, largest_near(i));
+    return rise(i) > 1.5 * step &&
+           gain <= kPlainFactor * pace(i - 1, i, ticks_between(levels_[i - 2].last, levels_[i].first));
+  }
+
+  // Whether the series begins with zeros, and later shows that the meter sends zeros while it sleeps and is no new one.
+  bool wakes_first(size_t i) const {
+    const auto falls_asleep = [&](size_t step) {
+      return are_in_reach(i, step) && value(step) == 0 && verdicts_[step].partner > step &&
+             value(i) > kFarFactor * difference(i, step - 1);
+    };
+    return i == 1 && beginning_ == Beginning::of_series && value(0) == 0 && std::ranges::any_of(open_, falls_asleep);
+  }
+
+  // A rise or a slight drop that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.
+  void judge_jump(size_t i) {
+    const double amount = rise(i), size = std::abs(amount), from = std::abs(value(i - 1)), step = pace_at(i);
+    verdicts_[i].amount = amount;
+    if (is_mild(i)) {
+      if (may_be_return(i) || (value(i - 1) < 0 && !is_net())) doubt(i, Doubt::jump, amount);
+      return;
+    }
+    want_all(i);
+    if (wakes_first(i)) {
+      verdicts_[i].amount = 0;
+      return;
+    }
+    if (has_max_rate()) return doubt(i, Doubt::too_fast, 0);
+    if (step == 0) {
+      if (amount < 0 ? size > from / 100 && !is_net() : from > 0 && size > kFarFactor * from)
+        doubt(i, Doubt::jump, amount);
+      return;
+    }
+    const bool is_impossible = size > kImpossibleFactor * std::max(step, largest_near(i)) && size > from / 10;
+    if (is_impossible || (amount < 0 && !is_net() && size > kFarFactor * step)) return doubt(i, Doubt::left_out, 0);
+    if (is_steep(i) && size > kImpossibleFactor * step && from > kEstablishedSteps * step)
+      return doubt(i, Doubt::jump, amount);
+    const bool is_slight = size <= from / (amount < 0 ? 10'000 : 1000);
+    if (may_be_return(i) || (!is_slight && ((amount < 0 && !is_net()) || !is_habit(i, size))))
+      doubt(i, Doubt::jump, amount);
+  }
+
+  const Beginning beginning_;
+  std::vector<Verdict> verdicts_;
+  std::vector<size_t> open_;       // the steps that are not plain
+  std::vector<uint64_t> changes_;  // by level: since the first
+  // For the open steps: the same, but a stretch of plain steps counts only as much as thin_out() keeps of it.
+  std::vector<uint64_t> places_;
+  mutable std::vector<double> paces_;  // by level: pace_at(), or -1 until it is needed
+};
+
+std::string reading_text(double value) {
+  std::array<char, 32> text{};
+  constexpr int kDigits = 12;
+  return {text.data(),
+          std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, kDigits).ptr};
+}
+
+const char* doubt_reason(Doubt doubt) {
+  switch (doubt) {
+    case Doubt::restart:
+      return "This was counted as a restart of the meter";
+    case Doubt::left_out:
+      return "This looks like a new meter or a false reading and was not counted";
+    case Doubt::too_fast:
+      return "This exceeds the meter's max_rate and was not counted";
+    case Doubt::noise:
+      return "This was counted but the readings around it do not behave like a meter's";
+    case Doubt::excursion:
+      return "This was taken for a false reading but may be a restart";
+    case Doubt::shifted:
+      return "This was taken for a false reading, and what flowed meanwhile may be in another window";
+    default:
+      return "This was counted but may be a new meter or a false reading";
+  }
+}
+
+}  // namespace
+
+std::vector<Verdict> judge_steps(std::span<const Level> levels, const MeterRules& rules, Beginning beginning) {
+  return StepJudge(levels, rules, beginning).run();
+}
+
+std::string doubt_warning(const std::string& call, const std::string& series, const DoubtfulStep& step,
+                          bool has_later_ones) {
+  const bool option_helps = step.doubt != Doubt::too_fast && step.doubt != Doubt::shifted;
+  return call + (series.empty() ? "" : " of " + series) + " may be wrong at " + timestamp_text(step.time) +
+         (has_later_ones ? " and later" : "") + ": the reading went from " + reading_text(step.from) + " to " +
+         reading_text(step.to) + ". " + doubt_reason(step.doubt) + ". Check the readings" +
+         (option_helps ? " or describe the meter in the table option `series`" : "");
+}
+
+}  // namespace ringlet::series

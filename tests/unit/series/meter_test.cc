@@ -1,0 +1,319 @@
+// A meter's total equals what flowed or is in doubt, a healthy meter's is never in doubt, and the parts of a period add up.
+//
+// The generator knows what flowed, and nothing of the rules. RINGLET_METER_SEEDS sets the number of seeds for each kind of meter.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <numbers>
+#include <optional>
+#include <random>
+#include <set>
+
+#include "core/series/meter_track.h"
+
+namespace ringlet::series::meter_model {
+namespace {
+
+constexpr Time kMinute = 60'000, kHour = 60 * kMinute, kDay = 24 * kHour;
+
+struct Reading {
+  Time time;
+  double shown, flowed;  // since the previous reading that showed the meter's register
+};
+using Readings = std::vector<Reading>;
+
+struct Answer : StepSink {
+  void add_step(size_t, const Bytes&, double increase) override { total += increase; }
+  void add_doubt(size_t, const Bytes&, const DoubtfulStep& step) override { doubts.push_back(step); }
+  double total = 0;
+  std::vector<DoubtfulStep> doubts;
+  size_t edges = 0, bytes_max = 0;
+};
+
+// Reads as a query does: the buckets in any order, and then the edges for as long as the track wants them.
+Answer ask(const Readings& readings, Time from, Time until, MeterFacts facts = {}, Time bucket_length = INT64_MAX) {
+  Answer answer;
+  const MeterTrack::Context context{{Kind::real, facts}, &answer};
+  std::map<uint64_t, std::span<const Reading>> buckets;
+  for (const Reading& one : readings) {
+    auto& bucket = buckets[static_cast<uint64_t>(one.time / bucket_length) * 0x9E3779B97F4A7C15];
+    bucket = {bucket.empty() ? &one : bucket.data(), bucket.size() + 1};
+  }
+  MeterTrack track;
+  const Bytes key = "group";
+  for (const auto& [bucket, all] : buckets)
+    for (const Reading& one : all) {
+      if (one.time < from || one.time >= until) continue;
+      const Word value = word_of(one.shown);
+      const double plain = track.add(context, bucket, &key, {&one.time, 1}, {&value, 1});
+      answer.total += plain;
+      answer.bytes_max = std::max(answer.bytes_max, track.bytes());
+    }
+  for (; track.is_reading(EdgeSide::before) || track.is_reading(EdgeSide::after); track.deepen(context))
+    for (const EdgeSide side : {EdgeSide::before, EdgeSide::after})
+      for (const auto& [bucket, all] : buckets)
+        for (size_t i = 0; i < all.size(); ++i) {
+          const Reading& one = all[side == EdgeSide::before ? all.size() - 1 - i : i];
+          if (side == EdgeSide::before ? one.time >= from : one.time < until) continue;
+          if (!track.wants(side, one.time)) break;
+          track.add_edge(context, side, bucket, {one.time, word_of(one.shown)});
+          ++answer.edges;
+        }
+  track.finish(context);
+  return answer;
+}
+
+Readings hourly(std::initializer_list<double> values) {
+  Readings readings;
+  for (const double value : values) readings.push_back({std::ssize(readings) * kHour, value, 0});
+  return readings;
+}
+
+enum class Story : uint8_t {
+  lifetime,
+  young,
+  jittering,
+  daily,
+  sessions,  // these are healthy
+  sleeps_nightly,
+  sleeps_for_weeks,
+  young_sleeper,
+  glitches,
+  drifting_glitch,
+  garbage,
+  daily_glitches,
+  rolls_over,
+  reset,
+  replaced,
+};
+constexpr std::array kStoryNames{"lifetime",   "young",           "jittering",        "daily",
+                                 "sessions",   "sleeps nightly",  "sleeps for weeks", "young sleeper",
+                                 "glitches",   "drifting glitch", "garbage",          "daily with glitches",
+                                 "rolls over", "reset",           "replaced"};
+
+class Generator {
+ public:
+  Generator(Story story, uint64_t seed) : story_(story), rng_(seed * 100 + static_cast<uint64_t>(story)) {}
+
+  Readings readings() {
+    using enum Story;
+    const Time interval = std::array{15 * kMinute, 30 * kMinute, kHour}[rng_() % 3];
+    const Time length = (story_ == sleeps_for_weeks ? 24 : 6) * kDay;
+    std::vector<std::pair<Time, double>> flows;
+    double all = 0;
+    for (Time time = below(interval); time < length; time += interval + below(2000) - 1000)
+      all += flows.emplace_back(time, flow(time, interval)).second;
+    const bool starts_at_zero = story_ == young || story_ == young_sleeper || is_daily() || story_ == sessions;
+    level_ = starts_at_zero ? 0 : std::round(all * std::pow(10, between(0.7, 3)));
+    if (story_ == rolls_over) {
+      limit_ = std::array{1e5, 1e6, 65536., 0x1p32, 6553.6, 0x1p32 / 1000}[rng_() % 6];
+      level_ = limit_ - all * between(0.1, 0.9);
+    }
+    has_shown_ = story_ == young_sleeper;  // it was new, so its first zeros are true
+    event_ = below(length - kDay) + kDay / 2;
+    for (const auto& [time, amount] : flows) read(time, amount);
+    return std::move(readings_);
+  }
+
+ private:
+  Time below(Time limit) { return static_cast<Time>(rng_() % static_cast<uint64_t>(limit)); }
+  double between(double low, double high) { return low + (high - low) * static_cast<double>(rng_() >> 11) * 0x1p-53; }
+  bool is_daily() const { return story_ == Story::daily || story_ == Story::daily_glitches; }
+
+  // A steady load, a roof under changing skies, a machine with a standby draw, or water that is drawn now and then.
+  double flow(Time time, Time interval) {
+    const double hours = static_cast<double>(interval) / kHour, hour = static_cast<double>(time % kDay) / kHour;
+    if (time / kDay != day_) weather_ = between(0.1, 1);
+    day_ = time / kDay;
+    if (rng_() % 6 == 0) is_on_ = !is_on_;
+    const double power =
+        load_ == 0   ? between(0.5, 4)
+        : load_ == 1 ? 8 * weather_ * between(0.5, 1) * std::max(0., std::sin((hour - 6) * std::numbers::pi / 12))
+        : load_ == 2 ? (is_on_ ? between(2, 3) : 0.02)
+                     : (rng_() % 3 == 0 ? between(0.1, 3) : 0);
+    return std::round(power * hours * 1000) / 1000;
+  }
+
+  void read(Time time, double amount) {
+    using enum Story;
+    const bool is_new_day = !readings_.empty() && time / kDay != readings_.back().time / kDay;
+    const bool is_event = !readings_.empty() && readings_.back().time < event_ && time >= event_;
+    if (story_ == jittering && rng_() % 10 == 0) amount = -0.002;
+    if ((is_daily() && is_new_day) || (story_ == reset && is_event)) level_ = 0;
+    if (story_ == sessions && level_ > 1 && rng_() % 12 == 0) level_ = amount = 0;
+    if (story_ == replaced && is_event)
+      level_ = std::round(level_ * std::pow(10, rng_() % 2 == 0 ? between(-3, -0.01) : between(0.01, 1)));
+    level_ += amount;
+    if (level_ >= limit_) level_ -= limit_;
+    unseen_ += amount;
+    const bool was_drifting = story_ == drifting_glitch && glitch_left_ > 0;
+    const std::optional<double> shown = false_reading(time);
+    if (was_drifting && has_shown_) {  // it counts properly, but from the wrong level
+      readings_.push_back({time, *shown, amount});
+      unseen_ -= amount;
+      return;
+    }
+    readings_.push_back({time, shown.value_or(level_), shown || !has_shown_ ? 0 : unseen_});
+    if (shown) return;
+    has_shown_ = true;
+    unseen_ = 0;
+  }
+
+  std::optional<double> false_reading(Time time) {
+    using enum Story;
+    const Time hour = time % kDay / kHour;
+    if ((story_ == sleeps_nightly || story_ == young_sleeper) && (hour < 6 || hour >= 18)) return 0;
+    if (story_ == sleeps_for_weeks && time > 2 * kDay && time < 2 * kDay + event_ / 2 + 7 * kDay) return 0;
+    if (story_ < glitches || story_ > daily_glitches) return {};
+    if (glitch_left_ == 0 && rng_() % 100 == 0 && (has_shown_ || story_ == glitches)) {
+      glitch_left_ = 1 + below(rng_() % 2 == 0 ? 2 : 40);
+      glitch_ = std::array{0., -1., 14.21, 65535., 4294967.295, level_ * between(0, 3)}[rng_() % 6];
+      glitch_offset_ = rng_() % 2 == 0 ? -level_ : level_ * between(-0.9, 3);
+    }
+    if (glitch_left_ == 0) return {};
+    --glitch_left_;
+    return story_ == drifting_glitch ? level_ + glitch_offset_ : story_ == garbage ? between(0, 0x1p32) : glitch_;
+  }
+
+  Story story_;
+  std::mt19937_64 rng_;
+  uint64_t load_ = rng_() % 4;
+  Readings readings_;
+  double level_ = 0, limit_ = 1e300, unseen_ = 0, weather_ = 1, glitch_ = 0, glitch_offset_ = 0;
+  Time day_ = -1, event_ = 0, glitch_left_ = 0;
+  bool is_on_ = false, has_shown_ = false;
+};
+
+struct Tally {
+  int answers = 0, right = 0, warned = 0, silently_wrong = 0, periods = 0, not_adding_up = 0;
+};
+
+bool is_same(double a, double b) { return std::abs(a - b) < 1e-4; }
+
+void audit(Story story, uint64_t seed, MeterFacts facts, Tally& tally) {
+  const Readings readings = Generator(story, seed).readings();
+  std::mt19937_64 rng(seed);
+  const Time end = readings.back().time + 1, bucket_length = std::array{INT64_MAX, kDay, 5 * kHour}[seed % 3];
+  std::set<Time> cuts{0, end};
+  std::vector<Time> awkward;
+  for (size_t i = 1; i < readings.size(); ++i)
+    if (!is_same(readings[i].shown - readings[i - 1].shown, readings[i].flowed)) awkward.push_back(readings[i].time);
+  for (int i = 0; i < 3; ++i) {
+    cuts.insert(readings[rng() % readings.size()].time);
+    if (!awkward.empty()) cuts.insert(awkward[rng() % awkward.size()] + static_cast<Time>(rng() % 2));
+  }
+  const auto check = [&](Time from, Time until, Time buckets) {
+    const Answer answer = ask(readings, from, until, facts, buckets);
+    double flowed = 0;
+    for (const Reading& one : readings) flowed += one.time >= from && one.time < until ? one.flowed : 0;
+    const bool is_right = is_same(answer.total, flowed);
+    ++tally.answers;
+    tally.right += is_right ? 1 : 0;
+    tally.warned += answer.doubts.empty() ? 0 : 1;
+    tally.silently_wrong += !is_right && answer.doubts.empty() ? 1 : 0;
+    return answer.total;
+  };
+  double parts = 0;
+  for (auto cut = cuts.begin(); *cut != end; ++cut) parts += check(*cut, *std::next(cut), bucket_length);
+  ++tally.periods;
+  tally.not_adding_up += is_same(parts, check(0, end, INT64_MAX)) ? 0 : 1;
+}
+
+Tally audit_all(Story story, MeterFacts facts) {
+  const char* const given = std::getenv("RINGLET_METER_SEEDS");
+  Tally tally;
+  for (uint64_t seed = 0; seed < (given != nullptr ? std::stoull(given) : 100); ++seed)
+    audit(story, seed, facts, tally);
+  if (given != nullptr)
+    std::printf("%-20s %6d answers: %6d right, %5d warn, %4d wrong without a warning; %d of %d periods do not add up\n",
+                kStoryNames[static_cast<size_t>(story)], tally.answers, tally.right, tally.warned, tally.silently_wrong,
+                tally.not_adding_up, tally.periods);
+  return tally;
+}
+
+TEST_SUITE("meters") {
+  TEST_CASE("a meter that leaves its level and jumps back counts the difference, without doubt") {
+    const std::vector<std::pair<Readings, double>> cases{{hourly({5000, 5001, 0, 0, 5002, 5003}), 3},
+                                                         {hourly({5000, 5001, 0, 0, 5002}), 2},
+                                                         {hourly({5000, 5001, 14.21, 5002, 5003}), 3},
+                                                         {hourly({5000, 5001, -1, 5002}), 2},
+                                                         {hourly({5000, 5001, 5000.9, 5002}), 2},
+                                                         {hourly({859.1, 859.3, 429490176, 859.4, 859.5}), 0.4},
+                                                         {hourly({5000, 5001, 0, 4294967295, 0, 5002}), 2},
+                                                         {hourly({5000, 5001, 0, 1, 2, 5004, 5005}), 5},
+                                                         {hourly({50000, 65535, 50001, 65535, 50002, 65535, 50003}), 3},
+                                                         {hourly({12000, 0, 12010, 0, 12020, 0}), 20},
+                                                         {hourly({0, 12000, 12001, 0, 12002, 12003}), 3},
+                                                         {hourly({99997, 99998, 99999, 1, 2}), 5},
+                                                         {hourly({65533, 65534, 65535, 0, 1}), 4},
+                                                         {hourly({0, 4, 9, 0, 5, 11, 1, 6}), 26},
+                                                         {hourly({0, 1, 0, 1, 0, 1}), 3}};
+    for (size_t i = 0; i < cases.size(); ++i) {
+      CAPTURE(i);
+      const Answer answer = ask(cases[i].first, 0, INT64_MAX);
+      CHECK_EQ(answer.total, doctest::Approx(cases[i].second));
+      CHECK(answer.doubts.empty());
+    }
+  }
+
+  TEST_CASE("a restart or a new meter counts what flowed, and names its time") {
+    const std::vector<std::pair<Readings, double>> cases{
+        {hourly({5000, 5001, 3}), 4},          {hourly({5000, 5001, 212, 213}), 2},
+        {hourly({5000, 5001, 4800, 4801}), 2}, {hourly({5000, 5001, 80000, 80001}), 2},
+        {hourly({5000, 5001, 4294967295}), 1}, {hourly({0, 0, 12000, 12001}), 1}};
+    for (size_t i = 0; i < cases.size(); ++i) {
+      CAPTURE(i);
+      const Answer answer = ask(cases[i].first, 0, INT64_MAX);
+      CHECK_EQ(answer.total, cases[i].second);
+      CHECK((answer.doubts.size() == 1 && answer.doubts[0].time == 2 * kHour));
+    }
+  }
+
+  TEST_CASE("the kind of meter and its largest rate settle what the readings leave open") {
+    const Readings batches = hourly({100, 0, 100, 0, 100});
+    CHECK_FALSE(ask(batches, 0, INT64_MAX).doubts.empty());
+    const auto settled = [](const Readings& readings, MeterFacts facts) {
+      const Answer answer = ask(readings, 0, INT64_MAX, facts);
+      return answer.doubts.empty() ? answer.total : -1e9;
+    };
+    CHECK_EQ(settled(batches, {MeterKind::resetting}), 200);
+    CHECK_EQ(settled(batches, {MeterKind::lifetime}), 0);
+    CHECK_EQ(settled(hourly({5000, 5001, 3}), {MeterKind::lifetime, 5. / kHour}), 4);
+    CHECK_EQ(settled(hourly({5000, 5001, 5400, 5401}), {MeterKind::lifetime, 500. / kHour}), 401);
+    CHECK_EQ(settled(hourly({3, 1, -2, -4, -1}), {MeterKind::net}), -4);
+    const Answer too_fast = ask(hourly({5000, 5001, 5400, 5401}), 0, INT64_MAX, {MeterKind::lifetime, 5. / kHour});
+    CHECK((too_fast.total == 2 && too_fast.doubts.size() == 1));
+  }
+
+  TEST_CASE("memory does not grow with the readings, and an ordinary meter needs one reading before the range") {
+    Readings ordinary, sessions;
+    for (Time i = 0; i < 20'000; ++i) {
+      ordinary.push_back({i * kMinute, static_cast<double>(5000 + i), 1});
+      sessions.push_back({i * kMinute, static_cast<double>(1 + i % 7), 1});
+    }
+    const Answer plain = ask(ordinary, kDay, 10 * kDay), restarting = ask(sessions, kDay, 10 * kDay);
+    CHECK((plain.total == 9 * 1440 && plain.edges == 1 && plain.bytes_max < 2000));
+    CHECK((restarting.total == 9 * 1440 && restarting.doubts.empty() && restarting.edges < 100));
+    CHECK_LT(restarting.bytes_max, 48'000);
+  }
+
+  TEST_CASE("every total of a modelled meter is right or in doubt, and a healthy one's is right without doubt") {
+    for (size_t i = 0; i < kStoryNames.size(); ++i) {
+      const auto story = static_cast<Story>(i);
+      CAPTURE(std::string(kStoryNames[i]));
+      const Tally tally = audit_all(story, {});
+      // Some readings of these two are just what a sound meter would show, such as a daily counter's false 14.21 after 13.5.
+      const int undecidable = story == Story::daily_glitches ? tally.answers / 12
+                              : story == Story::garbage      ? tally.answers / 100
+                                                             : 0;
+      CHECK_LE(tally.silently_wrong, undecidable);
+      CHECK_LE(tally.not_adding_up, undecidable / 4);
+      if (story <= Story::sessions) CHECK_EQ(tally.warned, 0);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::series::meter_model
