@@ -204,7 +204,8 @@ class StepJudge : MeterSteps {
 
     // A meter does not come back below its level.
     const double step = pace(leaves, returns, 0);
-    if (gain < -std::max(step > 0 ? step : away / 1000, kJitterShare * std::abs(level))) return {};
+    const double jitter = step > 0 ? std::clamp(away / 1000, step, kPlainFactor * step) : away / 1000;
+    if (gain < -std::max(jitter, kJitterShare * std::abs(level))) return {};
     if (is_lifetime() && is_fall(leaves) && gain <= away / 10) return Excursion{leaves, returns};
     // A reading that rose and went on moving is a counter's day, unless the level or the rise is huge.
     const bool is_spike = off > 0 && away > kImpossibleFactor * std::max(level, step);
@@ -236,7 +237,8 @@ class StepJudge : MeterSteps {
     if (is_fall(leaves) && ((has_climbed && !resumes) || ((gain > 2 * reach || !is_sudden) && falls_to_start(leaves))))
       cycle = cycle_around(leaves, {leaves, returns});
     if (off > 0 && length > 1 && is_fall(returns) && !is_spike) cycle = cycle_around(returns, {leaves, returns});
-    if (cycle.is_known && (cycle.other_restart != 0 || length > 1 || is_resetting())) return {};
+    const bool is_close = length == 1 && gain <= std::max(4 * step, away / 100) && depth >= kFarFactor * step && !is_resetting();
+    if (cycle.is_known && !is_close && (cycle.other_restart != 0 || length > 1 || is_resetting())) return {};
     return Excursion{leaves, returns, !lands || cycle.is_known};
   }
 

@@ -271,6 +271,13 @@ TEST_SUITE("meters") {
     }
   }
 
+  TEST_CASE("a zero before an outage is no restart if the meter comes back at its level") {
+    Readings readings = hourly({140, 142, 2, 4, 5});
+    for (Time hour = 5; hour < 80; ++hour) readings.push_back({hour * kHour, readings.back().shown + 2, 2});
+    readings.insert(readings.end(), {{80 * kHour, 0, 0}, {140 * kHour, 157, 2}, {141 * kHour, 159, 2}});
+    CHECK_EQ(ask(readings, 80 * kHour, INT64_MAX).total, 4);
+  }
+
   TEST_CASE("the kind of meter and its largest rate settle what the readings leave open") {
     const Readings batches = hourly({100, 0, 100, 0, 100});
     CHECK_FALSE(ask(batches, 0, INT64_MAX).doubts.empty());
