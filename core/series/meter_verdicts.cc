@@ -237,9 +237,10 @@ class StepJudge : MeterSteps {
     if (is_fall(leaves) && ((has_climbed && !resumes) || ((gain > 2 * reach || !is_sudden) && falls_to_start(leaves))))
       cycle = cycle_around(leaves, {leaves, returns});
     if (off > 0 && length > 1 && is_fall(returns) && !is_spike) cycle = cycle_around(returns, {leaves, returns});
-    const bool is_close = length == 1 && gain <= std::max(4 * step, away / 100) && depth >= kFarFactor * step && !is_resetting();
+    const bool is_close =
+        length == 1 && gain <= std::max(4 * step, away / 100) && depth >= kFarFactor * step && !is_resetting();
     if (cycle.is_known && !is_close && (cycle.other_restart != 0 || length > 1 || is_resetting())) return {};
-    return Excursion{leaves, returns, !lands || cycle.is_known};
+    return Excursion{leaves, returns, !lands || cycle.is_known || gain < -std::abs(level) / 100};
   }
 
   // The time between two glitches of the same value looks like an excursion too. So where two share a step or cross, the one wins in
