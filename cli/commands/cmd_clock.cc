@@ -25,6 +25,8 @@ void print_clock(const Json& json) {
                 utc_time(json.at("system_ms").get<int64_t>()).c_str());
   else if (json.at("vouched").get<bool>())
     std::puts("it is trusted: an operator confirmed it");
+  else if (json.value("agrees_with_hub", false))
+    std::puts("it is trusted: it agrees with the trusted clock of this site's hub");
   else
     std::puts(trusted ? "it is trusted: the kernel reports it as synchronized"
                       : "it is not trusted: it is neither synchronized nor confirmed by an operator");

@@ -33,7 +33,7 @@ class Clock {
   virtual uint64_t boot() const = 0;   // a number that changes with every boot of the machine
 
   // Is the wall clock right? Asks the kernel: not for every request.
-  bool trusted() const { return system_trusted() || uses_ring_time(); }
+  bool trusted() const { return system_trusted() || uses_ring_time() || agrees_with_hub(); }
   void vouch(bool is_right) { vouched_.store(is_right, std::memory_order_relaxed); }  // an operator's word
   bool vouched() const { return vouched_.load(std::memory_order_relaxed); }
 
@@ -55,6 +55,18 @@ class Clock {
     return ring && !is_near(system_wall().raw, ring->raw);
   }
 
+  // The time of a site's hub, if the hub trusts it. It advances with now() too, and never corrects wall(), so a hub can only confirm
+  // the site's own clock. The confirmation ends with a jump of that clock, and returns when the jump is taken back.
+  void set_hub_time(std::optional<Timestamp> time) {
+    hub_offset_us_ = time ? time->raw - now().nanos / 1000 : kNoHubTime;
+  }
+  bool agrees_with_hub() const {
+    const int64_t offset = hub_offset_us_.load(std::memory_order_relaxed);
+    if (offset == kNoHubTime) return false;
+    const int64_t ahead = wall().raw - (offset + now().nanos / 1000);
+    return -kHubApartMicros <= ahead && ahead <= kHubApartMicros;
+  }
+
  protected:
   virtual bool synchronized() const { return false; }  // something keeps the wall clock right
 
@@ -68,9 +80,10 @@ class Clock {
 
  private:
   static constexpr int64_t kNoRingTime = INT64_MIN, kHourMicros = 3'600'000'000;
+  static constexpr int64_t kNoHubTime = INT64_MIN, kHubApartMicros = 10'000'000;
   static bool is_near(int64_t a, int64_t b) { return a - b <= kHourMicros && b - a <= kHourMicros; }
 
-  std::atomic<int64_t> ring_sample_us_{kNoRingTime}, ring_offset_us_{0};
+  std::atomic<int64_t> ring_sample_us_{kNoRingTime}, ring_offset_us_{0}, hub_offset_us_{kNoHubTime};
   std::atomic<bool> vouched_{false};
 };
 

@@ -15,7 +15,7 @@ constexpr bool is_in_future(Timestamp at, Timestamp now) { return at.raw > now.r
 enum class ClockTrust : uint8_t {
   behind_data,  // stored writes are later than the clock, and nothing says which of the two is wrong
   unconfirmed,
-  trusted,  // by the kernel, an operator or a majority of the ring
+  trusted,  // by the kernel, an operator, a majority of the ring or a site's hub
 };
 
 constexpr ClockTrust judge_clock(Timestamp wall, Timestamp newest_write, bool is_confirmed) {

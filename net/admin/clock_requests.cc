@@ -24,7 +24,8 @@ std::string clock_text(const NodeReport& report, const Node& node) {
                      {"newest_write_ms", newest.raw / 1000},
                      {"future_sstables", report.engine().future_sstables},
                      {"uses_ring_time", clock.uses_ring_time()},
-                     {"system_ms", clock.system_wall().raw / 1000}};
+                     {"system_ms", clock.system_wall().raw / 1000},
+                     {"agrees_with_hub", clock.agrees_with_hub()}};
   return json.dump(2) + "\n";
 }
 
@@ -126,7 +127,8 @@ void add_clock_requests(Routes& routes, Reporter& reporter) {
                      "those `tables`. If there are any, also add the `uplink_warning` that a repair would return.")
           .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
                    "writes are later than the clock), `newest_write_ms` and `future_sstables`. With "
-                   "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`."),
+                   "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`. "
+                   "With `agrees_with_hub`, a site's hub has confirmed the clock."),
       [&reporter](const Call& call) { return show_clock(reporter, is_set(call.query, "uplinks")); });
   routes.add(RouteSpec("POST", "/api/v1/clock", Need::administrator,
                        "Confirms that the clock is correct, until the node stops, or revokes that.")

@@ -105,7 +105,7 @@ constexpr Metric kNode[] = {
     {"ringlet_disk_full", "gauge", "", "1 while writes are rejected because the disk is full.",
      [](Samples& m) { m.add(report_in(m).disk_full); }},
     {"ringlet_clock_trusted", "gauge", "",
-     "1 if the kernel reports the clock as synchronized or an operator has confirmed it.",
+     "1 if the kernel reports the clock as synchronized, or an operator or a site's hub has confirmed it.",
      [](Samples& m) { m.add(m.node.time().is_trusted()); }},
     {"ringlet_clock_behind_data", "gauge", "",
      "1 if stored writes have timestamps later than the clock. See `ringlet clock`.",

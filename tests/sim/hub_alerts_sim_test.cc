@@ -199,6 +199,26 @@ Task<void> booleans_beside_numbers(HubAlerts& h) {
   co_await h.expect("a firing;a resolved;", 10);
 }
 
+Task<void> short_jump_of_a_site(HubAlerts& h) {
+  SimClock& clock = h.box.world.clock;
+  const TimeService& time = h.box.node.node().time();
+  clock.set_synchronized(false);
+  co_await h.watch(0);
+  CHECK_FALSE(time.is_trusted());
+  co_await h.join();
+  CHECK(time.is_trusted());
+  clock.jump_wall(seconds(10'800));
+  CHECK_FALSE(time.is_trusted());
+  co_await h.write("jumped", h.kCold, 2);
+  clock.jump_wall(seconds(-10'800));
+  co_await h.scene.sleep(seconds(2));
+  co_await h.write("a", h.kWarm);
+  co_await h.expect("a firing;", 20);
+  h.scene.cluster.world(0).clock.set_synchronized(false);
+  require_ok(co_await h.box.report());
+  CHECK_FALSE(time.is_trusted());
+}
+
 Task<void> hub_in_trouble(HubAlerts& h) {
   std::array models{ExcursionModel(0), ExcursionModel(12'000)};
   SeededRng& dice = h.scene.dice;
@@ -244,6 +264,9 @@ TEST_SUITE("hub_alerts_sim") {
   }
   TEST_CASE("sim: a hub measures by the clock of a site that is three hours behind") {
     run_hub_alerts(1, 1, site_behind);
+  }
+  TEST_CASE("sim: a site trusts a clock that agrees with its hub's, so a short jump does not cut it off") {
+    run_hub_alerts(1, 1, short_jump_of_a_site);
   }
   TEST_CASE("sim: a hub does not take the pause between a site's rounds for silence") {
     run_hub_alerts(1, 1, silence_in_rounds);

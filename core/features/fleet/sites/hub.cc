@@ -529,6 +529,7 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
   if (!require_format(node_.catalog().format(), kManagedSitesFormat, "a site's details")) reduce_to_version_1(*report);
+  const bool wants_time = std::exchange(report->wants_time, false);
   if (report->update) report->update->boards.erase(kSetupBoard);
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
@@ -542,6 +543,8 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   if (report->setup && offer_update && !awaits_review) answer.setup = co_await offer_update(role->name, *report->setup);
   if (report->allows_diagnosis)
     answer.diagnosis_request = (co_await exchange_diagnosis(node_, role->name, *report)).value_or(0);
+  if (wants_time && node_.catalog().format() >= kHubTimeFormat && node_.time().is_trusted())
+    answer.trusted_time = node_.time().now();
   co_return to_bytes(answer);
 }
 

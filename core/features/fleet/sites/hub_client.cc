@@ -146,6 +146,7 @@ Task<Status> HubClient::join() {
   co_await task_.join();
   co_await waiting_.join();
   target_.reset();
+  node_.env().clock.set_hub_time(std::nullopt);
   co_return Status{};
 }
 
@@ -160,7 +161,10 @@ void HubClient::read_entries() {
     const std::string before = entry.token.secret;
     entry = entry_or_empty<HubLinkEntry>(*node_.catalog().entries(), name);
     if (entry.token.secret == before) return;
-    if (&entry == &link_) last_stored_ = Timestamp{0};  // it may be another hub
+    if (&entry == &link_) {  // it may be another hub, or none
+      last_stored_ = Timestamp{0};
+      node_.env().clock.set_hub_time(std::nullopt);
+    }
     attempts = {.due = node_.env().clock.now() + around(std::min(entry.report_seconds, kFirstRetrySeconds))};
     task_.run_by(attempts.due);
   };
@@ -406,7 +410,7 @@ Task<Status> HubClient::remove_link() {
 // --- reports ------------------------------------------------------------------------------------------------------------
 
 Task<Status> HubClient::report_now() {
-  details_after_ = retry_move_after_ = {};
+  details_after_ = time_after_ = retry_move_after_ = {};
   return in_turn(joining_.token.site.empty() ? report() : finish_join());
 }
 
@@ -465,9 +469,16 @@ Task<Status> HubClient::send_report() {
     add_details(report, *settings);
   else
     reduce_to_version_1(report);
+  report.wants_time =
+      node_.catalog().format() >= kHubTimeFormat && node_.env().clock.now() >= std::max(details_after_, time_after_);
   Bytes message = to_bytes(report);
   Status sent = co_await exchange(settings, CallKind::report, message);
-  // A hub does not announce its release. One of 0.3.0 rejects version 2, and keeps the connection open.
+  // A hub does not announce its release. One of 0.4.0 rejects version 3, one of 0.3.0 also version 2, and both keep the connection open.
+  if (!sent && sent.error().code == Errc::invalid && std::exchange(report.wants_time, false)) {
+    message = to_bytes(report);
+    sent = co_await exchange(settings, CallKind::report, message);
+    if (sent) time_after_ = node_.env().clock.now() + kOlderHubPause;
+  }
   if (!sent && sent.error().code == Errc::invalid && needs_version_2(report)) {
     reduce_to_version_1(report);
     message = to_bytes(report);
@@ -477,6 +488,7 @@ Task<Status> HubClient::send_report() {
   if (!sent) co_return sent;
   CO_TRY(ReportAnswer answer, from_bytes<ReportAnswer>(message));
   last_answer_ = answer.at;
+  node_.env().clock.set_hub_time(answer.trusted_time);
   if (report.update && on_offer) on_offer(answer.update);
   if (report.setup && on_setup_offer) on_setup_offer(answer.setup);
   diagnosis_request_ = report.allows_diagnosis ? answer.diagnosis_request : 0;

@@ -5,6 +5,7 @@
 //   - the site's secret is durable before the hub hears of it, so joining continues after a lost answer or a power cut
 //   - a join that fails leaves an earlier one in force
 //   - the uplink gets other addresses only after the hub has accepted the site's login there
+//   - the node trusts its clock while it agrees with the trusted time in the hub's last answer
 //   - no timer depends on the wall clock, and all are randomized
 // On shard 0's executor.
 #pragma once
@@ -108,7 +109,7 @@ class HubClient final : public NodeService {
     Instant early_after{};
   };
   std::array<Reported, 2> reported_;  // warnings and bad findings, so that the former never delay the latter
-  Instant details_after_{}, retry_move_after_{};
+  Instant details_after_{}, time_after_{}, retry_move_after_{};
   std::string move_error_;
   uint64_t diagnosis_request_ = 0;
   DailyAllowance diagnoses_{24};

@@ -155,18 +155,19 @@ void fields_of(Fields& f, HubMove& move) {
 }
 
 void fields_of(Fields& f, SiteReport& report) {
-  const uint8_t version = f.version(needs_version_2(report) ? 2 : 1, 1, 2);
+  const uint8_t version = f.version(report.wants_time ? 3 : needs_version_2(report) ? 2 : 1, 1, 3);
+  if (f.is_reading()) report.wants_time = version == 3;
   f(report.node, report.run, report.peers, report.last_answer, report.next_seconds, report.authorities,
     report.known_restore, report.version, report.newest, report.backlog_rows, report.lost_rows, report.disk_free_bytes,
     report.disk_total_bytes);
   f.list(report.findings, [&f, version](SiteFinding& finding) {
     f(finding.code, finding.title);
     f.choice(finding.level, HealthLevel::bad);
-    if (version == 2) f(finding.cause);
+    if (version >= 2) f(finding.cause);
   });
   optional_field(f, report.update);
   f(report.last_stored, report.serials, report.clock);
-  if (version == 2) {
+  if (version >= 2) {
     f(report.dialed, report.allows_diagnosis, report.diagnosis_request, report.diagnosis);
     optional_field(f, report.setup);
   }
@@ -180,10 +181,14 @@ void fields_of(Fields& f, HubRestores& restores) {
 }
 
 void fields_of(Fields& f, ReportAnswer& answer) {
-  const uint8_t version = f.version(answer.setup.text.empty() && answer.diagnosis_request == 0 ? 1 : 2, 1, 2);
+  constexpr Timestamp kLatestTime{int64_t{1} << 60};
+  const bool has_details = !answer.setup.text.empty() || answer.diagnosis_request != 0;
+  const uint8_t version = f.version(answer.trusted_time ? 3 : has_details ? 2 : 1, 1, 3);
   f(answer.at, answer.restore.id, answer.restore.to, answer.update);
   authority_fields(f, answer.authorities);
-  if (version == 2) f(answer.setup, answer.diagnosis_request);
+  if (version >= 2) f(answer.setup, answer.diagnosis_request);
+  f.optional(answer.trusted_time, version == 3);
+  f.require(!answer.trusted_time || (answer.trusted_time->raw >= 0 && *answer.trusted_time <= kLatestTime));
 }
 
 void fields_of(Fields& f, SiteRecord& record) {

@@ -11,6 +11,7 @@
 namespace ringlet::fleet {
 
 inline constexpr FormatVersion kSitesFormat{3}, kManagedSitesFormat{4};  // the second has the records of version 2
+inline constexpr FormatVersion kHubTimeFormat{5};                        // of reports and answers of version 3
 inline constexpr const char* kHubUplink = "hub";
 inline constexpr const char* kHubLinkEntry = "fleet/hub";
 inline constexpr const char* kJoiningEntry = "fleet/joining";
@@ -83,6 +84,7 @@ struct SiteReport {
   bool allows_diagnosis = false;
   uint64_t diagnosis_request = 0;  // which `diagnosis` answers
   std::string diagnosis = {};
+  bool wants_time = false;  // version 3, which has no other field. A hub does not store it
 };
 bool needs_version_2(const SiteReport& report);
 void reduce_to_version_1(SiteReport& report);
@@ -109,6 +111,8 @@ struct ReportAnswer {
   // Version 2, only for a report that has asked for them:
   UpdateOffer setup = {};
   uint64_t diagnosis_request = 0;  // 0: there is none
+  // Version 3, only for a report that wants it, and only while the hub trusts its clock:
+  std::optional<Timestamp> trusted_time = {};
 };
 
 // What the hub stores of a site: the last report of each recent run of its nodes, the newest last.
