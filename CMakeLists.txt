@@ -64,10 +64,10 @@ ringlet_folder(core/features/fleet/intake LINKS core/features/ingest core/featur
 ringlet_folder(core/features/jobs LINKS core/node)
 ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/spec)
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
-ringlet_folder(core/features/alerts LINKS core/features/fleet/intake core/features/health core/features/influxql)
-ringlet_folder(core/features/overview LINKS core/features/alerts)
 ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/setup core/features/fleet/intake core/features/jobs core/features/rollup
                                                    thirdparty::mbedtls)
+ringlet_folder(core/features/alerts LINKS core/features/fleet core/features/health core/features/influxql)
+ringlet_folder(core/features/overview LINKS core/features/alerts)
 ringlet_folder(core/features/backup LINKS core/features/spec core/features/jobs core/features/stores thirdparty::sodium)
 ringlet_folder(core/features/verify LINKS core/features/backup)
 ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/alerts core/features/rollup core/features/fleet core/features/backup core/features/dataset

@@ -70,7 +70,8 @@ Instant DiskTimer::begin(Work work) {
 
 void DiskTimer::end(Work work, Instant now) {
   Queue& queue = queues_.at(static_cast<size_t>(work));
-  queue.since = now.nanos;
+  const Duration pause = now - Instant{queue.since.exchange(now.nanos)};
+  if (work == Work::log && pause >= kStall) log_stalled_ += pause.nanos;
   const uint32_t were_waiting = queue.waiting--;
   MUST(were_waiting > 0);
 }
@@ -92,6 +93,13 @@ uint32_t DiskTimer::stall_ms() const {
     if (queue.waiting != 0) since = std::min(since, Instant{queue.since});
   const Duration stall = since == kNever ? Duration{} : clock_.now() - since;
   return stall >= kStall ? to_millis(stall) : 0;
+}
+
+Duration DiskTimer::log_stalled() const {
+  const int64_t ended = log_stalled_;
+  const Queue& queue = queues_.at(static_cast<size_t>(Work::log));
+  const Duration pause = queue.waiting == 0 ? Duration{} : clock_.now() - Instant{queue.since};
+  return {ended + (pause >= kStall ? pause.nanos : 0)};
 }
 
 DiskPace DiskTimer::pace() const {

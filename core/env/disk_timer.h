@@ -44,6 +44,7 @@ class DiskTimer {
   [[nodiscard]] DiskPace pace() const;
   [[nodiscard]] bool delays_requests() const;  // as pace() says, without a lock
   [[nodiscard]] SyncHistory history() const;
+  [[nodiscard]] Duration log_stalled() const;  // the sum of its stalls, including one that lasts
 
  private:
   struct Queue {
@@ -57,7 +58,8 @@ class DiskTimer {
   std::array<Queue, 2> queues_;
   mutable std::atomic_flag history_busy_;
   SyncHistory history_;
-  std::atomic<int64_t> slow_until_{0};  // an Instant; 0 while fsyncs are not slow
+  std::atomic<int64_t> log_stalled_{0};  // a Duration
+  std::atomic<int64_t> slow_until_{0};   // an Instant; 0 while fsyncs are not slow
 };
 
 }  // namespace ringlet

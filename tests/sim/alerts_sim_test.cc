@@ -239,17 +239,18 @@ Task<void> disk_fills(AlertPlant& p) {
   co_await p.write("a", 1);
   co_await p.expect("");
   disk.plan({.kind = FaultKind::no_space, .for_good = true});
-  co_await p.expect("quiet s=a firing;", 25);
+  co_await p.expect("quiet (evaluation) firing;", 25);
+  CHECK(p.receiver.last_text.contains("silence is not detected, because the disk is full"));
   CHECK_GT(std::exchange(p.receiver.requests["beat"], 0), 0);
   co_await p.wait(6);
   CHECK_EQ(p.receiver.requests["beat"], 0);
   disk.clear_faults();
-  co_await p.wait(40);
+  co_await p.expect("quiet (evaluation) resolved;quiet s=a firing;", 40);
   CHECK_GT(p.receiver.requests["beat"], 0);
   co_await p.cut_power(0);
   co_await p.expect("", 15);
   const size_t recorded = co_await p.history_size();
-  CHECK_EQ(recorded, 1);
+  CHECK_EQ(recorded, 3);
   CHECK_EQ(p.receiver.duplicates, 0);
 }
 

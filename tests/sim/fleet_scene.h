@@ -64,7 +64,8 @@ struct FleetScene {
     }));
   }
   Task<void> stop() {
-    for (const auto& box : boxes) co_await box->stop();
+    for (const auto& box : boxes)
+      if (box->node.running()) co_await box->stop();
   }
   Task<void> crash_hub_node(size_t machine) {
     cluster.world(machine).net.lose_power();

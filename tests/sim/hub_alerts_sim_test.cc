@@ -1,71 +1,9 @@
 // The alerts that a hub raises for the rows of a site, through outages, restarts and wrong clocks.
-#include "tests/sim/excursion_model.h"
-#include "tests/sim/fleet_scene.h"
+#include "core/features/rollup/rollups.h"
+#include "tests/sim/hub_alerts_scene.h"
 
 namespace ringlet::sim {
 namespace {
-
-struct HubAlerts {
-  static constexpr int kWarm = ExcursionModel::kWarm, kCold = ExcursionModel::kCold;
-
-  Task<void> begin() {
-    receiver.connect(scene.cluster);
-    co_await scene.start();
-    co_await box.start();
-    co_await box.cql.make({"CREATE TABLE k.f (s text, at timestamp, v bigint, PRIMARY KEY (s, at))"});
-    MUST(co_await run_as_node(
-        scene.node(),
-        "CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
-            std::to_string(scene.cluster.size()) + "}"));
-    MUST(co_await run_as_node(
-        scene.node(), "CREATE TABLE k.f (site text, s text, at timestamp, v double, PRIMARY KEY ((site, s), at))"));
-    require_ok(co_await service().add_destination({.name = "ops", .url = "http://localhost"}, false));
-  }
-  alerts::Alerts& service() { return scene.node().service<alerts::Alerts>(); }
-  Task<void> watch(int64_t for_ms) {
-    require_ok(co_await service().add_rule(ExcursionModel(for_ms).rule("k", 20'000), true));
-  }
-  Task<void> join() {
-    require_ok(co_await box.join(co_await scene.invite("north")));
-    co_await scene.sleep(seconds(2));
-  }
-  int64_t now() const { return box.world.clock.wall().raw / 1000; }
-  Task<void> write(std::string sensor, int value, int64_t pause = 1, int64_t age_ms = 0) {
-    MUST(co_await box.run("INSERT INTO k.f (s, at, v) VALUES ('" + sensor + "', " + std::to_string(now() - age_ms) +
-                          ", " + std::to_string(value) + ")"));
-    co_await scene.sleep(seconds(pause));
-  }
-  Task<void> restart_hub_node(size_t machine) {
-    co_await scene.crash_hub_node(machine);
-    co_await scene.cluster.wake(machine, scene.dice.next());
-  }
-  // Waits, and compares the changes since the last call, sensor by sensor.
-  Task<void> expect(std::string changes, int64_t time, int line = __builtin_LINE()) {
-    co_await scene.sleep(seconds(time));
-    std::map<std::string, std::string> by_sensor;
-    for (const ReceivedChange& change : std::exchange(receiver.changes, {}))
-      by_sensor[change.series] += alerts::tags_of(change.series)["s"] + ' ' + change.shown_state() + ';';
-    std::string text;
-    for (const auto& [sensor, its_changes] : by_sensor) text += its_changes;
-    CHECK_MESSAGE(text == changes, "line " << line);
-  }
-
-  FleetScene& scene;
-  FleetBox& box = scene.new_box("north");
-  AlertReceiver receiver{};
-};
-
-void run_hub_alerts(uint32_t machines, size_t seed_count, Task<void> (*story)(HubAlerts&)) {
-  for (const uint64_t seed : seeds(seed_count))
-    run_cluster(seed, {.machines = machines, .factor = machines}, [&](SimCluster& cluster) -> Task<void> {
-      FleetScene scene{cluster, SeededRng(seed)};
-      HubAlerts hub{scene};
-      co_await hub.begin();
-      co_await story(hub);
-      co_await scene.stop();
-      co_await cluster.stop();
-    });
-}
 
 Task<void> doors_in_rounds(HubAlerts& h) {
   h.box.every_seconds = 60;
@@ -219,6 +157,123 @@ Task<void> short_jump_of_a_site(HubAlerts& h) {
   CHECK_FALSE(time.is_trusted());
 }
 
+Task<void> site_steps_back(HubAlerts& h) {
+  co_await h.watch(12'000);
+  co_await h.join();
+  co_await h.write("door", h.kWarm, 5);
+  h.box.world.clock.jump_wall(seconds(-10'800));
+  co_await h.expect("door firing;", 40);
+}
+
+Task<void> restored_hub(HubAlerts& h) {
+  co_await h.watch(0);
+  co_await h.write("copied", h.kWarm);
+  co_await h.join();
+  co_await h.write("open", h.kCold, 15);
+  const DiskState copy = survivor_of(h.scene.cluster.world(0).disk.state(), 1, {});
+  co_await h.write("open", h.kWarm);
+  co_await h.write("closed", h.kWarm);
+  co_await h.write("closed", h.kCold);
+  co_await h.write("imported", h.kWarm, 1, 25'000);
+  co_await h.expect("closed firing;closed resolved;open firing;", 40);
+  co_await h.scene.crash_hub_node(0);
+  h.scene.cluster.world(0).disk.restart(copy);
+  co_await h.scene.cluster.wake(0, 0);
+  co_await h.scene.sleep(seconds(60));
+  std::string firing;
+  for (const alerts::Change& change : (co_await h.service().overview()).firing) firing += change.series + ';';
+  CHECK_EQ(firing, "s=open,site=north;");
+  CHECK_EQ(h.receiver.duplicates, 1);  // the receiver has had that key, and gets no other
+  co_await h.expect("", 0);
+}
+
+Task<void> roll_up_at_a_hub(HubAlerts& h) {
+  co_await h.join();
+  require_ok(co_await h.scene.node().service<Rollups>().add(
+      {.keyspace = "k", .table = "f", .every_seconds = 10, .keep = {"sum"}}));
+  alerts::Rule low = ExcursionModel(0).rule("k", 20'000);
+  low.kind = alerts::RuleKind::below;
+  low.table = "f_10s";
+  low.column = "v_sum";
+  low.limit = 8;
+  require_ok(co_await h.service().add_rule(low, true));
+  const auto next_window = [&h] { return h.scene.sleep(millis(10'100 - h.now() % 10'000)); };
+  co_await next_window();
+  co_await h.write("a", 2, 3);
+  h.box.is_cut_off = true;
+  co_await h.write("a", 8);
+  co_await h.expect("", 15);
+  h.box.is_cut_off = false;
+  co_await h.expect("", 150);
+
+  co_await next_window();
+  co_await h.write("a", 2, 3);
+  h.box.is_cut_off = true;
+  co_await h.write("a", 8);
+  for (const int sum : {1, 9}) {
+    co_await next_window();
+    co_await h.write("b", sum);
+  }
+  co_await h.expect("a unconfirmed firing;", 150);
+  h.box.is_cut_off = false;
+  co_await h.expect("a unconfirmed resolved;b past firing;b past resolved;", 200);
+}
+
+// The box is a regional hub with two stores.
+Task<void> hub_above_a_hub(HubAlerts& h) {
+  Node& region = h.box.node.node();
+  require_ok(co_await on_node(region, propose_with_retry(region.catalog(), [](const Schema& schema) {
+                                return CatalogCommand{schema.version, {PutRole{{RoleId{1}, "admin", true, true}}}};
+                              })));
+  co_await h.join();
+  std::array stores{&h.scene.new_box("east"), &h.scene.new_box("west")};
+  const auto write = [&h](FleetBox& store, int value) -> Task<void> {
+    MUST(co_await store.run("INSERT INTO k.g (s, at, v) VALUES ('" + store.name + "', " + std::to_string(h.now()) +
+                            ", " + std::to_string(value) + ")"));
+  };
+  for (FleetBox* store : stores) {
+    store->node.enable_services().dial_uplink =
+        hub_dialer({[store, &region] { return store->is_cut_off ? nullptr : &region; }, h.box.clients});
+    co_await store->start();
+    co_await store->cql.make({"CREATE TABLE k.g (s text, at timestamp, v bigint, PRIMARY KEY (s, at))"});
+    const auto token = co_await on_node(
+        region, region.service<fleet::Hub>().invite({.token = {store->name, "", {{"region"}}, {"k"}, {}}}));
+    require_ok(co_await store->join(token.value()));
+    co_await write(*store, h.kCold);
+  }
+  co_await h.scene.sleep(seconds(30));
+  alerts::Rule rule = ExcursionModel(15'000).rule("k", 600'000);
+  rule.table = "g";
+  require_ok(co_await h.service().add_rule(rule, true));
+  FleetBox &east = *stores[0], &west = *stores[1];
+  co_await write(east, h.kCold);
+  co_await h.expect("", 30);
+
+  co_await write(east, h.kWarm);
+  co_await h.scene.sleep(seconds(3));
+  east.is_cut_off = true;
+  co_await write(east, h.kCold);
+  co_await h.expect("", 18);
+  east.is_cut_off = false;
+  co_await h.expect("", 90);
+  co_await write(east, h.kWarm);
+  co_await h.expect("east firing;", 60);
+
+  // A dead store holds the region's progress back, but does not hide the other's excursion.
+  east.is_cut_off = true;
+  co_await h.scene.sleep(seconds(120));
+  co_await write(west, h.kWarm);
+  co_await h.scene.sleep(seconds(20));
+  co_await write(west, h.kCold);
+  co_await h.scene.sleep(seconds(90));
+  REQUIRE_EQ(h.receiver.changes.size(), 2);
+  CHECK(h.receiver.changes[0].is_unconfirmed);
+  h.receiver.changes.clear();
+  east.is_cut_off = false;
+  co_await h.expect("west past firing;west past resolved;", 200);
+  for (FleetBox* store : stores) co_await store->stop();
+}
+
 Task<void> hub_in_trouble(HubAlerts& h) {
   std::array models{ExcursionModel(0), ExcursionModel(12'000)};
   SeededRng& dice = h.scene.dice;
@@ -267,6 +322,18 @@ TEST_SUITE("hub_alerts_sim") {
   }
   TEST_CASE("sim: a site trusts a clock that agrees with its hub's, so a short jump does not cut it off") {
     run_hub_alerts(1, 1, short_jump_of_a_site);
+  }
+  TEST_CASE("sim: a site's clock that steps back does not stall a pending breach at the hub") {
+    run_hub_alerts(1, 1, site_steps_back);
+  }
+  TEST_CASE("sim: a restored hub fires the breach that still lasts, and no other") {
+    run_hub_alerts(1, 1, restored_hub);
+  }
+  TEST_CASE("sim: a hub evaluates a window of its roll-up when it is complete, or as unconfirmed") {
+    run_hub_alerts(1, 1, roll_up_at_a_hub);
+  }
+  TEST_CASE("sim: a hub above a hub confirms a breach only as far as the stores have delivered") {
+    run_hub_alerts(1, 1, hub_above_a_hub);
   }
   TEST_CASE("sim: a hub does not take the pause between a site's rounds for silence") {
     run_hub_alerts(1, 1, silence_in_rounds);

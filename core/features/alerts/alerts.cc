@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/catalog/catalog_retry.h"
+#include "core/features/alerts/disk_watch.h"
 #include "core/features/alerts/dispatcher.h"
 #include "core/features/alerts/edits.h"
 #include "core/features/alerts/history.h"
@@ -13,6 +14,7 @@
 #include "core/features/alerts/peers.h"
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/intake/delivery_records.h"
+#include "core/features/ingest/service/late_readings.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/consistency.h"
 #include "core/replication/rules/node_info.h"
@@ -165,6 +167,7 @@ class AlertService final : public Alerts {
   }
 
   std::vector<std::string> failing_destinations() const override { return dispatcher_.problems(); }
+  std::vector<std::string> skipping_rules() const override { return node_.service<LateRowWatch>().skipping(rules_); }
 
  private:
   std::array<PeriodicTask*, 5> tasks() { return {&exchanging_, &evaluating_, &delivering_, &storing_, &recording_}; }
@@ -207,9 +210,25 @@ class AlertService final : public Alerts {
       for (const Rule& rule : rules_)
         if (rule.for_ms > 0) records->waits.push_back({rule.keyspace, rule.for_ms, rule.every_ms});
     }
+    ask_for_late_marks();
     choose_tables_at_ = {};
     if (was_active || is_active())
       for (PeriodicTask* task : tasks()) task->wake();
+  }
+
+  // A reading needs a mark if it may be too old by the next pass.
+  void ask_for_late_marks() {
+    constexpr int64_t kLeastAgeMillis = 1000;
+    auto* const late = node_.find_service<ingest::LateReadings>();
+    if (late == nullptr) return;
+    late->watched.clear();
+    for (const Rule& rule : rules_) {
+      if (rule.kind == RuleKind::health) continue;
+      int64_t& age_ms =
+          late->watched.try_emplace(rule.keyspace + '.' + rule.table, late->kUsualAgeMillis).first->second;
+      age_ms = std::clamp(rule.late_ms - 2 * rule.every_ms, kLeastAgeMillis, age_ms);
+      late->period = std::max(late->period, millis(2 * rule.every_ms));
+    }
   }
 
   Overview overview_with(const Overview& details) const {
@@ -274,6 +293,7 @@ class AlertService final : public Alerts {
       // So many alerts take more than the slack of the memory plan.
       if (ledger_.alert_count() > node_.info().memory_bytes / kMemoryPerSeries / 4)
         node_.service<CacheLoan>().request();
+      if (watches_tables()) co_await disks_.look();
       co_await peers_.step();
     } else {
       peers_.resign();
@@ -323,7 +343,15 @@ class AlertService final : public Alerts {
     history_fails_ = history_fails_ || is_behind();
   }
 
+  OriginStates origins_of(const Rule& rule, const SiteDeliveries& sites, int64_t now_ms) const {
+    const auto* const watch = node_.find_service<OriginWatch>();
+    const TableRef table = node_.catalog().schema()->table(rule.keyspace, rule.table);
+    if (watch == nullptr || !table) return {};
+    return origin_states(watch->current()->of(table->id), watch->broker_backlogs(*table), sites, now_ms);
+  }
+
   Task<void> evaluate_together(const std::vector<Evaluation*>& evaluations, const SiteDeliveries& sites) {
+    co_await disks_.look();
     const Now began = now();
     for (Evaluation* evaluation : evaluations) evaluation->begin(began);
     if (evaluations.front()->rule.kind == RuleKind::health) {
@@ -331,7 +359,8 @@ class AlertService final : public Alerts {
       const std::vector<Condition> findings = peers_.findings(unknown_nodes);
       for (Evaluation* evaluation : evaluations) evaluation->add_findings(findings, unknown_nodes);
     } else {
-      TablePass pass{node_, began, evaluations, evaluating_.stop_flag(), [this] { return pause(); }, sites};
+      TablePass pass{node_, began, evaluations, evaluating_.stop_flag(), [this] { return pause(); }, sites, disks_};
+      pass.origins = origins_of(evaluations.front()->rule, sites, began.ms);
       co_await read_table(std::move(pass));
     }
     for (Evaluation* evaluation : evaluations) {
@@ -346,6 +375,8 @@ class AlertService final : public Alerts {
     SiteDeliveries sites;
     if (auto* const records = node_.find_service<DeliveryRecords>(); records != nullptr && watches_tables())
       sites = co_await records->read();
+    if (auto* const late = node_.find_service<ingest::LateReadings>(); late != nullptr && watches_tables())
+      co_await late->refresh();
     node_.service<LateRowWatch>().choose_tables(rules_, sites);
     co_return sites;
   }
@@ -399,6 +430,7 @@ class AlertService final : public Alerts {
   Ledger ledger_{hash64(to_string(node_.info().host_id))};
   Journal journal_{node_.local(), ledger_};
   Peers peers_{node_, ledger_};
+  DiskWatch disks_{node_};
   std::vector<Rule> rules_;
   const size_t series_max_ = series_limit(node_.info().memory_bytes);
   SeriesRoom series_room_{series_max_, node_.info().memory_bytes / 16 * 7, series_max_ < series_limit(SIZE_MAX)};

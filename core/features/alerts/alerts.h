@@ -35,6 +35,8 @@ class Alerts : public NodeService {
   // Newest first, and at most 1,000. An empty name means all rules.
   virtual Task<Result<std::vector<Change>>> history(std::string rule, uint32_t limit) = 0;
   virtual std::vector<std::string> failing_destinations() const = 0;  // each with its error
+  virtual std::vector<std::string> skipping_rules()
+      const = 0;  // each with a live series of this node that is too late for it
 };
 
 // Add it after the HealthMonitor. Without a sender, every attempt fails.

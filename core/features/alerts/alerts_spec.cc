@@ -16,6 +16,18 @@ std::optional<Finding> find_alerts_failing(Node& node) {
   return alerts_failing(node.service<Alerts>().failing_destinations());
 }
 
+std::optional<Finding> find_alerts_skip_rows(Node& node) {
+  const std::vector<std::string> rules = node.service<Alerts>().skipping_rules();
+  if (rules.empty()) return {};
+  return Finding{
+      .title = "Alert rules have skipped live readings in the last hour.",
+      .means = in_a_row(rules) + ". Such readings raise no alert.",
+      .todo =
+          "Correct the sender's clock or time zone, or raise the limit with `ringlet alert set RULE --late DURATION`.",
+      .action_label = "Show the rules",
+      .action_way = "#/alerts"};
+}
+
 Overview alerts_of(const Samples& m) {
   const auto* service = m.node.find_service<Alerts>();
   return service == nullptr ? Overview{} : service->local_overview();
@@ -66,7 +78,8 @@ FeatureSpec alerts_spec() {
       .add_services = add_alerts,
       .add_passive_services = add_passive_alerts,
       .entry_kinds = {destination_entries(), rule_entries()},
-      .health = {.findings = {{"alerts_failing", find_alerts_failing, true, "alerts are delivered again"}}},
+      .health = {.findings = {{"alerts_failing", find_alerts_failing, true, "alerts are delivered again"},
+                              {"alerts_skip_rows", find_alerts_skip_rows, true}}},
       .metrics = {{.heading = "Alerts", .metrics = kAlerts, .after = "Roll-ups"}},
   };
 }

@@ -15,7 +15,7 @@ constexpr uint8_t kRereads = 2;
 constexpr Duration kFindingsSettle = seconds(30);  // a node that has just started has not made all its findings yet
 
 // Of a firing series during a pass. Its track, its alert, its last change and the pass hold copies of the name.
-size_t memory_of_series(std::string_view name) { return 800 + 8 * name.size(); }
+size_t memory_of_series(std::string_view name) { return 900 + 8 * name.size(); }
 
 }  // namespace
 
@@ -45,7 +45,10 @@ void Evaluation::add_late_rows(const LateRowsOfTable& rows, uint32_t replicas) {
 }
 
 void Evaluation::begin(Now now) {
+  passed_at_ = started_ == kNever ? now.running : now_.running;
   now_ = now;
+  clock_offset_ms_ = now.ms - now.running.nanos / millis(1).nanos;
+  blindness_.clear();
   started_ = std::min(started_, now.running);
   const int64_t every = millis(rule.every_ms).nanos;
   due = {(now.running.nanos / every + 1) * every};  // rules with the same interval share their passes
@@ -67,11 +70,24 @@ bool Evaluation::has_marks(const SiteDelivery& site) const {
   return ledger_.is_extended() && site.sends_marks && site.tables.contains(rule.keyspace + '.' + rule.table);
 }
 
-void Evaluation::describe_table(int64_t window_ms, const SiteDeliveries& sites) {
+void Evaluation::describe_table(int64_t window_ms, const SiteDeliveries& sites,
+                                const std::map<std::string, int64_t>& joined_ms) {
   window_ms_ = window_ms;
   for (auto& [name, view] : sites_) view.is_current = false;
-  for (const auto& [name, site] : sites)
-    if (has_marks(site)) sites_[name].begin_pass(rule, site, now_.ms, is_first_);
+  bool has_step = false;
+  for (const auto& [name, site] : sites) {
+    if (!has_marks(site)) continue;
+    SiteView& view = sites_[name];
+    view.begin_pass(rule, site, now_.ms, is_first_);
+    view.follow_clock(now_.running);
+    if (const auto joined = joined_ms.find(name); joined != joined_ms.end())
+      view.follow_history(joined->second + view.now_ms - now_.ms, now_.running);
+    has_step |= view.step_ms != 0;
+  }
+  // A step of the site's clock is no time that a value has lasted.
+  for (auto track = tracks_.begin(); has_step && track != tracks_.end(); ++track)
+    if (const SiteView* site = track->second.site; site != nullptr && site->is_current && rule.has_limit())
+      track->second.skew_ms += site->step_ms;
   const auto is_gone = [](const auto& site) { return !site.second.is_current; };
   if (std::ranges::none_of(sites_, is_gone)) return;
   for (auto& [name, track] : tracks_)
@@ -96,8 +112,10 @@ int64_t Evaluation::floor_ms(const SiteView* site) const {
 }
 
 int64_t Evaluation::oldest_needed_ms() const {
-  int64_t oldest = std::min(floor_ms(nullptr), oldest_doubt_ms_);
-  for (const auto& [name, site] : sites_) oldest = std::min(oldest, site.floor_ms());
+  int64_t oldest = std::min({floor_ms(nullptr), oldest_doubt_ms_, oldest_late_ms_});
+  for (const auto& [name, site] : sites_)
+    oldest = std::min({oldest, site.floor_ms(), rule.has_limit() ? site.resend_floor_ms() : INT64_MAX});
+  for (const auto& [name, origin] : origins_) oldest = std::min(oldest, origin.floor_ms);
   return oldest;
 }
 
@@ -110,8 +128,9 @@ bool Evaluation::is_in_doubt(const std::string& series, int64_t time_ms) const {
 
 // In the times of the series' rows.
 int64_t Evaluation::created_ms(const Track& track) const {
-  return rule.created_ms - window_ms_ +
-         (track.site != nullptr ? std::min<int64_t>(0, track.site->now_ms - now_.ms) : 0);
+  const int64_t created =
+      rule.created_ms - window_ms_ + (track.site != nullptr ? std::min<int64_t>(0, track.site->now_ms - now_.ms) : 0);
+  return track.is_late_since_rule ? std::min(created, track.late_from_ms) : created;
 }
 
 bool Evaluation::keeps_short_name(const std::string& series) const {
@@ -147,7 +166,6 @@ void Evaluation::follow_clock(Track& track) const {
   if (track.evaluated_ms > now_.ms + kClockSkewMillis) {
     track.rewound_from_ms = std::exchange(track.evaluated_ms, now_.ms - 2 * rule.every_ms);
     track.future_floor_ms = std::max(track.future_floor_ms, track.rewound_from_ms + 1);
-    track.breach_ms = kNoTime;
   } else if (track.rewound_from_ms <= now_.ms) {
     const int64_t before = std::exchange(track.rewound_from_ms, kNoTime);
     if (before > track.evaluated_ms + rule.every_ms + kClockSkewMillis) track.evaluated_ms = before;
@@ -155,9 +173,12 @@ void Evaluation::follow_clock(Track& track) const {
 }
 
 Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, uint64_t hash,
-                                    const std::string& site_name) {
+                                    const std::string& site_name, const ingest::LateSpan* late) {
   const SiteView* const site = site_named(site_name);
-  if (newest_ms < floor_ms(site) && !is_in_doubt(name, newest_ms)) return nullptr;
+  const bool may_be_resent = site != nullptr && rule.has_limit() && newest_ms >= site->resend_floor_ms();
+  if (newest_ms < std::min(floor_ms(site), late_times(name, newest_ms, late).first) && !may_be_resent &&
+      !is_in_doubt(name, newest_ms))
+    return nullptr;
   Series* const series = track_of(name);
   if (series == nullptr) return nullptr;
   Track& track = series->second;
@@ -165,6 +186,15 @@ Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, 
   follow_clock(track);
   if (rule.kind == RuleKind::silent) seek_late_values(*series, hash);
   track.newest_ms = std::max(track.newest_ms, newest_ms);
+  // A mark may reach a hub after its rows, which have then been passed over.
+  const auto [late_from, late_until] = late_times(name, track.newest_ms, late);
+  const int64_t newly_late_ms = late == nullptr                    ? INT64_MAX
+                                : late_from < track.late_from_ms   ? late_from
+                                : late_until > track.late_until_ms ? std::max(late_from, track.late_until_ms)
+                                                                   : INT64_MAX;
+  track.late_from_ms = late_from;
+  track.late_until_ms = late_until;
+  track.is_late_since_rule = late != nullptr && late->marked_ms >= rule.created_ms;
   track.after_ms = track.evaluated_ms;
   track.has_counted = false;
   track.reread_rows = 0;
@@ -172,7 +202,7 @@ Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, 
   // To a node that starts in 1970, the whole table lies in the future.
   if (is_first_ && !track.future.reaches(newest_ms))
     track.future_floor_ms = std::max(track.future_floor_ms, track.newest_ms - kTimeZonesMillis);
-  if (rule.has_limit()) plan_review(*series, hash);
+  if (rule.has_limit()) plan_review(*series, hash, newly_late_ms);
   if (track.is_rewound() && newest_ms >= track.review->from_ms - 2 * rule.for_ms) return series;
   if (newest_ms == track.evaluated_ms && rule.has_limit() && track.rereads_left > 0) {
     --track.rereads_left;
@@ -188,9 +218,9 @@ Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, 
 // Of the rows that are older than the rule, only a series' newest one counts. The age of a future row is its distance from that one.
 int64_t Evaluation::first_counted_ms(const Track& track, bool of_future) const {
   const bool seeks_last_value = rule.kind == RuleKind::silent && !rule.column.empty() && !of_future;
-  if (!is_first_ || seeks_last_value) return floor_ms(track.site);
+  if (!is_first_ || seeks_last_value) return floor_of(track);
   if (of_future) return track.newest_ms - std::clamp<int64_t>(now_.ms - rule.created_ms, 0, rule.late_ms);
-  return std::max(floor_ms(track.site), std::min(created_ms(track), track.newest_ms));
+  return std::max(floor_of(track), std::min(created_ms(track), track.newest_ms));
 }
 
 // Rows before the first one that counts change no state, but they show how long a value has lasted.
@@ -201,8 +231,10 @@ int64_t Evaluation::first_needed_ms(const Series& series, bool of_future) const 
 }
 
 int64_t Evaluation::first_new_ms(const Track& track, bool of_future) const {
-  const int64_t floor = of_future ? std::max(track.future_floor_ms, track.future.first_unread_ms(now_.ms))
-                                  : first_counted_ms(track, false) - (rule.has_limit() ? 2 * rule.for_ms : 0);
+  int64_t floor = of_future ? std::max(track.future_floor_ms, track.future.first_unread_ms(now_.ms))
+                            : first_counted_ms(track, false) - (rule.has_limit() ? 2 * rule.for_ms : 0);
+  if (!of_future && rule.has_limit() && track.site != nullptr && track.newest_ms >= track.site->resend_floor_ms())
+    floor = std::min(floor, track.newest_ms);
   const int64_t first = std::max(track.after_ms + 1, floor);
   return first == track.previous_ms + 1 && of_future == (track.previous_ms > now_.ms) ? track.previous_ms : first;
 }
@@ -219,6 +251,10 @@ bool Evaluation::take_row(Track& track, int64_t time_ms, bool has_value) const {
   }
   track.previous_rows = track.reread_rows;
   track.rereads_left = kRereads;
+  // If the rows' times have stepped back with the clock, the breach has still lasted for the time that has run.
+  const int64_t step_ms = clock_offset_ms_ - std::exchange(track.clock_offset_ms, clock_offset_ms_);
+  if (track.breach_ms != kNoTime && time_ms < track.breach_ms && step_ms < -kClockSkewMillis && track.site == nullptr)
+    track.breach_ms += step_ms;
   const bool leaps = time_ms > now_.ms && time_ms - track.previous_ms > FutureRows::kGapMillis + rule.for_ms;
   if (leaps || time_ms < track.breach_ms) track.breach_ms = kNoTime;
   if (!std::exchange(track.has_counted, true)) track.delay_ms -= track.delay_ms / 4;
@@ -240,6 +276,7 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
 void Evaluation::change(Series& series, Change made, int64_t cause_ms) {
   Track& track = series.second;
   made.series = series.first;
+  if (made.is_unconfirmed && !is_of_site(series.first)) made.text += kDelayedRemark;
   if (made.time_ms > now_.ms + kClockSkewMillis) made.time_ms = now_.ms;
   ledger_.record(rule, std::move(made), cause_ms, track.evaluated_ms, now_.ms, &track.future);
   track.stamp = alert_of(series).stamp;
@@ -298,6 +335,7 @@ bool Evaluation::expire() {
     Track& track = next->second;
     if (track.review && repeats_reviews) rewinds_.add(Rewinds{.all_ms = track.review->from_ms});
     end_review(*next);
+    if (!track.doubted.empty()) report_doubted(*next);
     if (!has_all_rows || track.fires_at == kNever) continue;
     if (alert_of(*next).stamp != track.stamp)
       track.fires_at = kNever;
@@ -312,14 +350,15 @@ bool Evaluation::expire() {
 // One read may fail while a node goes down or the schema changes, so only the second failure is an alert.
 void Evaluation::report_failure() {
   failures_ = outcome_ ? 0 : failures_ + 1;
-  status_.error = outcome_ ? "" : one_line(outcome_.error().detail, 300);
+  status_.error = one_line(outcome_ ? blindness_ : outcome_.error().detail, 300);
+  const bool is_fine = status_.error.empty() && outcome_;
   const bool was_fine = ledger_.alert(rule.id, kFailureSeries).is(State::resolved);
-  if (outcome_ ? was_fine : !was_fine || (failures_ < 2 && outcome_.error().code != Errc::invalid)) return;
+  if (is_fine == was_fine || (!outcome_ && failures_ < 2 && outcome_.error().code != Errc::invalid)) return;
   ledger_.record(rule,
                  {.series = std::string(kFailureSeries),
-                  .state = outcome_ ? State::resolved : State::firing,
+                  .state = is_fine ? State::resolved : State::firing,
                   .time_ms = now_.ms,
-                  .text = outcome_ ? "the rule is evaluated again" : "the rule cannot be evaluated: " + status_.error},
+                  .text = is_fine ? "the rule is evaluated again" : "the rule cannot be evaluated: " + status_.error},
                  now_.ms, now_.ms, now_.ms);
 }
 
@@ -344,7 +383,7 @@ void Evaluation::end() {
   for (auto& [name, track] : tracks_) {
     if (is_first_) track.delay_ms = 0;  // those rows were not late, but there before
     if (rule.kind == RuleKind::silent || track.fires_at == kNever) continue;
-    if (track.site != nullptr ? !ledger_.alert(rule.id, name).is(State::firing) : track.fires_at > now_.running)
+    if (rule.has_limit() ? !ledger_.alert(rule.id, name).is(State::firing) : track.fires_at > now_.running)
       ++status_.pending;
   }
   is_first_ = is_first_ && !outcome_;

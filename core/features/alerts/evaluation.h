@@ -7,12 +7,15 @@
 //   - a row from the future counts when it arrives, and leaves `evaluated_ms` as it is. Once a correct row has followed it, the ledger
 //     knows that it has counted
 //   - the absence of rows proves something only in a pass that has read a quorum of replicas
-//   - a site's value holds only up to the time through which the site has delivered everything
+//   - a value holds, and a silence lasts, only up to the time through which the series' origin has delivered everything
+//   - a row counts up to --late. Beyond that, only a site's backlog, a reading from MQTT and a window that has waited for its origin do
 //   - rows may be evaluated any number of times, and an excursion is still reported once (reported.h)
 #pragma once
 
 #include "core/features/alerts/late_rows.h"
 #include "core/features/alerts/ledger.h"
+#include "core/features/alerts/origin_states.h"
+#include "core/features/alerts/outage.h"
 #include "core/features/alerts/site_view.h"
 
 namespace ringlet::alerts {
@@ -48,6 +51,10 @@ class Evaluation {
     double value = 0;
     std::optional<Former> former;  // the track before its first row was read again
   };
+  struct Doubted {  // an excursion that has ended, and that only its site's progress can confirm
+    int64_t breach_ms, end_ms;
+    double value, end_value;
+  };
   struct Track {
     uint64_t stamp = 0;  // of the alert that it continues from
     int64_t evaluated_ms = kNoTime;
@@ -66,8 +73,18 @@ class Evaluation {
     bool has_counted = false;        // in this pass
     const SiteView* site = nullptr;  // null unless a site sends the series with marks
     int64_t skew_ms = 0;             // from a row's time until the site wrote it
+    int64_t clock_offset_ms = 0;     // when its last row counted
     int64_t doubt_ms = kNoTime;      // the first breach that could not be confirmed yet
+    std::vector<Doubted> doubted{};
+    int64_t doubted_end_ms = kNoTime;  // of the last one that was listed or has had an unconfirmed alert
+    // Rows of these times count although they are too old, because they came over MQTT or have waited for their origin.
+    int64_t late_from_ms = INT64_MAX, late_until_ms = INT64_MIN;
+    int64_t resent_ms = kNoTime;   // a breach that a restored hub got again, while no other value has followed it
+    int64_t awaited_ms = kNoTime;  // the last pass in which the breach was due while its source was not connected
+    bool is_late_since_rule = false, is_resent_due = false;
+    bool needs_no_source = false;  // it was heard while the source was not connected
     std::unique_ptr<Review> review{};
+    bool is_late(int64_t time_ms) const { return late_from_ms <= time_ms && time_ms <= late_until_ms; }
     bool is_rewound() const { return review && review->from_ms != INT64_MAX; }
   };
   using Series = std::pair<const std::string, Track>;
@@ -81,11 +98,16 @@ class Evaluation {
   void add_late_rows(const LateRowsOfTable& rows,
                      uint32_t replicas);  // between passes; each replica counts a skipped row
   void begin(Now now);
-  // Both follow begin(). The window is that of a roll-up.
-  void describe_table(int64_t window_ms, const SiteDeliveries& sites);
+  // These follow begin(), in this order. The window is that of a roll-up, and the times of joining are by the hub's clock.
+  void describe_table(int64_t window_ms, const SiteDeliveries& sites,
+                      const std::map<std::string, int64_t>& joined_ms = {});
+  void add_origins(const OriginStates& origins);
+  void add_late_marks(const ingest::LateSeries* marks);
+  void add_disk_outage(const Outage& outage);
   int64_t oldest_needed_ms() const;
   // Takes the time of a partition's newest row. Returns its series, valid until end(), if the rows are needed.
-  Series* see(const std::string& series, int64_t newest_ms, uint64_t hash = 0, const std::string& site = {});
+  Series* see(const std::string& series, int64_t newest_ms, uint64_t hash = 0, const std::string& site = {},
+              const ingest::LateSpan* late = nullptr);
   bool keeps_short_name(
       const std::string& series) const;  // its alert is from release 0.3.0, or such a node may take over
   int64_t first_needed_ms(const Series& series, bool of_future) const;  // after the last see()
@@ -120,10 +142,17 @@ class Evaluation {
     bool is_reread = false;
   };
 
+  struct OriginView : OriginState {
+    Instant complete_at{};         // `through_ms` in running time
+    int64_t floor_ms = INT64_MAX;  // of a roll-up: windows from then on may not have been evaluated yet
+    int64_t earlier_through_ms = INT64_MAX;
+  };
+
   const Alert& alert_of(const Series& series) const { return ledger_.alert(rule.id, series.first); }
   const SiteView* site_named(const std::string& name) const;
   bool has_marks(const SiteDelivery& site) const;
   int64_t floor_ms(const SiteView* site) const;
+  int64_t floor_of(const Track& track) const { return std::min(floor_ms(track.site), track.late_from_ms); }
   bool is_in_doubt(const std::string& series, int64_t time_ms) const;
   int64_t created_ms(const Track& track) const;
   int64_t first_new_ms(const Track& track, bool of_future) const;
@@ -136,15 +165,28 @@ class Evaluation {
   void report_past(Series& series, Change start, Change end, int64_t cause_ms);
   void report_failure();
 
+  // evaluation_origins.cc
+  const OriginView* origin_of(const std::string& series) const;
+  std::pair<int64_t, int64_t> late_times(const std::string& series, int64_t newest_ms,
+                                         const ingest::LateSpan* late) const;
+  bool is_of_site(const std::string& series) const;
+  void excuse_silence(const Outage& outage, Duration excused, bool is_of_source);
+  enum class Proof : uint8_t { given, awaited, overdue };
+  Proof proof_of_absence(const Series& series) const;
+
   // evaluation_limits.cc
-  void plan_review(Series& series, uint64_t hash);
+  void plan_review(Series& series, uint64_t hash, int64_t newly_late_ms);
+  void guess_windows(Series& series, const Rows& rows, size_t first);
+  bool may_be_undated(const Row& row, int64_t due_ms, int64_t awaited_ms) const;
+  void end_at_unknown_time(Series& series, const Row& row);
   void end_review(Series& series);
   bool is_history(const Track& track, const Row& row) const;
   void add_values(Series& series, const Rows& rows);
-  void note_delay(Track& track, int64_t age_ms) const;
+  void note_delay(Track& track, int64_t time_ms, int64_t age_ms) const;
   void follow_value(Series& series, Row row);
-  void confirm(Series& series, const Row& row, int64_t fired_ms);
-  void end_excursion(Series& series, const Row& row);
+  bool confirm(Series& series, const Row& row, int64_t fired_ms);
+  void end_excursion(Series& series, const Row& row, bool is_doubted);
+  void report_doubted(Series& series);
   void expire_breach(Series& series);
 
   // evaluation_silence.cc
@@ -160,6 +202,14 @@ class Evaluation {
   std::map<std::string, Track> tracks_;
   std::optional<std::map<std::string, Track>::iterator> next_expired_;
   std::map<std::string, SiteView> sites_;
+  std::map<std::string, OriginView> origins_;
+  Outage disk_outage_, source_outage_;
+  bool knows_disk_ = false;
+  std::string blindness_;               // why silence is not detected in this pass
+  int64_t oldest_late_ms_ = INT64_MAX;  // of the table's marks
+  Instant passed_at_ = kNever;          // the pass before this one
+  Instant source_seen_away_at_{INT64_MIN};
+  int64_t clock_offset_ms_ = 0;  // the wall clock minus running time
   Rewinds rewinds_;
   int64_t window_ms_ = 0;
   int64_t oldest_doubt_ms_ = INT64_MAX;  // of all tracks, when the pass began

@@ -63,6 +63,9 @@ bool Evaluation::has_returned(const Track& track, int64_t newest_ms) const {
 void Evaluation::hear(Series& series, int64_t first_ms, int64_t newest_ms) {
   Track& track = series.second;
   track.fires_at = now_.running + millis(rule.for_ms);
+  const OriginView* const source = origins_.contains("") ? &origins_.at("") : nullptr;
+  track.needs_no_source =
+      source != nullptr && source->is_overdue && source_outage_.length > millis(2 * rule.every_ms) && !is_first_;
   // Whatever the sensor's clock says, the site wrote the row after what it had delivered before.
   if (const SiteView* site = track.site)
     track.skew_ms = std::min(std::max(newest_ms, site->earlier_through_ms), site->now_ms) - newest_ms;
@@ -94,7 +97,14 @@ void Evaluation::expire_silence(Series& series) {
     const int64_t heard_ms = track.previous_ms == kNoTime ? alert.row_ms : track.previous_ms + track.skew_ms;
     Change fired = silence_change(rule, State::firing, now_.ms);
     fired.is_unconfirmed = site != nullptr && site->through_ms < heard_ms + rule.for_ms;
-    if (!fired.is_unconfirmed || (site->is_overdue() && now_.running >= started_ + millis(site->patience_ms))) {
+    bool is_due = !fired.is_unconfirmed || (site->is_overdue() && now_.running >= started_ + millis(site->patience_ms));
+    // A source that is overdue is one alert of its own, but nothing else would report the roll-up of a site.
+    if (const OriginView* origin = site == nullptr ? origin_of(series.first) : nullptr;
+        origin != nullptr && origin->complete_at < track.fires_at && !track.needs_no_source) {
+      fired.is_unconfirmed = true;
+      is_due = origin->is_overdue && is_of_site(series.first);
+    }
+    if (is_due) {
       track.fires_at = kNever;
       return change(series, std::move(fired), track.evaluated_ms);
     }

@@ -58,8 +58,9 @@ Change change_in(const std::string& rule, std::span<const Bytes> row) {
   if (row[6].size() == sizeof(double)) change.value = std::bit_cast<double>(load_big<uint64_t>(row[6].data()));
   for (const State state : {State::resolved, State::dismissed})
     if (row[3] == name_of(state)) change.state = state;
-  change.is_past = change.text.ends_with(kPastRemark);
-  change.is_unconfirmed = change.text.ends_with(kUnconfirmedRemark);
+  change.is_past =
+      change.text.ends_with(kPastRemark) || change.text.ends_with(std::string(kPastRemark).append(kUnconfirmedRemark));
+  change.is_unconfirmed = change.text.ends_with(kUnconfirmedRemark) || change.text.ends_with(kDelayedRemark);
   return change;
 }
 

@@ -7,11 +7,12 @@
 #include "core/base/fields.h"
 #include "core/data/keys.h"
 #include "core/data/reading_block.h"
+#include "core/series/tags.h"
 
 namespace ringlet::alerts {
 namespace {
 
-constexpr size_t kRewoundSeriesMax = 256;
+constexpr size_t kRewoundSeriesMax = 256, kLaggingSeriesMax = 1024;
 constexpr int64_t kPromptMillis = 1000;
 
 void late_rows_fields(Fields& f, LateRows& rows) {
@@ -69,10 +70,24 @@ int64_t Rewinds::of(uint64_t series) const {
   return found == by_series.end() ? all_ms : std::min(all_ms, found->second);
 }
 
+bool SteadyLag::add(int64_t arrival_ms, int64_t time_ms) {
+  constexpr int64_t kJitterMillis = 1000, kObservedMillis = 2000;
+  constexpr uint32_t kWritesMin = 3;
+  const int64_t passed = arrival_ms - first_arrival_ms, advanced = time_ms - first_time_ms;
+  if (writes == 0 || std::abs(advanced - passed) > kJitterMillis + passed / 10) {
+    *this = {arrival_ms, time_ms, 1};
+    return false;
+  }
+  writes = std::min(writes + 1, kWritesMin);
+  return writes == kWritesMin && passed >= kObservedMillis;
+}
+
 void add_late_rows(LateRows& sum, const LateRows& more) {
   for (const auto& [table, rows] : more) {
     sum[table].rewinds.add(rows.rewinds);
     for (const auto& [late, count] : rows.skipped) sum[table].skipped[late] += count;
+    for (const auto& [series, one] : rows.live)
+      if (sum[table].live.size() < kSkippedSeriesMax) sum[table].live[series] = one;
   }
 }
 
@@ -120,34 +135,69 @@ void LateRowObserver::written(const ReadingBlock& block) {
   }
 }
 
+bool LateRowObserver::is_late_reading(const Write& write, int64_t time_ms) {
+  const Watch& watch = write.watch;
+  if (!watch.from_mqtt) return false;
+  const auto* const span = find_late_span(*watch.from_mqtt, ingest::late_series_hash(watch.description, write.key));
+  if (span == nullptr || !span->covers(time_ms)) return false;
+  const auto newest = watch.newest.find(series_hash(watch.description, write.key));
+  return span->counts(newest == watch.newest.end() ? time_ms : newest->second, write.now_ms);
+}
+
 void LateRowObserver::add_row(Write& write, BytesView position, Timestamp written) {
   const Watch& watch = write.watch;
   const std::optional<int64_t> time = time_at(*watch.description.time, position);
   if (!time || written == kNoTimestamp) return;
   int64_t aged_ms = write.now_ms - watch.window_ms;
-  if (*time < aged_ms - *watch.late_ms.begin()) {
+  const bool is_old = *time < aged_ms - *watch.late_ms.begin() && !watch.has_late_windows;
+  if (is_old && is_late_reading(write, *time)) {
+    write.is_marked = true;
+  } else if (is_old) {
     if (watch.has_sites && !watch.unmarked_sites.contains(split_partition_key(*watch.table, write.key).front()))
       aged_ms = std::min(aged_ms, written.raw / 1000 - watch.window_ms);
     for (const int64_t late : watch.late_ms)
       if (*time < aged_ms - late) ++found_[watch.table->id].skipped[late];
+    if (*time < aged_ms - *watch.late_ms.begin() && *time > write.skipped_ms)
+      std::tie(write.skipped_ms, write.skipped_aged_ms) = std::pair(*time, aged_ms);
     if (*time < aged_ms - *watch.late_ms.rbegin()) return;
   }
   write.oldest_ms = std::min(write.oldest_ms, *time);
   write.newest_ms = std::max(write.newest_ms, *time);
 }
 
+void LateRowObserver::follow_lag(const Write& write) {
+  constexpr int64_t kOldestTimeMillis = -(int64_t{1} << 55);
+  Watch& watch = write.watch;
+  if (write.skipped_ms < kOldestTimeMillis) return;
+  const uint64_t series = series_hash(watch.description, write.key);
+  // An import fills the list too. Making room for only some newcomers lets the others stay until their next rows.
+  if (watch.lags.size() >= kLaggingSeriesMax && !watch.lags.contains(series)) {
+    if (++watch.unlisted % 16 != 0) return;
+    watch.lags.erase(watch.lags.lower_bound(series) == watch.lags.end() ? watch.lags.begin()
+                                                                        : watch.lags.lower_bound(series));
+  }
+  if (!watch.lags[series].add(write.skipped_aged_ms, write.skipped_ms)) return;
+  auto& live = found_[watch.table->id].live;
+  if (live.size() >= kSkippedSeriesMax || live.contains(series)) return;
+  const series::TagList tags =
+      series::identifying_tags(watch.description, split_partition_key(*watch.table, write.key));
+  live[series] = {{tags.begin(), tags.end()}, write.skipped_aged_ms - write.skipped_ms};
+}
+
 void LateRowObserver::finish(const Write& write) {
   Watch& watch = write.watch;
+  follow_lag(write);
   if (write.oldest_ms > write.newest_ms) return;
   if (series_ >= series_max_) {
     series_ -= std::exchange(watch.newest, {}).size();
     watch.since_ms = write.now_ms;
   }
   const uint64_t series = series_hash(watch.description, write.key);
-  const auto [newest, is_new] = watch.newest.try_emplace(series, watch.since_ms);
+  const auto [newest, is_new] = watch.newest.try_emplace(series, write.is_marked ? INT64_MIN : watch.since_ms);
   series_ += is_new ? 1 : 0;
   // The next bucket may be on another shard.
-  const bool may_be_late = !watch.description.buckets.empty() && write.oldest_ms < write.now_ms - kPromptMillis;
+  const bool may_be_late =
+      !watch.description.buckets.empty() && !write.is_marked && write.oldest_ms < write.now_ms - kPromptMillis;
   if (write.oldest_ms <= newest->second || may_be_late) found_[watch.table->id].rewinds.add(series, write.oldest_ms);
   newest->second = std::max(newest->second, write.newest_ms);
 }

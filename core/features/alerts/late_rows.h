@@ -11,6 +11,8 @@
 #include <unordered_map>
 
 #include "core/env/clock.h"
+#include "core/features/alerts/settings.h"
+#include "core/features/ingest/late_series.h"
 #include "core/series/description.h"
 #include "core/storage/write_observer.h"
 
@@ -28,9 +30,24 @@ struct Rewinds {
   int64_t all_ms = INT64_MAX;
 };
 
+// Tells a live series from an import, when its rows are too old: they stay equally far behind while time passes.
+struct SteadyLag {
+  bool add(int64_t arrival_ms, int64_t time_ms);  // of a write's newest row; returns whether the series is live
+
+  int64_t first_arrival_ms = 0, first_time_ms = 0;
+  uint32_t writes = 0;
+};
+
+struct SkippedSeries {
+  Tags tags;
+  int64_t lag_ms = 0;
+};
+inline constexpr size_t kSkippedSeriesMax = 32;  // of a table
+
 struct LateRowsOfTable {
   Rewinds rewinds;
-  std::map<int64_t, uint64_t> skipped;  // by the rules' --late in milliseconds
+  std::map<int64_t, uint64_t> skipped;       // by the rules' --late in milliseconds
+  std::map<uint64_t, SkippedSeries> live{};  // some of them. They are not sent, because each node reports its own
 };
 using LateRows = std::map<TableId, LateRowsOfTable>;
 void add_late_rows(LateRows& sum, const LateRows& more);
@@ -46,6 +63,8 @@ struct WatchedTable {
   // The rows of these sites age until they arrive. Those of other sites age only until the site writes them.
   std::set<std::string, std::less<>> unmarked_sites;
   bool has_sites = false;
+  bool has_late_windows = false;  // it is a roll-up whose readings may arrive at any age
+  std::shared_ptr<const ingest::LateSeries> from_mqtt{};
 };
 
 // Of one shard.
@@ -64,12 +83,18 @@ class LateRowObserver final : public WriteObserver {
     series::Description description;
     int64_t since_ms = 0;  // `newest` lacks the rows that were written before
     std::unordered_map<uint64_t, int64_t> newest;
+    std::map<uint64_t, SteadyLag> lags{};
+    uint32_t unlisted = 0;  // writes of series that `lags` had no room for
   };
   struct Write {  // to one partition
     Watch& watch;
     BytesView key;
     int64_t now_ms = 0, oldest_ms = INT64_MAX, newest_ms = INT64_MIN;
+    int64_t skipped_ms = INT64_MIN, skipped_aged_ms = 0;  // the newest row that is too old, and until when it has aged
+    bool is_marked = false;                               // it has a late reading from MQTT
   };
+  static bool is_late_reading(const Write& write, int64_t time_ms);
+  void follow_lag(const Write& write);
   void add_row(Write& write, BytesView position, Timestamp written);
   void finish(const Write& write);
 

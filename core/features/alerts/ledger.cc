@@ -26,7 +26,7 @@ ChangeRef completed(const Rule& rule, Change change, int64_t cause_ms, const std
   const std::string series = change.series.size() > 240 ? one_line(change.series, 200) : change.series;
   change.text = '[' + state + "] " + rule.name + (series.empty() ? "" : " ") + series + ": " + change.text;
   if (change.is_past) change.text += kPastRemark;
-  if (change.is_unconfirmed) change.text += kUnconfirmedRemark;
+  if (change.is_unconfirmed && !change.text.ends_with(kDelayedRemark)) change.text += kUnconfirmedRemark;
   change.text.shrink_to_fit();
   change.is_muted = rule.is_muted(now_ms, change.series);
   return std::make_shared<Change>(std::move(change));
@@ -194,7 +194,7 @@ void Ledger::record_past(const Rule& rule, Change start, Change end, int64_t cau
   MUST(is_extended_ && start.series == end.series);
   if (!rules_.contains(rule.id)) return;
   Alert next = alert(rule.id, start.series);
-  next.reported.add(cause_ms, end.time_ms);
+  if (!start.is_unconfirmed) next.reported.add(cause_ms, end.time_ms);  // otherwise it may still be confirmed
   next.row_ms = row_ms;
   for (Change* change : {&start, &end}) {
     change->is_past = true;
@@ -214,6 +214,14 @@ bool Ledger::cut_reported(Id rule, const std::string& series, int64_t time_ms, i
   entry.second.stamp = next_stamp(now_ms);
   note_edit(rule, entry);
   return true;
+}
+
+void Ledger::add_reported(Id rule, const std::string& series, int64_t first_ms, int64_t end_ms, int64_t now_ms) {
+  MUST(is_extended_);
+  Alert next = alert(rule, series);
+  next.stamp = next_stamp(now_ms);
+  next.reported.add(first_ms, end_ms);
+  put(rule, series, std::move(next));
 }
 
 void Ledger::remember_future(Id rule, const std::string& series, const FutureRows& future, int64_t now_ms) {

@@ -68,6 +68,7 @@ class Ledger {
   // Queues the start and the end of an excursion that is over, and leaves the alert's state as it is.
   void record_past(const Rule& rule, Change start, Change end, int64_t cause_ms, int64_t row_ms, int64_t now_ms);
   bool cut_reported(Id rule, const std::string& series, int64_t time_ms, int64_t now_ms);  // Reported::cut_at()
+  void add_reported(Id rule, const std::string& series, int64_t first_ms, int64_t end_ms, int64_t now_ms);
   void remember_future(Id rule, const std::string& series, const FutureRows& future, int64_t now_ms);
   void remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms);
   void remember_silence(Id rule, const std::string& series, int64_t silent_ms, int64_t row_ms, const FutureRows& future,

@@ -2,6 +2,7 @@
 #include "core/features/alerts/site_view.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace ringlet::alerts {
 
@@ -31,6 +32,8 @@ void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hu
   take_marks(rule, site, hub_ms, is_first);
   const auto slowest = site.slowest_node(hub_ms);
   earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);
+  if (through_ms != earlier_through_ms || advanced_ms_ > hub_ms) advanced_ms_ = hub_ms;
+  is_held_back = slowest && slowest->heard_ms >= advanced_ms_ + patience_ms;
   is_idle = slowest && slowest->again_seconds == 0;
   rewind_ms = oldest_write_ms < std::exchange(planned_write_ms_, oldest_write_ms) ? oldest_write_ms : INT64_MAX;
   // A copy can overtake the same rows on their way as new ones.
@@ -42,9 +45,37 @@ void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hu
   if (rewind_ms != INT64_MAX) rewind_ms -= rule.every_ms + int64_t{1000} * marks.window_seconds;
 }
 
-bool SiteView::counts(int64_t time_ms, int64_t written_ms) const {
+// Smaller steps cannot be told from the delays of the messages that carry the site's time.
+void SiteView::follow_clock(Instant running) {
+  constexpr int64_t kStepMillisMin = 60'000;
+  const int64_t offset_ms = now_ms - running.nanos / millis(1).nanos;
+  step_ms = offset_ms - std::exchange(clock_offset_ms_, offset_ms).value_or(offset_ms);
+  if (std::abs(step_ms) <= kStepMillisMin) step_ms = 0;
+  if (through_ms > now_ms + kStepMillisMin) through_ms = kNoTime;  // it is from before a step back
+}
+
+// The first copy has what the site wrote before it joined. Later history was new once, so it is being sent again.
+// Its rows may have any age, so they are sought only for a while after its marks have changed.
+void SiteView::follow_history(int64_t joined_ms, Instant running) {
+  constexpr int64_t kJoinMillis = 1000, kRecentMillis = 7 * kDayMillis, kResendMillisMax = 366 * kDayMillis;
+  constexpr Duration kResendLasts = seconds(6 * 3600);
+  forwarded_from_ms_ = joined_ms + kJoinMillis;
+  const std::optional<int64_t> seen_ms = std::exchange(seen_history_ms_, marks.history_ms);
+  if (marks.history_ms >= forwarded_from_ms_ &&
+      (seen_ms ? *seen_ms != marks.history_ms : marks.history_ms >= now_ms - kRecentMillis))
+    resends_until_ = running + kResendLasts;
+  resend_floor_ms_ =
+      running < resends_until_ ? std::max(forwarded_from_ms_, now_ms - kResendMillisMax) - age_max_ms : INT64_MAX;
+}
+
+bool SiteView::is_resent(int64_t time_ms, int64_t written_ms, bool is_marked) const {
+  return marks.is_history(written_ms) && written_ms >= forwarded_from_ms_ &&
+         (is_marked || written_ms - time_ms <= age_max_ms);
+}
+
+bool SiteView::counts(int64_t time_ms, int64_t written_ms, bool is_marked) const {
   if (marks.is_history(written_ms)) return false;
-  return time_ms >= late_edge_ms || written_ms - time_ms <= age_max_ms;
+  return is_marked || time_ms >= late_edge_ms || written_ms - time_ms <= age_max_ms;
 }
 
 int64_t SiteView::floor_ms() const { return std::min(late_edge_ms, oldest_write_ms - age_max_ms); }

@@ -4,6 +4,7 @@
 //   - the progress is read before the rows of a pass, and the marks may be read after them
 #pragma once
 
+#include "core/env/clock.h"
 #include "core/features/alerts/reported.h"
 #include "core/features/alerts/settings.h"
 #include "core/features/fleet/intake/site_delivery.h"
@@ -15,7 +16,17 @@ struct SiteView {
   void begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first);
   void take_marks(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first);
 
-  bool counts(int64_t time_ms, int64_t written_ms) const;  // false for an import, a copy or a resend
+  // Both follow begin_pass().
+  void follow_clock(Instant running);
+  void follow_history(int64_t joined_ms, Instant running);
+
+  // False for an import, a copy or a resend. A row is marked if it came late over MQTT.
+  bool counts(int64_t time_ms, int64_t written_ms, bool is_marked) const;
+  bool is_resent(int64_t time_ms, int64_t written_ms,
+                 bool is_marked) const;  // it counted, or would have, when it was new
+  int64_t resend_floor_ms() const {
+    return resend_floor_ms_;
+  }  // for a series' newest row; INT64_MAX: nothing was resent lately
   bool is_overdue() const { return now_ms >= through_ms + patience_ms; }
   int64_t floor_ms() const;  // no older row counts
 
@@ -28,8 +39,14 @@ struct SiteView {
   int64_t through_ms = kNoTime;          // all that was written before has arrived
   int64_t earlier_through_ms = kNoTime;  // as the pass before saw it
   int64_t rewind_ms = INT64_MAX;         // rows from then on may count although an earlier pass has passed over them
+  bool is_held_back = false;             // it is in touch, but its progress has stood still for too long
+  int64_t step_ms = 0;                   // of the site's clock since the last pass
 
  private:
+  std::optional<int64_t> clock_offset_ms_, seen_history_ms_;
+  int64_t forwarded_from_ms_ = INT64_MAX, resend_floor_ms_ = INT64_MAX;
+  Instant resends_until_{INT64_MIN};
+  int64_t advanced_ms_ = 0;  // when the progress last changed, by the hub's clock
   int64_t planned_write_ms_ = INT64_MAX, reclaimed_ms_ = kNoTime;
   // When the last two passes began, by the hub's clock. Marks precede their rows, so the last one may have seen only the marks.
   int64_t last_pass_ms_ = INT64_MAX, earlier_pass_ms_ = INT64_MAX;

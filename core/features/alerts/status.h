@@ -25,7 +25,8 @@ std::string key_of(BytesView cause);                            // 16 hexadecima
 
 // The texts of such changes end with these words.
 inline constexpr std::string_view kPastRemark = " (past event)",
-                                  kUnconfirmedRemark = " (unconfirmed, because the site was overdue)";
+                                  kUnconfirmedRemark = " (unconfirmed, because the site was overdue)",
+                                  kDelayedRemark = " (unconfirmed, because readings were held up)";
 
 // A change of one alert's state. An alert is a rule and one of its series.
 struct Change {

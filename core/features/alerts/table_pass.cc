@@ -13,6 +13,8 @@
 #include "core/data/row.h"
 #include "core/features/alerts/write_times.h"
 #include "core/features/fleet/intake/delivery_records.h"
+#include "core/features/fleet/sites/site_list.h"
+#include "core/features/ingest/service/late_readings.h"
 #include "core/features/rollup/rollup_definition.h"
 #include "core/node/node.h"
 #include "core/replication/series/level_fallback.h"
@@ -86,6 +88,13 @@ class Reader {
     scan_.now = Seconds{pass.now.ms / 1000};
     scan_.fields = {{.column = description_.time->id, .needs = series::kNeedsLast}};
     scan_.ranges.emplace_back().static_row = false;
+    if (description_.site != nullptr && schema.access)
+      for (const SiteRoleRef& role : schema.access->sites) {
+        const fleet::SiteTimes times = fleet::times_of(*role);
+        joined_ms_[role->name] = std::max(times.joined, times.replaced).raw / 1000;
+      }
+    if (auto* const late = pass.node.find_service<ingest::LateReadings>())
+      from_mqtt_ = late->of(table_->keyspace + '.' + table_->name);
     for (Evaluation* evaluation : pass.evaluations) add_watcher(*evaluation);
   }
 
@@ -122,7 +131,10 @@ class Reader {
   void add_watcher(Evaluation& evaluation) {
     const Rule& rule = evaluation.rule;
     Watcher& watcher = watchers_.emplace_back(&evaluation);
-    evaluation.describe_table(int64_t{1000} * rollup_seconds(*table_), pass_.sites);
+    evaluation.describe_table(int64_t{1000} * rollup_seconds(*table_), pass_.sites, joined_ms_);
+    evaluation.add_origins(pass_.origins);
+    evaluation.add_late_marks(from_mqtt_.get());
+    evaluation.add_disk_outage(pass_.disks.outage(pass_.node.is_alone() ? 1 : options_.replication_factor));
     scan_.times.first = std::min(scan_.times.first, evaluation.oldest_needed_ms());
     for (const auto& [tag, values] : wanted_tags(rule)) {
       const Column* const column = description_.tag(tag)->column;
@@ -183,6 +195,9 @@ class Reader {
     std::string name, short_name;
     const std::string site(description_.site != nullptr ? key.front() : "");
     const uint64_t hash = series_hash(description_, prefix.partition_key);
+    const ingest::LateSpan* const late =
+        from_mqtt_ ? find_late_span(*from_mqtt_, ingest::late_series_hash(description_, prefix.partition_key))
+                   : nullptr;
     for (const Watcher& watcher : watchers_) {
       bool matches = true;
       for (const auto& [index, wanted] : watcher.tags)
@@ -193,7 +208,7 @@ class Reader {
         if (name.size() > kShortNameBytesMax) short_name = short_series_name(tags_in(key));
       }
       const bool is_short = !short_name.empty() && watcher.evaluation->keeps_short_name(short_name);
-      if (auto* series = watcher.evaluation->see(is_short ? short_name : name, partition.newest_ms, hash, site))
+      if (auto* series = watcher.evaluation->see(is_short ? short_name : name, partition.newest_ms, hash, site, late))
         partition.readers.emplace_back(&watcher, series);
     }
     if (partition.readers.empty()) return {};
@@ -278,6 +293,8 @@ class Reader {
   const TablePass& pass_;
   const TableRef table_;
   const series::Description description_;
+  std::shared_ptr<const ingest::LateSeries> from_mqtt_;
+  std::map<std::string, int64_t> joined_ms_;
   SeriesReadOptions options_;
   LevelFallback fallback_;
   series::Scan scan_;

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "core/features/alerts/disk_watch.h"
 #include "core/features/alerts/evaluation.h"
 #include "core/node/node.h"
 
@@ -21,6 +22,8 @@ struct TablePass {
   const std::atomic<bool>& is_stopping;
   std::function<Task<void>()> pause;  // awaited after each piece of rows
   const SiteDeliveries& sites;        // read before the pass
+  const DiskWatch& disks;
+  OriginStates origins{};  // of this table; likewise
 };
 Task<void> read_table(TablePass pass);  // errors go to the evaluations
 

@@ -158,6 +158,24 @@ class Batch {
     for (const Partition& one : partitions_) visit(one.table->layout.table->id, Token{static_cast<int64_t>(one.hash)});
   }
 
+  // For each partition of the table with points before that time: its key, and the oldest and the newest of those times, which are
+  // at most `apart_ms` apart. Call it before the points are taken.
+  template <class Visit>
+  void visit_times_before(const TableUse& use, int64_t before_ms, int64_t apart_ms, const Visit& visit) const {
+    for (const Partition& one : partitions_) {
+      if (one.table != &use) continue;
+      int64_t newest = INT64_MIN;
+      for (uint32_t row = one.rows.first; row != kNone; row = rows_[row].next)
+        if (const int64_t time = rows_[row].time_ns / 1'000'000; time < before_ms) newest = std::max(newest, time);
+      if (newest == INT64_MIN) continue;
+      int64_t oldest = newest;
+      for (uint32_t row = one.rows.first; row != kNone; row = rows_[row].next)
+        if (const int64_t time = rows_[row].time_ns / 1'000'000; time >= newest - apart_ms)
+          oldest = std::min(oldest, time);
+      visit(view(one.key), oldest, newest);
+    }
+  }
+
   size_t possible_repeats() const { return possible_repeats_.size(); }
   // nullopt: an earlier point of this batch has decided it. Otherwise pass these rows to compare_repeat() until that returns true.
   std::optional<EarlierRows> check_repeat(size_t index);

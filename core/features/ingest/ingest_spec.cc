@@ -1,6 +1,7 @@
 // What a node gets from line protocol and MQTT.
 #include "core/features/ingest/ingest_spec.h"
 
+#include "core/features/ingest/service/late_readings.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
 
@@ -8,6 +9,7 @@ namespace ringlet::ingest {
 namespace {
 
 void add_ingest(Node& node, const FeatureContext& context) {
+  node.add_service(std::make_unique<LateReadings>(node));
   auto& points = node.add_service(std::make_unique<Ingest>(node));
   node.add_service(std::make_unique<MqttIngest>(node, points));
   node.add_service(std::make_unique<MqttSources>(node, context.options.broker_client));

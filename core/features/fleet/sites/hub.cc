@@ -13,6 +13,7 @@
 #include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub_backup.h"
 #include "core/features/fleet/updates/update_file.h"
+#include "core/features/ingest/service/late_readings.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/own_tables.h"
@@ -530,6 +531,11 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
   if (!require_format(node_.catalog().format(), kManagedSitesFormat, "a site's details")) reduce_to_version_1(*report);
   const bool wants_time = std::exchange(report->wants_time, false);
+  std::vector<ingest::LateMark> marks = std::exchange(report->late_marks, {});
+  std::erase_if(marks, [&role](const ingest::LateMark& mark) {
+    return std::ranges::count(role->keyspaces, mark.table.substr(0, mark.table.find('.'))) == 0;
+  });
+  co_await node_.service<ingest::LateReadings>().add_from_site(role->name, std::move(marks));
   if (report->update) report->update->boards.erase(kSetupBoard);
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))

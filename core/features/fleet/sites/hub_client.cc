@@ -11,6 +11,7 @@
 #include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/sites/hub_addresses.h"
 #include "core/features/health/health_monitor.h"
+#include "core/features/ingest/service/late_readings.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/ring_keeper.h"
 
@@ -19,6 +20,7 @@ namespace {
 
 constexpr const char* kKnownRestoreSetting = "hub-restore";
 constexpr Duration kCallTimeout = seconds(60), kFindingsPause = seconds(10), kOlderHubPause = seconds(21600);
+constexpr Duration kMarksPause = seconds(30);  // between reports that only late readings ask for
 constexpr uint64_t kFirstRetrySeconds = 15, kFirstRejectedSeconds = 120, kRejectedSecondsMax = uint64_t{4} * 3600;
 constexpr uint64_t kHubGatherSeconds = 5;
 constexpr uint32_t kFailuresBeforeFinding = 7;  // about a quarter of an hour
@@ -170,6 +172,7 @@ void HubClient::read_entries() {
   };
   read(kHubLinkEntry, link_, reports_);
   read(kJoiningEntry, joining_, joins_);
+  node_.service<ingest::LateReadings>().forwarded = link_.token.keyspaces;
 }
 
 std::optional<UplinkSettings> HubClient::uplink() const {
@@ -243,6 +246,11 @@ Task<void> HubClient::run() {
     if (last_answer_.raw == 0 || now < reported.early_after || reported.codes == finding_codes_of(node_, are_bad))
       continue;
     reported.early_after = now + around(link_.report_seconds);  // a finding that flaps at most doubles the reports
+    is_report_wanted_ = true;
+  }
+  if (now >= std::max({details_after_, time_after_, marks_after_}) &&
+      node_.service<ingest::LateReadings>().has_news_for_hub()) {
+    marks_after_ = now + kMarksPause;
     is_report_wanted_ = true;
   }
   if (now >= reports_.due) (void)co_await in_turn(report());
@@ -471,6 +479,11 @@ Task<Status> HubClient::send_report() {
     reduce_to_version_1(report);
   report.wants_time =
       node_.catalog().format() >= kHubTimeFormat && node_.env().clock.now() >= std::max(details_after_, time_after_);
+  auto& late = node_.service<ingest::LateReadings>();
+  if (report.wants_time && report.diagnosis.empty()) {
+    co_await late.refresh();
+    report.late_marks = late.marks_for_hub();
+  }
   Bytes message = to_bytes(report);
   Status sent = co_await exchange(settings, CallKind::report, message);
   // A hub does not announce its release. One of 0.4.0 rejects version 3, one of 0.3.0 also version 2, and both keep the connection open.
@@ -489,6 +502,8 @@ Task<Status> HubClient::send_report() {
   CO_TRY(ReportAnswer answer, from_bytes<ReportAnswer>(message));
   last_answer_ = answer.at;
   node_.env().clock.set_hub_time(answer.trusted_time);
+  if (report.wants_time)
+    late.hub_has(report.late_marks, report.backlog_rows == 0 ? 1000 * report.clock.raw : report.newest.raw / 1000);
   if (report.update && on_offer) on_offer(answer.update);
   if (report.setup && on_setup_offer) on_setup_offer(answer.setup);
   diagnosis_request_ = report.allows_diagnosis ? answer.diagnosis_request : 0;

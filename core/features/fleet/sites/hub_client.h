@@ -109,7 +109,7 @@ class HubClient final : public NodeService {
     Instant early_after{};
   };
   std::array<Reported, 2> reported_;  // warnings and bad findings, so that the former never delay the latter
-  Instant details_after_{}, time_after_{}, retry_move_after_{};
+  Instant details_after_{}, time_after_{}, marks_after_{}, retry_move_after_{};
   std::string move_error_;
   uint64_t diagnosis_request_ = 0;
   DailyAllowance diagnoses_{24};

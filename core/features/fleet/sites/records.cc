@@ -171,6 +171,7 @@ void fields_of(Fields& f, SiteReport& report) {
     f(report.dialed, report.allows_diagnosis, report.diagnosis_request, report.diagnosis);
     optional_field(f, report.setup);
   }
+  if (version == 3) f(report.late_marks);
   if (f.is_reading()) limit_report(report);
 }
 

@@ -6,6 +6,7 @@
 #include "core/env/clock.h"
 #include "core/features/fleet/updates/messages.h"
 #include "core/features/health/verdict.h"
+#include "core/features/ingest/late_series.h"
 #include "core/features/uplink/records.h"
 
 namespace ringlet::fleet {
@@ -84,7 +85,9 @@ struct SiteReport {
   bool allows_diagnosis = false;
   uint64_t diagnosis_request = 0;  // which `diagnosis` answers
   std::string diagnosis = {};
-  bool wants_time = false;  // version 3, which has no other field. A hub does not store it
+  // Version 3, which a hub does not store:
+  bool wants_time = false;  // the version itself says so
+  std::vector<ingest::LateMark> late_marks = {};
 };
 bool needs_version_2(const SiteReport& report);
 void reduce_to_version_1(SiteReport& report);

@@ -8,6 +8,7 @@
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/service/late_readings.h"
 #include "core/membership/missed_node.h"
 #include "core/node/memory_plan.h"
 #include "core/node/node.h"
@@ -178,6 +179,8 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
   }
   const Instant begun = clock.now();
   if (batch->possible_repeats() > 0) co_await drop_repeats(*batch, writer.level, context);
+  if (auto* const late = writer.protocol == Protocol::mqtt ? node_.find_service<LateReadings>() : nullptr)
+    co_await late->add_batch(*batch, writer.is_queued);
   Status written = co_await separate_and_write(*batch, writer, context);
   if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
   CO_TRY_STATUS(std::move(written));

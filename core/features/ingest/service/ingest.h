@@ -42,6 +42,7 @@ struct Writer {
   Consistency level = Consistency::one;
   std::optional<History> history = {};  // of an import
   std::string database = {};            // as an HTTP request names the keyspace
+  bool is_queued = false;               // its messages may have waited at a broker
 };
 
 struct IngestSettings {

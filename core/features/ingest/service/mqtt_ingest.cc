@@ -67,6 +67,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   MessageSource source(messages, *current);
   Writer writer = publisher.writer;
   writer.level = source.level();
+  writer.is_queued = !messages.empty() && (messages.front().is_from_source || messages.front().has_marked_rounds);
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
   const Instant now = node_.env().clock.now();

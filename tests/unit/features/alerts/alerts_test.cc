@@ -24,6 +24,7 @@ struct AlertBench {
     for (auto age = std::ssize(values); age-- > 0;) times.push_back(now.ms - age * 60'000);
     if (!values.empty()) newest[name] = now.ms;
     evaluation.begin(now);
+    evaluation.add_disk_outage(disk);
     for (const auto& [known, time] : newest)
       if (auto* series = evaluation.see(known, time); series != nullptr && known == name)
         evaluation.add_rows(*series, times, values);
@@ -50,6 +51,7 @@ struct AlertBench {
   Destination to{.name = "ops", .url = "http://localhost/", .id = 3};
   Ledger ledger{1};
   SeriesRoom room{2};
+  Outage disk;
   size_t bytes_max = SIZE_MAX;
   Evaluation evaluation{
       {.name = "hot", .to = {"ops"}, .keyspace = "k", .table = "t", .column = "v", .limit = 90, .id = 5}, ledger, room};
@@ -82,6 +84,52 @@ TEST_SUITE("alerts") {
     CHECK(b.sent.empty());
     b.idle(1);
     CHECK_EQ(b.sent.size(), 1);
+  }
+
+  TEST_CASE("a clock that steps back neither stalls a pending breach nor shortens it") {
+    for (const bool reports_again : {false, true}) {
+      AlertBench b;
+      b.rule.for_ms = 300'000;
+      b.pass({99});
+      b.idle(3);
+      b.now.ms -= 10'800'000;
+      for (int pass = 0; pass < 6; ++pass) b.pass(std::vector<double>(reports_again ? 1 : 0, 99));
+      CHECK(b.sent.empty());
+      b.idle(1);
+      CHECK_EQ(b.sent.size(), 1);
+    }
+  }
+
+  TEST_CASE("a breach waits while the disk stalls, and then fires as unconfirmed") {
+    AlertBench b(Format::text);
+    b.ledger.extend();
+    b.rule.for_ms = 30'000;
+    b.pass({99});
+    b.disk.add(b.now.running + seconds(30), seconds(20), false, "the disk has stalled");
+    b.pass();
+    CHECK(b.sent.empty());
+    b.disk.add(b.now.running + seconds(30), seconds(30), false, "the disk has stalled");
+    b.pass();
+    CHECK(b.text(0).contains("(unconfirmed, because readings were held up)"));
+    b.pass();
+    CHECK(b.text(1).contains("(now confirmed)"));
+  }
+
+  TEST_CASE("rows that stay equally late are live, and those of an import are not") {
+    SteadyLag device, import, stuck;
+    for (int64_t row = 0; row < 100; ++row) {
+      CHECK_EQ(device.add(60'000 * row + 300 * (row % 2), 60'000 * row - 18'000'000), row >= 2);
+      CHECK_FALSE(import.add(100 * row, 1000 * row - 18'000'000));
+      CHECK_FALSE(stuck.add(10'000 * row, 0));
+    }
+  }
+
+  TEST_CASE("a reading of an unset clock does not make the years since then count as a queue") {
+    ingest::LateSpan span{1000, 2000};
+    const ingest::LateSpan queue{1'767'225'600'000, 1'767'229'200'000, 0, true};
+    span.add(queue);
+    span.add({1000, 2000});
+    CHECK_EQ(span.from_ms, queue.from_ms);
   }
 
   TEST_CASE("a value lasts until the next row, also within one batch") {

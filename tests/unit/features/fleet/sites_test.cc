@@ -52,6 +52,10 @@ TEST_CASE("sites: the records keep their bytes") {
                                     .diagnosis = "d\n"}),
            "020000000000000000000000000001016301740201770000000000010302640a010000000000");
   CHECK_EQ(hex_of_record(ReportAnswer{.setup = {"t", "s"}, .diagnosis_request = 3}), "020000000000000174017303");
+  CHECK_EQ(hex_of_record(SiteReport{.wants_time = true, .late_marks = {{"k.t", 1, {2, 3, 4, true}}}}),
+           "0300000000000000000000000000000000000000000000000"
+           "1036b2e7401040601");
+  CHECK_EQ(hex_of_record(ReportAnswer{.trusted_time = Timestamp{1}}), "0300000000000000000002");
   CHECK_EQ(hex_of_record(SiteRecord{.rows_left_behind = 5}), "0200000100000005");
   CHECK_EQ(hex_of_record(SiteTimes{.replaced = Timestamp{1}}), "02000002");
   CHECK_EQ(hex_of_record(HubMove{{{"a", 1}}, {{"b", 2}}}), "010101610101016202");

@@ -1,0 +1,97 @@
+// The part of Evaluation that decides what the absence of rows proves while a source, a roll-up or a disk may be holding some back.
+// A site's own rows have SiteView for that.
+#include <algorithm>
+
+#include "core/features/alerts/evaluation.h"
+
+namespace ringlet::alerts {
+namespace {
+
+constexpr Duration kDiskOverdueAfter = seconds(30);
+
+}  // namespace
+
+void Evaluation::add_origins(const OriginStates& origins) {
+  constexpr int64_t kBehindMillisMax = 366 * kDayMillis;
+  std::erase_if(origins_, [&origins](const auto& one) { return !origins.contains(one.first); });
+  if (!ledger_.is_extended()) return;
+  for (const auto& [name, origin] : origins) {
+    const auto [entry, is_new] = origins_.try_emplace(name);
+    OriginView& view = entry->second;
+    const int64_t through_ms = std::clamp(origin.through_ms, origin.now_ms - kBehindMillisMax, origin.now_ms);
+    // One more pass covers a pass that has failed.
+    const int64_t evaluated_ms = std::exchange(view.earlier_through_ms, is_new ? through_ms : view.through_ms);
+    if (window_ms_ > 0) view.floor_ms = std::min({evaluated_ms, view.earlier_through_ms, through_ms}) - window_ms_;
+    static_cast<OriginState&>(view) = origin;
+    view.through_ms = through_ms;
+    view.complete_at = now_.running - millis(origin.now_ms - through_ms);
+  }
+  const auto source = origins_.find("");
+  if (source == origins_.end() || source->second.absence.empty()) return;
+  const OriginView& view = source->second;
+  const Duration before = source_outage_.excused;
+  const Instant since = source_seen_away_at_ == passed_at_ ? passed_at_ : std::max(view.complete_at, started_);
+  source_seen_away_at_ = now_.running;
+  source_outage_.add(now_.running, now_.running - since, true, view.absence);
+  excuse_silence(source_outage_, {source_outage_.excused.nanos - before.nanos}, true);
+}
+
+void Evaluation::add_late_marks(const ingest::LateSeries* marks) {
+  oldest_late_ms_ = INT64_MAX;
+  if (marks == nullptr) return;
+  for (const auto& [series, span] : *marks) oldest_late_ms_ = std::min(oldest_late_ms_, span.from_ms);
+}
+
+void Evaluation::add_disk_outage(const Outage& outage) {
+  const Duration before = std::exchange(disk_outage_, outage).excused;
+  if (std::exchange(knows_disk_, true)) excuse_silence(outage, {outage.excused.nanos - before.nanos}, false);
+}
+
+// Once the outage is as long as the rule's limit, every series would have been silent, and one alert stands for them all.
+void Evaluation::excuse_silence(const Outage& outage, Duration excused, bool is_of_source) {
+  if (rule.kind != RuleKind::silent) return;
+  const bool has_news = excused.nanos > 0 || outage.lasts(now_.running);
+  if (!has_news) return;
+  bool holds_any = false;
+  for (auto& [name, track] : tracks_) {
+    if (track.fires_at == kNever || (is_of_source && (track.needs_no_source || track.site != nullptr))) continue;
+    track.fires_at =
+        std::min(track.fires_at + Duration{std::max<int64_t>(excused.nanos, 0)}, now_.running + millis(rule.for_ms));
+    holds_any = true;
+  }
+  const bool is_firing = ledger_.alert(rule.id, kFailureSeries).is(State::firing);
+  if (holds_any && (is_firing || outage.length >= millis(rule.for_ms)))
+    blindness_ = "silence is not detected, because " + outage.cause;
+}
+
+const Evaluation::OriginView* Evaluation::origin_of(const std::string& series) const {
+  if (origins_.empty()) return nullptr;
+  auto found = origins_.rbegin()->first.empty() ? origins_.end() : origins_.find(tags_of(series)[series::kSiteColumn]);
+  if (found == origins_.end()) found = origins_.find("");
+  return found == origins_.end() ? nullptr : &found->second;
+}
+
+bool Evaluation::is_of_site(const std::string& series) const {
+  const std::string site = tags_of(series)[series::kSiteColumn];
+  return !site.empty() && (sites_.contains(site) || origins_.contains(site));
+}
+
+std::pair<int64_t, int64_t> Evaluation::late_times(const std::string& series, int64_t newest_ms,
+                                                   const ingest::LateSpan* late) const {
+  if (late != nullptr && ledger_.is_extended() && late->counts(newest_ms, now_.ms))
+    return {late->from_ms, late->until_ms};
+  if (const OriginView* origin = window_ms_ > 0 ? origin_of(series) : nullptr) return {origin->floor_ms, INT64_MAX};
+  return {INT64_MAX, INT64_MIN};
+}
+
+// Whether no row has followed the series' newest one until its wait ended.
+Evaluation::Proof Evaluation::proof_of_absence(const Series& series) const {
+  if (!ledger_.is_extended()) return Proof::given;  // it could not store an unconfirmed alert
+  const OriginView* const origin = origin_of(series.first);
+  if (origin != nullptr && origin->complete_at < series.second.fires_at)
+    return origin->is_overdue ? Proof::overdue : Proof::awaited;
+  if (!disk_outage_.lasts(now_.running) || disk_outage_.began_at >= series.second.fires_at) return Proof::given;
+  return now_.running >= disk_outage_.began_at + kDiskOverdueAfter ? Proof::overdue : Proof::awaited;
+}
+
+}  // namespace ringlet::alerts

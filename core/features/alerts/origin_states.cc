@@ -1,0 +1,54 @@
+// One visit of the origins serves all sites.
+#include "core/features/alerts/origin_states.h"
+
+#include <algorithm>
+
+namespace ringlet::alerts {
+namespace {
+
+// An origin that keeps in touch but delivers nothing must not hold an alert back for ever.
+constexpr int64_t kLaggingMillisMax = 900'000;
+
+void add_origin(OriginState& state, const Origin& origin, int64_t now_ms) {
+  state.through_ms = std::min(state.through_ms, origin.live_ms);
+  if (!origin.is_behind()) return;
+  const bool is_overdue = origin.state == Origin::State::overdue ||
+                          (origin.live_ms != kUnknownThrough && now_ms > origin.live_ms + kLaggingMillisMax);
+  if (is_overdue || !state.is_overdue) state.absence = origin.title() + " is not up to date";
+  state.is_overdue |= is_overdue;
+}
+
+}  // namespace
+
+OriginStates origin_states(const TableOrigins* origins, const TimeSpans& broker_backlogs, const SiteDeliveries& sites,
+                           int64_t now_ms) {
+  OriginStates states;
+  if (origins == nullptr) return states;
+  OriginState local{now_ms};
+  bool has_source = false;
+  origins->visit(false, {}, [&](const Origin& origin) {
+    if (origin.state == Origin::State::unknown) return;
+    if (origin.sites.empty()) {
+      add_origin(local, origin, now_ms);
+      has_source |= origin.kind == Origin::Kind::source;
+    } else if (origins->window_ms != 0) {
+      add_origin(states.try_emplace(origin.sites.front(), OriginState{now_ms}).first->second, origin, now_ms);
+    }
+  });
+  for (auto& [name, state] : states) {
+    // The times of a site's readings are behind with its clock.
+    const auto site = sites.find(name);
+    const int64_t behind_ms = site == sites.end() ? 0 : std::max<int64_t>(0, -site->second.ahead_ms);
+    state.now_ms -= behind_ms;
+    state.through_ms = std::min(state.through_ms - behind_ms, local.through_ms);
+    state.is_overdue |= local.is_overdue;
+  }
+  if (!broker_backlogs.empty()) {
+    local.queued_from_ms = broker_backlogs.back().first;
+    local.queued_until_ms = broker_backlogs.back().last;
+  }
+  if (has_source) states[""] = std::move(local);
+  return states;
+}
+
+}  // namespace ringlet::alerts
