@@ -15,6 +15,8 @@
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/ingest/service/late_readings.h"
+#include "core/features/origins/origin_watch.h"
+#include "core/features/rollup/rollup_definition.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/consistency.h"
 #include "core/replication/rules/node_info.h"
@@ -25,6 +27,7 @@ namespace {
 
 constexpr Duration kStoreWait = seconds(2), kStoreRetry = seconds(10), kReleaseEvery = seconds(1);
 constexpr Duration kLateRowsEvery = seconds(3), kChooseTablesEvery = seconds(30);
+constexpr int64_t kWindowWaitMillisMax = 300'000;
 constexpr size_t kFindingsMax = 50'000, kListedMax = 1000;
 
 class AlertService final : public Alerts {
@@ -205,10 +208,15 @@ class AlertService final : public Alerts {
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
     dispatcher_.configure(destinations);
-    if (auto* const records = node_.find_service<DeliveryRecords>()) {
-      records->waits.clear();
-      for (const Rule& rule : rules_)
-        if (rule.for_ms > 0) records->waits.push_back({rule.keyspace, rule.for_ms, rule.every_ms});
+    if (auto* const origins = node_.find_service<OriginWatch>()) {
+      std::vector<ProgressWait> waits;
+      for (const Rule& rule : rules_) {
+        // An idle site must also confirm the end of a window. For a long one, its reports do.
+        const TableRef table = node_.catalog().schema()->table(rule.keyspace, rule.table);
+        const int64_t window_ms = table ? std::min(int64_t{1000} * rollup_seconds(*table), kWindowWaitMillisMax) : 0;
+        if (rule.for_ms + window_ms > 0) waits.push_back({rule.keyspace, rule.for_ms + window_ms, rule.every_ms});
+      }
+      origins->set_waits(std::move(waits));
     }
     ask_for_late_marks();
     choose_tables_at_ = {};
