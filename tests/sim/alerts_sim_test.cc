@@ -245,7 +245,7 @@ Task<void> disk_fills(AlertPlant& p) {
   co_await p.wait(6);
   CHECK_EQ(p.receiver.requests["beat"], 0);
   disk.clear_faults();
-  co_await p.expect("quiet (evaluation) resolved;quiet s=a firing;", 40);
+  co_await p.expect("quiet s=a firing;quiet (evaluation) resolved;", 40);
   CHECK_GT(p.receiver.requests["beat"], 0);
   co_await p.cut_power(0);
   co_await p.expect("", 15);

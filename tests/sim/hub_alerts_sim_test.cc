@@ -266,9 +266,8 @@ Task<void> hub_above_a_hub(HubAlerts& h) {
   co_await h.scene.sleep(seconds(20));
   co_await write(west, h.kCold);
   co_await h.scene.sleep(seconds(90));
-  REQUIRE_EQ(h.receiver.changes.size(), 2);
-  CHECK(h.receiver.changes[0].is_unconfirmed);
-  h.receiver.changes.clear();
+  CHECK(std::ranges::all_of(h.receiver.changes, &ReceivedChange::is_unconfirmed));
+  co_await h.expect("west past firing;west past resolved;", 0);
   east.is_cut_off = false;
   co_await h.expect("west past firing;west past resolved;", 200);
   for (FleetBox* store : stores) co_await store->stop();

@@ -87,10 +87,10 @@ void SimBroker::serve(SimCluster& cluster) {
   for (size_t m = 0; m < cluster.size(); ++m) serve(cluster.node(m), cluster.world(m), m);
 }
 
-void SimBroker::serve(NodeDriver& node, SimWorld& world, size_t machine) {
+void SimBroker::serve(NodeDriver& driver, SimWorld& world, size_t machine) {
   const mqtt::Dial from_machine = [this, &world, machine] { return dial(world, machine); };
-  node.enable_services().broker_client = [from_machine](Node& its_node, ingest::HeldSource& held) {
-    return mqtt::keep_connected(its_node, held, from_machine);
+  driver.enable_services().broker_client = [from_machine](Node& node, ingest::HeldSource& held) {
+    return mqtt::keep_connected(node, held, from_machine);
   };
 }
 

@@ -24,7 +24,7 @@ class SimBroker {
   explicit SimBroker(uint64_t seed) : rng_(seed) {}
 
   void serve(SimCluster& cluster);  // before its nodes start. The broker outlives them
-  void serve(NodeDriver& node, SimWorld& world, size_t machine);
+  void serve(NodeDriver& driver, SimWorld& world, size_t machine);
   void publish(const std::string& topic, const std::string& payload, bool retains = false);  // at QoS 1
   void cut_connections();
   void forget_sessions();

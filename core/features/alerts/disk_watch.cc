@@ -46,7 +46,7 @@ Task<void> DiskWatch::look() {
             {passed, sight.is_full, "the disk of " + peer.address + (sight.is_full ? " is full" : " has stalled")});
     }
   if (losses.empty()) co_return;
-  std::ranges::stable_sort(losses, std::ranges::greater(), &DiskLoss::lost);
+  std::ranges::sort(losses, std::ranges::greater(), &DiskLoss::lost);
   of_any_.add(now, losses[0].lost, losses[0].rejects, losses[0].cause);
   if (losses.size() > 1)
     of_two_.add(now, losses[1].lost, losses[1].rejects, losses[0].cause + " and " + losses[1].cause);

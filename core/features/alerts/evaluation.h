@@ -54,6 +54,7 @@ class Evaluation {
   struct Doubted {  // an excursion that has ended, and that only its site's progress can confirm
     int64_t breach_ms, end_ms;
     double value, end_value;
+    Instant listed_at;
   };
   struct Track {
     uint64_t stamp = 0;  // of the alert that it continues from

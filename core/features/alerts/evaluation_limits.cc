@@ -228,7 +228,10 @@ void Evaluation::follow_value(Series& series, Row row) {
   // A client can choose any write timestamp.
   if (track.site != nullptr &&
       (row.written_ms > track.site->now_ms + kClockSkewMillis || row.written_ms < track.site->floor_ms()))
-    row.written_ms = std::min(row.time_ms, track.site->now_ms + kClockSkewMillis);
+    row.written_ms = row.time_ms;
+  // After the site's clock has stepped back, the row was written no later than when it was first read.
+  if (track.site != nullptr && row.written_ms > track.site->now_ms + kClockSkewMillis)
+    row.written_ms = std::min(track.site->now_ms, row.is_reread ? row.time_ms + track.skew_ms : INT64_MAX);
   const auto is_firing = [&] {
     const Alert& alert = alert_of(series);
     return alert.is_confirmed() && (!row.is_reread || row.time_ms >= alert.reported.open_ms);
@@ -256,7 +259,7 @@ void Evaluation::follow_value(Series& series, Row row) {
   if (is_doubted && !is_breach && row.time_ms > track.doubted_end_ms) {
     track.doubted_end_ms = row.time_ms;
     if (!alert_of(series).is(State::firing) && track.doubted.size() < kDoubtedMax)
-      track.doubted.push_back({track.breach_ms, row.time_ms, track.value, row.value});
+      track.doubted.push_back({track.breach_ms, row.time_ms, track.value, row.value, now_.running});
   }
   const Instant former = std::exchange(track.fires_at, kNever);
   if (!is_breach) {
@@ -298,7 +301,10 @@ void Evaluation::report_doubted(Series& series) {
   std::erase_if(track.doubted, [&](const Doubted& one) {
     return one.breach_ms + rule.for_ms + track.skew_ms <= track.site->through_ms;
   });
-  if (!track.site->is_held_back || alert_of(series).stamp != track.stamp) return;
+  // After an outage, the rows arrive before the progress.
+  if (track.doubted.empty() || !track.site->is_held_back || alert_of(series).stamp != track.stamp ||
+      now_.running < track.doubted.front().listed_at + millis(track.site->patience_ms))
+    return;
   for (const Doubted& one : std::exchange(track.doubted, {})) {
     Change start = value_change(rule, State::firing, one.breach_ms + rule.for_ms, one.value);
     Change end = value_change(rule, State::resolved, one.end_ms, one.end_value);

@@ -33,7 +33,7 @@ void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hu
   const auto slowest = site.slowest_node(hub_ms);
   earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);
   if (through_ms != earlier_through_ms || advanced_ms_ > hub_ms) advanced_ms_ = hub_ms;
-  is_held_back = slowest && slowest->heard_ms >= advanced_ms_ + patience_ms;
+  is_held_back = slowest && hub_ms >= advanced_ms_ + patience_ms;
   is_idle = slowest && slowest->again_seconds == 0;
   rewind_ms = oldest_write_ms < std::exchange(planned_write_ms_, oldest_write_ms) ? oldest_write_ms : INT64_MAX;
   // A copy can overtake the same rows on their way as new ones.

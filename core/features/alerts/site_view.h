@@ -39,7 +39,7 @@ struct SiteView {
   int64_t through_ms = kNoTime;          // all that was written before has arrived
   int64_t earlier_through_ms = kNoTime;  // as the pass before saw it
   int64_t rewind_ms = INT64_MAX;         // rows from then on may count although an earlier pass has passed over them
-  bool is_held_back = false;             // it is in touch, but its progress has stood still for too long
+  bool is_held_back = false;             // its progress has stood still for too long
   int64_t step_ms = 0;                   // of the site's clock since the last pass
 
  private:

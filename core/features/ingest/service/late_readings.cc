@@ -80,7 +80,7 @@ bool LateReadings::remember(LateMark& mark, int64_t needed_until_ms) {
   LateSpan& known = entry->second;
   if (known.covers(mark.span.from_ms) && known.covers(needed_until_ms) && (known.is_queued || !mark.span.is_queued))
     return false;
-  if (mark.span.until_ms < known.from_ms - LateSpan::kGapMillis) return false;
+  if (!is_new && mark.span.until_ms < known.from_ms - LateSpan::kGapMillis) return false;
   LateSpan before = known;
   if (const auto earlier = previous_.find(mark.table); is_new && earlier != previous_.end())
     if (const LateSpan* span = find_late_span(earlier->second, mark.series)) before = *span;
