@@ -14,6 +14,7 @@
 #include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub_backup.h"
 #include "core/features/fleet/updates/update_file.h"
+#include "core/features/ingest/service/late_readings.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/own_tables.h"
@@ -531,6 +532,12 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
   if (!require_format(node_.catalog().format(), kManagedSitesFormat, "a site's details")) reduce_to_version_1(*report);
+  const bool wants_time = std::exchange(report->wants_time, false);
+  std::vector<ingest::LateMark> marks = std::exchange(report->late_marks, {});
+  std::erase_if(marks, [&role](const ingest::LateMark& mark) {
+    return std::ranges::count(role->keyspaces, mark.table.substr(0, mark.table.find('.'))) == 0;
+  });
+  co_await node_.service<ingest::LateReadings>().add_from_site(role->name, std::move(marks));
   if (report->update) report->update->boards.erase(kSetupBoard);
   ReportAnswer answer{.at = node_.env().clock.wall(), .authorities = authorities()};
   if (report->authorities.empty() || std::ranges::equal(answer.authorities, report->authorities, {}, short_hash))
@@ -545,6 +552,8 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   if (report->setup && offer_update && !awaits_review) answer.setup = co_await offer_update(role->name, *report->setup);
   if (report->allows_diagnosis)
     answer.diagnosis_request = (co_await exchange_diagnosis(node_, role->name, *report)).value_or(0);
+  if (wants_time && node_.catalog().format() >= kHubTimeFormat && node_.time().is_trusted())
+    answer.trusted_time = node_.time().now();
   co_return to_bytes(answer);
 }
 

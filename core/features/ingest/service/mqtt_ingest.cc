@@ -85,6 +85,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   Writer writer = publisher.writer;
   writer.level = source.level();
   if (memory != nullptr) co_await memory->recall(messages, *current);
+  writer.is_queued = !messages.empty() && (messages.front().is_from_source || messages.front().has_marked_rounds);
   const int64_t began_ms = write_time_ms();
   const auto storing = storing_since_ms_.insert(began_ms);
   Status stored = co_await ingest_.store(source, writer);
