@@ -362,6 +362,7 @@ export interface PostReport {
   time_zone?: string;
   series?: ReportSeries[];
   consistency?: string;
+  require_complete?: boolean;
 }
 
 export interface PostMqttListener {

@@ -27,7 +27,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     site.standing.add(*progress, site.standing.follow_up_seconds(*progress, 5), 5);
   }
   site.standing.add(ReportedDelivery{.node = static_cast<uint32_t>(size), .lost_rows = size % 2}, 4);
-  std::vector<Origin> origins;
+  std::vector<ringlet::Origin> origins;
   site.standing.list_origins("north", {.has_left_rows = true}, 6, origins);
   const TableOrigins table{{{std::make_shared<const OriginList>(std::move(origins))}}, 1000};
   MUST(is_valid_utf8(table.warning({}, {})) && is_valid_utf8(table.missing_proof({0, 5}, {})));
