@@ -133,7 +133,8 @@ class ReportRun {
   Status check_origins(const TableOrigins* origins, const ReportPlan& plan, TimeSpan period) {
     if (origins == nullptr) return {};
     if (!requires_complete()) {
-      warning_ += origins->warning(period, sites_without_series(plan, report_selection(body_)));
+      const std::string warning = origins->warning(period, sites_without_series(plan, report_selection(body_)));
+      if (!warning.empty()) warnings_.add({&warning, 1});
       return {};
     }
     const std::string missing = origins->missing_proof(period, sites_of_report(plan, report_selection(body_)));
