@@ -189,9 +189,10 @@ Task<void> queue_without_times(DoorSite& s) {
   s.broker.publish("d/door", "0");
   co_await s.wait(20);
   s.broker.unreachable_from.clear();
-  co_await s.expect("door unconfirmed firing;door unconfirmed resolved;", 60);
+  co_await s.expect_at_both("door unconfirmed firing;door unconfirmed resolved;", 60);
   co_await s.h.box.lose_power(1);
-  co_await s.expect("", 20);
+  co_await s.h.restart_hub_node(0);
+  co_await s.expect_at_both("", 40);
 }
 
 Task<void> silence_behind_a_broker(DoorSite& s) {

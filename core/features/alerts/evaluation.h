@@ -81,7 +81,7 @@ class Evaluation {
     // Rows of these times count although they are too old, because they came over MQTT or have waited for their origin.
     int64_t late_from_ms = INT64_MAX, late_until_ms = INT64_MIN;
     int64_t resent_ms = kNoTime;   // a breach that a restored hub got again, while no other value has followed it
-    int64_t awaited_ms = kNoTime;  // the last pass in which the breach was due while its source was not connected
+    int64_t awaited_ms = kNoTime;  // a pass in which the breach was pending while its source was away
     bool is_late_since_rule = false, is_resent_due = false;
     bool needs_no_source = false;  // it was heard while the source was not connected
     std::unique_ptr<Review> review{};
@@ -178,7 +178,7 @@ class Evaluation {
   // evaluation_limits.cc
   void plan_review(Series& series, uint64_t hash, int64_t newly_late_ms);
   void guess_windows(Series& series, const Rows& rows, size_t first);
-  bool may_be_undated(const Row& row, int64_t due_ms, int64_t awaited_ms) const;
+  bool may_be_undated(const Track& track, const Row& row, int64_t awaited_ms) const;
   void end_at_unknown_time(Series& series, const Row& row);
   void end_review(Series& series);
   bool is_history(const Track& track, const Row& row) const;

@@ -198,12 +198,16 @@ void Evaluation::note_delay(Track& track, int64_t time_ms, int64_t age_ms) const
 
 // A message without a time is dated when it arrives. So a row with the time of a source's return may have been sent at any time while
 // the source was away. `awaited_ms` is a moment at which it still was.
-bool Evaluation::may_be_undated(const Row& row, int64_t due_ms, int64_t awaited_ms) const {
+bool Evaluation::may_be_undated(const Track& track, const Row& row, int64_t awaited_ms) const {
   constexpr int64_t kReturnMillis = 3000;
+  // A queued message with a time of its own is written well after that time.
+  if (track.site != nullptr)
+    return awaited_ms != kNoTime && row.time_ms >= awaited_ms &&
+           std::abs(row.written_ms - row.time_ms) < kReturnMillis / 3;
   const auto source = origins_.find("");
   if (source == origins_.end() || row.is_reread) return false;
   const int64_t until_ms = source->second.queued_until_ms;
-  if (due_ms < source->second.queued_from_ms || row.time_ms > until_ms) return false;
+  if (track.breach_ms + rule.for_ms < source->second.queued_from_ms || row.time_ms > until_ms) return false;
   return row.time_ms >= std::min(until_ms, now_.ms) - kReturnMillis ||
          (awaited_ms != kNoTime && row.time_ms >= awaited_ms);
 }
@@ -252,8 +256,7 @@ void Evaluation::follow_value(Series& series, Row row) {
   const int64_t awaited_ms = row.is_reread ? kNoTime : std::exchange(track.awaited_ms, kNoTime);
   bool is_doubted = false;
   if (counts && has_lasted && !is_firing() && !is_held()) {
-    if (!is_breach && !track.review && track.site == nullptr && may_be_undated(row, due_ms, awaited_ms))
-      return end_at_unknown_time(series, row);
+    if (!is_breach && !track.review && may_be_undated(track, row, awaited_ms)) return end_at_unknown_time(series, row);
     is_doubted = !confirm(series, row, is_breach ? row.time_ms : due_ms);
   }
   if (is_doubted && !is_breach && row.time_ms > track.doubted_end_ms) {
@@ -348,6 +351,9 @@ void Evaluation::expire_breach(Series& series) {
     const int64_t needed_ms = due_ms + track.skew_ms + (site->is_idle ? 0 : 2 * track.delay_ms);
     const bool is_overdue = now_.running >= track.fires_at && site->now_ms >= needed_ms && site->is_overdue();
     is_confirmed = needed_ms <= site->through_ms;
+    if (const OriginView* source = origin_of(series.first);
+        track.awaited_ms == kNoTime && source != nullptr && !source->absence.empty())
+      track.awaited_ms = site->now_ms;
     if (!is_confirmed && (!is_overdue || alert.is(State::firing))) return;
   } else if (!is_confirmed) {
     return;

@@ -31,7 +31,8 @@ OriginStates origin_states(const TableOrigins* origins, const TimeSpans& broker_
     if (origin.sites.empty()) {
       add_origin(local, origin, now_ms);
       has_source |= origin.kind == Origin::Kind::source;
-    } else if (origins->window_ms != 0) {
+    } else if (origins->window_ms != 0 ||
+               (origin.kind == Origin::Kind::source && origin.sites.size() == 1 && origin.is_behind())) {
       add_origin(states.try_emplace(origin.sites.front(), OriginState{now_ms}).first->second, origin, now_ms);
     }
   });

@@ -1,6 +1,7 @@
 // OriginState: what the rules of one table need to know about its origins (core/query/origins.h). Pure.
 //
-// A table has them if broker sources feed it, or if it is a roll-up of sources or sites. The rows that sites send have SiteView instead.
+// A table has them if broker sources feed it, or if it is a roll-up of sources or sites. The rows that sites send have SiteView instead,
+// and a state only while one of the site's sources is away.
 #pragma once
 
 #include <map>
