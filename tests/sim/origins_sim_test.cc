@@ -230,10 +230,7 @@ Task<void> origin_broker(OriginScene& s) {
   CHECK_EQ(watch.current()->of(s.table()->id)->completeness().overdue, "the MQTT source plant");
   s.broker.unreachable_from.clear();
   co_await s.expect_recovery();
-  co_await watch.refresh();
   const int64_t written = (co_await s.ask("SELECT writetime(value) FROM k.m WHERE id = '400'")).first / 1000;
-  CHECK(watch.is_from_mqtt(*s.table(), written));
-  CHECK_FALSE(watch.is_from_mqtt(*s.table(), queued));
   CHECK(watch.broker_backlogs(*s.table()).back().contains(written));
   CHECK(watch.broker_backlogs(*s.table()).back().contains(queued));
 

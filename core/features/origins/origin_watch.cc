@@ -6,7 +6,6 @@
 
 #include "core/catalog/catalog.h"
 #include "core/features/fleet/intake/delivery_records.h"
-#include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
 #include "core/features/rollup/rollup_definition.h"
 #include "core/features/rollup/rollup_progress.h"
@@ -205,10 +204,6 @@ void OriginWatch::set_paces() {
     confirm_pause = std::min(confirm_pause, millis(std::min(wait.every_ms, wait.for_ms / 4)));
   node_.service<ingest::MqttSources>().set_confirm_pause(confirm_pause);
   node_.service<DeliveryRecords>().waits = std::move(waits);
-}
-
-bool OriginWatch::is_from_mqtt(const Table& table, int64_t written_ms) const {
-  return node_.service<ingest::MqttSources>().has_written(table, written_ms);
 }
 
 TimeSpans OriginWatch::broker_backlogs(const Table& table) const {

@@ -20,14 +20,10 @@ class OriginWatch final : public NodeService {
  public:
   explicit OriginWatch(Node& node);
 
-  const OriginsRef& current() const {
-    return origins_;
-  }  // never null; at most a few seconds old, or half a minute in a large ring
+  // Never null. It is at most a few seconds old, or half a minute in a large ring.
+  const OriginsRef& current() const { return origins_; }
   Task<OriginsRef> refresh();  // asks the ring's other nodes first
 
-  // Whether MQTT, from a source or the listener, stored rows in the table with that write timestamp. It is exact to a second for the last
-  // 32 bursts since a node's start. In a ring, call refresh() after reading the rows.
-  bool is_from_mqtt(const Table& table, int64_t written_ms) const;
   // The recent outages of the sources that feed the table, each until its queue was stored. A row from MQTT that was written within one
   // has waited at the broker, at most since that span's beginning.
   TimeSpans broker_backlogs(const Table& table) const;

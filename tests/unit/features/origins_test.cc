@@ -214,10 +214,9 @@ TEST_SUITE("origins") {
     CHECK_EQ(encode_site_delivery(decode_site_delivery(stored).value()), stored);
     const ingest::SourceProgress of_source{9, true, {{1, 2}}, {{3, 4}}};
     CHECK_EQ(to_hex(ingest::encode_source_progresses({{"p", of_source}})), "010101700901010102010304");
-    const Bytes report =
-        ingest::encode_sources_report({7, true, {{"p", {.progress = of_source}}}, true, {{4, {{5, 6}}}}});
+    const Bytes report = ingest::encode_sources_report({7, true, {{"p", {.progress = of_source}}}, true});
     CHECK_EQ(to_hex(report.substr(kPeerMessageTagOffset)),
-             "93020701010170" + std::string(52, '0') + "09010101020103040104010506");
+             "93020701010170" + std::string(52, '0') + "0901010102010304");
     CHECK_EQ(ingest::encode_sources_report(ingest::decode_sources_report(report).value()), report);
   }
 }

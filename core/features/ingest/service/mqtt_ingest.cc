@@ -9,7 +9,6 @@
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/node/node.h"
-#include "core/storage/shard/shard.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -32,21 +31,7 @@ std::string target_of(const MqttRule* rule) {
   return rule->table.empty() ? rule->keyspace : rule->keyspace + "." + rule->table;
 }
 
-uint32_t scope_of(const MqttRule& rule) { return table_scope(rule.keyspace, rule.table); }
-
 }  // namespace
-
-int64_t MqttIngest::write_time_ms() const {
-  return std::max(node_.env().clock.wall(), node_.shards()[ShardId{0}].stamps.newest()).raw / 1000;
-}
-
-MqttWrites MqttIngest::writes() {
-  MqttWrites all = writes_;
-  if (storing_since_ms_.empty()) return all;
-  for (const Rules current = rules(); const MqttRule& rule : *current)
-    add_span(all[scope_of(rule)], {*storing_since_ms_.begin() - 1, write_time_ms() + 1}, kMqttWriteSpansMax);
-  return all;
-}
 
 MqttIngest::Rules MqttIngest::rules() {
   if (entries_ == node_.catalog().entries()) return rules_;
@@ -57,7 +42,6 @@ MqttIngest::Rules MqttIngest::rules() {
       if (std::ranges::count(*rules_, rule) == 0) suggestions_.erase(rule.filter);
   std::erase_if(by_filter_,
                 [this](const auto& entry) { return std::ranges::count(*rules_, entry.first, &MqttRule::filter) == 0; });
-  std::erase_if(writes_, [this](const auto& entry) { return std::ranges::count(*rules_, entry.first, scope_of) == 0; });
   return rules_;
 }
 
@@ -86,14 +70,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   writer.level = source.level();
   if (memory != nullptr) co_await memory->recall(messages, *current);
   writer.is_queued = !messages.empty() && (messages.front().is_from_source || messages.front().has_marked_rounds);
-  const int64_t began_ms = write_time_ms();
-  const auto storing = storing_since_ms_.insert(began_ms);
   Status stored = co_await ingest_.store(source, writer);
-  storing_since_ms_.erase(storing);
-  size_t noted_rule = SIZE_MAX;
-  for (const Message& message : messages)
-    if (message.rule < current->size() && std::exchange(noted_rule, message.rule) != message.rule)
-      add_span(writes_[scope_of((*current)[message.rule])], {began_ms - 1, write_time_ms()}, kMqttWriteSpansMax, 1000);
   done = source.committed();
   if (memory != nullptr) co_await memory->remember(messages.first(done));
   const Instant now = node_.env().clock.now();

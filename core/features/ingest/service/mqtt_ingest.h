@@ -6,12 +6,10 @@
 #pragma once
 
 #include <map>
-#include <set>
 
 #include "core/features/ingest/mqtt/message_source.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/features/ingest/service/topic_memory.h"
-#include "core/features/ingest/sources/source_progress.h"
 
 namespace ringlet::ingest {
 
@@ -53,7 +51,6 @@ class MqttIngest final : public Service {
   Task<Status> remove_rule(std::string filter);
 
   size_t source_count() const;
-  MqttWrites writes();  // including those in flight
   ListenerState& listener() { return listener_; }
   const MessageCounts& counts() const { return counts_; }
   MessageCounts counts_of(const MqttRule& rule) const;
@@ -62,7 +59,6 @@ class MqttIngest final : public Service {
  private:
   void keep(const Message& message, const Publisher& publisher, const std::string& table, const std::string& reason,
             size_t skipped_members);
-  int64_t write_time_ms() const;
   void warn_of_unmarked_bridge(const Publisher& publisher);
   void warn_of_doubtful_unit(const Message& message, const MqttRule& rule);  // once for each rule
   Task<Result<bool>> prepare_table(const MqttRule& rule, const Writer& administrator);
@@ -76,8 +72,6 @@ class MqttIngest final : public Service {
   size_t cached_topics_ = 0;
   std::map<std::string, MessageCounts> by_filter_;
   std::map<std::string, Suggestions> suggestions_;  // by filter
-  MqttWrites writes_;
-  std::multiset<int64_t> storing_since_ms_;
   Instant next_warning_{}, next_bridge_warning_{};
 };
 

@@ -6,7 +6,6 @@
 
 #include "core/catalog/catalog_retry.h"
 #include "core/data/time_text.h"
-#include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/node/node.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
@@ -139,7 +138,6 @@ Task<Bytes> MqttSources::answer(PeerRequest /*request*/) {
   SourcesReport report{node_.catalog().schema()->version.raw, can_hold()};
   for (const auto& [name, slot] : slots_) report.sources[name] = slot.view;
   report.has_progress = shares_progress();
-  if (report.has_progress) report.writes = node_.service<MqttIngest>().writes();
   co_return encode_sources_report(report);
 }
 

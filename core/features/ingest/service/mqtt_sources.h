@@ -38,7 +38,6 @@ class MqttSources final : public NodeService {
   // For core/features/origins, which describes them.
   std::vector<Origin> origins() const;
   TimeSpans backlogs(const Table& table) const;
-  bool has_written(const Table& table, int64_t written_ms) const;
   Task<void> hear_peers();
   void set_confirm_pause(Duration pause);
   std::function<void()> on_change;  // of origins()

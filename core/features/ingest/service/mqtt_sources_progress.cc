@@ -1,7 +1,6 @@
 // The part of MqttSources that follows each source's progress, stores it, and shows the sources as origins.
 #include <algorithm>
 
-#include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
 #include "core/node/node.h"
 
@@ -102,14 +101,8 @@ TimeSpans MqttSources::backlogs(const Table& table) const {
   return all;
 }
 
-bool MqttSources::has_written(const Table& table, int64_t written_ms) const {
-  return has_write(node_.service<MqttIngest>().writes(), table, written_ms) ||
-         std::ranges::any_of(peers_,
-                             [&](const auto& peer) { return has_write(peer.second.report.writes, table, written_ms); });
-}
-
 Task<void> MqttSources::hear_peers() {
-  if (!shares_progress() || node_.is_alone() || node_.service<MqttIngest>().rules()->empty()) co_return;
+  if (!shares_progress() || node_.is_alone() || slots_.empty()) co_return;
   co_await ask_peers();
   for (auto& [name, slot] : slots_) follow_progress(slot);
 }

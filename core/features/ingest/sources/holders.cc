@@ -21,7 +21,6 @@ void sources_report_fields(Fields& f, SourcesReport& report) {
     f(s.version, s.error, s.warning, s.failing_ms, s.stored, s.rejected, s.repeats, s.ignored);
     if (has_progress) source_progress_fields(f, view.progress);
   });
-  if (has_progress) mqtt_writes_fields(f, report.writes);
 }
 
 }  // namespace

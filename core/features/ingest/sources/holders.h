@@ -4,7 +4,7 @@
 // connection of a session at a time and resends what was not acknowledged, so two holders can repeat a message but not lose it.
 //
 // A request is an empty envelope. The response has the fields that holders.cc lists: version 1, or 2 from format version 5 on. Both
-// exist only in a ring that has a source, or has alerts on rows from MQTT.
+// exist only in a ring that has a source.
 #pragma once
 
 #include <compare>
@@ -47,7 +47,6 @@ struct SourcesReport {
   bool can_hold = false;
   std::map<std::string, SourceView> sources;
   bool has_progress = false;  // it is version 2
-  MqttWrites writes = {};
 };
 
 Bytes encode_sources_report(const SourcesReport& report);  // with its envelope

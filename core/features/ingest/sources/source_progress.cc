@@ -41,26 +41,11 @@ TimeSpans SourceProgress::backlogs_with_open_one() const {
   return all;
 }
 
-bool has_write(const MqttWrites& writes, const Table& table, int64_t written_ms) {
-  for (const uint32_t scope : {table_scope(table.keyspace, table.name), table_scope(table.keyspace, "")})
-    if (const auto spans = writes.find(scope); spans != writes.end())
-      for (const TimeSpan& span : spans->second)
-        if (span.contains(written_ms)) return true;
-  return false;
-}
-
 void source_progress_fields(Fields& f, SourceProgress& progress) {
   origin_time_field(f, progress.through_ms);
   f(progress.is_caught_up);
   span_fields(f, progress.lost, kLostSpansMax);
   span_fields(f, progress.backlogs, kSourceBacklogsMax);
-}
-
-void mqtt_writes_fields(Fields& f, MqttWrites& writes) {
-  f.list(writes, [&f](std::pair<uint32_t, TimeSpans>& scope) {
-    f(scope.first);
-    span_fields(f, scope.second, kMqttWriteSpansMax);
-  });
 }
 
 Bytes encode_source_progresses(const SourceProgresses& all) { return encode_record(all, source_progresses_fields); }

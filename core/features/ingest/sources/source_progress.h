@@ -16,7 +16,7 @@
 namespace ringlet::ingest {
 
 inline constexpr Duration kConfirmPauseMax = seconds(30), kSourceOverdueAfter = seconds(45);
-inline constexpr size_t kSourceBacklogsMax = 8, kMqttWriteSpansMax = 32;
+inline constexpr size_t kSourceBacklogsMax = 8;
 
 struct SourceProgress {
   void note_lost_session(int64_t now_ms) { add_span(lost, {through_ms, now_ms}); }
@@ -34,12 +34,7 @@ struct SourceProgress {
 };
 using SourceProgresses = std::map<std::string, SourceProgress>;  // by source
 
-// The write timestamps, in milliseconds, of the rows that one node has lately stored from MQTT. By the table_scope() of their rule.
-using MqttWrites = std::map<uint32_t, TimeSpans>;
-bool has_write(const MqttWrites& writes, const Table& table, int64_t written_ms);
-
 void source_progress_fields(Fields& f, SourceProgress& progress);
-void mqtt_writes_fields(Fields& f, MqttWrites& writes);
 Bytes encode_source_progresses(const SourceProgresses& all);
 Result<SourceProgresses> decode_source_progresses(BytesView bytes);
 
