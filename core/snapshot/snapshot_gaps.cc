@@ -27,6 +27,17 @@ struct HealingParts {
   std::set<NodeId> nodes;
 };
 
+// Undoes move_gaps_to_version_1().
+void recover_moved_gaps(SnapshotOrigin& origin, const SnapshotSummary& part) {
+  const auto moved = origin.replications.extract("");
+  if (!moved || moved.mapped().empty() || !origin.ring) return;
+  const auto& ids = moved.mapped().front();
+  for (const RingNode& node : origin.ring->nodes())
+    if (ids.contains(to_string(node.id))) origin.node = node.id;
+  for (const SnapshotTable& table : part.tables)
+    if (ids.contains(to_string(table.id))) origin.with_gaps.insert(table.id);
+}
+
 uint64_t ring_version_of(const SnapshotOrigin& origin) { return origin.ring ? origin.ring->version().raw : 0; }
 
 // A node's own telemetry describes that node, so nobody misses the part of one that is gone.
@@ -42,6 +53,13 @@ std::string some_tables(const std::string& keyspace, const std::set<std::string>
 }
 
 }  // namespace
+
+void move_gaps_to_version_1(SnapshotOrigin& origin) {
+  if (origin.with_gaps.empty()) return;
+  auto& ids = origin.replications[""].emplace_back();
+  ids[to_string(std::exchange(origin.node, {}))] = "node";
+  for (const TableId& table : std::exchange(origin.with_gaps, {})) ids[to_string(table)] = "gap";
+}
 
 Bytes encode_origin(const SnapshotOrigin& origin) { return encode_record(origin, origin_fields); }
 
@@ -63,6 +81,7 @@ SnapshotGaps gaps_of(std::span<const SnapshotSummary> parts, const TableScope& s
           .doubts = {
               "this copy has the format of an earlier release, which records no token ranges: if it comes from a ring, "
               "check that no node's part is missing"}};
+    recover_moved_gaps(*origin, part);
     for (const SnapshotTable& table : part.tables) {
       if (!needs_coverage(table, scope)) continue;
       wanted[table.keyspace].insert(table.table);

@@ -2,7 +2,8 @@
 //
 // An origin, version 1, from format version 4 on: u8 version, 16 bytes node, sized Ring::encode() (empty: the node was alone), and the
 // replications by keyspace, as core/base/fields.h encodes containers. Version 2, from format version 5 on and only where it is needed, adds
-// the IDs of the tables with a gap (core/storage/gap.h). Before that, such a part has a node ID of zeros, so that it covers nothing.
+// the IDs of the tables with a gap (core/storage/gap.h). Before that, such a part has a node ID of zeros, so that for release 0.4.0 it covers
+// nothing. Its real ID and those tables are then the replication of a keyspace without a name, which that release never looks up.
 #pragma once
 
 #include <set>
@@ -19,6 +20,7 @@ struct SnapshotOrigin {
   Replications replications;  // of each keyspace: the current one, and earlier ones that were not repaired yet
   std::set<TableId> with_gaps = {};
 };
+void move_gaps_to_version_1(SnapshotOrigin& origin);
 Bytes encode_origin(const SnapshotOrigin& origin);
 Result<SnapshotOrigin> decode_origin(BytesView bytes);
 

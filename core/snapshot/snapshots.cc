@@ -312,10 +312,7 @@ Task<void> Snapshots::record_origin(SnapshotManifest& manifest) {
   if (std::ranges::any_of(manifest.files, &SnapshotFile::damaged)) co_await parts_.shards.visit_all(ask);
   for (const SnapshotFile& file : manifest.files)
     if (file.damaged && !corrupt.contains(file.table)) origin.with_gaps.insert(file.table);
-  if (!origin.with_gaps.empty() && parts_.catalog.format() < kOriginGapsFormat) {
-    origin.with_gaps.clear();
-    origin.node = {};
-  }
+  if (parts_.catalog.format() < kOriginGapsFormat) move_gaps_to_version_1(origin);
   manifest.origin = encode_origin(origin);
 }
 

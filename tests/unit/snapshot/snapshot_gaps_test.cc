@@ -65,6 +65,21 @@ TEST_SUITE("snapshot gaps") {
     }
   }
 
+  TEST_CASE("a gap from before the ring was finalized forbids the same restores, in bytes that 0.4.0 reads") {
+    for (const std::string_view nodes : {"abcd", "ac"}) {
+      std::vector<SnapshotSummary> parts = parts_on(nodes, "2");
+      SnapshotOrigin origin = decode_origin(parts.front().origin).value();
+      origin.with_gaps.insert(parts.front().tables.front().id);
+      parts.front().origin = encode_origin(origin);
+      const SnapshotGaps finalized = gaps_of(parts, {});
+      move_gaps_to_version_1(origin);
+      parts.front().origin = encode_origin(origin);
+      CHECK_EQ(parts.front().origin.substr(0, 17), "\x01" + Bytes(16, '\0'));
+      CHECK_EQ(gaps_of(parts, {}).missing, finalized.missing);
+      CHECK_EQ(check_may_replace("s", {.replace = true}, gaps_of(parts, {})).has_value(), nodes == "abcd");
+    }
+  }
+
   TEST_CASE("an origin has golden bytes") {
     SnapshotOrigin origin;
     origin.replications["k"].emplace_back()["a"] = "b";
