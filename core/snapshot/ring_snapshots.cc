@@ -114,6 +114,9 @@ Task<Result<RingAnswer>> RingSnapshots::ask(const RingNode& node, const RingQues
   const Replicas* replicas = parts_.replicas();
   if (replicas != nullptr && replicas->health().is_down(node.id))
     co_return fail(Errc::unavailable, "it is unreachable");
+  if (replicas != nullptr && replicas->health().pace(node.id).is_hung() &&
+      !std::holds_alternative<RestorePart>(question))
+    co_return fail(Errc::unavailable, "its disk hangs");
   CO_TRY(const Bytes answer,
          co_await parts_.env.net.call(node.id, Traffic::bulk, encode_ring_question(question), deadline));
   co_return decode_ring_answer(answer);

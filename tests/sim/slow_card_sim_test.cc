@@ -5,6 +5,7 @@
 
 #include "core/features/health/health_monitor.h"
 #include "core/replication/replicas.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "tests/sim/statement_scene.h"
 
 namespace ringlet::sim {
@@ -116,6 +117,22 @@ TEST_CASE("sim: once a disk is known to hang, every node serves without it, also
       co_await run_promptly(scene, machine, "UPDATE k.n SET n = n + 1" + where);
       co_await scene.expect(kBadCard, "SELECT v FROM k.t" + where, {99}, Consistency::one);
     }
+  });
+}
+
+TEST_CASE("sim: a snapshot does not wait for a node whose disk hangs, and names it") {
+  in_ring({.services = true}, [](StatementScene& scene) -> Task<void> {
+    co_await write_for(scene, 10);  // the new ring has chosen its voters by then
+    scene.cluster.world(kBadCard).hang_disk(seconds(60));
+    co_await write_for(scene, 25);
+    const Instant asked = scene.cluster.scheduler.now();
+    CHECK(co_await scene.cluster.ask(0, [](Node& node) -> Task<Status> {
+      CO_TRY(const SnapshotOfRing taken, co_await node.ring_snapshots().take("s", {}));
+      CHECK_EQ(taken.parts.size(), 2);
+      CHECK_EQ(std::ranges::count(taken.nodes, "its disk hangs", &SnapshotOnNode::why), 1);
+      co_return Status{};
+    }));
+    CHECK_LT((scene.cluster.scheduler.now() - asked).nanos, seconds(5).nanos);
   });
 }
 

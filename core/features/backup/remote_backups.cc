@@ -87,6 +87,11 @@ Task<Status> list_in(BackupRepository& repository, std::vector<NodeId> nodes, Ba
   co_return Status{};
 }
 
+const char* why_absent(Node& node, const NodeId& peer) {
+  const Replicas* const replicas = node.coordinator(ShardId{0}).replicas();
+  return replicas != nullptr && replicas->health().pace(peer).is_hung() ? "its disk hangs" : "it is down";
+}
+
 }  // namespace
 
 BackupOutcome outcome_of(const BackupJob& job) {
@@ -146,10 +151,11 @@ Task<void> RemoteBackups::on_catalog_change(const CatalogState& before, const Ca
 
 Timestamp RemoteBackups::trusted_now() const { return node_.time().is_trusted() ? node_.time().now() : Timestamp{0}; }
 
+// A node whose disk hangs can do no part of a job either.
 bool RemoteBackups::is_down(const NodeId& node) const {
   Replicas* const replicas = node_.coordinator(ShardId{0}).replicas();
-  return node != node_.info().host_id &&
-         (replicas == nullptr || !replicas->ring()->find(node) || replicas->health().is_down(node));
+  return node != node_.info().host_id && (replicas == nullptr || !replicas->ring()->find(node) ||
+                                          replicas->health().is_down(node) || replicas->health().pace(node).is_hung());
 }
 
 bool RemoteBackups::leads() const { return node_.is_alone() || node_.catalog().leads(); }
@@ -273,7 +279,7 @@ Task<Status> RemoteBackups::prepare(BackupJob& job) {
       co_return fail(Errc::unavailable,
                      "nothing was restored: node " + node.address + " is down. Start it, or remove it from the ring");
     worker.state = BackupWorker::State::failed;
-    worker.error = "it is down";
+    worker.error = why_absent(node_, worker.node);
   }
   if (!job.has_workers_left() && !job.is_two_phase) job.stage = BackupJob::Stage::commit;
   co_return Status{};
@@ -550,7 +556,7 @@ Task<void> RemoteBackups::give_up_on_absent_nodes(const BackupJob& job) {
     for (BackupWorker& worker : current.workers) {
       if (!absent.contains(worker.node) || !current.is_waiting_for(worker.node)) continue;
       worker.state = BackupWorker::State::failed;
-      worker.error = "it is down";
+      worker.error = why_absent(node_, worker.node);
     }
   };
   (void)co_await edit_job(job, edit);  // repeated in a second
