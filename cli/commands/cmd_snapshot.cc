@@ -102,11 +102,11 @@ void print_taken(const Json& json) {
               byte_size(taken.at("bytes").get<uint64_t>()).c_str());
   for (const Json& table : taken.at("tables"))
     if (const uint64_t damaged = table.value("damaged_files", uint64_t{0}); damaged > 0)
-      std::fprintf(
-          stderr,
-          "corrupt: %s of %s.%s, also in the snapshot; `ringlet restore --incomplete` restores what is readable\n",
-          counted(damaged, "file").c_str(), printable(table.at("keyspace").get<std::string>()).c_str(),
-          printable(table.at("table").get<std::string>()).c_str());
+      std::fprintf(stderr,
+                   "corrupt or still healing: %s of %s.%s, also in the snapshot; `ringlet restore --incomplete` "
+                   "restores what is readable\n",
+                   counted(damaged, "file").c_str(), printable(table.at("keyspace").get<std::string>()).c_str(),
+                   printable(table.at("table").get<std::string>()).c_str());
 }
 
 int list(const SnapshotWork& work) {

@@ -24,8 +24,9 @@ constexpr const char* kWorstFindingPath = "/api/v1/health/worst";
 
 // Whether the node's replicas may lack rows, or take no new ones.
 bool impairs_replicas(const Finding& finding) {
-  constexpr std::string_view kCodes[] = {"damaged_files", "data_moved", "disk_silent", "flush_fails",
-                                         "healing",       "log_holes",  "lost_files"};
+  constexpr std::string_view kCodes[] = {"damaged_files", "data_moved", "disk_silent",
+                                         "flush_fails",   "log_holes",  "lost_files"};
+  if (finding.code == "healing") return true;  // also while it is only a warning
   return finding.is_local && finding.level == HealthLevel::bad &&
          (finding.stops_writes || std::ranges::count(kCodes, finding.code) > 0);
 }
@@ -53,10 +54,9 @@ Task<Json> impaired_tables(Node& node, const std::vector<Finding>& findings) {
     const size_t dot = name.find('.');
     const TableRef table =
         dot == std::string::npos ? nullptr : schema->table(name.substr(0, dot), name.substr(dot + 1));
-    if (!table || !is_user_table(*table)) co_return nullptr;
-    names.insert(std::move(name));
+    if (table && is_user_table(*table)) names.insert(std::move(name));
   }
-  co_return names.empty() ? Json() : Json(names);
+  co_return Json(names);
 }
 
 bool is_healing(const Node& node) { return !node.service<Healer>().progress().gaps.empty(); }

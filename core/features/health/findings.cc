@@ -138,8 +138,8 @@ Found damaged_files(Facts facts) {
   return make_finding(
       HealthLevel::bad, counted(facts.damaged_files, "data file") + " cannot be read.",
       "Reads that need the corrupt parts fail. All other data is intact.",
-      "Run `ringlet verify` to list the corrupt files and `ringlet scrub` to salvage the readable rows. A "
-      "snapshot may have the rest.");
+      "A table with other replicas heals by itself once the disk has room. For the others, run `ringlet verify` to "
+      "list the corrupt files and `ringlet scrub` to salvage the readable rows. A snapshot may have the rest.");
 }
 
 Found healing(Facts facts) {
@@ -175,10 +175,11 @@ Found log_holes(Facts facts) {
 
 Found quarantined_files(Facts facts) {
   if (facts.quarantined_files == 0) return {};
-  return make_finding(
-      HealthLevel::warn, were(facts.quarantined_files, "file") + " quarantined.",
-      "Quarantined files are corrupt or belong to another node. Queries do not read them.",
-      "If rows are missing, restore a snapshot. Then delete the files from `quarantine/` in the data directory.");
+  return make_finding(HealthLevel::warn, were(facts.quarantined_files, "file") + " quarantined.",
+                      "Quarantined files are corrupt or belong to another node. Queries do not read them.",
+                      std::string(facts.healing.empty() ? "If rows are missing, restore a snapshot."
+                                                        : "Wait until the node has healed.") +
+                          " Then delete the files from `quarantine/` in the data directory.");
 }
 
 Found partition_damaged(Facts facts) {
