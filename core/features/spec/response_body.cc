@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kShortAnswerBytesMax = 256;
 constexpr std::string_view kPageTags[] = {"<!doctype html", "<html", "<head>",  "<meta ", "<script",
                                           "<form",          "<h1",   "<a href", "<h2",    "<body "};
+constexpr std::string_view kNoErrors[] = {"0", "false", "no", "no error", "none", "null", "ok", "success"};
 
 // Slack's, as the member `error` or as the whole body. A status says that another message, or a later one, may be accepted.
 constexpr BodyRefusal kKnownRefusals[] = {
@@ -52,6 +53,32 @@ std::optional<BodyRefusal> known_refusal(std::string_view code) {
   return known == std::end(kKnownRefusals) ? std::nullopt : std::optional(*known);
 }
 
+// Whether a short text begins with a word of failure, or asks for a login. "0 errors" and "stored, none failed" do neither.
+bool reads_as_failure(std::string_view answer) {
+  constexpr std::string_view kStarts[] = {"error",    "err ",    "fail",   "fatal",  "exception",   "invalid",
+                                          "rejected", "refused", "denied", "not ok", "bad request", "not found"};
+  constexpr std::string_view kAnywhere[] = {"unauthorized",
+                                            "unauthorised",
+                                            "forbidden",
+                                            "access denied",
+                                            "permission denied",
+                                            "login required",
+                                            "please sign in",
+                                            "please log in",
+                                            "sign in to",
+                                            "log in to",
+                                            "authentication required",
+                                            "authentication failed"};
+  if (answer.starts_with('"')) answer.remove_prefix(1);
+  if (answer.size() > kShortAnswerBytesMax) return false;
+  const std::string text = lower_case(answer);
+  const size_t digit = text.find_first_not_of("abcdefghijklmnopqrstuvwxyz:= ");
+  const bool counts_none = digit != std::string::npos && text[digit] == '0';  // "errors: 0"
+  return (!counts_none &&
+          std::ranges::any_of(kStarts, [&](std::string_view word) { return text.starts_with(word); })) ||
+         std::ranges::any_of(kAnywhere, [&](std::string_view words) { return text.contains(words); });
+}
+
 std::optional<BodyRefusal> refusal_in_json(const JsonValue& json) {
   const auto is_false = [&json](std::string_view name) { return body_member(json, name).text == "false"; };
   const auto is_error_code = [&json](std::string_view name, uint32_t least) {
@@ -70,6 +97,9 @@ std::optional<BodyRefusal> refusal_in_json(const JsonValue& json) {
   // DingTalk and WeCom have `errcode`. The errors of Discord and Feishu are above 10000, which other services use for success.
   const bool has_text = !body_member(json, "message").text.empty() || !body_member(json, "msg").text.empty();
   if (is_error_code("errcode", 1) || (has_text && is_error_code("code", 10'001))) return BodyRefusal{};
+  const bool names_error = error.kind == JsonValue::Kind::string && !error.text.empty() &&
+                           std::ranges::count(kNoErrors, lower_case(error.text)) == 0;
+  if (names_error || reads_as_failure(body_member(json, "status").text)) return BodyRefusal{};
   return std::nullopt;
 }
 
@@ -94,7 +124,9 @@ std::optional<BodyRefusal> refusal_in_body(std::string_view body) {
     const Result<JsonValue> json = parse_json(body);
     return json ? refusal_in_json(*json) : std::nullopt;
   }
-  if (!body.starts_with(kTeamsFailure) && !body.starts_with(kTeamsStatus)) return known_refusal(body);
+  if (const std::optional<BodyRefusal> known = known_refusal(body)) return known;
+  if (!body.starts_with(kTeamsFailure) && !body.starts_with(kTeamsStatus))
+    return reads_as_failure(body) ? std::optional(BodyRefusal{}) : std::nullopt;
   const size_t at = body.find(kTeamsStatus);
   return BodyRefusal{at == std::string_view::npos ? 0 : error_status_in(body.substr(at + kTeamsStatus.size()))};
 }

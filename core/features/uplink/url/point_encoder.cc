@@ -86,7 +86,7 @@ bool is_point_text(std::string_view value) {
   if (!value.starts_with('"')) return false;
   const std::string_view text = value.substr(1, value.size() - 2);
   const size_t digits = text.starts_with('-') ? 1 : 0;
-  if (text.size() == digits || text[digits] < '0' || text[digits] > '9') return true;
+  if (text.size() == digits || text[digits] < '0' || text[digits] > '9' || text.ends_with('.')) return true;
   double number = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
   return parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size();

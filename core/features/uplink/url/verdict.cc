@@ -41,7 +41,8 @@ constexpr KnownWording kQuestDbWordings[] = {
 // These answer 2xx to line protocol and store nothing. The first list has VictoriaMetrics' paths for other formats.
 constexpr std::string_view kImportPaths[] = {"/api/v1/import", "/api/v1/import/csv", "/api/v1/import/native",
                                              "/api/v1/import/prometheus"};
-constexpr std::string_view kOtherWrongPaths[] = {"/ping", "/health", "/ready", "/query", "/api/v2/api/v2/write"};
+constexpr std::string_view kOtherWrongPaths[] = {"/ping",  "/health", "/healthy",
+                                                 "/ready", "/query",  "/api/v2/api/v2/write"};
 constexpr std::string_view kWritePaths[] = {"/write", "/write_lp", "/telegraf"};
 
 // Without a final slash.

@@ -46,12 +46,27 @@ TEST_SUITE("confirmation") {
   }
 
   TEST_CASE("short answers count, also when a framework labels them as HTML") {
-    for (const char* body : {"", "ok", "OK\n", "1", "true", "\"accepted\"", "stored 12 lines"})
+    for (const char* body :
+         {"", "ok", "OK\n", "1", "true", "\"accepted\"", "stored 12 lines", "errors: 0", "12 written, 0 failed"})
       for (const char* type : {"", "text/html"}) {
         CHECK(confirms_rows(kPoints, {200, body, {}, type}));
         CHECK(confirms_rows(kFeed, {202, body, {}, type}));
         CHECK_EQ(alert_reply(body, type).value().status, 200);
       }
+  }
+
+  TEST_CASE("a short answer or a document that reports a failure confirms nothing") {
+    for (const char* body : {"error: database not found", "ERROR 1146", "Unauthorized", "401 Unauthorized",
+                             "Access denied", "Login required", "Please sign in to continue", "\"failed\"",
+                             R"({"error":"secret"})", R"({"status":"error","message":"secret"})"}) {
+      INFO(body);
+      CHECK_FALSE(confirms_rows(kPoints, {200, body}));
+      CHECK_FALSE(confirms_rows(kFeed, {200, body}));
+      CHECK_FALSE(alert_reply(body).has_value());
+    }
+    for (const char* body :
+         {R"({"error":null})", R"({"error":""})", R"({"error":false,"status":"ok"})", R"({"error":"none"})"})
+      CHECK(confirms_rows(kFeed, {200, body}));
   }
 
   TEST_CASE("a JSON document confirms the feed, but not line protocol") {
@@ -65,7 +80,7 @@ TEST_SUITE("confirmation") {
 
   TEST_CASE("paths that answer 204 and store nothing confirm nothing") {
     for (const char* path : {"/api/v1/import", "/insert/0/prometheus/api/v1/import/?a=b", "/api/v1/import/prometheus",
-                             "/ping", "/api/v2/api/v2/write?bucket=b"})
+                             "/ping", "/-/healthy", "/api/v2/api/v2/write?bucket=b"})
       CHECK_FALSE(confirms_rows(kPoints, {204}, path));
     for (const char* path :
          {"/write?db=/ping", "/api/v2/write", "/insert/0/influx/write", "/api/v1/write", "/mine", ""})
