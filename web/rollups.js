@@ -52,7 +52,7 @@ const line = (r) =>
       !r.warning && r.incomplete_windows > 0 && h("p", { class: "quiet" }, say(`${many(r.incomplete_windows, "incomplete window")} so far.`)),
       r.columns_warning && h("p", { class: "failed" }, prose(r.columns_warning)),
       r.trouble && h("p", { class: "failed" }, prose(r.trouble)),
-      r.left_windows.length > 0 && leftWindows(r),
+      r.left_windows?.length > 0 && leftWindows(r),
     ),
     h("div", { class: "actions" }, mayManage() && button("Stop…", () => remove(r), "plain")),
   );

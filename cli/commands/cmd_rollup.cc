@@ -93,6 +93,8 @@ void print_recomputed(const Json& json, bool is_dry_run) {
   if (count("kept") > 0)
     text += (is_dry_run ? "would keep " : "kept ") + counted(count("kept"), "window") +
             " whose readings have expired or are all gone. To give up that history too, add --discard-history\n";
+  if (count("recomputed") + count("removed") + count("unchanged") + count("kept") == 0)
+    text = "no window matches: check --series, --from and --to against the rows of the roll-up's table\n";
   std::fputs(text.c_str(), stdout);
 }
 
