@@ -13,6 +13,7 @@
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/data/original_names.h"
+#include "core/data/time_text.h"
 #include "core/env/event.h"
 #include "core/features/origins/origin_watch.h"
 #include "core/query/processor.h"
@@ -21,6 +22,7 @@
 #include "core/replication/rules/current_copies.h"
 #include "core/series/field_value.h"
 #include "core/storage/log/commit_log.h"
+#include "core/storage/shard/shard.h"
 #include "net/admin/answers.h"
 #include "net/admin/influxql/value_text.h"
 #include "net/admin/json_body.h"
@@ -39,6 +41,8 @@ constexpr size_t kReportBlockValuesMax = 64U << 10, kReportBlockWindowsMax = 100
 constexpr size_t kReportAlikeWarningsMax = 20;
 constexpr int32_t kReportPageRows = 1024;
 constexpr Duration kReportPageTimeMax = seconds(120);
+constexpr int64_t kReportHistoryAgeMillis = int64_t{2} * 86'400'000;  // more than a roll-up's longest window
+constexpr const char* kReportUnproven = "the period is not known to be complete: ";
 
 constexpr Field kReportSeriesMembers[] = {{"tags", field::string.map().required(), "The value of each tag."}};
 constexpr Shape kReportSeriesShape{"ReportSeries", kReportSeriesMembers};
@@ -63,6 +67,12 @@ Consistency report_level(const std::string& name) {
   for (const Consistency level : {Consistency::one, Consistency::local_quorum, Consistency::all})
     if (equal_ignoring_case(name, to_string(level))) return level;
   return Consistency::quorum;
+}
+
+// Retention or the default TTL removes what was written before this time. 0: neither removes anything.
+series::Time report_kept_from(const Table& table, Timestamp horizon, series::Time now) {
+  const series::Time ttl_ms = int64_t{1000} * table.options.default_time_to_live;
+  return std::max<series::Time>({0, horizon == kNoTimestamp ? 0 : horizon.raw / 1000, ttl_ms > 0 ? now - ttl_ms : 0});
 }
 
 void append_report_value(std::string& out, double value) {
@@ -138,7 +148,40 @@ class ReportRun {
       return {};
     }
     const std::string missing = origins->missing_proof(period, sites_of_report(plan, report_selection(body_)));
-    return missing.empty() ? Status{} : fail(Errc::busy, "the period is not known to be complete: " + missing);
+    return missing.empty() ? Status{} : fail(Errc::busy, kReportUnproven + missing);
+  }
+
+  // Rows go by the time of their write, so a period that begins before that time has lost the readings that arrived promptly.
+  // If it still has far older ones, it is history that was written later, and is whole.
+  Task<Status> check_retention(const ReportPlan& plan, const ReportPeriod& period) {
+    const Timestamp horizon = node_.shards()[ShardId{0}].horizons.current->of(table_->id);
+    const series::Time kept_from = report_kept_from(*table_, horizon, context_.clock.wall().raw / 1000);
+    const TimeSpan times = period.times_left();
+    if (kept_from == 0 || times.first >= kept_from) co_return Status{};
+    const ReportBlock history{{times.first}, std::min(times.last + 1, kept_from - kReportHistoryAgeMillis)};
+    CO_TRY(const bool is_history, co_await has_readings(plan, history, period.rule()));
+    if (is_history) co_return Status{};
+    const std::string reason = "the table no longer keeps rows that were written before " +
+                               timestamp_text(kept_from).substr(0, 19) +
+                               " UTC. Report from a roll-up or make the table's retention and TTL longer";
+    if (requires_complete()) co_return fail(Errc::busy, kReportUnproven + reason);
+    const std::string warning = "The result may be incomplete: " + reason;
+    warnings_.add({&warning, 1});
+    co_return Status{};
+  }
+
+  Task<Result<bool>> has_readings(const ReportPlan& plan, const ReportBlock& block, const series::WindowRule& rule) {
+    if (block.end <= block.starts[0]) co_return false;
+    bool is_found = false;
+    const TakeRow look = [&](ReportPlan::Row row, const ResultMetadata& metadata) {
+      is_found |= row[0] && series::number_of(*metadata.columns[0].type, *row[0]) != plan.value_without_row();
+      return Status{};
+    };
+    const ShownWarnings before = warnings_;  // these statements are not the report's
+    for (const ReportPlan::Series& one : plan.all_series())
+      if (!is_found) CO_TRY_STATUS(co_await read(plan.values_of(one.second, block, rule), look));
+    warnings_ = before;
+    co_return is_found;
   }
 
   Task<Status> write_all() {
@@ -156,6 +199,7 @@ class ReportRun {
       co_return fail(Errc::not_found, member_of(body_, "series").empty()
                                           ? "the table has no readings to report"
                                           : "no series has these tags: omit them to see the names of all series");
+    CO_TRY_STATUS(co_await check_retention(plan, period));
     response_.body = "time (" + period.rule().zone + ")";
     for (const auto& [name, key] : plan.all_series()) append_csv_text(response_.body += ',', without_formula(name));
     response_.body += '\n';

@@ -5,10 +5,11 @@ import io
 import pathlib
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from files_test import CQL, fresh_keyspace
-from suite import BINARY, HOST, HTTP_PORT, Folder, Node, done, refused, ringlet, test
+from suite import BINARY, HOST, HTTP_PORT, Folder, Node, Outcome, done, refused, ringlet, test
 
 ADMIN = ["--host", HOST, "--http-port", HTTP_PORT]
 
@@ -102,5 +103,29 @@ def report_fails_halfway() -> None:
             assert process.returncode == 1 and reason in errors, errors
 
 
-for each in (report_aggregates, report_layouts, report_names, report_look_back, report_fails_halfway):
+def report_beyond_retention() -> None:
+    """A report warns when retention or a TTL has removed the start of its period, but not for history that was written later."""
+    now = int(time.time())
+
+    def bill(table: str, days: int, *flags: str) -> Outcome:
+        begin, end = (time.strftime("%Y-%m-%dT%H:%M", time.gmtime(now - ago * 86400)) for ago in (days, 0))
+        return ringlet("report", f"cli_report.{table}", "--from", begin, "--to", end, "--aggregate", "count", *flags, *ADMIN)
+
+    def table(name: str, option: str, ages: tuple[int, ...], is_live: bool) -> list[str]:
+        times = [(now - days * 86400) * 1000 for days in ages]
+        return [f"CREATE TABLE cli_report.{name} (s int, at timestamp, v int, PRIMARY KEY (s, at))",
+                *(f"INSERT INTO cli_report.{name} (s, at, v) VALUES (1, {at}, 1)" + f" USING TIMESTAMP {at}000" * is_live for at in times),
+                f"ALTER TABLE cli_report.{name} WITH {option}"]
+
+    month = "retention = {'max_age': '30d'}"
+    fresh_keyspace("cli_report", *table("live", month, (40, 10), True), *table("imported", month, (40, 10), False),
+                   *table("expiring", f"default_time_to_live = {30 * 86400}", (10,), True))
+    for name in ("live", "expiring"):
+        assert "WARNING: The result may be incomplete: the table no longer keeps" in done(bill(name, 45)).out, name
+        refused(bill(name, 45, "--require-complete"), "no longer keeps rows that were written before")
+        assert "WARNING" not in done(bill(name, 20, "--require-complete")).out, name
+    assert "WARNING" not in done(bill("imported", 45, "--require-complete")).out
+
+
+for each in (report_aggregates, report_layouts, report_names, report_look_back, report_fails_halfway, report_beyond_retention):
     test(each)
