@@ -1,6 +1,7 @@
 // Reads the parameters, waits for a turn, runs the statements in order and sends their results in pieces.
 #include "net/admin/influxql/influxql_requests.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/base/ascii.h"
@@ -25,6 +26,7 @@
 #include "net/admin/influxql/response_pipe.h"
 #include "net/admin/influxql/result_encoder.h"
 #include "net/admin/influxql/value_text.h"
+#include "net/admin/json_body.h"
 #include "net/http/limits.h"
 #include "net/http/multipart.h"
 #include "net/http/responder.h"
@@ -204,6 +206,7 @@ class QueryRequest final : influxql::ResultSink {
       if (!done && !has_sent_ && (style_.is_csv || done.error().code == Errc::unauthorized))
         co_return styled(refuse(done.error()));
       encoder_.end_statement(done ? "" : done.error().detail, warning_);
+      put_into_header(warning_);
       co_await Executor::current()->yield_if_due();
     }
     encoder_.end_response();
@@ -211,6 +214,16 @@ class QueryRequest final : influxql::ResultSink {
     // Readers of CSV, and some readers of chunks, do not look for an error. The transfer has to fail for them.
     if (!done && has_sent_ && (style_.is_csv || style_.chunk_rows != 0)) response_.status = 500;
     co_return std::move(response_);
+  }
+
+  // CSV has no place for a warning. Those about origins are known before a statement's first row.
+  void put_into_header(const std::string& warning) {
+    if (!style_.is_csv || has_sent_ || warning.empty()) return;
+    std::string text = printable(warning.substr(0, kErrorHeaderBytesMax));
+    std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+    const auto is_same = [&text](const auto& header) { return header.second == text; };
+    if (response_.headers.size() < kWarningsMax && std::ranges::none_of(response_.headers, is_same))
+      response_.headers.emplace_back(kWarningHeader, std::move(text));
   }
 
   std::optional<Response> refusal_to_delete() const {
@@ -312,6 +325,7 @@ class QueryRequest final : influxql::ResultSink {
     while (true) {
       rows = encoder_.add_rows(head, rows);
       if (!encoder_.is_full()) co_return Status{};
+      if (options_.warnings != nullptr) put_into_header(*options_.warnings);
       if (!std::exchange(has_sent_, true)) as_version_1(response_);
       encoder_.take(response_.body);
       queue_.pace->charge(working_since_, clock_.now());
@@ -387,7 +401,7 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
           .parameter("chunk_size", field::integer, "Rows per chunk. Default: 10,000.")
           .parameter("consistency", field::string,
                      "Default: `all`. While replicas are down, `quorum` or `one`, with a warning in `messages`. CSV "
-                     "has no warning, and fails below `quorum`.")
+                     "has it in the header `X-Ringlet-Warning`, and fails below `quorum`.")
           .parses_own_input()
           .succeeds_with({{200}, {200, "text/csv"}})
           .returns("`results`, or CSV with `Accept: text/csv`. Check each result for `error`, which can follow rows. "

@@ -228,6 +228,9 @@ def bills(hub_binary: str | None, site_binary: str | None) -> None:
             query.add_header("Authorization", "Basic " + base64.b64encode(b"admin:a long secret").decode())
             with urllib.request.urlopen(query) as answer:
                 assert "north" in json.load(answer)["results"][0]["messages"][0]["text"]
+            query.add_header("Accept", "text/csv")
+            with urllib.request.urlopen(query) as answer:
+                assert "north is lagging" in answer.headers["X-Ringlet-Warning"] and b"north is" not in answer.read()
         done(box.ask("uplink", "resume", "hub"))
         flags = [] if hub_binary else ["--require-complete"]
         until(lambda: bill("2026-01", *flags).out.endswith(",310\n"), True)
