@@ -12,6 +12,7 @@
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
 #include "core/data/json.h"
+#include "core/data/time_text.h"
 #include "core/data/value.h"
 #include "core/series/description.h"
 #include "net/client/interrupt.h"
@@ -144,6 +145,10 @@ void Importer::warn_of_retention() {
     tell("the retention of " + options_.table + " has already removed the " +
          (source_.annotated() ? "oldest" : "first") +
          " rows of this import. To keep them all, raise its limits and import again");
+  else if (horizon > horizon_ && had_table_ && !source_.annotated())
+    tell("during this import, the retention of " + options_.table + " removed the rows that were written before " +
+         timestamp_text(horizon->raw / 1000) +
+         ", even if their readings are newer than the imported ones. Raise its limits before you import history");
 }
 
 Status Importer::prepare() {

@@ -68,6 +68,30 @@ def retention_limits_a_table():
 
 
 @test
+def import_pushes_rows_out():
+    """An import says when it has pushed a table's earlier rows out of max_bytes."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false", "--shards", 1) as node:
+        def rows(numbers):
+            return "p,c,pad\n" + "".join(f"0,{c},{dice.randbytes(2000).hex()}\n" for c in numbers)
+
+        def has_removed_rows():
+            done(ringlet("flush", "--http-port", node.http_port))
+            return listed(node)["retention"]["rows_removed"] > 0
+
+        dice = random.Random(1)
+        done(node.cql(f"{KEYSPACE}; {TABLE} WITH retention = {{'max_bytes': '1M'}}"))
+        assert "retention" not in done(ringlet("import", "k.r", "-", *node.cql_flags(), stdin=rows(range(200)))).err
+        command = [BINARY, "import", "k.r", "-", "--port", str(node.port)]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as importing:
+            importing.stdin.write(rows(range(200, 350)))
+            importing.stdin.flush()
+            wait_for(has_removed_rows)
+            said = importing.communicate(timeout=60)[1]
+        assert 0 < kept(node)[0] <= 200
+        assert "retention of k.r removed the rows that were written before" in said, said
+
+
+@test
 def retention_stops_restore_and_sstable_import():
     """A restore and an import of sstables write nothing if retention would remove rows of them, unless --incomplete says so."""
     with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
