@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -124,6 +125,17 @@ void append_row(const CqlRows& rows, const std::vector<std::optional<Bytes>>& ro
   end_csv_record(out);
 }
 
+// Returns whether a site, a broker or a roll-up is behind or has lost rows. Unlike a gap in the replicas, that never fails an export.
+bool tell_of_late_origins(const CqlAnswer& answer, Progress& progress) {
+  for (const std::string& warning : answer.warnings) {
+    if (!warning.starts_with("The result may be incomplete")) continue;
+    progress.clear();
+    std::fprintf(stderr, "warning: %s\n", printable(warning).c_str());
+    return true;
+  }
+  return false;
+}
+
 Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement, const ExportOptions& options,
                                 Progress& progress, bool& has_met_gap) {
   TransferLevel level(options.consistency);
@@ -132,10 +144,12 @@ Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement,
   Outputs files(options);
   uint64_t count = 0;
   Bytes text;
+  bool has_told_of_origins = false;
   for (bool first = true; first || query.paging_state; first = false) {
     if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
     Result<CqlAnswer> answer = level.run(query, [&](const CqlOptions& at) { return client.query(statement, at); });
     has_met_gap |= answer && std::ranges::count(answer->warnings, kGapWarning) > 0;
+    if (answer && !has_told_of_origins) has_told_of_origins = tell_of_late_origins(*answer, progress);
     TRY(CqlRows rows, rows_of(std::move(answer)));
     if (first) TRY_STATUS(files.begin(rows.columns));
     for (const auto& row : rows.rows) {

@@ -224,6 +224,7 @@ def bills(hub_binary: str | None, site_binary: str | None) -> None:
             refused(incomplete, "north is lagging and has delivered its rows only through 2026-01-31")
             assert incomplete.code == 1 and not incomplete.out, incomplete
             done(bill("2025-12", "--require-complete"))
+            assert done(ringlet("export", "k.meter", "-", *hub.cql_flags(), *hub.login)).err.count("north is lagging") == 1
             query = urllib.request.Request(f"http://127.0.0.1:{hub.http_port}/query?db=k&q=SELECT+kwh+FROM+meter")
             query.add_header("Authorization", "Basic " + base64.b64encode(b"admin:a long secret").decode())
             with urllib.request.urlopen(query) as answer:
