@@ -8,11 +8,43 @@
 #include "core/cql/plan/fold_plan.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/plan/select_checks.h"
+#include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/series/description.h"
 
 namespace ringlet::cql {
 namespace {
+
+// The columns to which the selection applies an aggregate that reads only the column that it names.
+std::vector<const Column*> plainly_aggregated_columns(const Select& select, const Table& table) {
+  constexpr std::string_view kOfOneColumn[] = {"avg", "sum", "min", "max", "count", "first", "last"};
+  std::vector<const Column*> columns;
+  for (const SelectItem& item : select.items) {
+    const auto* const call = std::get_if<FunctionSelector>(&item.selector.node);
+    if (call == nullptr || call->arguments.size() != 1 || std::ranges::count(kOfOneColumn, call->name.name) == 0)
+      continue;
+    if (const auto* const argument = std::get_if<ColumnSelector>(&call->arguments[0].node))
+      if (const Column* const column = table.find(argument->column)) columns.push_back(column);
+  }
+  return columns;
+}
+
+// Empty unless an aggregate leaves out numbers of its field, which a change of type has put into a sibling column.
+std::string partial_field_warning(const Select& select, const Table& table) {
+  if (std::ranges::none_of(table.regulars, [](const Column& column) { return column.name.contains("::"); })) return {};
+  const series::Description description = series::describe(table);
+  const std::vector<const Column*> named = plainly_aggregated_columns(select, table);
+  for (const Column* column : named) {
+    const series::Field* const field = description.field_of(*column);
+    if (field == nullptr || std::ranges::count(field->numbers, column) == 0) continue;
+    for (const Column* other : field->numbers)
+      if (std::ranges::count(named, other) == 0)
+        return "An aggregate of " + quote_if_needed(column->name) + " leaves out the values in " +
+               quote_if_needed(other->name) + ", which holds the same field: aggregate reading(" +
+               quote_if_needed(column->name) + ") instead";
+  }
+  return {};
+}
 
 // At least one static column, and nothing of single rows.
 bool only_statics(const Select& select, const Selection& selection) {
@@ -130,6 +162,9 @@ Status SelectPlan::prepare_clauses(const Select& select, size_t marker_count, co
     else if (restrictions_.partition_key_is_in())
       warnings_.push_back("Aggregation query used on multiple partition keys (IN restriction)");
   }
+  if (selection_.aggregates())
+    if (std::string partial = partial_field_warning(select, table); !partial.empty())
+      warnings_.push_back(std::move(partial));
   if (selection_.fold_plan().has_last_alone && sorts_newest_first(table))
     warnings_.push_back(
         "last() gives the oldest value here, because the table's clustering order is newest first: use first() for the "

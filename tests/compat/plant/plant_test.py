@@ -398,6 +398,17 @@ def corrections_beside_a_sibling():
 
 
 @test
+def totals_beside_a_sibling():
+    """An aggregate of one column says that its field has another"""
+    with Folder() as folder, Box(folder / "a") as box:
+        box.write("m v=1i,w=1 1")
+        box.write("m v=2.5,w=2 2")
+        for total, warns in {"sum(v)": True, 'max("v::float")': True, "sum(reading(v))": False, "increase(v)": False, "sum(w)": False,
+                             'count(v), count("v::float")': False}.items():
+            assert ("the same field" in done(box.cql(f"SELECT {total} FROM p.m")).err) == warns, total
+
+
+@test
 def empty_array():
     """A message without points makes no series"""
     with Folder() as folder, Box(folder / "a") as box:
