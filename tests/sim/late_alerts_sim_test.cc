@@ -37,15 +37,16 @@ struct DoorSite {
     co_await must(change_entry(node().catalog(), "a source", std::move(plan)));
     co_await wait(8);
   }
-  Task<void> watch(int64_t for_ms, alerts::RuleKind kind = alerts::RuleKind::above) {
-    const alerts::Rule rule{.name = "door",
-                            .kind = kind,
-                            .to = {"ops"},
-                            .keyspace = "k",
-                            .table = "m",
-                            .column = "value",
-                            .for_ms = for_ms,
-                            .every_ms = 2000};
+  Task<void> watch(int64_t for_ms, alerts::RuleKind kind = alerts::RuleKind::above, int64_t late_ms = kDoorHourMillis) {
+    alerts::Rule rule{.name = "door",
+                      .kind = kind,
+                      .to = {"ops"},
+                      .keyspace = "k",
+                      .table = "m",
+                      .column = "value",
+                      .for_ms = for_ms,
+                      .every_ms = 2000};
+    rule.late_ms = late_ms;
     co_await must(node().service<alerts::Alerts>().add_rule(rule, true));
     require_ok(co_await h.service().add_rule(rule, true));
     co_await wait(3);
@@ -133,6 +134,19 @@ Task<void> power_cut_before_the_pass(DoorSite& s) {
   co_await s.listen("open", kDoorOpen, 2 * kDoorHourMillis);
   co_await s.h.box.lose_power(1);
   co_await s.expect_at_both("open firing;", 90);
+}
+
+Task<void> long_power_cut_while_pending(DoorSite& s) {
+  co_await s.add_source();
+  co_await s.watch(60'000, alerts::RuleKind::above, 120'000);
+  s.publish("brief", kDoorOpen);
+  s.publish("open", kDoorOpen);
+  co_await s.wait(5);
+  co_await s.h.box.stop();
+  s.publish("brief", kDoorClosed);
+  co_await s.wait(400);
+  co_await s.h.box.start();
+  co_await s.expect("open firing;", 120);
 }
 
 Task<void> device_hours_behind(DoorSite& s) {
@@ -236,6 +250,9 @@ TEST_SUITE("late_alerts_sim") {
   }
   TEST_CASE("sim: a late reading from MQTT fires although the power fails before it is evaluated") {
     run_hub_alerts(1, 1, at_door_site<power_cut_before_the_pass>);
+  }
+  TEST_CASE("sim: a breach that is pending when its node stops fires after an outage longer than --late") {
+    run_hub_alerts(1, 1, at_door_site<long_power_cut_while_pending>);
   }
   TEST_CASE("sim: a device that is hours behind fires over MQTT, and is a finding otherwise") {
     run_hub_alerts(1, 1, at_door_site<device_hours_behind>);

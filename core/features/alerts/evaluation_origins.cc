@@ -8,6 +8,15 @@ namespace ringlet::alerts {
 namespace {
 
 constexpr Duration kDiskOverdueAfter = seconds(30);
+constexpr int64_t kOutageUnsureMillis = 20 * 60'000;  // a source stores its time only every 15 minutes
+
+// A pending breach is not stored, and its row has no mark, because it came on time. If the node has been off for longer than --late,
+// this is the time from which it must read again to find such breaches. INT64_MAX: the rows from `floor_ms` on have them all.
+int64_t pending_since_outage(const Rule& rule, const OriginState& source, int64_t floor_ms) {
+  if (source.queued_from_ms <= kUnknownThrough || source.queued_until_ms < floor_ms) return INT64_MAX;
+  const int64_t from_ms = source.queued_from_ms - rule.for_ms - (2 * rule.every_ms);
+  return from_ms < floor_ms ? from_ms : INT64_MAX;
+}
 
 }  // namespace
 
@@ -25,6 +34,8 @@ void Evaluation::add_origins(const OriginStates& origins) {
     static_cast<OriginState&>(view) = origin;
     view.through_ms = through_ms;
     view.complete_at = now_.running - millis(origin.now_ms - through_ms);
+    if (window_ms_ == 0)
+      view.floor_ms = is_first_ && rule.has_limit() ? pending_since_outage(rule, origin, floor_ms(nullptr)) : INT64_MAX;
   }
   const auto source = origins_.find("");
   if (source == origins_.end() || source->second.absence.empty()) return;
@@ -78,8 +89,13 @@ bool Evaluation::is_of_site(const std::string& series) const {
 
 std::pair<int64_t, int64_t> Evaluation::late_times(const std::string& series, int64_t newest_ms,
                                                    const ingest::LateSpan* late) const {
-  if (late != nullptr && ledger_.is_extended() && late->counts(newest_ms, now_.ms))
-    return {late->from_ms, late->until_ms};
+  const bool is_marked = late != nullptr && ledger_.is_extended() && late->counts(newest_ms, now_.ms);
+  if (const OriginView* source = is_first_ && window_ms_ == 0 ? origin_of(series) : nullptr;
+      source != nullptr && source->floor_ms != INT64_MAX)
+    return {std::min(source->floor_ms, is_marked ? late->from_ms : INT64_MAX),
+            std::max(std::min(floor_ms(nullptr), source->queued_from_ms + kOutageUnsureMillis),
+                     is_marked ? late->until_ms : INT64_MIN)};
+  if (is_marked) return {late->from_ms, late->until_ms};
   if (const OriginView* origin = window_ms_ > 0 ? origin_of(series) : nullptr) return {origin->floor_ms, INT64_MAX};
   return {INT64_MAX, INT64_MIN};
 }
