@@ -76,7 +76,14 @@ uint64_t Upstream::digest() const {
 
 void UpstreamHistory::add(Instant now, Upstream upstream) {
   const UpstreamGuard guard(busy_);
-  if (!samples_.empty() && !samples_.back().second.is_known) samples_.pop_back();
+  // An origin that catches up just after a start deserves no warning. But its queue may still wait in the uplink, so its time stays.
+  if (!samples_.empty() && !samples_.back().second.is_known) {
+    Upstream& settling = samples_.back().second;
+    const int64_t live_ms = std::min(settling.live_ms, upstream.live_ms);
+    settling = upstream;
+    settling.live_ms = live_ms;
+    if (!upstream.is_known) return;
+  }
   if (samples_.size() == kUpstreamSamplesMax) {  // every other one goes, so a long backlog still advances in steps
     for (size_t i = 1; 2 * i < samples_.size(); ++i) samples_[i] = std::move(samples_[2 * i]);
     samples_.resize(kUpstreamSamplesMax / 2);

@@ -146,6 +146,18 @@ TEST_SUITE("origins") {
     CHECK(sent.troubled.empty());
   }
 
+  TEST_CASE("a queue that is drained just after a start holds the hub's alerts back until it is sent") {
+    UpstreamHistory history;
+    history.add(origin_second(1), {.is_known = false, .live_ms = 100});
+    history.add(origin_second(2), {.is_known = false, .live_ms = 100});
+    CHECK_FALSE(history.as_of(kNever).is_known);
+    history.add(origin_second(4), {.live_ms = 4000});
+    const Upstream waiting = history.as_of(origin_second(3));
+    CHECK(waiting.is_known);
+    CHECK_EQ(waiting.live_ms, 100);
+    CHECK_EQ(history.as_of(kNever).live_ms, 4000);
+  }
+
   TEST_CASE("a regional hub with too many late sites passes the others on as one") {
     Upstream upstream;
     for (int i = 0; i < 100; ++i)
