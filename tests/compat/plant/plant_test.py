@@ -15,6 +15,7 @@ import urllib.parse
 from datetime import UTC, datetime
 from zoneinfo import ZoneInfo
 
+import outage_cases  # noqa: F401 (it registers its test)
 import plant
 from answers import until
 from free_port import free_port

@@ -12,10 +12,10 @@ CUTS = ("reset", "silence", "no answers")
 class Relay:
     """`cut(how)` holds for the connections that there are and for new ones; `mend()` for new ones alone: who lost bytes stays broken."""
 
-    def __init__(self, to_port, to_host="127.0.0.1"):
+    def __init__(self, to_port, to_host="127.0.0.1", host="127.0.0.1"):
         self.port, self.to_port, self.to_host = free_port(), to_port, to_host
         self.how, self.links, self.lock = None, [], threading.Lock()
-        self.listener = socket.create_server(("127.0.0.1", self.port))
+        self.listener = socket.create_server((host, self.port))
         threading.Thread(target=self.accept, daemon=True).start()
 
     def cut(self, how):
@@ -32,7 +32,11 @@ class Relay:
     def accept(self):
         while True:
             near, _ = self.listener.accept()
-            link = Link(near, socket.create_connection((self.to_host, self.to_port)))
+            try:
+                link = Link(near, socket.create_connection((self.to_host, self.to_port)))
+            except OSError:  # the far side is down
+                near.close()
+                continue
             with self.lock:
                 if self.how:
                     link.cut(self.how)
