@@ -15,6 +15,7 @@ import urllib.parse
 from datetime import UTC, datetime
 from zoneinfo import ZoneInfo
 
+import outage_cases  # noqa: F401 (it registers its test)
 import plant
 from answers import until
 from free_port import free_port
@@ -395,6 +396,17 @@ def corrections_beside_a_sibling():
             assert ("the same field" in done(box.cql(statement + row)).err) == warns, statement
             assert box.influx("SELECT last(v) FROM m")[0]["values"][0][1] == last, statement
         assert "v::float hides" in done(ringlet("import", "p.m", "-", *box.cql_flags(), stdin=f"series,time,v\n-,{iso(2)},2\n")).err
+
+
+@test
+def totals_beside_a_sibling():
+    """An aggregate of one column says that its field has another"""
+    with Folder() as folder, Box(folder / "a") as box:
+        box.write("m v=1i,w=1 1")
+        box.write("m v=2.5,w=2 2")
+        for total, warns in {"sum(v)": True, 'max("v::float")': True, "sum(reading(v))": False, "increase(v)": False, "sum(w)": False,
+                             'count(v), count("v::float")': False}.items():
+            assert ("the same field" in done(box.cql(f"SELECT {total} FROM p.m")).err) == warns, total
 
 
 @test
