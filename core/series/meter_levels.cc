@@ -25,10 +25,16 @@ bool MeterSteps::is_plain(size_t i) const {
   if (size <= kJitterShare * std::abs(value(i - 1))) return true;
   if (is_fall(i) || (!is_net() && 4 * rise(i) > value(i - 1))) return false;  // garbage takes such steps all the time
   if (has_max_rate()) return is_within_rate(i);
-  const double time = ticks(i);
+  if (!is_net() && -1000 * rise(i) > value(i - 1)) return false;  // more than jitter
+  // A false value is easily near a small counter's true one. So a step that is large beside the reading must also begin at a
+  // reading to which the counter has climbed in an ordinary way.
+  constexpr double kSureFactor = 3, kSmallCounterSteps = 300;
+  const bool is_small = !is_net() && kSmallCounterSteps * size > value(i - 1);
+  if (is_small && (i < 2 || (is_step(i - 1) && rise(i - 1) < 0))) return false;
+  const double time = ticks(i), most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
   for (size_t away = 1; away < kNearSteps; ++away)
-    if ((i > away && size <= kPlainFactor * sustained(i - away, time)) ||
-        size <= kPlainFactor * sustained(i + away + 1, time))
+    if ((i > away && most <= kSureFactor * sustained(i - away, time)) ||
+        most <= kSureFactor * sustained(i + away + 1, time))
       return true;
   return false;
 }

@@ -22,6 +22,13 @@ void append_levels(std::span<const Level> later, std::vector<Level>& levels) {
 
 Word without_negative_zero(Kind kind, Word value) { return real_of(kind, value) == 0 ? 0 : value; }
 
+// A quick test that only plain steps pass, and most of them do.
+bool keeps_its_pace(const MeterSteps& steps, size_t i) {
+  if (!steps.keeps_rising(i)) return false;
+  const double last = steps.rise(i - 1);
+  return std::max(steps.rise(i), last) <= 3 * std::min(last, steps.rise(i - 2));
+}
+
 // Times in the order in which a search meets them.
 bool is_nearer(EdgeSide side, Time a, Time b) { return side == EdgeSide::before ? a > b : a < b; }
 Time nearest_time(EdgeSide side, const std::vector<Level>& levels) {
@@ -111,7 +118,7 @@ double MeterTrack::add(const Context& context, uint64_t bucket, const Bytes* key
     Level& level = levels.emplace_back(value, times[i], times[i]);
     const MeterSteps steps(levels, context.rules);
     const size_t step = levels.size() - 1;
-    level.is_plain = step != 0 && (steps.keeps_rising(step) || steps.is_plain(step));
+    level.is_plain = step != 0 && (keeps_its_pace(steps, step) || steps.is_plain(step));
     if (level.is_plain)
       sum += steps.rise(step);
     else if (key != nullptr)
@@ -139,8 +146,10 @@ void MeterTrack::count_step(const Context& context, const Levels& levels, const 
   const Verdict& verdict = verdicts[i];
   context.sink->add_step(context.call, key, verdict.amount);
   if (verdict.doubt == Doubt::none) return;
+  // These two doubts come from another step. A group that has that step too is right, or has that step's own doubt.
+  const bool is_borrowed = verdict.partner != 0 && (verdict.doubt == Doubt::shifted || verdict.doubt == Doubt::noise);
   if (const uint32_t other = levels[verdict.partner].owner;
-      verdict.doubt == Doubt::shifted && other != Level::kNoOwner && keys_[other] == key)
+      is_borrowed && other != Level::kNoOwner && keys_[other] == key)
     return;
   const MeterSteps steps(levels, context.rules);
   context.sink->add_doubt(context.call, key, {verdict.doubt, levels[i].first, steps.value(i - 1), steps.value(i)});

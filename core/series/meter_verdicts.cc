@@ -1,4 +1,8 @@
 // Finds the excursions first, because both their ends would pass for restarts or jumps, and then judges the steps that remain.
+//
+// A healthy meter climbs by steps of a size that it is seen to take, and a counter that starts again falls to no more than such a step.
+// Every other step is in doubt, unless it rolls over or belongs to an excursion from a level that is too high for such a counter. A doubt
+// then spreads to the steps around it, because any of them may begin or end at the false reading.
 #include "core/series/meter_verdicts.h"
 
 #include <array>
@@ -11,11 +15,14 @@
 namespace ringlet::series {
 namespace {
 
-constexpr size_t kExcursionPlacesMax = 64;           // see `places_`
-constexpr double kFarFactor = 30;                    // times the pace: no jitter and no restart is so large
-constexpr double kImpossibleFactor = 1000;           // times every step nearby
-constexpr double kEstablishedSteps = 300;            // more than a day of quarter-hourly readings
-constexpr double kCycleTicksMax = 35 * 86'400'000.;  // a counter that starts again does so at least monthly
+constexpr size_t kExcursionPlacesMax = 64;       // see `places_`
+constexpr size_t kAroundSteps = 2 * kNearSteps;  // how far a doubt spreads
+constexpr double kUsualFactor = 3;               // times a step that the meter has certainly taken
+constexpr double kFarFactor = 30;                // times the pace: no jitter and no restart is so large
+constexpr double kImpossibleFactor = 1000;       // times every step nearby
+constexpr double kEstablishedSteps = 300;        // more than a day of quarter-hourly readings
+constexpr double kDayTicks = 86'400'000.;
+constexpr double kCycleTicksMax = 35 * kDayTicks;  // a counter that starts again does so at least monthly
 
 struct Register {
   double size = 0;  // the value at which it shows 0 again
@@ -35,7 +42,7 @@ Register register_for(double value) {
 class StepJudge : MeterSteps {
  public:
   StepJudge(std::span<const Level> levels, const MeterRules& rules, Beginning beginning)
-      : MeterSteps(levels, rules), beginning_(beginning), verdicts_(levels.size()) {}
+      : MeterSteps(levels, rules), beginning_(beginning), verdicts_(levels.size()), is_taken_(levels.size()) {}
 
   std::vector<Verdict> run() && {
     for (size_t i = 1; i < levels_.size(); ++i)
@@ -46,17 +53,15 @@ class StepJudge : MeterSteps {
     if (open_.empty()) return std::move(verdicts_);
     measure();
     const std::vector<Excursion> excursions = find_excursions();
-    std::vector<bool> is_taken(levels_.size());
-    for (const Excursion& excursion : excursions) count_excursion(excursion, is_taken);
+    for (const Excursion& excursion : excursions) count_excursion(excursion);
+    for (const Excursion& excursion : excursions) doubt_excursion(excursion);
     for (const size_t i : open_) {
-      want_changes(i, i, i, 2 * kNearSteps + 1);
-      if (!is_taken[i]) {
-        is_fall(i) ? judge_fall(i) : judge_jump(i);
-        if (!is_taken[i - 1] && (is_fall(i) ? verdicts_[i - 1].amount == 0 : value(i - 1) == 0)) share_doubt(i);
-      }
-      if (verdicts_[i].doubt == Doubt::none && verdicts_[i].amount != 0 && is_in_noise(i))
-        verdicts_[i].doubt = Doubt::noise;
+      want_changes(i, i, i, kAroundSteps + 1);
+      if (is_open(i - 1) && is_open(i - 2))
+        verdicts_[i].wants_earlier |= changes_[i] < kExcursionPlacesMax;  // see spread_doubts()
+      if (!is_taken_[i]) is_fall(i) ? judge_fall(i) : judge_jump(i);
     }
+    spread_doubts();
     return std::move(verdicts_);
   }
 
@@ -74,18 +79,21 @@ class StepJudge : MeterSteps {
   bool is_lifetime() const { return rules_.facts.kind == MeterKind::lifetime; }
   bool is_resetting() const { return rules_.facts.kind == MeterKind::resetting; }
 
+  bool is_open(size_t i) const { return std::ranges::binary_search(open_, i); }
+
   void measure() {
     changes_.assign(levels_.size(), 0);
     paces_.assign(levels_.size(), -1);
     places_.assign(levels_.size(), 0);
-    for (size_t i = 1; i < levels_.size(); ++i) changes_[i] = changes_[i - 1] + 1 + levels_[i].skipped;
-    size_t previous = 0;
-    for (const size_t i : open_) {
+    for (size_t i = 1, previous = 0; i < levels_.size(); ++i) {
+      changes_[i] = changes_[i - 1] + 1 + levels_[i].skipped;
       places_[i] = places_[previous] + std::min<uint64_t>(changes_[i] - changes_[previous], 2 * kNearSteps + 2);
-      previous = i;
+      if (is_open(i)) previous = i;
     }
   }
 
+  bool is_near_start(size_t i) const { return places_[i] < kContextLevels; }
+  bool is_near_end(size_t i) const { return places_.back() - places_[i] < kContextLevels; }
   bool are_in_reach(size_t earlier, size_t later) const {
     return places_[later] - places_[earlier] <= kExcursionPlacesMax &&
            changes_[later] - changes_[earlier] < kContextChanges;
@@ -93,8 +101,8 @@ class StepJudge : MeterSteps {
 
   // Notes that the verdict on `step` needs so many changes before `first` and after `last`.
   void want_changes(size_t step, size_t first, size_t last, uint64_t changes) {
-    verdicts_[step].wants_earlier |= first < kContextLevels && changes_[first] < changes;
-    verdicts_[step].wants_later |= levels_.size() - last < kContextLevels && changes_.back() - changes_[last] < changes;
+    verdicts_[step].wants_earlier |= is_near_start(first) && changes_[first] < changes;
+    verdicts_[step].wants_later |= is_near_end(last) && changes_.back() - changes_[last] < changes;
   }
   void want_all(size_t step) { want_changes(step, step, step, kContextChanges); }
 
@@ -137,13 +145,6 @@ class StepJudge : MeterSteps {
     return pace(i, i, ticks(i));
   }
 
-  double largest_near(size_t step) const {
-    double most = 0;
-    for (size_t i = step >= kNearSteps ? step - kNearSteps + 1 : 1; i < step + kNearSteps; ++i)
-      if (i != step && is_step(i) && rise(i) > 0 && !is_mirrored(i)) most = std::max(most, at_pace_of(i, ticks(step)));
-    return most;
-  }
-
   // The most that can have flowed during the step without raising suspicion.
   double credible(size_t i) const {
     const double own = pace_at(i);
@@ -154,11 +155,71 @@ class StepJudge : MeterSteps {
   }
   bool falls_to_start(size_t i) const { return is_fall(i) && value(i) >= 0 && value(i) <= credible(i); }
 
+  // --- the steps that the meter is seen to take ---
+
+  bool is_held(size_t level) const { return levels_[level].first != levels_[level].last; }
+  bool climbs(size_t i) const { return is_step(i) && !is_taken_[i] && (is_net() || rise(i) > 0); }
+
+  // What step i proves that the meter can count in that time. False values make two large rises in a row only if one is held while
+  // the meter moves on, or next to a drop that the rises undo. A plain step may be somewhat too large, so it proves half its size.
+  double proven_by(size_t i, double time) const {
+    if (is_taken_[i]) return 0;
+    if (levels_[i].skipped != 0) return levels_[i].peak / 2;
+    if (!climbs(i)) return 0;
+    const auto open = std::ranges::upper_bound(open_, i + 3);
+    if (open == open_.begin() || open[-1] + 3 < i) return std::abs(rise(i)) / 2;  // as if thin_out() had left it out
+    const double own = at_pace_of(i, time), alone = is_plain(i) ? own / 2 : 0;
+    if (!climbs(i - 1) || std::abs(rise(i)) > kImpossibleFactor * std::abs(rise(i - 1))) return alone;
+    const double pair = std::min(own, at_pace_of(i - 1, time));
+    const bool undoes_drop = is_step(i - 2) && -10 * rise(i - 2) > rise(i - 1) && value(i) >= value(i - 3);
+    const bool is_undone =
+        is_step(i + 1) && -10 * rise(i + 1) > rise(i) && value(i - 2) > 0 && value(i + 1) >= value(i - 2);
+    if (!is_held(i - 1) && !undoes_drop && !is_undone) return std::max(alone, pair);
+    return climbs(i - 2) ? std::max(alone, std::min(pair, at_pace_of(i - 2, time))) : alone;
+  }
+
+  // Whether the meter is seen to count about so much in that time, by proof or in two separate bursts. Looks nearby first.
+  // REQUIRES: the step is not plain
+  bool is_usual(size_t step, double amount, double time) const {
+    if (amount <= 0) return amount == 0;
+    const double limit = kImpossibleFactor * std::max(amount, pace_at(step));  // garbage proves nothing
+    size_t bursts = 0;
+    const auto is_seen = [&](size_t i) {  // a stretch of plain steps is seen whole or not at all, as after thin_out()
+      if (i == 0 || i >= levels_.size()) return false;
+      const auto next = std::ranges::upper_bound(open_, i);
+      return i < step ? are_in_reach(*next, step) : are_in_reach(step, next[-1]);
+    };
+    for (size_t away = 0; is_seen(step - away) || is_seen(step + away); ++away)
+      for (const size_t i : {step - away, step + away}) {
+        if (!is_seen(i)) continue;
+        if (const double proven = proven_by(i, time); amount <= kUsualFactor * proven && proven <= limit) return true;
+        if (i == step || !is_open(i) || !climbs(i - 1) || !climbs(i) || !climbs(i + 1) || is_held(i - 1) || is_held(i))
+          continue;
+        if (std::max(amount / std::abs(rise(i)), std::abs(rise(i)) / amount) > 2 ||
+            amount > kEstablishedSteps * pace_at(step))
+          continue;
+        if (++bursts == 2) return true;
+      }
+    return false;
+  }
+
+  // Whether a healthy counter could have taken the step. A series that is too short to show its habits has the benefit of the doubt.
+  bool is_ordinary(size_t i) {
+    if (has_max_rate()) return is_mild(i);
+    if (is_usual(i, is_fall(i) ? value(i) : std::abs(rise(i)), ticks(i))) return true;
+    want_all(i);
+    return (is_net() || changes_.back() <= kAroundSteps) && (is_mild(i) || falls_to_start(i));
+  }
+
   // --- counters that start again ---
 
   bool is_restart(size_t i) const {
-    return is_step(i + 1) && falls_to_start(i) && rise(i + 1) > 0 && value(i + 1) < 0.9 * value(i - 1) &&
-           rise(i + 1) <= kPlainFactor * pace(i, i + 1, ticks(i + 1));
+    if (!is_step(i + 1) || !is_fall(i) || rise(i + 1) <= 0 || value(i + 1) >= 0.9 * value(i - 1)) return false;
+    const auto is_burst = [&](double amount) {
+      return amount <= kEstablishedSteps * pace_at(i) && is_usual(i, amount, 0);
+    };
+    return (falls_to_start(i) || is_burst(value(i))) &&
+           (rise(i + 1) <= kPlainFactor * pace(i, i + 1, ticks(i + 1)) || is_burst(rise(i + 1)));
   }
 
   // A daily or session counter has another restart within a cycle of this fall, or has grown as if it had begun within one.
@@ -177,7 +238,7 @@ class StepJudge : MeterSteps {
       const double share = 1 - value(step) / top, time = ticks_between(levels_[step].first, levels_[fall - 1].first);
       grows_fast |= only_climbs && share >= 0.05 && time <= share * kCycleTicksMax;
     }
-    const bool reaches_start = fall < kContextLevels && is_near(0, fall);
+    const bool reaches_start = is_near_start(fall) && is_near(0, fall);
     for (const size_t asker : askers) verdicts_[asker].wants_earlier |= reaches_start;
     for (auto i = at + 1; i != open_.end() && are_in_reach(fall, *i) && is_near(fall, *i); ++i)
       if (is_restart(*i)) return {true, *i};
@@ -186,7 +247,7 @@ class StepJudge : MeterSteps {
     if (grows_fast || (reaches_start && began_low)) return {true};
     if (!reaches_start || beginning_ != Beginning::open)
       for (const size_t asker : askers)
-        verdicts_[asker].wants_later |= levels_.size() - fall < kContextLevels && is_near(fall, levels_.size());
+        verdicts_[asker].wants_later |= is_near_end(fall) && is_near(fall, levels_.size());
     return {};
   }
 
@@ -216,9 +277,10 @@ class StepJudge : MeterSteps {
     if (!is_lifetime() && !is_spike && std::min(depth, is_net() ? depth : level) < kPlainFactor * step) return {};
     // A level that stands still while the reading moves is itself the glitch.
     if (gain == 0 && length > kNearSteps && off < 0) return {};
+    const bool is_odd = (gain == 0 && length > 1) || gain < -std::abs(level) / 100;
     if (step == 0) {
       if (gain > away / 10 || (level == 1 && gain == 0)) return {};  // the second is a switch
-      return Excursion{leaves, returns, gain == 0 || gain > away / 100};
+      return Excursion{leaves, returns, is_odd || gain == 0 || gain > away / 100};
     }
 
     // It lands where the meter would be by now. If it does not, only a direct return to a high level is taken for one.
@@ -228,19 +290,22 @@ class StepJudge : MeterSteps {
     if (!lands && gain > away / 10 && (length > 1 || depth < kFarFactor * step || gain > kImpossibleFactor * reach))
       return {};
 
-    // A counter that starts again can pass its old level in a burst or during an outage.
-    const bool has_climbed = length > 1 && rise(leaves + 1) > 0;
-    const bool resumes =
-        depth >= kImpossibleFactor * step && std::abs(gain - difference(leaves, returns - 1)) <= kPlainFactor * step;
-    const bool is_sudden = std::abs(rise(returns)) >= kPlainFactor * pace(leaves, returns, ticks(returns));
-    Cycle cycle;
-    if (is_fall(leaves) && ((has_climbed && !resumes) || ((gain > 2 * reach || !is_sudden) && falls_to_start(leaves))))
-      cycle = cycle_around(leaves, {leaves, returns});
-    if (off > 0 && length > 1 && is_fall(returns) && !is_spike) cycle = cycle_around(returns, {leaves, returns});
-    const bool is_close =
-        length == 1 && gain <= std::max(4 * step, away / 100) && depth >= kFarFactor * step && !is_resetting();
-    if (cycle.is_known && !is_close && (cycle.other_restart != 0 || length > 1 || is_resetting())) return {};
-    return Excursion{leaves, returns, !lands || cycle.is_known || gain < -std::abs(level) / 100};
+    // A counter that starts again can pass its old level in a step, in a burst or during an outage.
+    const size_t fall = off < 0 ? leaves : returns;
+    const size_t other = off < 0 ? returns : leaves;
+    if (is_fall(fall) && !is_lifetime() && std::max(value(fall), rise(other)) <= kImpossibleFactor * pace_at(other)) {
+      const bool is_small = level < kImpossibleFactor * step;
+      if (is_small)
+        for (const size_t end : {leaves, returns}) want_all(end);
+      const bool is_close =
+          length == 1 && gain <= std::max(4 * step, away / 100) && depth >= kFarFactor * step && !is_resetting();
+      const bool has_climbed = length > 1 && is_small && (off > 0 || rise(leaves + 1) > 0);
+      const bool is_healthy =
+          is_usual(fall, value(fall), ticks(fall)) && is_usual(other, rise(other), is_close ? 0 : ticks(other));
+      if ((has_climbed || is_healthy) && cycle_around(fall, {leaves, returns}).is_known) return {};
+    }
+    const bool has_gained_much = !has_max_rate() && gain > kUsualFactor * reach && !is_usual(returns, gain, time);
+    return Excursion{leaves, returns, !lands || has_gained_much || is_odd};
   }
 
   // The time between two glitches of the same value looks like an excursion too. So where two share a step or cross, the one wins in
@@ -273,23 +338,39 @@ class StepJudge : MeterSteps {
   }
 
   // Steps far inside a long excursion look ordinary to a query that sees neither end, so they count, and the return makes up for them.
-  void count_excursion(const Excursion& one, std::vector<bool>& is_taken) {
+  void count_excursion(const Excursion& one) {
     const uint64_t length = changes_[one.returns] - changes_[one.leaves];
     double inside = 0;
     for (size_t i = one.leaves; i <= one.returns; ++i) {
-      if (!is_taken[i] && !is_plain(i)) {
-        if (is_mild(i) && value(i - 1) >= 0) verdicts_[i].amount = rise(i);
-        if (length > kNearSteps && falls_to_start(i)) verdicts_[i].amount = value(i);
-        if (length > kNearSteps && verdicts_[i].amount == 0) verdicts_[i].doubt = Doubt::shifted;
-        want_changes(i, one.leaves, one.returns, length + kNearSteps + 1);
+      Verdict& verdict = verdicts_[i];
+      if (!is_plain(i)) {
+        verdict.amount = is_mild(i) && value(i - 1) >= 0 ? rise(i) : 0;
+        if (length > kNearSteps && falls_to_start(i)) verdict.amount = value(i);
       }
-      is_taken[i] = true;
-      if (i != one.returns) inside += verdicts_[i].amount;
+      want_changes(i, one.leaves, one.returns, length + kNearSteps + 1);
+      is_taken_[i] = true;
+      if (i != one.returns) inside += verdict.amount;
     }
     verdicts_[one.returns].amount = difference(one.leaves - 1, one.returns) - inside;
-    verdicts_[one.leaves].doubt = verdicts_[one.returns].doubt = one.is_doubtful ? Doubt::excursion
-                                                                 : inside != 0   ? Doubt::shifted
-                                                                                 : Doubt::none;
+    for (size_t i = one.leaves; i <= one.returns && length > 1; ++i) {
+      verdicts_[i].doubt = Doubt::shifted;
+      verdicts_[i].partner = i == one.returns ? one.leaves : one.returns;
+    }
+  }
+
+  // A restart can hide in an excursion, so the level must be more than the meter counts in two days.
+  void doubt_excursion(const Excursion& one) {
+    constexpr uint64_t kChangesToSee = 200;
+    const bool may_restart = !is_lifetime() && !is_net();
+    const double level = value(one.leaves - 1);
+    bool is_doubtful = one.is_doubtful;
+    for (size_t i = one.leaves - std::min(one.leaves - 1, kContextLevels);
+         may_restart && !is_doubtful && i < std::min(levels_.size(), one.returns + kContextLevels); ++i)
+      is_doubtful = proven_by(i, 2 * kDayTicks) > level;
+    for (const size_t end : {one.leaves, one.returns}) {
+      want_changes(end, one.leaves, one.returns, kChangesToSee);
+      if (is_doubtful) doubt(end, Doubt::excursion, verdicts_[end].amount);
+    }
   }
 
   // --- single steps ---
@@ -298,23 +379,6 @@ class StepJudge : MeterSteps {
     verdicts_[i].amount = amount;
     verdicts_[i].doubt = why;
     want_all(i);
-  }
-
-  // The step begins at a reading that may be false.
-  void share_doubt(size_t i) {
-    Verdict &own = verdicts_[i], &previous = verdicts_[i - 1];
-    if (own.doubt != Doubt::none || previous.doubt == Doubt::none) return;
-    own.doubt = Doubt::jump;
-    own.wants_earlier |= previous.wants_earlier;
-    own.wants_later |= previous.wants_later;
-  }
-
-  // Whether the reading falls repeatedly, but neither to near zero nor back to where it was.
-  bool is_in_noise(size_t step) const {
-    size_t falls = 0;
-    for (size_t i = step > 2 * kNearSteps ? step - 2 * kNearSteps : 1; i <= step + 2 * kNearSteps; ++i)
-      if (is_step(i) && is_fall(i) && verdicts_[i].partner == 0 && value(i) > value(i - 1) / 4) ++falls;
-    return falls >= 2 && !is_resetting();
   }
 
   double over_the_top(size_t i, const Register& full) const { return full.size - value(i - 1) + value(i); }
@@ -334,25 +398,11 @@ class StepJudge : MeterSteps {
       if (cycle.other_restart != 0 && !may_roll_over(cycle.other_restart, full)) return false;
     }
     verdicts_[i].amount = amount;
-    if (step > 0 && amount > 3 * std::max(step, largest_near(i))) doubt(i, Doubt::restart, amount);
+    if (step > 0 && amount > kUsualFactor * step && !is_usual(i, amount, ticks(i))) doubt(i, Doubt::restart, amount);
     if (value(i) != 0) return true;
     want_all(i);  // it may only have fallen asleep
-    if (!is_step(i + 1) || (levels_[i].first != levels_[i].last && amount != 1)) doubt(i, Doubt::restart, amount);
+    if (!is_step(i + 1) || (is_held(i) && amount != 1)) doubt(i, Doubt::restart, amount);
     return true;
-  }
-
-  // Whether the meter takes steps of this size at other times too.
-  bool is_habit(size_t step, double amount) const {
-    size_t similar = 0;
-    for (size_t i = step > kContextLevels ? step - kContextLevels : 1;
-         i < std::min(levels_.size(), step + kContextLevels); ++i) {
-      if (i == step || verdicts_[i].partner != 0) continue;
-      const double other = levels_[i].skipped != 0 ? levels_[i].peak : rise(i);
-      if (4 * other < amount || other > kFarFactor * amount) continue;
-      if (is_plain(i) || is_mild(i)) return true;
-      if (amount <= kEstablishedSteps * pace_at(step)) ++similar;  // larger ones may all be glitches
-    }
-    return similar >= 2;
   }
 
   // A fall that no return follows: a roll-over, a restart from zero, or a new meter.
@@ -362,78 +412,110 @@ class StepJudge : MeterSteps {
     if (judge_roll_over(i)) return;
     verdicts_[i].amount = to;
     if (to == 0 && (!is_step(i + 1) || (step == 0 && value(i - 1) == 1))) return;  // nothing has flowed so far
-    // The next step is back at the old level, and too small to be told from an ordinary one.
-    if (to > 2 * step && is_step(i + 1) && value(i + 1) >= value(i - 1) && is_plain(i + 1) && !is_resetting())
-      return doubt(i, Doubt::excursion, rise(i));
     const bool starts_again = cycle_around(i, {i}).is_known;
-    if (to <= credible(i)) {
-      const bool is_settled = has_max_rate() && (to != 0 || levels_[i].first == levels_[i].last);
-      const bool is_like_restart =
-          starts_again && (is_resetting() || (to <= value(i - 1) / 2 &&
-                                              (to <= 3 * std::max(step, largest_near(i)) || to <= value(i - 1) / 10)));
-      if (!is_like_restart && !is_settled) doubt(i, Doubt::restart, to);
-      return;
-    }
-    want_all(i);
-    if (has_max_rate()) return doubt(i, Doubt::too_fast, 0);
-    if (!starts_again) return step == 0 ? doubt(i, Doubt::restart, to) : doubt(i, Doubt::left_out, 0);
-    if (step > 0 && (!is_habit(i, to) || to > value(i - 1) / 2 || to > kImpossibleFactor * step))
+    if (has_max_rate()) {
+      if (!falls_to_start(i)) return doubt(i, Doubt::too_fast, 0);
+      if (!starts_again && to == 0 && is_held(i)) doubt(i, Doubt::restart, to);
+    } else if (!starts_again) {
+      if (step > 0 && !falls_to_start(i)) return doubt(i, Doubt::left_out, 0);
       doubt(i, Doubt::restart, to);
+    } else if (!is_ordinary(i) && step > 0) {
+      doubt(i, Doubt::restart, to);
+    }
   }
 
-  // A young meter's return from zero is hardly larger than its steps.
-  bool may_be_return(size_t i) {
-    if (is_resetting() || !is_step(i - 1) || !is_fall(i - 1)) return false;
-    const double step = pace(i - 1, i, 0), gain = difference(i - 2, i);
-    if (step == 0 || gain < -step / 10) return false;
-    if (cycle_around(i - 1, {i}).other_restart != 0)
-      return gain <= 2 * step && rise(i) > 3 * std::max(step, largest_near(i));
-    return rise(i) > 1.5 * step &&
-           gain <= kPlainFactor * pace(i - 1, i, ticks_between(levels_[i - 2].last, levels_[i].first));
-  }
-
-  // Whether the series begins with zeros, and later shows that the meter sends zeros while it sleeps and is no new one.
-  bool wakes_first(size_t i) const {
+  // Whether the series begins with zeros, and later shows that the meter sends zeros while it sleeps. Its first value must be
+  // so many times what it then counts until it sleeps again, or it may be a new meter.
+  bool wakes_first(size_t i, double days) const {
     const auto falls_asleep = [&](size_t step) {
       return are_in_reach(i, step) && value(step) == 0 && verdicts_[step].partner > step &&
-             value(i) > kFarFactor * difference(i, step - 1);
+             value(i) > days * difference(i, step - 1);
     };
     return i == 1 && beginning_ == Beginning::of_series && value(0) == 0 && std::ranges::any_of(open_, falls_asleep);
   }
 
   // A rise or a slight drop that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.
   void judge_jump(size_t i) {
+    constexpr double kSureDays = 100;
     const double amount = rise(i), size = std::abs(amount), from = std::abs(value(i - 1)), step = pace_at(i);
     verdicts_[i].amount = amount;
-    if (is_mild(i)) {
-      if (may_be_return(i) || (value(i - 1) < 0 && !is_net())) doubt(i, Doubt::jump, amount);
-      return;
-    }
+    if (value(i - 1) < 0 && !is_net() && is_mild(i)) return doubt(i, Doubt::jump, amount);
+    const bool drops = amount < 0 && !is_net();
+    const bool is_impossible =
+        step > 0 && size > kImpossibleFactor * std::max(step, largest_near(i)) && size > from / 10;
+    const bool leaves_high_level =
+        step > 0 && is_steep(i) && size > kImpossibleFactor * step && from > kEstablishedSteps * step;
+    if (!is_mild(i)) want_all(i);  // even if it is ordinary, it may lie within an excursion
+    if (drops ? is_jitter(i) : !is_impossible && !leaves_high_level && is_ordinary(i)) return;
     want_all(i);
-    if (wakes_first(i)) {
+    if (wakes_first(i, kFarFactor)) {
       verdicts_[i].amount = 0;
+      if (!wakes_first(i, kSureDays)) doubt(i, Doubt::left_out, 0);
       return;
     }
     if (has_max_rate()) return doubt(i, Doubt::too_fast, 0);
     if (step == 0) {
-      if (amount < 0 ? size > from / 100 && !is_net() : from > 0 && size > kFarFactor * from)
-        doubt(i, Doubt::jump, amount);
+      if (amount < 0 ? drops && size > from / 100 : from > 0 && size > kFarFactor * from) doubt(i, Doubt::jump, amount);
       return;
     }
-    const bool is_impossible = size > kImpossibleFactor * std::max(step, largest_near(i)) && size > from / 10;
-    if (is_impossible || (amount < 0 && !is_net() && size > kFarFactor * step)) return doubt(i, Doubt::left_out, 0);
-    if (is_steep(i) && size > kImpossibleFactor * step && from > kEstablishedSteps * step)
-      return doubt(i, Doubt::jump, amount);
-    const bool is_slight = size <= from / (amount < 0 ? 10'000 : 1000);
-    if (may_be_return(i) || (!is_slight && ((amount < 0 && !is_net()) || !is_habit(i, size))))
-      doubt(i, Doubt::jump, amount);
+    if (is_impossible || (drops && size > kFarFactor * step)) return doubt(i, Doubt::left_out, 0);
+    if (size > from / (amount < 0 ? 10'000 : 1000)) doubt(i, Doubt::jump, amount);
+  }
+
+  // A drop is harmless if it is slight beside the reading or beside the steps. Just after a counter's start, it may be the next start.
+  bool is_jitter(size_t i) {
+    if (has_max_rate()) return is_mild(i);
+    const double size = -rise(i);
+    if (10 * size <= pace_at(i) || is_usual(i, value(i), ticks(i))) return true;
+    return 1000 * size <= value(i - 1) && is_ordinary(i);
+  }
+
+  double largest_near(size_t step) const {
+    double most = 0;
+    for (size_t i = step >= kNearSteps ? step - kNearSteps + 1 : 1; i < step + kNearSteps; ++i)
+      if (i != step && is_step(i) && rise(i) > 0 && !is_mirrored(i)) most = std::max(most, at_pace_of(i, ticks(step)));
+    return most;
+  }
+
+  // --- the steps around a doubt ---
+
+  // A fall that ends well above zero may be a restart after a quiet day, but two of them within half a day are noise.
+  bool is_noise(size_t step) const {
+    const auto is_shallow = [&](size_t i) {
+      return is_step(i) && !is_taken_[i] && value(i) > value(i - 1) / 4 && value(i) < 0.99 * value(i - 1) &&
+             ticks_between(levels_[std::min(i, step)].first, levels_[std::max(i, step)].first) < kDayTicks / 2;
+    };
+    if (is_resetting() || is_net() || !is_shallow(step)) return false;
+    for (size_t away = 1; away <= kAroundSteps; ++away)
+      if (is_shallow(step - away) || is_shallow(step + away)) return true;
+    return false;
+  }
+
+  // A doubt reaches the steps nearby, except small ones of a meter that has settled down, and goes on for as long as it has not.
+  void spread_doubts() {
+    std::vector<size_t> sources;
+    for (const size_t i : open_) {
+      Verdict& verdict = verdicts_[i];
+      if (verdict.doubt == Doubt::none && is_noise(i)) doubt(i, Doubt::noise, verdict.amount);
+      if (verdict.doubt != Doubt::none && verdict.doubt != Doubt::shifted) sources.push_back(i);
+    }
+    for (const size_t source : sources)
+      for (size_t i = source - std::min(source - 1, kAroundSteps);
+           i <= source + (is_open(i - 1) || is_open(i) ? kExcursionPlacesMax : kAroundSteps); ++i) {
+        if (!is_step(i) || (verdicts_[i].doubt != Doubt::none && verdicts_[i].doubt != Doubt::shifted)) continue;
+        const bool is_next = (is_open(i - 1) && is_open(i + 1)) || (is_open(i) && (i + 1 == source || i == source + 1));
+        if (!is_next && kEstablishedSteps * std::abs(rise(i)) <= std::abs(value(i - 1))) continue;
+        verdicts_[i].partner = source;
+        doubt(i, Doubt::noise, verdicts_[i].amount);
+      }
   }
 
   const Beginning beginning_;
   std::vector<Verdict> verdicts_;
+  std::vector<bool> is_taken_;     // by an excursion
   std::vector<size_t> open_;       // the steps that are not plain
   std::vector<uint64_t> changes_;  // by level: since the first
-  // For the open steps: the same, but a stretch of plain steps counts only as much as thin_out() keeps of it.
+  // The same, but a stretch of plain steps counts only as much as thin_out() keeps of it.
   std::vector<uint64_t> places_;
   mutable std::vector<double> paces_;  // by level: pace_at(), or -1 until it is needed
 };

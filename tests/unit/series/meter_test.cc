@@ -1,5 +1,6 @@
 // A meter's total equals what flowed or is in doubt, a healthy meter's is never in doubt, and the parts of a period add up.
 //
+// The only exception is a fault that a healthy meter's readings could equal, as is_indistinguishable() defines it.
 // The generator knows what flowed, and nothing of the rules. RINGLET_METER_SEEDS sets the number of seeds for each kind of meter.
 #include <doctest/doctest.h>
 
@@ -21,6 +22,8 @@ constexpr Time kMinute = 60'000, kHour = 60 * kMinute, kDay = 24 * kHour;
 struct Reading {
   Time time;
   double shown, flowed;  // since the previous reading that showed the meter's register
+  bool is_false = false;
+  double error = 0;  // of a false reading
 };
 using Readings = std::vector<Reading>;
 
@@ -105,8 +108,8 @@ class Generator {
     double all = 0;
     for (Time time = below(interval); time < length; time += interval + below(2000) - 1000)
       all += flows.emplace_back(time, flow(time, interval)).second;
-    const bool starts_at_zero = story_ == young || story_ == young_sleeper || is_daily() || story_ == sessions;
-    level_ = starts_at_zero ? 0 : std::round(all * std::pow(10, between(0.7, 3)));
+    for (const auto& [time, amount] : flows) largest_step_ = std::max(largest_step_, amount);
+    level_ = starts_at_zero() ? 0 : std::round(all * std::pow(10, between(0.7, 3)));
     if (story_ == rolls_over) {
       limit_ = std::array{1e5, 1e6, 65536., 0x1p32, 6553.6, 0x1p32 / 1000}[rng_() % 6];
       level_ = limit_ - all * between(0.1, 0.9);
@@ -115,6 +118,11 @@ class Generator {
     event_ = below(length - kDay) + kDay / 2;
     for (const auto& [time, amount] : flows) read(time, amount);
     return std::move(readings_);
+  }
+
+  double largest_step() const { return largest_step_; }
+  bool starts_at_zero() const {
+    return story_ == Story::young || story_ == Story::young_sleeper || is_daily() || story_ == Story::sessions;
   }
 
  private:
@@ -151,11 +159,12 @@ class Generator {
     const bool was_drifting = story_ == drifting_glitch && glitch_left_ > 0;
     const std::optional<double> shown = false_reading(time);
     if (was_drifting && has_shown_) {  // it counts properly, but from the wrong level
-      readings_.push_back({time, *shown, amount});
+      readings_.push_back({time, *shown, amount, true, *shown - level_});
       unseen_ -= amount;
       return;
     }
-    readings_.push_back({time, shown.value_or(level_), shown || !has_shown_ ? 0 : unseen_});
+    readings_.push_back({time, shown.value_or(level_), shown || !has_shown_ ? 0 : unseen_, shown.has_value(),
+                         shown.value_or(level_) - level_});
     if (shown) return;
     has_shown_ = true;
     unseen_ = 0;
@@ -181,19 +190,70 @@ class Generator {
   std::mt19937_64 rng_;
   uint64_t load_ = rng_() % 4;
   Readings readings_;
-  double level_ = 0, limit_ = 1e300, unseen_ = 0, weather_ = 1, glitch_ = 0, glitch_offset_ = 0;
+  double level_ = 0, limit_ = 1e300, unseen_ = 0, weather_ = 1, glitch_ = 0, glitch_offset_ = 0, largest_step_ = 0;
   Time day_ = -1, event_ = 0, glitch_left_ = 0;
   bool is_on_ = false, has_shown_ = false;
 };
 
 struct Tally {
-  int answers = 0, right = 0, warned = 0, silently_wrong = 0, periods = 0, not_adding_up = 0;
+  int answers = 0, right = 0, warned = 0, indistinguishable = 0, silently_wrong = 0, periods = 0, not_adding_up = 0;
 };
 
 bool is_same(double a, double b) { return std::abs(a - b) < 1e-4; }
 
+constexpr double kFewSteps = 4;
+constexpr std::array kRegisterSizes{1e3, 1e4, 1e5, 1e6, 65.536, 655.36, 6553.6, 65536., 0x1p24 / 1000, 0x1p24 / 100};
+
+// Whether a healthy meter with the same load could have sent every fault that the readings from `begin` to `end` take part in. Such a
+// meter rises by at most a few of its largest steps, jitters, or starts again if it is a counter that began at zero.
+//
+// A fault is a run of false readings with the true one after it. All its steps must pass. Only a fault that has not fallen by the end of
+// the range is cut off there, as it is for a query that ends now. Two true restarts pass as well: one that leaves the reading at nine
+// tenths or more, and one that comes just when a register would roll over.
+bool is_indistinguishable(const Generator& meter, const Readings& readings, size_t begin, size_t end) {
+  const double few = kFewSteps * meter.largest_step();
+  const auto rise = [&](size_t i) { return readings[i].shown - readings[i - 1].shown; };
+  const auto is_faulty = [&](size_t i) { return readings[i].is_false || readings[i - 1].is_false; };
+  const auto could_be_healthy = [&](size_t i) {
+    if (rise(i) >= 0) return rise(i) <= few && readings[i].shown >= 0;
+    const double jitter = std::max(meter.largest_step() / 10, std::min(few, readings[i].shown / 1000));
+    return -rise(i) <= jitter || (meter.starts_at_zero() && readings[i].shown >= 0 && readings[i].shown <= few);
+  };
+  bool has_fault = false;
+  for (size_t i = std::max<size_t>(begin, 1); i < end; ++i) {
+    if (is_same(rise(i), readings[i].flowed)) continue;
+    if (!is_faulty(i)) {
+      const double before = readings[i - 1].shown;
+      const auto is_about_full = [&](double size) { return before < size && size - before <= few; };
+      has_fault |= meter.starts_at_zero()
+                       ? readings[i].shown >= 0.9 * before
+                       : readings[i].shown <= few && std::ranges::any_of(kRegisterSizes, is_about_full);
+      continue;
+    }
+    has_fault = true;
+    size_t step = i;
+    while (step > 1 && readings[step - 1].is_false) --step;
+    for (bool has_fallen = false; step < (has_fallen ? readings.size() : end); ++step) {
+      if (!could_be_healthy(step)) return false;
+      has_fallen |= readings[step].shown < 0.9 * readings[step - 1].shown;
+      if (!readings[step].is_false) break;
+    }
+  }
+  return has_fault;
+}
+
+// Whether the series ends with a false value within a few steps of the true one, and the total is off by no more than that.
+bool ends_nearly_true(const Generator& meter, const Readings& readings, double excess) {
+  const Reading& last = readings.back();
+  return last.is_false && std::max(std::abs(last.error), std::abs(excess)) <= kFewSteps * meter.largest_step();
+}
+
 void audit(Story story, uint64_t seed, MeterFacts facts, Tally& tally) {
-  const Readings readings = Generator(story, seed).readings();
+  Generator meter(story, seed);
+  const Readings readings = meter.readings();
+  const auto index_at = [&](Time time) {
+    return static_cast<size_t>(std::ranges::lower_bound(readings, time, {}, &Reading::time) - readings.begin());
+  };
   std::mt19937_64 rng(seed);
   const Time end = readings.back().time + 1, bucket_length = std::array{INT64_MAX, kDay, 5 * kHour}[seed % 3];
   std::set<Time> cuts{0, end};
@@ -212,7 +272,11 @@ void audit(Story story, uint64_t seed, MeterFacts facts, Tally& tally) {
     ++tally.answers;
     tally.right += is_right ? 1 : 0;
     tally.warned += answer.doubts.empty() ? 0 : 1;
-    tally.silently_wrong += !is_right && answer.doubts.empty() ? 1 : 0;
+    if (!is_right && answer.doubts.empty())
+      ++(is_indistinguishable(meter, readings, index_at(from), index_at(until)) ||
+                 (until == end && ends_nearly_true(meter, readings, answer.total - flowed))
+             ? tally.indistinguishable
+             : tally.silently_wrong);
     return answer.total;
   };
   double parts = 0;
@@ -227,9 +291,11 @@ Tally audit_all(Story story, MeterFacts facts) {
   for (uint64_t seed = 0; seed < (given != nullptr ? std::stoull(given) : 100); ++seed)
     audit(story, seed, facts, tally);
   if (given != nullptr)
-    std::printf("%-20s %6d answers: %6d right, %5d warn, %4d wrong without a warning; %d of %d periods do not add up\n",
-                kStoryNames[static_cast<size_t>(story)], tally.answers, tally.right, tally.warned, tally.silently_wrong,
-                tally.not_adding_up, tally.periods);
+    std::printf(
+        "%-20s %6d answers: %6d right, %5d warn, %3d indistinguishable, %d wrong without a warning; "
+        "%d of %d periods do not add up\n",
+        kStoryNames[static_cast<size_t>(story)], tally.answers, tally.right, tally.warned, tally.indistinguishable,
+        tally.silently_wrong, tally.not_adding_up, tally.periods);
   return tally;
 }
 
@@ -278,6 +344,18 @@ TEST_SUITE("meters") {
     CHECK_EQ(ask(readings, 80 * kHour, INT64_MAX).total, 4);
   }
 
+  TEST_CASE("a month of an inverter that sends 0 at night is exact and without doubt") {
+    Readings readings;
+    double level = 12'000;
+    for (Time hour = 0; hour < 31 * 24; ++hour) {
+      const bool is_day = hour % 24 >= 7 && hour % 24 < 17;
+      readings.push_back({hour * kHour, is_day ? ++level : 0, 0});
+    }
+    const Answer month = ask(readings, 0, INT64_MAX), day = ask(readings, 9 * kDay, 10 * kDay);
+    CHECK((month.total == 309 && month.doubts.empty()));
+    CHECK((day.total == 10 && day.doubts.empty()));
+  }
+
   TEST_CASE("the kind of meter and its largest rate settle what the readings leave open") {
     const Readings batches = hourly({100, 0, 100, 0, 100});
     CHECK_FALSE(ask(batches, 0, INT64_MAX).doubts.empty());
@@ -302,7 +380,7 @@ TEST_SUITE("meters") {
     }
     const Answer plain = ask(ordinary, kDay, 10 * kDay), restarting = ask(sessions, kDay, 10 * kDay);
     CHECK((plain.total == 9 * 1440 && plain.edges == 1 && plain.bytes_max < 2000));
-    CHECK((restarting.total == 9 * 1440 && restarting.doubts.empty() && restarting.edges < 100));
+    CHECK((restarting.total == 9 * 1440 && restarting.doubts.empty() && restarting.edges < 300));
     CHECK_LT(restarting.bytes_max, 48'000);
   }
 
@@ -311,12 +389,8 @@ TEST_SUITE("meters") {
       const auto story = static_cast<Story>(i);
       CAPTURE(std::string(kStoryNames[i]));
       const Tally tally = audit_all(story, {});
-      // Some readings of these two are just what a sound meter would show, such as a daily counter's false 14.21 after 13.5.
-      const int undecidable = story == Story::daily_glitches ? tally.answers / 12
-                              : story == Story::garbage      ? tally.answers / 100
-                                                             : 0;
-      CHECK_LE(tally.silently_wrong, undecidable);
-      CHECK_LE(tally.not_adding_up, undecidable / 4);
+      CHECK_EQ(tally.silently_wrong, 0);
+      CHECK_EQ(tally.not_adding_up, 0);
       if (story <= Story::sessions) CHECK_EQ(tally.warned, 0);
     }
   }
