@@ -16,6 +16,7 @@ enum class MeterKind : uint8_t {
 struct MeterFacts {
   MeterKind kind = MeterKind::inferred;
   double max_rate = 0;  // per millisecond. 0: unknown
+  double lag = 0;       // a reading may be so many milliseconds later than its time, as in a roll-up
 };
 
 }  // namespace ringlet::series

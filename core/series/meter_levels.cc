@@ -5,10 +5,22 @@
 
 namespace ringlet::series {
 
-bool MeterSteps::is_within_rate(size_t i) const {
+bool MeterSteps::exceeds_rate(double amount, size_t from, size_t to) const {
   constexpr double kTicksMin = 1000;
-  const double time = std::max(kTicksMin, ticks_between(levels_[i - 1].first, levels_[i].first));
-  return std::abs(rise(i)) <= rules_.facts.max_rate * time * (1 + kJitterShare);
+  const double time = std::max(kTicksMin, ticks_between(levels_[from].first, levels_[to].first)) + rules_.facts.lag;
+  return has_max_rate() && amount > rules_.facts.max_rate * time * (1 + kFlickerShare);
+}
+
+double MeterSteps::allowance(size_t i) const {
+  return is_resetting() && !spans_a_day(i) ? rules_.facts.max_rate * ticks(i) * (1 + kFlickerShare) : 0;
+}
+
+// The rounding of a float, or last digits that go back and forth.
+bool MeterSteps::is_flicker(size_t i) const {
+  const double size = -rise(i), level = std::abs(value(i - 1));
+  if (rules_.kind == Kind::real && size <= 0x1p-22 * level) return true;
+  return size <= kFlickerShare * level &&
+         ((is_step(i - 1) && difference(i - 2, i) == 0) || (is_step(i + 1) && difference(i - 1, i + 1) == 0));
 }
 
 double MeterSteps::sustained(size_t i, double time) const {
@@ -22,19 +34,20 @@ double MeterSteps::sustained(size_t i, double time) const {
 bool MeterSteps::is_plain(size_t i) const {
   if (levels_[i].is_plain) return true;
   const double size = std::abs(rise(i));
-  if (size <= kJitterShare * std::abs(value(i - 1))) return true;
+  const bool drops = !is_net() && rise(i) < 0;
+  if (drops ? is_flicker(i) : size <= kFlickerShare * std::abs(value(i - 1))) return true;
   if (is_fall(i) || (!is_net() && 4 * rise(i) > value(i - 1))) return false;  // garbage takes such steps all the time
-  if (has_max_rate()) return is_within_rate(i);
-  if (!is_net() && -1000 * rise(i) > value(i - 1)) return false;  // more than jitter
+  if (is_too_fast(i) || (drops && 1000 * size > value(i - 1))) return false;
+  const bool follows_rise = i >= 2 && (!is_step(i - 1) || rise(i - 1) > 0);
+  if (!drops && follows_rise && size <= allowance(i)) return true;
   // A false value is easily near a small counter's true one. So a step that is large beside the reading must also begin at a
   // reading to which the counter has climbed in an ordinary way.
-  constexpr double kSureFactor = 3, kSmallCounterSteps = 300;
-  const bool is_small = !is_net() && kSmallCounterSteps * size > value(i - 1);
-  if (is_small && (i < 2 || (is_step(i - 1) && rise(i - 1) < 0))) return false;
-  const double time = ticks(i), most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
+  const bool is_small = !is_net() && kEstablishedSteps * size > value(i - 1);
+  if (is_small && !follows_rise) return false;
+  const double time = drops ? 0 : ticks(i), most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
+  const double factor = drops ? kJitterSteps : kUsualFactor;
   for (size_t away = 1; away < kNearSteps; ++away)
-    if ((i > away && most <= kSureFactor * sustained(i - away, time)) ||
-        most <= kSureFactor * sustained(i + away + 1, time))
+    if ((i > away && most <= factor * sustained(i - away, time)) || most <= factor * sustained(i + away + 1, time))
       return true;
   return false;
 }

@@ -19,8 +19,13 @@
 namespace ringlet::series {
 
 inline constexpr size_t kNearSteps = 5;
-inline constexpr double kPlainFactor = 8;     // a step may be so many times as large as the pace around it
-inline constexpr double kJitterShare = 1e-5;  // of the reading. It covers the rounding of a float
+inline constexpr double kUsualFactor = 3;     // a step may be so many times one that the meter has certainly taken
+inline constexpr double kCredibleFactor = 8;  // beyond so many times the pace around it, a step stands out
+inline constexpr double kEstablishedSteps =
+    300;                                       // a reading of so many steps is more than a day of quarter-hourly ones
+inline constexpr double kJitterSteps = 0.125;  // a drop of this part of a step is jitter
+inline constexpr double kFlickerShare = 1e-5;  // of the reading: a change in its last digits
+inline constexpr double kDayTicks = 86'400'000.;
 
 struct MeterRules {
   Kind kind = Kind::real;
@@ -45,11 +50,13 @@ class MeterSteps {
   MeterSteps(std::span<const Level> levels, const MeterRules& rules) : levels_(levels), rules_(rules) {}
 
   bool is_plain(size_t i) const;
-  // A quick test that most plain steps pass: the third of three similar rises. REQUIRES: none of them has skipped levels
+  // A quick test that only plain steps pass, and most of them do: the third of three similar rises.
+  // REQUIRES: none of them has skipped levels
   bool keeps_rising(size_t i) const {
-    if (i < 3 || has_max_rate() || !levels_[i - 1].is_plain || !levels_[i - 2].is_plain) return false;
-    const double size = rise(i);
-    return size > 0 && 4 * size <= value(i - 1) && size <= kPlainFactor * std::min(rise(i - 1), rise(i - 2));
+    if (i < 3 || !levels_[i - 1].is_plain || !levels_[i - 2].is_plain) return false;
+    const double size = rise(i), last = rise(i - 1);
+    return size > 0 && 4 * size <= value(i - 1) && std::max(size, last) <= kUsualFactor * std::min(last, rise(i - 2)) &&
+           !is_too_fast(i);
   }
 
   double value(size_t i) const { return real_of(rules_.kind, levels_[i].value); }
@@ -67,12 +74,21 @@ class MeterSteps {
   double ticks(size_t i) const { return ticks_between(levels_[i - 1].last, levels_[i].first); }
   bool is_step(size_t i) const { return i >= 1 && i < levels_.size() && levels_[i].skipped == 0; }
   bool is_net() const { return rules_.facts.kind == MeterKind::net; }
-  bool has_max_rate() const { return rules_.facts.max_rate > 0; }
+  bool is_lifetime() const { return rules_.facts.kind == MeterKind::lifetime; }
+  bool is_resetting() const { return rules_.facts.kind == MeterKind::resetting; }
   // The reading drops by a tenth or more, or it more than doubles.
   bool is_fall(size_t i) const { return !is_net() && -10 * rise(i) >= std::abs(value(i - 1)); }
   bool is_steep(size_t i) const { return !is_net() && rise(i) > value(i - 1); }
-  // Whether the owner's largest rate allows the step. It has had all the time since the previous level began.
-  bool is_within_rate(size_t i) const;
+  // Whether so much time has passed that a daily counter has started again.
+  bool spans_a_day(size_t i) const { return ticks(i) >= 0.9 * kDayTicks; }
+
+  // The owner's largest rate rules steps out. It proves nothing about those within it, because over a long gap it allows almost any new
+  // meter or false reading. The exception is a counter that is declared to start again, whose small readings give no other measure.
+  bool has_max_rate() const { return rules_.facts.max_rate > 0; }
+  bool exceeds_rate(double amount, size_t from,
+                    size_t to) const;  // between two levels, with all the time that the first was held
+  bool is_too_fast(size_t i) const { return has_max_rate() && exceeds_rate(std::abs(rise(i)), i - 1, i); }
+  double allowance(size_t i) const;  // what the rate makes certain in this step
 
   // What the meter counts in that time at the pace of step i, but at least that step: clocks jitter, and registers count whole units.
   double at_pace_of(size_t i, double time) const {
@@ -81,6 +97,8 @@ class MeterSteps {
   }
   // The same for the smaller of the steps i - 1 and i, or 0 unless they go the same way. A glitch never takes two such steps.
   double sustained(size_t i, double time) const;
+
+  bool is_flicker(size_t i) const;  // of a drop
 
   std::span<const Level> levels_;
   const MeterRules& rules_;

@@ -22,13 +22,6 @@ void append_levels(std::span<const Level> later, std::vector<Level>& levels) {
 
 Word without_negative_zero(Kind kind, Word value) { return real_of(kind, value) == 0 ? 0 : value; }
 
-// A quick test that only plain steps pass, and most of them do.
-bool keeps_its_pace(const MeterSteps& steps, size_t i) {
-  if (!steps.keeps_rising(i)) return false;
-  const double last = steps.rise(i - 1);
-  return std::max(steps.rise(i), last) <= 3 * std::min(last, steps.rise(i - 2));
-}
-
 // Times in the order in which a search meets them.
 bool is_nearer(EdgeSide side, Time a, Time b) { return side == EdgeSide::before ? a > b : a < b; }
 Time nearest_time(EdgeSide side, const std::vector<Level>& levels) {
@@ -118,7 +111,7 @@ double MeterTrack::add(const Context& context, uint64_t bucket, const Bytes* key
     Level& level = levels.emplace_back(value, times[i], times[i]);
     const MeterSteps steps(levels, context.rules);
     const size_t step = levels.size() - 1;
-    level.is_plain = step != 0 && (keeps_its_pace(steps, step) || steps.is_plain(step));
+    level.is_plain = step != 0 && (steps.keeps_rising(step) || steps.is_plain(step));
     if (level.is_plain)
       sum += steps.rise(step);
     else if (key != nullptr)

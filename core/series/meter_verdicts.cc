@@ -1,27 +1,22 @@
 // Finds the excursions first, because both their ends would pass for restarts or jumps, and then judges the steps that remain.
 //
 // A healthy meter climbs by steps of a size that it is seen to take, and a counter that starts again falls to no more than such a step.
-// Every other step is in doubt, unless it rolls over or belongs to an excursion from a level that is too high for such a counter. A doubt
+// Every other step is in doubt, unless it is jitter, rolls over or belongs to an excursion from a level that is too high for such a counter. A doubt
 // then spreads to the steps around it, because any of them may begin or end at the false reading.
 #include "core/series/meter_verdicts.h"
 
 #include <array>
-#include <charconv>
 #include <optional>
 #include <tuple>
-
-#include "core/data/time_text.h"
 
 namespace ringlet::series {
 namespace {
 
 constexpr size_t kExcursionPlacesMax = 64;       // see `places_`
 constexpr size_t kAroundSteps = 2 * kNearSteps;  // how far a doubt spreads
-constexpr double kUsualFactor = 3;               // times a step that the meter has certainly taken
 constexpr double kFarFactor = 30;                // times the pace: no jitter and no restart is so large
 constexpr double kImpossibleFactor = 1000;       // times every step nearby
-constexpr double kEstablishedSteps = 300;        // more than a day of quarter-hourly readings
-constexpr double kDayTicks = 86'400'000.;
+constexpr double kYoungReadingMax = 100;  // what a counter may reach from 0 in a step, if no other step gives a measure
 constexpr double kCycleTicksMax = 35 * kDayTicks;  // a counter that starts again does so at least monthly
 
 struct Register {
@@ -59,7 +54,11 @@ class StepJudge : MeterSteps {
       want_changes(i, i, i, kAroundSteps + 1);
       if (is_open(i - 1) && is_open(i - 2))
         verdicts_[i].wants_earlier |= changes_[i] < kExcursionPlacesMax;  // see spread_doubts()
-      if (!is_taken_[i]) is_fall(i) ? judge_fall(i) : judge_jump(i);
+      if (is_taken_[i]) continue;
+      if (is_fall(i))
+        judge_fall(i);
+      else
+        rise(i) < 0 && !is_net() ? judge_drop(i) : judge_jump(i);
     }
     spread_doubts();
     return std::move(verdicts_);
@@ -75,9 +74,6 @@ class StepJudge : MeterSteps {
     bool is_known = false;
     size_t other_restart = 0;  // 0: only that it is young
   };
-
-  bool is_lifetime() const { return rules_.facts.kind == MeterKind::lifetime; }
-  bool is_resetting() const { return rules_.facts.kind == MeterKind::resetting; }
 
   bool is_open(size_t i) const { return std::ranges::binary_search(open_, i); }
 
@@ -146,14 +142,12 @@ class StepJudge : MeterSteps {
   }
 
   // The most that can have flowed during the step without raising suspicion.
-  double credible(size_t i) const {
-    const double own = pace_at(i);
-    return has_max_rate() ? std::max(own, rules_.facts.max_rate * ticks(i)) : kPlainFactor * own;
-  }
-  bool is_mild(size_t i) const {
-    return !is_fall(i) && (has_max_rate() ? is_within_rate(i) : std::abs(rise(i)) <= credible(i));
-  }
-  bool falls_to_start(size_t i) const { return is_fall(i) && value(i) >= 0 && value(i) <= credible(i); }
+  double credible(size_t i) const { return std::max(kCredibleFactor * pace_at(i), allowance(i)); }
+  bool is_mild(size_t i) const { return !is_fall(i) && !is_too_fast(i) && std::abs(rise(i)) <= credible(i); }
+  bool may_have_restarted(size_t i) const { return value(i) >= 0 && !exceeds_rate(value(i), i - 1, i); }
+  bool falls_to_start(size_t i) const { return is_fall(i) && may_have_restarted(i) && value(i) <= credible(i); }
+  // A meter that is not ready yet sends 0, so this step may be its whole register.
+  bool leaps_from_zero(size_t i) const { return value(i - 1) == 0 && rise(i) > kYoungReadingMax && !is_resetting(); }
 
   // --- the steps that the meter is seen to take ---
 
@@ -205,10 +199,11 @@ class StepJudge : MeterSteps {
 
   // Whether a healthy counter could have taken the step. A series that is too short to show its habits has the benefit of the doubt.
   bool is_ordinary(size_t i) {
-    if (has_max_rate()) return is_mild(i);
-    if (is_usual(i, is_fall(i) ? value(i) : std::abs(rise(i)), ticks(i))) return true;
+    const double amount = is_fall(i) ? value(i) : std::abs(rise(i));
+    if (exceeds_rate(amount, i - 1, i)) return false;
+    if (amount <= allowance(i) || is_usual(i, amount, ticks(i))) return true;
     want_all(i);
-    return (is_net() || changes_.back() <= kAroundSteps) && (is_mild(i) || falls_to_start(i));
+    return (is_net() || (changes_.back() <= kAroundSteps && !leaps_from_zero(i))) && (is_mild(i) || falls_to_start(i));
   }
 
   // --- counters that start again ---
@@ -219,7 +214,7 @@ class StepJudge : MeterSteps {
       return amount <= kEstablishedSteps * pace_at(i) && is_usual(i, amount, 0);
     };
     return (falls_to_start(i) || is_burst(value(i))) &&
-           (rise(i + 1) <= kPlainFactor * pace(i, i + 1, ticks(i + 1)) || is_burst(rise(i + 1)));
+           (rise(i + 1) <= kCredibleFactor * pace(i, i + 1, ticks(i + 1)) || is_burst(rise(i + 1)));
   }
 
   // A daily or session counter has another restart within a cycle of this fall, or has grown as if it had begun within one.
@@ -251,6 +246,31 @@ class StepJudge : MeterSteps {
     return {};
   }
 
+  // Whether the counter is read daily or less often, and falls again within three readings.
+  bool is_read_too_seldom(size_t fall) const {
+    const auto falls_too = [&](size_t i) { return is_step(i) && !is_taken_[i] && is_fall(i) && value(i) > 0; };
+    return spans_a_day(fall) && value(fall) > 0 &&
+           std::ranges::any_of(std::array{fall - 3, fall - 2, fall - 1, fall + 1, fall + 2, fall + 3}, falls_too);
+  }
+
+  // A reading that only alternates between a pause at 0 and one value is that of a counter with one use in each cycle, or of a lifetime
+  // meter that sleeps. The latter is likelier only if the values grow, by little beside their level, and never fall.
+  bool is_used_once_a_cycle(size_t fall) const {
+    if (is_lifetime() || is_net() || value(fall) != 0 || !is_held(fall)) return false;
+    if (is_step(fall + 1) && is_too_fast(fall + 1)) return false;
+    size_t pauses = 0;
+    bool grows = false, is_unlike_lifetime = false;
+    for (size_t i = fall - std::min(fall - 1, kAroundSteps); i <= fall + kAroundSteps && i < levels_.size(); ++i) {
+      if (!is_step(i) || (value(i) == 0) == (value(i - 1) == 0)) return false;
+      pauses += value(i) == 0 ? 1 : 0;
+      if (i < 2 || value(i) == 0) continue;
+      const double gain = difference(i - 2, i);
+      grows |= gain > 0;
+      is_unlike_lifetime |= gain < -value(i) / 1000 || gain > value(i) / 50;
+    }
+    return pauses >= 2 && (is_unlike_lifetime || !grows);
+  }
+
   // --- excursions ---
 
   // Whether the second step leads back to the level that the first has left.
@@ -260,24 +280,25 @@ class StepJudge : MeterSteps {
     const uint64_t length = changes_[returns] - changes_[leaves];
     if (gain < -away / 10 || (off < 0 ? rise(returns) <= 0 : gain >= off / 2) || (level <= 0 && !is_net())) return {};
     if (length > kNearSteps && is_mild(returns)) return {};
-    if (is_resetting() && is_fall(leaves) && (has_max_rate() ? is_within_rate(returns) : pace(leaves, returns, 0) == 0))
+    if (is_resetting() && is_fall(leaves) && !is_too_fast(returns) &&
+        (std::abs(rise(returns)) <= allowance(returns) || pace(leaves, returns, 0) == 0))
       return {};
 
     // A meter does not come back below its level.
     const double step = pace(leaves, returns, 0);
-    const double jitter = step > 0 ? std::clamp(away / 1000, step, kPlainFactor * step) : away / 1000;
-    if (gain < -std::max(jitter, kJitterShare * std::abs(level))) return {};
+    const double jitter = step > 0 ? std::clamp(away / 1000, step, kCredibleFactor * step) : away / 1000;
+    if (gain < -std::max(jitter, kFlickerShare * std::abs(level))) return {};
     if (is_lifetime() && is_fall(leaves) && gain <= away / 10) return Excursion{leaves, returns};
     // A reading that rose and went on moving is a counter's day, unless the level or the rise is huge.
     const bool is_spike = off > 0 && away > kImpossibleFactor * std::max(level, step);
     const bool has_wandered =
-        (off > 0) != (rise(leaves) > 0) || (off > 0 && kPlainFactor * std::abs(off - depth) > level);
+        (off > 0) != (rise(leaves) > 0) || (off > 0 && kCredibleFactor * std::abs(off - depth) > level);
     if (has_wandered && !is_spike && (depth < level / 2 || level < kImpossibleFactor * step)) return {};
     // The level must stand out from the pace. Otherwise this is how any small counter behaves.
-    if (!is_lifetime() && !is_spike && std::min(depth, is_net() ? depth : level) < kPlainFactor * step) return {};
+    if (!is_lifetime() && !is_spike && std::min(depth, is_net() ? depth : level) < kCredibleFactor * step) return {};
     // A level that stands still while the reading moves is itself the glitch.
     if (gain == 0 && length > kNearSteps && off < 0) return {};
-    const bool is_odd = (gain == 0 && length > 1) || gain < -std::abs(level) / 100;
+    const bool is_odd = (gain == 0 && length > 1) || gain < -std::abs(level) / 100 || (gain > level && !is_net());
     if (step == 0) {
       if (gain > away / 10 || (level == 1 && gain == 0)) return {};  // the second is a switch
       return Excursion{leaves, returns, is_odd || gain == 0 || gain > away / 100};
@@ -286,7 +307,7 @@ class StepJudge : MeterSteps {
     // It lands where the meter would be by now. If it does not, only a direct return to a high level is taken for one.
     const double time = ticks_between(levels_[leaves - 1].last, levels_[returns].first);
     const double reach = pace(leaves, returns, time);
-    const bool lands = gain <= std::max(kPlainFactor * reach, rules_.facts.max_rate * time);
+    const bool lands = gain <= kCredibleFactor * reach;
     if (!lands && gain > away / 10 && (length > 1 || depth < kFarFactor * step || gain > kImpossibleFactor * reach))
       return {};
 
@@ -304,7 +325,7 @@ class StepJudge : MeterSteps {
           is_usual(fall, value(fall), ticks(fall)) && is_usual(other, rise(other), is_close ? 0 : ticks(other));
       if ((has_climbed || is_healthy) && cycle_around(fall, {leaves, returns}).is_known) return {};
     }
-    const bool has_gained_much = !has_max_rate() && gain > kUsualFactor * reach && !is_usual(returns, gain, time);
+    const bool has_gained_much = gain > kUsualFactor * reach && !is_usual(returns, gain, time);
     return Excursion{leaves, returns, !lands || has_gained_much || is_odd};
   }
 
@@ -313,7 +334,7 @@ class StepJudge : MeterSteps {
   std::vector<Excursion> find_excursions() {
     std::vector<Excursion> all;
     for (auto leaves = open_.begin(); leaves != open_.end(); ++leaves) {
-      if (is_mild(*leaves)) continue;
+      if (is_mild(*leaves) || is_used_once_a_cycle(*leaves)) continue;
       std::optional<Excursion> found;
       for (auto back = leaves + 1; !found && back != open_.end() && are_in_reach(*leaves, *back); ++back)
         found = excursion_between(*leaves, *back);
@@ -358,15 +379,18 @@ class StepJudge : MeterSteps {
     }
   }
 
-  // A restart can hide in an excursion, so the level must be more than the meter counts in two days.
+  // A restart can hide in an excursion, so the level must be more than the meter counts in two cycles. A cycle is a day,
+  // or at least a month and a dozen readings if those are a day or more apart.
   void doubt_excursion(const Excursion& one) {
     constexpr uint64_t kChangesToSee = 200;
     const bool may_restart = !is_lifetime() && !is_net();
     const double level = value(one.leaves - 1);
-    bool is_doubtful = one.is_doubtful;
+    const double cycle = spans_a_day(one.leaves) ? std::max(kCycleTicksMax, 12 * ticks(one.leaves)) : kDayTicks;
+    bool is_doubtful =
+        one.is_doubtful || exceeds_rate(difference(one.leaves - 1, one.returns), one.leaves - 1, one.returns);
     for (size_t i = one.leaves - std::min(one.leaves - 1, kContextLevels);
          may_restart && !is_doubtful && i < std::min(levels_.size(), one.returns + kContextLevels); ++i)
-      is_doubtful = proven_by(i, 2 * kDayTicks) > level;
+      is_doubtful = proven_by(i, 2 * cycle) > level;
     for (const size_t end : {one.leaves, one.returns}) {
       want_changes(end, one.leaves, one.returns, kChangesToSee);
       if (is_doubtful) doubt(end, Doubt::excursion, verdicts_[end].amount);
@@ -384,11 +408,13 @@ class StepJudge : MeterSteps {
   double over_the_top(size_t i, const Register& full) const { return full.size - value(i - 1) + value(i); }
   bool may_roll_over(size_t i, const Register& full) const {
     return value(i - 1) < full.size && value(i - 1) >= 0.9 * full.size && value(i) <= full.size / 2 &&
+           !exceeds_rate(over_the_top(i, full), i - 1, i) &&
            over_the_top(i, full) <= std::max(credible(i), pace(i, i, 0) == 0 ? full.size / 100 : 0);
   }
 
   // A daily counter often ends near a round number, so one that is known to start again rolls over only at a binary limit.
   bool judge_roll_over(size_t i) {
+    constexpr double kRegisterStepsMin = 100;  // no register is made to fill sooner
     const Register full = register_for(value(i - 1));
     if (is_resetting() || !may_roll_over(i, full)) return false;
     const double amount = over_the_top(i, full), step = pace_at(i);
@@ -399,6 +425,7 @@ class StepJudge : MeterSteps {
     }
     verdicts_[i].amount = amount;
     if (step > 0 && amount > kUsualFactor * step && !is_usual(i, amount, ticks(i))) doubt(i, Doubt::restart, amount);
+    if (!cycle.is_known && full.size < kRegisterStepsMin * step) doubt(i, Doubt::restart, amount);
     if (value(i) != 0) return true;
     want_all(i);  // it may only have fallen asleep
     if (!is_step(i + 1) || (is_held(i) && amount != 1)) doubt(i, Doubt::restart, amount);
@@ -412,16 +439,39 @@ class StepJudge : MeterSteps {
     if (judge_roll_over(i)) return;
     verdicts_[i].amount = to;
     if (to == 0 && (!is_step(i + 1) || (step == 0 && value(i - 1) == 1))) return;  // nothing has flowed so far
-    const bool starts_again = cycle_around(i, {i}).is_known;
-    if (has_max_rate()) {
-      if (!falls_to_start(i)) return doubt(i, Doubt::too_fast, 0);
-      if (!starts_again && to == 0 && is_held(i)) doubt(i, Doubt::restart, to);
-    } else if (!starts_again) {
+    if (!may_have_restarted(i)) return doubt(i, Doubt::too_fast, 0);
+    const Cycle cycle = cycle_around(i, {i});
+    // Growth alone is weak evidence of a cycle, so the fall must then also fit the pace of the moment.
+    const bool is_vouched_for = cycle.other_restart != 0 || is_resetting() || falls_to_start(i);
+    if (!cycle.is_known) {
       if (step > 0 && !falls_to_start(i)) return doubt(i, Doubt::left_out, 0);
       doubt(i, Doubt::restart, to);
-    } else if (!is_ordinary(i) && step > 0) {
+    } else if (is_read_too_seldom(i)) {
+      doubt(i, Doubt::seldom, to);
+    } else if ((!is_ordinary(i) || !is_vouched_for) && step > 0) {
       doubt(i, Doubt::restart, to);
     }
+  }
+
+  // A drop of less than a tenth that belongs to no excursion. It is jitter, the next start of a counter that had counted little, or a fault.
+  void judge_drop(size_t i) {
+    const double size = -rise(i), level = value(i - 1);
+    const bool may_be_start =
+        100 * size > level && may_have_restarted(i) && (value(i) <= allowance(i) || is_usual(i, value(i), ticks(i)));
+    if (may_be_start && cycle_around(i, {i}).is_known) {
+      verdicts_[i].amount = value(i);
+      if (spans_a_day(i)) doubt(i, Doubt::restart, value(i));
+      return;
+    }
+    verdicts_[i].amount = -size;
+    const double step = pace(i, i, 0);
+    if (size <= kJitterSteps * step || is_usual(i, kUsualFactor * size / kJitterSteps, 0)) return;
+    if (step == 0 && 10'000 * size <= level) return want_all(i);  // nothing else has been seen to flow
+    // If the drop is slight or the next step undoes it, one of the two readings was probably false, and the steps around make up for it.
+    const bool is_undone = is_step(i + 1) && difference(i - 1, i + 1) >= 0 && rise(i + 1) > 1.5 * step;
+    const bool undoes = is_step(i - 1) && difference(i - 2, i) >= 0 && rise(i - 1) > 1.5 * step;
+    if (step == 0 || is_undone || undoes || (10'000 * size <= level && is_mild(i))) return doubt(i, Doubt::jump, -size);
+    doubt(i, Doubt::left_out, 0);
   }
 
   // Whether the series begins with zeros, and later shows that the meter sends zeros while it sleeps. Its first value must be
@@ -434,40 +484,32 @@ class StepJudge : MeterSteps {
     return i == 1 && beginning_ == Beginning::of_series && value(0) == 0 && std::ranges::any_of(open_, falls_asleep);
   }
 
-  // A rise or a slight drop that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.
+  // A rise, or any step of a net meter, that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.
   void judge_jump(size_t i) {
     constexpr double kSureDays = 100;
     const double amount = rise(i), size = std::abs(amount), from = std::abs(value(i - 1)), step = pace_at(i);
     verdicts_[i].amount = amount;
     if (value(i - 1) < 0 && !is_net() && is_mild(i)) return doubt(i, Doubt::jump, amount);
-    const bool drops = amount < 0 && !is_net();
     const bool is_impossible =
         step > 0 && size > kImpossibleFactor * std::max(step, largest_near(i)) && size > from / 10;
     const bool leaves_high_level =
-        step > 0 && is_steep(i) && size > kImpossibleFactor * step && from > kEstablishedSteps * step;
+        is_steep(i) && ((step > 0 && size > kImpossibleFactor * step && from > kEstablishedSteps * step) ||
+                        (from > kYoungReadingMax && size > kImpossibleFactor * from));
     if (!is_mild(i)) want_all(i);  // even if it is ordinary, it may lie within an excursion
-    if (drops ? is_jitter(i) : !is_impossible && !leaves_high_level && is_ordinary(i)) return;
+    if (!is_impossible && !leaves_high_level && is_ordinary(i)) return;
     want_all(i);
     if (wakes_first(i, kFarFactor)) {
       verdicts_[i].amount = 0;
       if (!wakes_first(i, kSureDays)) doubt(i, Doubt::left_out, 0);
       return;
     }
-    if (has_max_rate()) return doubt(i, Doubt::too_fast, 0);
+    if (is_too_fast(i)) return doubt(i, Doubt::too_fast, 0);
     if (step == 0) {
-      if (amount < 0 ? drops && size > from / 100 : from > 0 && size > kFarFactor * from) doubt(i, Doubt::jump, amount);
+      if (amount > 0 && (leaps_from_zero(i) || (from > 0 && size > kFarFactor * from))) doubt(i, Doubt::jump, amount);
       return;
     }
-    if (is_impossible || (drops && size > kFarFactor * step)) return doubt(i, Doubt::left_out, 0);
+    if (is_impossible) return doubt(i, Doubt::left_out, 0);
     if (size > from / (amount < 0 ? 10'000 : 1000)) doubt(i, Doubt::jump, amount);
-  }
-
-  // A drop is harmless if it is slight beside the reading or beside the steps. Just after a counter's start, it may be the next start.
-  bool is_jitter(size_t i) {
-    if (has_max_rate()) return is_mild(i);
-    const double size = -rise(i);
-    if (10 * size <= pace_at(i) || is_usual(i, value(i), ticks(i))) return true;
-    return 1000 * size <= value(i - 1) && is_ordinary(i);
   }
 
   double largest_near(size_t step) const {
@@ -520,45 +562,10 @@ class StepJudge : MeterSteps {
   mutable std::vector<double> paces_;  // by level: pace_at(), or -1 until it is needed
 };
 
-std::string reading_text(double value) {
-  std::array<char, 32> text{};
-  constexpr int kDigits = 12;
-  return {text.data(),
-          std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, kDigits).ptr};
-}
-
-const char* doubt_reason(Doubt doubt) {
-  switch (doubt) {
-    case Doubt::restart:
-      return "This was counted as a restart of the meter";
-    case Doubt::left_out:
-      return "This looks like a new meter or a false reading and was not counted";
-    case Doubt::too_fast:
-      return "This exceeds the meter's max_rate and was not counted";
-    case Doubt::noise:
-      return "This was counted but the readings around it do not behave like a meter's";
-    case Doubt::excursion:
-      return "This was taken for a false reading but may be a restart";
-    case Doubt::shifted:
-      return "This was taken for a false reading, and what flowed meanwhile may be in another window";
-    default:
-      return "This was counted but may be a new meter or a false reading";
-  }
-}
-
 }  // namespace
 
 std::vector<Verdict> judge_steps(std::span<const Level> levels, const MeterRules& rules, Beginning beginning) {
   return StepJudge(levels, rules, beginning).run();
-}
-
-std::string doubt_warning(const std::string& call, const std::string& series, const DoubtfulStep& step,
-                          bool has_later_ones) {
-  const bool option_helps = step.doubt != Doubt::too_fast && step.doubt != Doubt::shifted;
-  return call + (series.empty() ? "" : " of " + series) + " may be wrong at " + timestamp_text(step.time) +
-         (has_later_ones ? " and later" : "") + ": the reading went from " + reading_text(step.from) + " to " +
-         reading_text(step.to) + ". " + doubt_reason(step.doubt) + ". Check the readings" +
-         (option_helps ? " or describe the meter in the table option `series`" : "");
 }
 
 }  // namespace ringlet::series

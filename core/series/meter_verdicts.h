@@ -3,7 +3,7 @@
 // A step that is not plain (meter_levels.h) is one of these, tried in this order:
 //   - an end of an excursion: the reading leaves its level and jumps back. Together, all its steps count the difference of the levels
 //   - a roll-over of a decimal or binary register, or a restart from zero. Both count what flowed
-//   - a jump, as that to a new meter. It is left out if it cannot have flowed
+//   - a jump, as that to a new meter. It is left out if it cannot have flowed, which goes for every drop beyond jitter
 //
 // Always holds
 //   - a verdict depends only on levels within kContextLevels and kContextChanges, so the parts of a period add up
@@ -21,6 +21,7 @@ inline constexpr uint64_t kContextChanges = 262'144;  // with the levels that it
 
 enum class Doubt : uint8_t {
   none,
+  seldom,     // a counter starts again about as often as it is read, so restarts may hide in its rises
   restart,    // of a meter that is not known to start again; it was counted
   left_out,   // a step that cannot have flowed
   too_fast,   // the same by the owner's largest rate
@@ -33,7 +34,7 @@ enum class Doubt : uint8_t {
 struct Verdict {
   double amount = 0;
   Doubt doubt = Doubt::none;
-  size_t partner = 0;  // the step at the other end of its excursion
+  size_t partner = 0;  // the other end of its excursion, or for Doubt::noise the step that the doubt has spread from
   bool wants_earlier = false, wants_later = false;
 };
 

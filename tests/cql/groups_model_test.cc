@@ -107,7 +107,7 @@ struct Group {
 double rise_to(const std::vector<Reading>& series, size_t i) {
   if (i == 0) return 0;
   const double value = *series[i].value, before = *series[i - 1].value;
-  return 10 * value > 9 * before ? value - before : value;
+  return value >= before ? value - before : value;
 }
 
 std::map<int64_t, std::map<int64_t, Group>> groups_of(const Question& q, const std::vector<Reading>& readings) {

@@ -7,6 +7,7 @@
 #include "core/cql/syntax/render.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"
+#include "core/series/meter_source.h"
 
 namespace ringlet::cql {
 namespace {
@@ -202,6 +203,7 @@ Status GroupPlan::complete(const Select& select, const Restrictions& restriction
   const bool names_partition = !select.group_by.empty() && std::ranges::all_of(table->partition_key, is_key);
   if (has_steps) {
     plan_series_layout(*table, restrictions, *this);
+    meters = series::meters_of(terms.plan.schema, description);
     TRY_STATUS(prepare_any_time(select, table, shape, terms, *this));
   }
   is_per_partition = names_partition && !spans_partitions;

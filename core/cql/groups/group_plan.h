@@ -8,6 +8,7 @@
 #include "core/cql/plan/restrictions.h"
 #include "core/cql/plan/selection_builder.h"
 #include "core/series/description.h"
+#include "core/series/meter_facts.h"
 
 namespace ringlet::cql {
 
@@ -60,6 +61,7 @@ struct GroupPlan {
        groups_by_clustering_time = false;  // one of `keys` is of time, so a series has several lines
   Restrictions any_time;                   // WHERE without its conditions on columns of time
   series::Columns restricted_buckets;
+  std::vector<series::MeterFacts> meters;  // for each field of `description`
 
   Fill::Kind fill = Fill::Kind::none;
   TermRef fill_constant;

@@ -9,7 +9,6 @@
 #include "core/base/utf8.h"
 #include "core/cql/expr/number.h"
 #include "core/cql/groups/group_table.h"
-#include "core/series/series_option.h"
 #include "core/series/tags.h"
 
 namespace ringlet::cql {
@@ -18,7 +17,6 @@ void GroupTable::bind_tracks(series::Window times) {
   holds_from_ = times.first;
   const series::Time now = state_.evaluation.context.now().raw / 1000;
   holds_until_ = times.last < now ? times.last + 1 : now;
-  const series::SeriesOption option = series::series_option(select_.table()->options);
   for (size_t i = 0; i < calls_.size(); ++i) {
     if (!takes_steps(calls_[i]->kind())) continue;
     has_meters_ |= calls_[i]->kind() == AggregateKind::increase;
@@ -26,7 +24,9 @@ void GroupTable::bind_tracks(series::Window times) {
     rules_.push_back({.sink = this,
                       .call = i,
                       .kind = word_kind(*calls_[i]->argument()->type()),
-                      .meter = field != nullptr ? series::meter_facts(option, field->name) : series::MeterFacts{},
+                      .meter = field != nullptr
+                                   ? plan_.meters[static_cast<size_t>(field - plan_.description.fields.data())]
+                                   : series::MeterFacts{},
                       .holds = calls_[i]->kind() == AggregateKind::time_weighted,
                       .has_windows = plan_.window != nullptr,
                       .from = holds_from_,

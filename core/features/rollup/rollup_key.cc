@@ -105,7 +105,7 @@ Result<WindowKey> window_key(const Table& source, const Table* target, const std
 
 series::SeriesOption inherited_series_option(const Table& source, const WindowKey& key) {
   series::SeriesOption option = series::series_option(source.options);
-  option.meters.clear();  // a window's sum or count is no meter
+  option.meters.clear();  // a sum is no meter, and FIELD_last follows the source (core/series/meter_source.h)
   Table target{.clustering = key.target_columns()};
   const auto is_left_out = [&](const std::string& name) {
     return name == key.time->name || std::ranges::count(target.clustering, name, &Column::name) == 0;

@@ -273,13 +273,13 @@ def option_settles_a_meter():
     """A warning about a meter reaches its tile, the option settles it, and a hub takes the option"""
     with Folder() as folder, Hub(folder) as hub, Box(folder / "a") as box:
         now = int(time.time())
-        box.write(*(f"m,id=a kwh={value},m3=1 {now - (5 - hour) * HOUR}" for hour, value in enumerate((5000, 5001, 5400, 5401))))
+        box.write(*(f"m,id=a kwh={value},m3=1 {now - (5 - hour) * HOUR}" for hour, value in enumerate((0, 1, 400, 401))))
         total = "SELECT increase(kwh) AS x FROM p.m"
         assert "increase(kwh) of id=a may be wrong at" in done(box.cql(total)).err
         box.post("/api/v1/overview/tiles", json.dumps({"name": "e", "keyspace": "p", "table": "m", "columns": ["kwh"], "kind": "chart",
                                                        "series": [{"key": {"series": "id=a"}}], "aggregate": "increase"}))
         until("the tile warns", lambda: "of id=a may be wrong at" in box.post("/api/v1/overview", None))
-        option = "series = {'max_rate.kwh': '500/h', 'meter': 'lifetime', 'meter.m3': 'net'}"
+        option = "series = {'max_rate.kwh': '500/h', 'meter': 'resetting', 'meter.m3': 'net'}"
         box.rows(f"ALTER TABLE p.m WITH {option}")
         assert "no numeric field kw" in box.cql("ALTER TABLE p.m WITH series = {'meter.kw': 'net'}").err
         assert option in box.ask("setup", "export")
@@ -290,7 +290,22 @@ def option_settles_a_meter():
             assert (outcome.rows(), "increase" in outcome.err) == ([{"x": 401}], False), outcome
             assert option in done(node.cql("DESCRIBE TABLE p.m", *node.login)).out
         box.rows("ALTER TABLE p.m DROP m3")
-        assert "series = {'max_rate.kwh': '500/h', 'meter': 'lifetime'}" in done(box.cql("DESCRIBE TABLE p.m")).out
+        assert "series = {'max_rate.kwh': '500/h', 'meter': 'resetting'}" in done(box.cql("DESCRIBE TABLE p.m")).out
+
+
+@test
+def rollup_follows_its_meter():
+    """The last values in a roll-up are the kind of meter that the source's option names, also after it has changed"""
+    with Folder() as folder, Box(folder / "a") as box:
+        start = (int(time.time()) // HOUR - 12) * HOUR
+        box.write(*(f"n,id=a kwh={value} {start + hour * HOUR}" for hour, value in enumerate((5, 3, 1, -1, -3, 0, 4, 0, -2))))
+        box.ask("rollup", "add", "p.n", "--every", "1h", "--keep", "last")
+        until("the roll-up is filled", lambda: box.count("n_3600s") == 9)
+        total = "SELECT increase(kwh_last) AS x FROM p.n_3600s"
+        assert "may be wrong" in done(box.cql(total)).err
+        box.rows("ALTER TABLE p.n WITH series = {'meter': 'net'}")
+        outcome = done(box.cql(total, "--json"))
+        assert (outcome.rows(), "increase" in outcome.err) == ([{"x": -7}], False), outcome
 
 
 def firing(box):

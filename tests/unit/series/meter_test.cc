@@ -68,10 +68,22 @@ Answer ask(const Readings& readings, Time from, Time until, MeterFacts facts = {
   return answer;
 }
 
+Readings series_of(Time interval, int count, auto value_at) {
+  Readings readings;
+  for (int i = 0; i < count; ++i) readings.push_back({i * interval, static_cast<double>(value_at(i)), 0});
+  return readings;
+}
+
 Readings hourly(std::initializer_list<double> values) {
   Readings readings;
   for (const double value : values) readings.push_back({std::ssize(readings) * kHour, value, 0});
   return readings;
+}
+
+// The total of all readings, if it is in doubt.
+std::optional<double> doubted(const Readings& readings, MeterFacts facts = {}) {
+  const Answer answer = ask(readings, 0, INT64_MAX, facts);
+  return answer.doubts.empty() ? std::nullopt : std::optional(answer.total);
 }
 
 enum class Story : uint8_t {
@@ -96,20 +108,29 @@ constexpr std::array kStoryNames{"lifetime",   "young",           "jittering",  
                                  "glitches",   "drifting glitch", "garbage",          "daily with glitches",
                                  "rolls over", "reset",           "replaced"};
 
+// How often the meter is read. Daily and monthly readings are those of an hourly story that takes so much longer.
+enum class Reader : uint8_t { often, daily, monthly };
+struct Setting {
+  Reader reader = Reader::often;
+  bool tells_kind = false, tells_rate = false;  // the owner sets the option `series`, truthfully
+};
+
 class Generator {
  public:
-  Generator(Story story, uint64_t seed) : story_(story), rng_(seed * 100 + static_cast<uint64_t>(story)) {}
+  Generator(Story story, uint64_t seed, Reader reader)
+      : story_(story), reader_(reader), rng_(seed * 100 + static_cast<uint64_t>(story)) {}
 
   Readings readings() {
     using enum Story;
-    const Time interval = std::array{15 * kMinute, 30 * kMinute, kHour}[rng_() % 3];
-    const Time length = (story_ == sleeps_for_weeks ? 24 : 6) * kDay;
+    const bool is_monthly = reader_ == Reader::monthly;
+    const Time interval = reader_ == Reader::often ? std::array{15 * kMinute, 30 * kMinute, kHour}[rng_() % 3] : kHour;
+    const Time length = (story_ == sleeps_for_weeks ? 24 : is_monthly ? 2 : 6) * kDay;
     std::vector<std::pair<Time, double>> flows;
     double all = 0;
     for (Time time = below(interval); time < length; time += interval + below(2000) - 1000)
       all += flows.emplace_back(time, flow(time, interval)).second;
     for (const auto& [time, amount] : flows) largest_step_ = std::max(largest_step_, amount);
-    level_ = starts_at_zero() ? 0 : std::round(all * std::pow(10, between(0.7, 3)));
+    level_ = starts_at_zero() ? 0 : std::round(all * std::pow(10, between(is_monthly ? 0 : 0.7, 3)));
     if (story_ == rolls_over) {
       limit_ = std::array{1e5, 1e6, 65536., 0x1p32, 6553.6, 0x1p32 / 1000}[rng_() % 6];
       level_ = limit_ - all * between(0.1, 0.9);
@@ -117,9 +138,18 @@ class Generator {
     has_shown_ = story_ == young_sleeper;  // it was new, so its first zeros are true
     event_ = below(length - kDay) + kDay / 2;
     for (const auto& [time, amount] : flows) read(time, amount);
+    const Time stretch = reader_ == Reader::often ? 1 : is_monthly ? 30 * 24 : 24;
+    for (Reading& one : readings_) one.time *= stretch;
+    interval_ = interval * stretch;
+    max_rate_ = largest_step_ * std::pow(10, between(0.01, 2)) / static_cast<double>(interval_);
     return std::move(readings_);
   }
 
+  MeterFacts facts(Setting setting) const {
+    const MeterKind kind = is_daily() || story_ == Story::sessions ? MeterKind::resetting : MeterKind::lifetime;
+    return {setting.tells_kind ? kind : MeterKind::inferred, setting.tells_rate ? max_rate_ : 0};
+  }
+  Time interval() const { return interval_; }
   double largest_step() const { return largest_step_; }
   bool starts_at_zero() const {
     return story_ == Story::young || story_ == Story::young_sleeper || is_daily() || story_ == Story::sessions;
@@ -187,11 +217,13 @@ class Generator {
   }
 
   Story story_;
+  Reader reader_;
   std::mt19937_64 rng_;
   uint64_t load_ = rng_() % 4;
   Readings readings_;
   double level_ = 0, limit_ = 1e300, unseen_ = 0, weather_ = 1, glitch_ = 0, glitch_offset_ = 0, largest_step_ = 0;
-  Time day_ = -1, event_ = 0, glitch_left_ = 0;
+  double max_rate_ = 0;
+  Time interval_ = 0, day_ = -1, event_ = 0, glitch_left_ = 0;
   bool is_on_ = false, has_shown_ = false;
 };
 
@@ -209,15 +241,14 @@ constexpr std::array kRegisterSizes{1e3, 1e4, 1e5, 1e6, 65.536, 655.36, 6553.6, 
 //
 // A fault is a run of false readings with the true one after it. All its steps must pass. Only a fault that has not fallen by the end of
 // the range is cut off there, as it is for a query that ends now. Two true restarts pass as well: one that leaves the reading at nine
-// tenths or more, and one that comes just when a register would roll over.
-bool is_indistinguishable(const Generator& meter, const Readings& readings, size_t begin, size_t end) {
-  const double few = kFewSteps * meter.largest_step();
+// tenths or more, and one that comes just when a register would roll over. So does a new meter that is a few steps above the old one.
+bool is_indistinguishable(const Generator& meter, double few, const Readings& readings, size_t begin, size_t end) {
   const auto rise = [&](size_t i) { return readings[i].shown - readings[i - 1].shown; };
   const auto is_faulty = [&](size_t i) { return readings[i].is_false || readings[i - 1].is_false; };
   const auto could_be_healthy = [&](size_t i) {
     if (rise(i) >= 0) return rise(i) <= few && readings[i].shown >= 0;
-    const double jitter = std::max(meter.largest_step() / 10, std::min(few, readings[i].shown / 1000));
-    return -rise(i) <= jitter || (meter.starts_at_zero() && readings[i].shown >= 0 && readings[i].shown <= few);
+    return -rise(i) <= meter.largest_step() / 8 ||
+           (meter.starts_at_zero() && readings[i].shown >= 0 && readings[i].shown <= few);
   };
   bool has_fault = false;
   for (size_t i = std::max<size_t>(begin, 1); i < end; ++i) {
@@ -225,9 +256,9 @@ bool is_indistinguishable(const Generator& meter, const Readings& readings, size
     if (!is_faulty(i)) {
       const double before = readings[i - 1].shown;
       const auto is_about_full = [&](double size) { return before < size && size - before <= few; };
-      has_fault |= meter.starts_at_zero()
-                       ? readings[i].shown >= 0.9 * before
-                       : readings[i].shown <= few && std::ranges::any_of(kRegisterSizes, is_about_full);
+      has_fault |= meter.starts_at_zero() ? readings[i].shown >= 0.9 * before
+                                          : could_be_healthy(i) || (readings[i].shown <= few &&
+                                                                    std::ranges::any_of(kRegisterSizes, is_about_full));
       continue;
     }
     has_fault = true;
@@ -243,14 +274,20 @@ bool is_indistinguishable(const Generator& meter, const Readings& readings, size
 }
 
 // Whether the series ends with a false value within a few steps of the true one, and the total is off by no more than that.
-bool ends_nearly_true(const Generator& meter, const Readings& readings, double excess) {
+bool ends_nearly_true(double few, const Readings& readings, double excess) {
   const Reading& last = readings.back();
-  return last.is_false && std::max(std::abs(last.error), std::abs(excess)) <= kFewSteps * meter.largest_step();
+  return last.is_false && std::max(std::abs(last.error), std::abs(excess)) <= few;
 }
 
-void audit(Story story, uint64_t seed, MeterFacts facts, Tally& tally) {
-  Generator meter(story, seed);
+void audit(Story story, uint64_t seed, Setting setting, Tally& tally) {
+  Generator meter(story, seed, setting.reader);
   const Readings readings = meter.readings();
+  const MeterFacts facts = meter.facts(setting);
+  // The owner of a counter that starts again has said that any step within the rate is healthy.
+  const double allowed = facts.kind == MeterKind::resetting && setting.reader == Reader::often
+                             ? facts.max_rate * static_cast<double>(meter.interval() + 1000)
+                             : 0;
+  const double few = std::max(kFewSteps * meter.largest_step(), allowed);
   const auto index_at = [&](Time time) {
     return static_cast<size_t>(std::ranges::lower_bound(readings, time, {}, &Reading::time) - readings.begin());
   };
@@ -273,8 +310,8 @@ void audit(Story story, uint64_t seed, MeterFacts facts, Tally& tally) {
     tally.right += is_right ? 1 : 0;
     tally.warned += answer.doubts.empty() ? 0 : 1;
     if (!is_right && answer.doubts.empty())
-      ++(is_indistinguishable(meter, readings, index_at(from), index_at(until)) ||
-                 (until == end && ends_nearly_true(meter, readings, answer.total - flowed))
+      ++(is_indistinguishable(meter, few, readings, index_at(from), index_at(until)) ||
+                 (until == end && ends_nearly_true(few, readings, answer.total - flowed))
              ? tally.indistinguishable
              : tally.silently_wrong);
     return answer.total;
@@ -285,17 +322,18 @@ void audit(Story story, uint64_t seed, MeterFacts facts, Tally& tally) {
   tally.not_adding_up += is_same(parts, check(0, end, INT64_MAX)) ? 0 : 1;
 }
 
-Tally audit_all(Story story, MeterFacts facts) {
+Tally audit_all(Story story, Setting setting, uint64_t seeds) {
   const char* const given = std::getenv("RINGLET_METER_SEEDS");
   Tally tally;
-  for (uint64_t seed = 0; seed < (given != nullptr ? std::stoull(given) : 100); ++seed)
-    audit(story, seed, facts, tally);
+  for (uint64_t seed = 0; seed < (given != nullptr ? std::stoull(given) : seeds); ++seed)
+    audit(story, seed, setting, tally);
   if (given != nullptr)
     std::printf(
-        "%-20s %6d answers: %6d right, %5d warn, %3d indistinguishable, %d wrong without a warning; "
+        "%-7s %-4s %-4s %-20s %6d answers: %6d right, %5d warn, %3d indistinguishable, %d wrong without a warning; "
         "%d of %d periods do not add up\n",
-        kStoryNames[static_cast<size_t>(story)], tally.answers, tally.right, tally.warned, tally.indistinguishable,
-        tally.silently_wrong, tally.not_adding_up, tally.periods);
+        std::array{"often", "daily", "monthly"}[static_cast<size_t>(setting.reader)], setting.tells_kind ? "kind" : "-",
+        setting.tells_rate ? "rate" : "-", kStoryNames[static_cast<size_t>(story)], tally.answers, tally.right,
+        tally.warned, tally.indistinguishable, tally.silently_wrong, tally.not_adding_up, tally.periods);
   return tally;
 }
 
@@ -365,11 +403,76 @@ TEST_SUITE("meters") {
     };
     CHECK_EQ(settled(batches, {MeterKind::resetting}), 200);
     CHECK_EQ(settled(batches, {MeterKind::lifetime}), 0);
-    CHECK_EQ(settled(hourly({5000, 5001, 3}), {MeterKind::lifetime, 5. / kHour}), 4);
-    CHECK_EQ(settled(hourly({5000, 5001, 5400, 5401}), {MeterKind::lifetime, 500. / kHour}), 401);
+    CHECK_EQ(settled(hourly({1, 2, 3, 4, 400, 401, 90, 91}), {MeterKind::resetting, 500. / kHour}), 491);
     CHECK_EQ(settled(hourly({3, 1, -2, -4, -1}), {MeterKind::net}), -4);
     const Answer too_fast = ask(hourly({5000, 5001, 5400, 5401}), 0, INT64_MAX, {MeterKind::lifetime, 5. / kHour});
     CHECK((too_fast.total == 2 && too_fast.doubts.size() == 1));
+  }
+
+  TEST_CASE("a largest rate makes no doubtful step of a lifetime meter certain") {
+    const std::array monthly{5000, 5300, 5600, 5900, 4000, 4300, 4600};
+    const std::array glitch{5000., 5010., 5020., 5030., 14.21};
+    for (const MeterKind kind : {MeterKind::inferred, MeterKind::lifetime}) {
+      const MeterFacts facts{kind, 50. / kHour};
+      CHECK_EQ(doubted(series_of(30 * kDay, 7, [&](size_t i) { return monthly[i]; }), facts), 1500);
+      CHECK_EQ(doubted(series_of(kDay, 31, [](int i) { return 5000 + 10 * i - (i > 15 ? 4260 : 0); }), facts), 290);
+      CHECK(doubted(series_of(kDay, 31, [](int i) { return 5000 + 10 * i + (i > 15 ? 900 : 0); }), facts));
+      CHECK(doubted(series_of(kDay, 5, [&](size_t i) { return glitch[i]; }), facts));
+      CHECK_EQ(doubted(hourly({5000, 5001, 3}), facts), 4);
+    }
+  }
+
+  TEST_CASE("a drop beyond jitter that does not return is in doubt, unless the meter is a net meter") {
+    for (const MeterFacts facts : {MeterFacts{}, {MeterKind::lifetime}, {MeterKind::inferred, 60. / kHour}}) {
+      CHECK_EQ(doubted(series_of(kDay, 31, [](int i) { return 5000 + 10 * i - (i > 15 ? 90 : 0); }), facts), 290);
+      CHECK_EQ(doubted(series_of(kHour, 101, [](int i) { return 5000 + i - 8 * (i / 20); }), facts), 95);
+      CHECK_EQ(doubted(series_of(kHour, 101, [](int i) { return 5000 + i - (i > 50 ? 60 : 0); }), facts), 99);
+      for (const int level : {500, 50'000, 5'000'000})
+        for (const int loss : {15, 30, 90})
+          CHECK(doubted(series_of(kDay, 31, [&](int i) { return level + 10 * i - (i > 15 ? loss : 0); }), facts));
+    }
+    const Answer net = ask(hourly({5000, 5004, 5008, 5001, 5005, 5009}), 0, INT64_MAX, {MeterKind::net});
+    CHECK((net.total == 9 && net.doubts.empty()));
+  }
+
+  TEST_CASE("a leap from a first reading of 0 is in doubt, but a young counter's first step is not") {
+    for (const MeterFacts facts : {MeterFacts{}, {MeterKind::lifetime}, {MeterKind::lifetime, 1e6 / kHour}}) {
+      CHECK(doubted(hourly({0, 12000}), facts));
+      CHECK(doubted(hourly({0, 2000, 2300, 2600}), facts));
+      CHECK(doubted(series_of(kHour, 60, [](int i) { return i < 30 ? 0 : 12000; }), facts));
+      CHECK_FALSE(doubted(hourly({0, 2}), facts));
+      CHECK_FALSE(doubted(hourly({0, 500, 1000, 1500}), facts));
+    }
+    CHECK_FALSE(doubted(hourly({0, 12000}), {MeterKind::resetting}));
+  }
+
+  TEST_CASE("a counter with one use a day counts each use, and a sleeping meter with one value a day does not") {
+    const auto once_a_day = [](double first, double growth) {
+      return series_of(kHour, 480, [=](int i) {
+        const int day = i / 24;
+        return i % 24 < 8 ? 0 : first + growth * day;
+      });
+    };
+    CHECK_EQ(doubted(once_a_day(2, 0)), 40);
+    CHECK_EQ(doubted(once_a_day(5, 0.5)), 195);
+    CHECK_EQ(ask(once_a_day(12'000, 10), 0, INT64_MAX).total, 190);
+    CHECK_EQ(doubted(hourly({5000, 0, 0, 5000})), 0);
+  }
+
+  TEST_CASE("a daily counter that is read once a day is in doubt, whatever the option says") {
+    const std::array totals{20, 24, 11, 30, 35, 14, 10, 9, 6, 25, 27, 12};
+    for (const MeterFacts facts : {MeterFacts{}, {MeterKind::resetting}, {MeterKind::resetting, 5. / kHour}})
+      for (Time day = 1; day < std::ssize(totals); ++day) {
+        const Answer answer = ask(series_of(kDay, totals.size(), [&](size_t i) { return totals[i]; }), day * kDay,
+                                  (day + 1) * kDay, facts);
+        CHECK((answer.total == totals[static_cast<size_t>(day)] || !answer.doubts.empty()));
+      }
+  }
+
+  TEST_CASE("a new meter is not taken for a restart just because the old one was young") {
+    Tally tally;
+    audit(Story::replaced, 12841, {}, tally);
+    CHECK_EQ(tally.silently_wrong, 0);
   }
 
   TEST_CASE("memory does not grow with the readings, and an ordinary meter needs one reading before the range") {
@@ -385,14 +488,17 @@ TEST_SUITE("meters") {
   }
 
   TEST_CASE("every total of a modelled meter is right or in doubt, and a healthy one's is right without doubt") {
-    for (size_t i = 0; i < kStoryNames.size(); ++i) {
-      const auto story = static_cast<Story>(i);
-      CAPTURE(std::string(kStoryNames[i]));
-      const Tally tally = audit_all(story, {});
-      CHECK_EQ(tally.silently_wrong, 0);
-      CHECK_EQ(tally.not_adding_up, 0);
-      if (story <= Story::sessions) CHECK_EQ(tally.warned, 0);
-    }
+    for (const Reader reader : {Reader::often, Reader::daily, Reader::monthly})
+      for (const int told : {0, 1, 2, 3})
+        for (size_t i = 0; i < kStoryNames.size(); ++i) {
+          const auto story = static_cast<Story>(i);
+          const Setting setting{reader, (told & 1) != 0, (told & 2) != 0};
+          INFO(std::string(kStoryNames[i]), ", reader ", static_cast<int>(reader), ", option ", told);
+          const Tally tally = audit_all(story, setting, reader == Reader::often && told == 0 ? 100 : 20);
+          CHECK_EQ(tally.silently_wrong, 0);
+          CHECK_EQ(tally.not_adding_up, 0);
+          if (story <= Story::sessions && reader == Reader::often) CHECK_EQ(tally.warned, 0);
+        }
   }
 }
 
