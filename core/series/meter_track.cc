@@ -139,8 +139,10 @@ void MeterTrack::count_step(const Context& context, const Levels& levels, const 
   const Verdict& verdict = verdicts[i];
   context.sink->add_step(context.call, key, verdict.amount);
   if (verdict.doubt == Doubt::none) return;
+  // These two doubts come from another step. A group that has that step too is right, or has that step's own doubt.
+  const bool is_borrowed = verdict.partner != 0 && (verdict.doubt == Doubt::shifted || verdict.doubt == Doubt::noise);
   if (const uint32_t other = levels[verdict.partner].owner;
-      verdict.doubt == Doubt::shifted && other != Level::kNoOwner && keys_[other] == key)
+      is_borrowed && other != Level::kNoOwner && keys_[other] == key)
     return;
   const MeterSteps steps(levels, context.rules);
   context.sink->add_doubt(context.call, key, {verdict.doubt, levels[i].first, steps.value(i - 1), steps.value(i)});
