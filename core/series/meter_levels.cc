@@ -12,7 +12,7 @@ bool MeterSteps::exceeds_rate(double amount, size_t from, size_t to) const {
 }
 
 double MeterSteps::allowance(size_t i) const {
-  return is_resetting() && !spans_a_day(i) ? rules_.facts.max_rate * ticks(i) * (1 + kFlickerShare) : 0;
+  return is_resetting() ? rules_.facts.max_rate * ticks(i) * (1 + kFlickerShare) : 0;
 }
 
 // The rounding of a float, or last digits that go back and forth.
@@ -39,7 +39,7 @@ bool MeterSteps::is_plain(size_t i) const {
   if (is_fall(i) || (!is_net() && 4 * rise(i) > value(i - 1))) return false;  // garbage takes such steps all the time
   if (is_too_fast(i) || (drops && 1000 * size > value(i - 1))) return false;
   const bool follows_rise = i >= 2 && (!is_step(i - 1) || rise(i - 1) > 0);
-  if (!drops && follows_rise && size <= allowance(i)) return true;
+  if (!drops && follows_rise && size <= allowance(i) && !spans_a_day(i)) return true;
   // A false value is easily near a small counter's true one. So a step that is large beside the reading must also begin at a
   // reading to which the counter has climbed in an ordinary way.
   const bool is_small = !is_net() && kEstablishedSteps * size > value(i - 1);

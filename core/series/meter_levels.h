@@ -88,7 +88,7 @@ class MeterSteps {
   bool exceeds_rate(double amount, size_t from,
                     size_t to) const;  // between two levels, with all the time that the first was held
   bool is_too_fast(size_t i) const { return has_max_rate() && exceeds_rate(std::abs(rise(i)), i - 1, i); }
-  double allowance(size_t i) const;  // what the rate makes certain in this step
+  double allowance(size_t i) const;  // what such a counter may count in this step. Certain unless it spans a day
 
   // What the meter counts in that time at the pace of step i, but at least that step: clocks jitter, and registers count whole units.
   double at_pace_of(size_t i, double time) const {

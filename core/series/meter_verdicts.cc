@@ -201,7 +201,7 @@ class StepJudge : MeterSteps {
   bool is_ordinary(size_t i) {
     const double amount = is_fall(i) ? value(i) : std::abs(rise(i));
     if (exceeds_rate(amount, i - 1, i)) return false;
-    if (amount <= allowance(i) || is_usual(i, amount, ticks(i))) return true;
+    if ((amount <= allowance(i) && !spans_a_day(i)) || is_usual(i, amount, ticks(i))) return true;
     want_all(i);
     return (is_net() || (changes_.back() <= kAroundSteps && !leaps_from_zero(i))) && (is_mild(i) || falls_to_start(i));
   }
