@@ -12,7 +12,9 @@ bool MeterSteps::exceeds_rate(double amount, size_t from, size_t to) const {
 }
 
 double MeterSteps::allowance(size_t i) const {
-  return is_resetting() ? rules_.facts.max_rate * ticks(i) * (1 + kFlickerShare) : 0;
+  const bool is_lifetime_rise =
+      rules_.facts.kind == MeterKind::lifetime && rise(i) > 0 && !is_steep(i) && !spans_a_day(i);
+  return is_resetting() || is_lifetime_rise ? rules_.facts.max_rate * ticks(i) * (1 + kFlickerShare) : 0;
 }
 
 // The rounding of a float, or last digits that go back and forth.

@@ -82,8 +82,8 @@ class MeterSteps {
   // Whether so much time has passed that a daily counter has started again.
   bool spans_a_day(size_t i) const { return ticks(i) >= 0.9 * kDayTicks; }
 
-  // The owner's largest rate rules steps out. It proves nothing about those within it, because over a long gap it allows almost any new
-  // meter or false reading. The exception is a counter that is declared to start again, whose small readings give no other measure.
+  // The owner's largest rate rules steps out. Over a long gap it allows almost any new meter or false reading, so it settles only the
+  // short steps of a meter whose kind is declared too: a lifetime meter's rises, and all steps of a counter that starts again.
   bool has_max_rate() const { return rules_.facts.max_rate > 0; }
   bool exceeds_rate(double amount, size_t from,
                     size_t to) const;  // between two levels, with all the time that the first was held

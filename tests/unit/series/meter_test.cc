@@ -283,8 +283,8 @@ void audit(Story story, uint64_t seed, Setting setting, Tally& tally) {
   Generator meter(story, seed, setting.reader);
   const Readings readings = meter.readings();
   const MeterFacts facts = meter.facts(setting);
-  // The owner of a counter that starts again has said that any step within the rate is healthy.
-  const double allowed = facts.kind == MeterKind::resetting && setting.reader == Reader::often
+  // An owner who describes a meter fully has said that any step within the rate is healthy.
+  const double allowed = facts.kind != MeterKind::inferred && setting.reader == Reader::often
                              ? facts.max_rate * static_cast<double>(meter.interval() + 1000)
                              : 0;
   const double few = std::max(kFewSteps * meter.largest_step(), allowed);
@@ -409,7 +409,15 @@ TEST_SUITE("meters") {
     CHECK((too_fast.total == 2 && too_fast.doubts.size() == 1));
   }
 
-  TEST_CASE("a largest rate makes no doubtful step of a lifetime meter certain") {
+  TEST_CASE("the kind and the largest rate settle a lifetime meter's burst") {
+    const Readings burst = hourly({5000, 5001, 5400, 5401});
+    CHECK_EQ(doubted(burst, {}), 401);
+    const Answer settled = ask(burst, 0, kDay, {MeterKind::lifetime, 500. / kHour});
+    CHECK_EQ(settled.total, 401);
+    CHECK(settled.doubts.empty());
+  }
+
+  TEST_CASE("a largest rate settles neither a lifetime meter's fall nor a step over a long gap") {
     const std::array monthly{5000, 5300, 5600, 5900, 4000, 4300, 4600};
     const std::array glitch{5000., 5010., 5020., 5030., 14.21};
     for (const MeterKind kind : {MeterKind::inferred, MeterKind::lifetime}) {
