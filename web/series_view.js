@@ -31,7 +31,7 @@ import { tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
 import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { pinForm } from "./tile_forms.js";
-import { warningList } from "./warnings.js";
+import { isAboutData, warningList } from "./warnings.js";
 import { quoted, span as spanText } from "./words.js";
 
 /**
@@ -401,7 +401,7 @@ export async function seriesView(path) {
   }
 
   /** @type {(isWanted: () => boolean) => import("./warnings.js").Warn} */
-  const warnIf = (isWanted) => (texts) => void (isWanted() && warnings.add(texts));
+  const warnIf = (isWanted) => (texts) => void (isWanted() && warnings.add(texts?.filter(isAboutData)));
 
   /** @param {() => boolean} isWanted */
   async function loadAggregates(isWanted) {

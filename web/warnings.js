@@ -10,6 +10,9 @@ const alikeMost = 5,
 /** @param {string} text */
 const kindOf = (text) => text.split(/[ (]/)[0];
 
+/** A chart's own aggregates span partitions by design. @param {string} text */
+export const isAboutData = (text) => !text.startsWith("Aggregation query used ");
+
 /** @param {(text: string) => string} worded */
 export function warningList(worded = sentence) {
   const element = h("div", { class: "warnings", "aria-live": "polite", hidden: true }),

@@ -166,6 +166,10 @@ void print_hub(const Json& json) {
     text +=
         "\nnot sent, because uplinks skip counters, compact storage and data sets: " + list_of(json, "unsent_tables");
   if (!text_of(json, "trouble").empty()) text += "\n" + text_of(json, "trouble");
+  if (const Json rows = json.value("rows_given_up", Json()); rows.is_number_unsigned() && rows != 0)
+    text += "\nit gave up " + counted(rows.get<uint64_t>(), "row") + " that the hub had not received; " +
+            (json.value("hub_was_told", Json()) == true ? "the hub's answers warn of the loss"
+                                                        : "the hub could not be told");
   std::puts(text.c_str());
 }
 
@@ -230,7 +234,8 @@ void add_site(CommandLine& line) {
              {"remove", "NAME", "end a site's access and take it off the list", change_site},
              {"revoke", "NAME", "end a site's access, but keep it on the list", change_site},
              {"diagnose", "NAME [--wait --last]", "fetch a site's diagnosis with its next report", diagnose_site},
-             {"noted", "NAME", "clear the count of rows that a site's replaced boxes left behind", change_site},
+             {"noted", "NAME", "accept the loss of the rows that a site's replaced or revoked boxes left behind",
+              change_site},
              {"reviewed", "", "confirm the list after a restore", change_site}});
 }
 

@@ -67,6 +67,12 @@ void print_sources(const Json& json) {
                            : "topics: " + filters + "\n";
   const std::string table = text_table({"source", "broker", "state", "node", "stored", "rejected"}, rows) + notes;
   std::fputs(rows.empty() ? "there are no MQTT sources\n" : table.c_str(), stdout);
+  std::fflush(stdout);
+  for (const Json& loss : json.value("losses", Json::array()))
+    std::fprintf(stderr,
+                 "warning: %s. Answers warn of the missing messages until you run `ringlet status --dismiss "
+                 "mqtt_session_lost`\n",
+                 printable(loss.get<std::string>()).c_str());
 }
 
 bool is_source_connecting(const std::string& answer, const std::string& name) {

@@ -30,11 +30,15 @@ struct OriginDoubt {
 
 std::string delay_sentence(const Origin& origin) {
   using enum Origin::State;
-  const bool is_rollup = origin.kind == Origin::Kind::rollup;
+  const bool is_removed = origin.kind == Origin::Kind::removed_rollup;
+  const bool is_rollup = is_removed || origin.kind == Origin::Kind::rollup;
   if (origin.state == unknown && !is_rollup)
     return origin.title() + " has sent no progress so its deliveries are unknown";
   std::string text = origin.title();
-  if (origin.is_behind()) text += origin.state == overdue ? " is overdue and" : " is lagging and";
+  if (is_removed)
+    text += " was removed and";
+  else if (origin.is_behind())
+    text += origin.state == overdue ? " is overdue and" : " is lagging and";
   if (origin.through_ms <= kUnknownThrough)
     return text + (is_rollup ? " has not computed all of its windows" : " has not confirmed any delivery");
   return text + (is_rollup ? " has computed its windows" : " has delivered its rows") + " only through " +
@@ -53,10 +57,13 @@ std::string origin_advice(const Origin& origin, bool is_loss) {
   const std::string there = origin.sites.empty() ? "" : " at the site";
   if (is_loss) {
     if (origin.kind == replaced_box) return "To accept the loss run `ringlet site noted NAME` at the site's hub";
+    if (origin.kind == former_site)
+      return "To accept the loss run `ringlet site revoke NAME` and `ringlet site noted NAME` at the site's hub";
     return origin.kind == source ? "To accept the loss run `ringlet status --dismiss mqtt_session_lost`" + there
                                  : "To accept the loss run `ringlet uplink noted hub` at the site";
   }
   if (origin.kind == source) return "Check `ringlet mqtt source list`" + there;
+  if (origin.kind == removed_rollup) return "Select earlier times or run `ringlet rollup add`" + there;
   if (origin.kind == rollup) return "Check `ringlet rollup list`" + there;
   return origin.state == Origin::State::current ? "Wait for its next report or run `ringlet hub report` at the site"
                                                 : "Check `ringlet site list`";
@@ -160,14 +167,15 @@ std::string Origin::title() const {
   std::string site;
   for (const std::string& one : sites) site += (site.empty() ? "the site " : "/") + one;
   if (kind == Kind::site) return printable(name.empty() && !site.empty() ? site : "the " + name + " of " + site);
-  const std::string own = kind == Kind::source   ? "the MQTT source " + name
-                          : kind == Kind::rollup ? "the roll-up " + name
-                                                 : std::string("the previous box");
+  if (kind == Kind::former_site && !site.empty()) return printable("the former" + site.substr(3));
+  const std::string own = kind == Kind::source                                   ? "the MQTT source " + name
+                          : kind == Kind::rollup || kind == Kind::removed_rollup ? "the roll-up " + name
+                                                                                 : std::string("the previous box");
   return printable(site.empty() ? own : own + " of " + site);
 }
 
 void origin_fields(Fields& f, Origin& origin) {
-  f.choice(origin.kind, Origin::Kind::replaced_box);
+  f.choice(origin.kind, Origin::Kind::former_site);
   f.choice(origin.state, Origin::State::overdue);
   origin_name_field(f, origin.name);
   f.list(origin.sites, [&f](std::string& site) { origin_name_field(f, site); });

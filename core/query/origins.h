@@ -37,12 +37,12 @@ void span_fields(Fields& f, TimeSpans& spans, size_t count_max);
 uint32_t table_scope(std::string_view keyspace, std::string_view table);
 
 struct Origin {
-  enum class Kind : uint8_t { site, source, rollup, replaced_box };  // frozen values
-  enum class State : uint8_t {                                       // frozen values
-    current,                                                         // it delivers as promptly as its settings say
-    unknown,                                                         // it sends no progress
-    lagging,                                                         // it is known to hold rows back
-    overdue,                                                         // it should have been heard from
+  enum class Kind : uint8_t { site, source, rollup, replaced_box, removed_rollup, former_site };  // frozen values
+  enum class State : uint8_t {                                                                    // frozen values
+    current,  // it delivers as promptly as its settings say
+    unknown,  // it sends no progress
+    lagging,  // it is known to hold rows back
+    overdue,  // it should have been heard from
   };
 
   bool is_behind() const { return state >= State::lagging; }

@@ -2,7 +2,8 @@
 //
 // Always holds
 //   - each warning is kept once, and the list is bounded. Many warnings of one kind never crowd out another kind
-//   - only the warning about tombstones is left out: it is about speed, and any table with a TTL can cause it
+//   - only the warnings about tombstones and about aggregates of several partitions are left out: they are about speed, and healthy use
+//     causes them
 #pragma once
 
 #include <span>

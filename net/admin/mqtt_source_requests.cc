@@ -95,6 +95,8 @@ Task<Response> list_sources(Node& node) {
   const auto& service = node.service<ingest::MqttSources>();
   JsonBody json = JsonBody::object();
   json["filters"] = service.filters();
+  json["losses"] = JsonBody::array();
+  for (const Reminder& loss : service.lost_sessions()) json["losses"].push_back(loss.text);
   JsonBody& list = json["sources"] = JsonBody::array();
   for (const ingest::SourceOverview& source : service.overview()) {
     const ingest::SourceStatus& status = source.status;
@@ -137,6 +139,7 @@ Task<Response> change_sources(const Call& call, Node& node) {
   if (node.info().is_witness) done = fail(Errc::invalid, "a witness cannot read the sources: ask a data node");
   if (done) done = co_await change_entry(node.catalog(), kSourceFeature, std::move(plan));
   if (!done) co_return refuse(done.error());
+  co_await node.service<ingest::MqttSources>().record_sessions();  // a queue that the change has given up
   co_return co_await list_sources(node);
 }
 
@@ -173,7 +176,8 @@ void add_mqtt_source_requests(Routes& routes, Node& node) {
                    "session, "
                    "`client_id_in_use` and `protocol_in_use`. It counts the messages that were `stored`, `rejected`, "
                    "`repeats` of "
-                   "retained ones, or `ignored` because no rule matches, since the ring's nodes were last all down."),
+                   "retained ones, or `ignored` because no rule matches, since the ring's nodes were last all down. "
+                   "`losses` has a sentence for each lost session or abandoned queue that is not dismissed."),
       [&node](const Call&) { return list_sources(node); });
   routes.add(add_source_spec(), change);
   routes.add(source_spec("/api/v1/mqtt/sources/change", field::string,

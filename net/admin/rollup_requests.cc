@@ -5,6 +5,7 @@
 
 #include "core/base/json.h"
 #include "core/data/time_text.h"
+#include "core/features/rollup/rollup_end.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
@@ -231,7 +232,7 @@ Status undefine_rollup(setup::Draft& draft, const JsonBody& body) {
   const RollupWish wish = wish_of(body);
   const TableRef target = draft.schema().table(wish.keyspace, wish.target());
   if (!target || rollup_seconds(*target) == 0) return {};
-  return draft.change(PutTable{with_rollup_definition(*target, {})});
+  return draft.change(PutTable{with_rollup_ended(*target, draft.surroundings().origins.get(), draft.format())});
 }
 
 // Unlike a repeated POST, which only adds aggregates, this replaces the definition.

@@ -216,6 +216,8 @@ Response hub_status(const HubStatus& status) {
   json["last_report_ms"] = millis_or_null(status.last_report);
   json["unsent_tables"] = status.unsent_tables;
   json["trouble"] = status.trouble;
+  json["rows_given_up"] = status.farewell.rows;
+  json["hub_was_told"] = status.farewell.has_told_hub;
   return {.body = dump(json)};
 }
 
@@ -272,7 +274,8 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
   const auto hub = [&node](const Call& call) { return answer_hub(call, node.find_service<HubClient>()); };
   routes.add(RouteSpec("GET", "/api/v1/hub", Need::login, "Describes a site's link to its hub.")
                  .returns("`state` (`none`, `joining`, `joined` or `rejected`), `site`, `addresses`, `keyspaces`, "
-                          "`unsent_tables`, `last_report_ms` and `trouble`."),
+                          "`unsent_tables`, `last_report_ms` and `trouble`. After `leave`, `rows_given_up` counts the "
+                          "backlog, and `hub_was_told` says whether the hub knows of it."),
              hub);
   routes.add(
       RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
+#include "core/features/rollup/rollup_end.h"
 #include "core/features/rollup/rollup_left.h"
 #include "core/features/rollup/rollup_plan.h"
 #include "core/features/rollup/rollup_record.h"
@@ -26,6 +27,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_left_windows(encode_left_windows(*left)).value() == *left);
   if (const auto spans = decode_expiry_spans(input))
     MUST(decode_expiry_spans(encode_expiry_spans(*spans)).value() == *spans);
+  if (const auto end = decode_rollup_end(input))
+    MUST(decode_rollup_end(encode_rollup_end(*end)).value().through_ms == end->through_ms);
   const RollupDefinition definition = decode_rollup_definition(input);
   MUST(decode_rollup_definition(encode_rollup_definition(definition)) == definition);
   return 0;

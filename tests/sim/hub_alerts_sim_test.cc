@@ -187,6 +187,26 @@ Task<void> restored_hub(HubAlerts& h) {
   co_await h.expect("", 0);
 }
 
+Task<void> removed_roll_up(HubAlerts& h) {
+  co_await h.join();
+  Rollups& rollups = h.scene.node().service<Rollups>();
+  require_ok(co_await rollups.add({.keyspace = "k", .table = "f", .every_seconds = 10, .keep = {"sum"}}));
+  alerts::Rule low = ExcursionModel(0).rule("k", 60'000);
+  low.kind = alerts::RuleKind::below;
+  low.table = "f_10s";
+  low.column = "v_sum";
+  low.limit = 8;
+  require_ok(co_await h.service().add_rule(low, true));
+  co_await h.scene.sleep(millis(10'100 - (h.now() % 10'000)));
+  co_await h.write("a", 2, 3);
+  h.box.is_cut_off = true;
+  co_await h.write("a", 8);
+  co_await h.expect("", 12);
+  require_ok(co_await rollups.remove("k", "f_10s"));
+  h.box.is_cut_off = false;
+  co_await h.expect("", 150);
+}
+
 Task<void> roll_up_at_a_hub(HubAlerts& h) {
   co_await h.join();
   require_ok(co_await h.scene.node().service<Rollups>().add(
@@ -330,6 +350,9 @@ TEST_SUITE("hub_alerts_sim") {
   }
   TEST_CASE("sim: a hub evaluates a window of its roll-up when it is complete, or as unconfirmed") {
     run_hub_alerts(1, 1, roll_up_at_a_hub);
+  }
+  TEST_CASE("sim: the partial window that a removed roll-up leaves raises no alert") {
+    run_hub_alerts(1, 1, removed_roll_up);
   }
   TEST_CASE("sim: a hub above a hub confirms a breach only as far as the stores have delivered") {
     run_hub_alerts(1, 1, hub_above_a_hub);

@@ -93,9 +93,30 @@ struct OriginScene {
     }
     FAIL("the warning stays, line " << line);
   }
-  Task<std::string> missing_proof(int64_t until_ms) {
+  Task<void> crash_hub(const std::vector<DiskState>& copies = {}) {
+    for (size_t i = 0; i < scene.cluster.size(); ++i) co_await scene.crash_hub_node(i);
+    for (size_t i = 0; i < scene.cluster.size(); ++i) {
+      if (!copies.empty()) scene.cluster.world(i).disk.restart(copies[i]);
+      co_await scene.cluster.wake(i, 0);
+    }
+  }
+  Task<void> change_source(std::string client_id, bool is_paused) {
+    const EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
+      return ingest::plan_source(entries, "plant", {.broker = {"broker", 1883}, .client_id = client_id}, now(),
+                                 is_paused);
+    };
+    require_ok(co_await change_entry(scene.node().catalog(), "a source", plan));
+  }
+  Task<void> remove_source() {
+    const EntryPlan plan = [](const Schema&, const CatalogEntries& entries) {
+      return ingest::plan_source_removal(entries, "plant");
+    };
+    require_ok(co_await change_entry(scene.node().catalog(), "a source", plan));
+  }
+  Task<std::string> missing_proof(int64_t until_ms, std::string name = "m") {
     const OriginsRef origins = co_await scene.node().service<OriginWatch>().refresh();
-    co_return origins->of(table()->id)->missing_proof({0, until_ms}, {});
+    const TableOrigins* const of_table = origins->of(scene.node().catalog().schema()->table("k", name)->id);
+    co_return of_table != nullptr ? of_table->missing_proof({0, until_ms}, {}) : "";
   }
   Task<std::string> influxql_warnings(std::string text) {
     struct Sink final : influxql::ResultSink {
@@ -328,6 +349,155 @@ Task<void> origin_rollup(OriginScene& s) {
   co_await s.expect_recovery(samples);
 }
 
+// The site reports every 15 minutes, and keeps sending.
+Task<void> origin_older_hub(OriginScene& s) {
+  FleetBox& north = *co_await s.add_site("north", 0, 900);
+  co_await s.write(north);
+  co_await s.wait(60);
+  for (const bool is_copy : {false, true}) {
+    std::vector<DiskState> copies;
+    for (size_t i = 0; is_copy && i < s.scene.cluster.size(); ++i)
+      copies.push_back(survivor_of(s.scene.cluster.world(i).disk.state(), 1, {}));
+    co_await s.write(north);
+    const int64_t end = s.now(), billed = s.rows;
+    co_await s.wait(15);
+    co_await s.crash_hub(copies);
+    co_await s.wait(s.scene.cluster.size() > 1 ? 10 : 1);
+    bool is_proven = false;
+    for (int second = 0; second < 75; ++second) {
+      if (second % 2 == 0) co_await s.write(north);
+      co_await s.wait(1);
+      if (!is_copy) co_await s.expect("", "");
+      is_proven = (co_await s.missing_proof(end)).empty();
+      if (is_proven) REQUIRE_EQ((co_await s.ask("SELECT count(*) FROM k.m" + s.before(end))).first, billed);
+    }
+    CHECK(is_proven);
+    co_await s.expect("", "");
+  }
+}
+
+Task<void> origin_overdue_at_start(OriginScene& s) {
+  FleetBox &dead = *co_await s.add_site("dead", 0, 900), &idle = *co_await s.add_site("idle", 0, 900);
+  co_await s.wait(60);
+  for (const bool was_overdue : {true, false}) {
+    dead.is_cut_off = false;
+    for (int i = 0; i < 20; ++i, co_await s.wait(6))
+      for (FleetBox* box : {&dead, &idle}) co_await s.write(*box);
+    dead.is_cut_off = true;
+    if (was_overdue) co_await s.wait(100);
+    co_await s.crash_hub();
+    if (!was_overdue) co_await s.wait(170);
+    co_await s.expect(" WHERE site = 'dead'", "the site dead is overdue");
+    co_await s.wait(200);
+    co_await s.expect(" WHERE site = 'idle'", "");
+  }
+}
+
+Task<void> origin_power_cut(OriginScene& s) {
+  FleetBox& north = *co_await s.add_site("north", 0, 900);
+  for (int i = 0; i < 40; ++i, co_await s.wait(3)) co_await s.write(north);
+  co_await north.lose_power(0);
+  for (int step = 0; step < 60; ++step, co_await s.scene.sleep(millis(250))) co_await s.expect("", "");
+}
+
+Task<void> origin_abandoned_queue(OriginScene& s) {
+  require_ok(co_await OriginScene::subscribe(s.scene.node()));
+  co_await s.wait(10);
+  co_await s.change_source("healthy", false);
+  co_await s.wait(10);
+  co_await s.expect("", "");
+  for (const std::string_view way : {"client ID", "removal", "removal and return"}) {
+    const int64_t delivered = s.now();
+    co_await s.wait(35);
+    if (way == "client ID") {
+      co_await s.change_source("healthy", true);
+      co_await s.wait(2);
+      co_await s.change_source("other", true);
+    } else {
+      s.cut_broker();
+      co_await s.wait(3);
+      co_await s.remove_source();
+    }
+    co_await s.wait(5);
+    const int64_t queued = s.now();
+    s.publish(1);
+    s.broker.unreachable_from.clear();
+    co_await s.expect("", "the MQTT source plant");
+    co_await s.crash_hub();
+    co_await s.wait(10);
+    if (way != "removal") co_await s.change_source(way == "client ID" ? "other" : "", false);
+    co_await s.wait(20);
+    co_await s.expect(way == "removal" ? "" : " WHERE time = " + std::to_string(queued), "plant has lost rows");
+    co_await s.expect(s.before(delivered), "");
+    require_ok(co_await remove_reminders(s.scene.node().catalog(), ingest::kSessionLost));
+    co_await s.wait(5);
+    co_await s.expect("", "");
+    if (way == "removal") co_await s.change_source("again", false);
+  }
+}
+
+Task<void> origin_removed_rollup(OriginScene& s) {
+  FleetBox& north = *co_await s.add_site("north");
+  co_await s.write(north);
+  co_await s.wait(5);
+  const RollupWish wish{"k", "m", 10, {"sum"}};
+  const std::string samples = "SELECT sum(samples) FROM k." + wish.target();
+  require_ok(co_await s.scene.node().service<Rollups>().add(wish));
+  const int64_t early = s.now();
+  for (int i = 0; i < 45; ++i, co_await s.wait(1)) {
+    co_await s.write(north);
+    CHECK_EQ((co_await s.ask(samples, i % s.scene.cluster.size())).second, "");
+  }
+  require_ok(co_await s.scene.node().service<Rollups>().remove("k", wish.target()));
+  co_await s.write(north);
+  const int64_t late = s.now();
+  co_await s.crash_hub();
+  co_await s.wait(40);
+  CHECK_EQ(co_await s.missing_proof(early, wish.target()), "");
+  CHECK((co_await s.missing_proof(late, wish.target())).contains("the roll-up k.m_10s was removed"));
+  CHECK((co_await s.ask(samples)).second.contains("was removed"));
+  CHECK_EQ((co_await s.ask(samples + s.before(early))).second, "");
+  require_ok(co_await s.scene.node().service<Rollups>().add(wish));
+  co_await s.wait(30);
+  co_await s.expect_recovery(samples);
+}
+
+Task<void> origin_former_site(OriginScene& s) {
+  for (const std::string name : {"done", "revoked", "leaver"}) {
+    FleetBox& box = *co_await s.add_site(name, 0, 900);
+    Uplinks& uplinks = box.node.node().service<Uplinks>();
+    co_await s.write(box);
+    const int64_t delivered = s.now();
+    co_await s.wait(60);
+    require_ok(co_await on_node(box.node.node(), uplinks.pause(fleet::kHubUplink, true)));
+    co_await s.write(box);
+    co_await s.wait(1);
+    if (name == "leaver") {
+      require_ok(co_await on_node(box.node.node(), box.client().leave()));
+      CHECK_EQ(box.client().status().farewell.rows, 1);
+      CHECK(box.client().status().farewell.has_told_hub);
+      co_await s.wait(8);
+      co_await s.expect("", "the former site leaver has lost rows");
+    } else {
+      require_ok(co_await box.report());
+    }
+    if (name == "done") {
+      require_ok(co_await on_node(box.node.node(), uplinks.pause(fleet::kHubUplink, false)));
+      co_await s.wait(30);
+    }
+    require_ok(co_await s.scene.hub().revoke(name));
+    CHECK_EQ((co_await s.missing_proof(s.now())).empty(), name == "done");
+    if (name == "done") continue;
+    co_await s.crash_hub();
+    co_await s.wait(8);
+    co_await s.expect("", "the former site " + name + " has lost rows");
+    co_await s.expect(s.before(delivered), "");
+    require_ok(co_await s.scene.hub().note_losses(name));
+    co_await s.wait(8);
+    co_await s.expect("", "");
+  }
+}
+
 }  // namespace
 
 TEST_SUITE("origins") {
@@ -345,6 +515,24 @@ TEST_SUITE("origins") {
   }
   TEST_CASE("sim: a hub above a hub learns of delays and losses two levels down") { run_origins(1, origin_hubs); }
   TEST_CASE("sim: a hub's roll-up warns until it has computed a site's backlog") { run_origins(1, origin_rollup); }
+  TEST_CASE("sim: a hub that starts from an older copy proves no period before the site has sent it again") {
+    for (const uint32_t machines : {1, 3}) run_origins(machines, origin_older_hub);
+  }
+  TEST_CASE("sim: a site that has stopped in mid-traffic is overdue also after the hub's restart") {
+    run_origins(1, origin_overdue_at_start);
+  }
+  TEST_CASE("sim: the writes that a site replays after a power cut cause no warning") {
+    run_origins(1, origin_power_cut);
+  }
+  TEST_CASE("sim: a queue that a source gives up is a loss until it is dismissed") {
+    for (const uint32_t machines : {1, 3}) run_origins(machines, origin_abandoned_queue);
+  }
+  TEST_CASE("sim: a new roll-up causes no warning, and its table is complete only until its removal") {
+    for (const uint32_t machines : {1, 3}) run_origins(machines, origin_removed_rollup);
+  }
+  TEST_CASE("sim: the backlog of a site that is revoked or leaves is a loss until it is noted") {
+    run_origins(1, origin_former_site);
+  }
 }
 
 }  // namespace ringlet::sim

@@ -129,7 +129,7 @@ void Evaluation::add_values(Series& series, const Rows& rows) {
     Row row{time, rows.written.empty() ? time : rows.written[i], first_counted, rows.values[i]};
     if (time < first_needed) continue;
     if (of_windows != nullptr && time >= first_new && time + window_ms_ > of_windows->through_ms) {
-      if (of_windows->is_overdue) guess_windows(series, rows, i);
+      if (of_windows->is_overdue && !of_windows->has_ended) guess_windows(series, rows, i);
       break;  // they are read again in each pass until they are complete
     }
     const bool was_in_future = track.previous_ms > now_.ms;

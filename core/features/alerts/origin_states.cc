@@ -12,6 +12,10 @@ constexpr int64_t kLaggingMillisMax = 900'000;
 void add_origin(OriginState& state, const Origin& origin, int64_t now_ms) {
   state.through_ms = std::min(state.through_ms, origin.live_ms);
   if (!origin.is_behind()) return;
+  if (origin.kind == Origin::Kind::removed_rollup) {
+    state.has_ended = state.is_overdue = true;
+    return;
+  }
   const bool is_overdue = origin.state == Origin::State::overdue ||
                           (origin.live_ms != kUnknownThrough && now_ms > origin.live_ms + kLaggingMillisMax);
   if (is_overdue || !state.is_overdue) state.absence = origin.title() + " is not up to date";
@@ -43,12 +47,13 @@ OriginStates origin_states(const TableOrigins* origins, const TimeSpans& broker_
     state.now_ms -= behind_ms;
     state.through_ms = std::min(state.through_ms - behind_ms, local.through_ms);
     state.is_overdue |= local.is_overdue;
+    state.has_ended |= local.has_ended;
   }
   if (!broker_backlogs.empty()) {
     local.queued_from_ms = broker_backlogs.back().first;
     local.queued_until_ms = broker_backlogs.back().last;
   }
-  if (has_source) states[""] = std::move(local);
+  if (has_source || local.has_ended) states[""] = std::move(local);
   return states;
 }
 

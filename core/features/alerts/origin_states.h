@@ -15,7 +15,8 @@ namespace ringlet::alerts {
 struct OriginState {
   int64_t now_ms = 0, through_ms = INT64_MAX;  // by the origin's clock
   bool is_overdue = false;
-  std::string absence{};  // empty unless the origin is known to hold rows back; follows "because"
+  bool has_ended = false;  // a roll-up was removed, so its incomplete windows stay as they are
+  std::string absence{};   // empty unless the origin is known to hold rows back; follows "because"
   // The last outage of a source, until its queue was stored.
   int64_t queued_from_ms = INT64_MIN, queued_until_ms = INT64_MIN;
 };

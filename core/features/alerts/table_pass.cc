@@ -15,7 +15,7 @@
 #include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/fleet/sites/site_list.h"
 #include "core/features/ingest/service/late_readings.h"
-#include "core/features/rollup/rollup_definition.h"
+#include "core/features/rollup/rollup_end.h"
 #include "core/node/node.h"
 #include "core/replication/series/level_fallback.h"
 #include "core/replication/series/series_read.h"
@@ -131,7 +131,7 @@ class Reader {
   void add_watcher(Evaluation& evaluation) {
     const Rule& rule = evaluation.rule;
     Watcher& watcher = watchers_.emplace_back(&evaluation);
-    evaluation.describe_table(int64_t{1000} * rollup_seconds(*table_), pass_.sites, joined_ms_);
+    evaluation.describe_table(int64_t{1000} * rollup_window_seconds(*table_), pass_.sites, joined_ms_);
     evaluation.add_origins(pass_.origins);
     evaluation.add_late_marks(from_mqtt_.get());
     evaluation.add_disk_outage(pass_.disks.outage(pass_.node.is_alone() ? 1 : options_.replication_factor));

@@ -96,6 +96,12 @@ std::optional<Finding> find_session_lost(Node& node) {
   std::string means;
   for (const Reminder& loss : node.service<MqttSources>().lost_sessions()) means += loss.text + ". ";
   if (means.empty()) return {};
+  if (!means.contains("The broker of "))
+    return Finding{.title = "An MQTT source has given up its broker's queue.",
+                   .means = means + "Messages that were published since its previous connection may be missing.",
+                   .todo = "Send them again if you can. Then run `ringlet status --dismiss mqtt_session_lost`.",
+                   .is_local = false,
+                   .is_dismissible = true};
   return Finding{
       .title = "An MQTT broker has lost its session with Ringlet.",
       .means = means + "Messages that were published between the previous connection and that time are missing.",

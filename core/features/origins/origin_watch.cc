@@ -8,7 +8,9 @@
 #include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/ingest/service/mqtt_sources.h"
 #include "core/features/rollup/rollup_definition.h"
+#include "core/features/rollup/rollup_end.h"
 #include "core/features/rollup/rollup_progress.h"
+#include "core/features/rollup/rollups.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/node/node.h"
 #include "core/series/description.h"
@@ -32,6 +34,43 @@ void add_if_fed(const OriginListRef& list, const Table& table, Origins& origins)
     origins.tables[table.id].parts.push_back(part);
 }
 
+bool has_new_rollup(const Schema& before, const Schema& after) {
+  for (const auto& [name, keyspace] : after.keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables) {
+      if (rollup_seconds(*table) == 0) continue;
+      if (const TableRef known = before.table(table->id); !known || rollup_seconds(*known) == 0) return true;
+    }
+  return false;
+}
+
+// It stays overdue for good. The losses of its source's origins still count.
+void add_removed_rollup(const Schema& schema, const Table& target, Origins& origins) {
+  const RollupEnd end = rollup_end(target).value();
+  TableOrigins table{.window_ms = int64_t{1000} * end.every_seconds};
+  std::vector<Origin> all{{.kind = Origin::Kind::removed_rollup,
+                           .name = target.keyspace + '.' + target.name,
+                           .state = Origin::State::overdue,
+                           .through_ms = end.through_ms,
+                           .live_ms = end.through_ms}};
+  TableRef source = schema.table(target.keyspace, rollup_source(target));
+  for (int depth = 0; source && rollup_window_seconds(*source) != 0 && depth < kRollupDepthMax; ++depth)
+    source = schema.table(source->keyspace, rollup_source(*source));
+  if (const TableOrigins* present = source ? origins.of(source->id) : nullptr)
+    present->visit(true, {}, [&all](const Origin& origin) {
+      if (!origin.lost.empty())
+        all.push_back({origin.kind,
+                       origin.name,
+                       origin.sites,
+                       {},
+                       Origin::State::current,
+                       kOriginMillisMax,
+                       kOriginMillisMax,
+                       origin.lost});
+    });
+  table.parts.push_back(part_for(std::make_shared<const OriginList>(std::move(all)), target));
+  origins.tables[target.id] = std::move(table);
+}
+
 void add_origin_watch(Node& node, const FeatureContext& /*context*/) {
   node.add_service(std::make_unique<OriginWatch>(node));
 }
@@ -47,6 +86,8 @@ Task<Status> OriginWatch::start() {
   node_.service<RollupProgress>().on_change = [this] { run_soon(); };
   node_.service<DeliveryRecords>().on_change = [this] { run_soon(); };
   node_.service<ingest::MqttSources>().on_change = [this] { run_soon(); };
+  const AccessRef access = node_.catalog().schema()->access;
+  if (access && !access->sites.empty() && node_.is_alone()) co_await node_.service<DeliveryRecords>().refresh();
   co_await publish();
   task_.start(PeriodicTask::FirstRun::now);
   co_return Status{};
@@ -62,7 +103,9 @@ Task<Status> OriginWatch::join() {
   co_return Status{};
 }
 
-Task<void> OriginWatch::on_catalog_change(const CatalogState& /*before*/, const CatalogState& /*after*/) {
+// A roll-up that another node has defined would otherwise lag here until the next minute.
+Task<void> OriginWatch::on_catalog_change(const CatalogState& before, const CatalogState& after) {
+  if (!node_.is_alone() && has_new_rollup(*before.schema, *after.schema)) node_.service<Rollups>().follow_schema();
   run_soon();
   co_return;
 }
@@ -116,12 +159,14 @@ Origins OriginWatch::collect(const Schema& schema) {
   const auto sites = std::make_shared<const OriginList>(node_.service<DeliveryRecords>().origins());
   sites_ = schema.access ? schema.access->sites.size() : 0;
   Origins origins;
+  std::vector<TableRef> removed;
   for (const auto& [name, keyspace] : schema.keyspaces)
     for (const auto& [table_name, table] : keyspace->tables) {
       if (rollup_seconds(*table) != 0) {
         node_.service<RollupProgress>().rollups.try_emplace(table->id, RollupProgress::OfRollup{{published_at_}});
         continue;
       }
+      if (rollup_end(*table)) removed.push_back(table);
       add_if_fed(sources, *table, origins);
       if (table->partition_key.size() < 2 || table->partition_key.front().name != series::kSiteColumn) continue;
       add_if_fed(sites, *table, origins);
@@ -129,6 +174,7 @@ Origins OriginWatch::collect(const Schema& schema) {
         origins.tables[table->id].window_ms =
             int64_t{1000} * node_.service<DeliveryRecords>().window_seconds(table->keyspace + '.' + table->name);
     }
+  for (const TableRef& target : removed) add_removed_rollup(schema, *target, origins);
   add_rollups(schema, origins);
   return origins;
 }
@@ -182,7 +228,8 @@ void OriginWatch::pass_on(const Schema& schema) {
         const bool is_copy = rollup_seconds(*table) != 0 && origin.kind != Origin::Kind::rollup;
         // Nor does a first scan, which has no time at which to hold them.
         const bool is_filling = origin.kind == Origin::Kind::rollup && origin.live_ms == kUnknownThrough;
-        upstream.add(origin, scope, !is_copy && !is_filling && (is_awaited || origin.is_behind()));
+        const bool has_ended = origin.kind == Origin::Kind::removed_rollup;
+        upstream.add(origin, scope, !is_copy && !is_filling && !has_ended && (is_awaited || origin.is_behind()));
         if (is_settling && is_local && origin.state != Origin::State::current) upstream.is_known = false;
       });
     }

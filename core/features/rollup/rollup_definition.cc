@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/data/rollup_note.h"
+#include "core/features/rollup/rollup_end.h"
 
 namespace ringlet {
 
@@ -49,6 +50,7 @@ uint32_t rollup_seconds(const Table& target) { return rollup_definition(target).
 TableRef with_rollup_definition(const Table& target, const RollupDefinition& definition) {
   auto defined = std::make_shared<Table>(target);
   defined->options.extensions.erase(kRollupExtension);
+  if (definition.every_seconds != 0) defined->options.extensions.erase(kRollupEndExtension);
   if (definition.every_seconds != 0)
     defined->options.extensions[kRollupExtension] = encode_rollup_definition(definition);
   return defined;

@@ -9,6 +9,7 @@
 #include "core/env/run_on.h"
 #include "core/features/retention/retention.h"
 #include "core/features/retention/scoped_hold.h"
+#include "core/features/rollup/rollup_end.h"
 #include "core/features/rollup/rollup_progress.h"
 #include "core/membership/repairs.h"
 #include "core/node/node.h"
@@ -83,7 +84,11 @@ Task<Status> Rollups::define(std::string keyspace, std::string target, RollupDef
   CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
     const TableRef table = schema.table(keyspace, target);
     if (!table) return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
-    return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*table, definition)}}};
+    if (definition.every_seconds != 0)
+      return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*table, definition)}}};
+    const OriginsRef& origins = origins_in(node_.processor(ShardId{0}));
+    return CatalogCommand{schema.version,
+                          {PutTable{with_rollup_ended(*table, origins.get(), node_.catalog().format())}}};
   };
   CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(command)));
   task().wake();

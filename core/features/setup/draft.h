@@ -17,6 +17,10 @@ namespace ringlet {
 struct SchemaPlanning;
 }
 
+namespace ringlet {
+struct Origins;
+}
+
 namespace ringlet::setup {
 
 // What plans need to know besides the catalog.
@@ -24,6 +28,7 @@ struct Surroundings {
   const SchemaPlanning& planning;  // the data centers, and the source of new IDs
   Timestamp now;
   uint64_t disk_bytes = UINT64_MAX;
+  std::shared_ptr<const Origins> origins = {};
 };
 
 class Draft {

@@ -46,9 +46,9 @@ void site_progress_fields(Fields& f, SiteProgress& progress) {
 }
 
 void progress_request_fields(Fields& f, ProgressRequest& request) {
-  const bool has_wait = f.version(request.wait_seconds != 0 ? 2 : 1, 1, 2) == 2;
+  const bool has_wait = f.version(request.wait_seconds != 0 || request.wants_report ? 2 : 1, 1, 2) == 2;
   f(request.least_seconds, request.again_seconds);
-  if (has_wait) f(request.wait_seconds, request.check_seconds);
+  if (has_wait) f(request.wait_seconds, request.check_seconds, request.wants_report);
 }
 
 }  // namespace

@@ -62,6 +62,7 @@ struct ProgressRequest {
   uint32_t again_seconds = 0;  // then even without new rows; 0: only after new rows
   // In version 2, so that a regional hub can ask its own sites: the longest wait of a rule, and the shortest pause between evaluations.
   uint32_t wait_seconds = 0, check_seconds = 0;
+  bool wants_report = false;  // in version 2. Only a report shows whether a hub that has started lacks rows
 };
 
 Bytes encode_block_mark(const BlockMark& mark);

@@ -215,6 +215,11 @@ std::vector<ProgressRequest> Uplinks::hub_requests() const {
   return all;
 }
 
+bool Uplinks::take_report_request(const std::string& name) {
+  const auto uplink = parts_->registry.find(name);
+  return uplink && (*uplink)->shared->hub_wants_report.exchange(false);
+}
+
 std::optional<SiteProgress> Uplinks::progress(const std::string& name) const {
   const auto uplink = parts_->registry.find(name);
   UplinkBacklog* const first = uplink ? (*uplink)->first_backlog() : nullptr;

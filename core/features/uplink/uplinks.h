@@ -62,7 +62,8 @@ class Uplinks final : public NodeService, private RetentionHold {
   // --- what the uplinks of a site tell their hub ----------------------------------------------------------------------
   using MakeUpstream = std::function<Upstream(const UplinkSettings&, const ProgressRequest& of_hub)>;
   void pass_on(const MakeUpstream& make);
-  std::vector<ProgressRequest> hub_requests() const;                    // only their waits, one for each such uplink
+  std::vector<ProgressRequest> hub_requests() const;  // only their waits, one for each such uplink
+  bool take_report_request(const std::string& name);  // whether its hub has asked for a report since the last call
   std::optional<SiteProgress> progress(const std::string& name) const;  // also while it is paused or cannot connect
 
   struct TableCheck {

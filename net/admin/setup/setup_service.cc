@@ -16,6 +16,7 @@
 #include "core/node/node.h"
 #include "core/node/schema_events.h"
 #include "core/query/ddl/schema_statements.h"
+#include "core/query/origins.h"
 #include "core/snapshot/auto_snapshots.h"
 #include "net/admin/json_body.h"
 #include "net/admin/setup/hub_limits.h"
@@ -104,9 +105,10 @@ Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const Catalo
   if (centers.empty()) centers[node_.info().data_center] = 1;
   Stamps stamps(env.clock, ShardId{0}, 1);  // only for the IDs of new tables
   const SchemaPlanning planning{"", std::move(centers), stamps, *rng_};
+  const OriginsRef origins = origins_in(node_.processor(ShardId{0}));
   const auto work = [&]() -> Result<SetupPlan> {
     TRY(const DiskSpace disk, env.disk.space());
-    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes}));
+    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes, origins}));
     if (order.author == SetupAuthor::hub && !sources_.is_hub_admin)
       TRY_STATUS(check_hub_limits(order.file, state, planned.after));
     return planned;

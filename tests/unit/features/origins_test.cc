@@ -5,6 +5,7 @@
 
 #include "core/features/fleet/intake/site_delivery.h"
 #include "core/features/ingest/sources/holders.h"
+#include "core/features/rollup/rollup_end.h"
 #include "core/features/rollup/rollup_progress.h"
 #include "core/features/uplink/backlog/debt.h"
 #include "core/peer/peer_envelope.h"
@@ -128,6 +129,27 @@ TEST_SUITE("origins") {
               .contains("the previous box of the site north has lost rows"));
   }
 
+  TEST_CASE("after a hub's start, a site of 0.4.0 proves nothing until it has checked the hub and has sent all again") {
+    SiteStanding site;
+    int64_t now = kOriginDec20;
+    site.add({.node = 1, .next_seconds = 900}, now);
+    const int64_t started = now += kOriginMinute;
+    const auto proves = [&] {
+      now += kOriginMinute;
+      site.add({.node = 7, .clock_ms = now, .through_ms = now}, 0, now, started);
+      return table_fed_by(site, now).missing_proof({0, started}, {}).empty();
+    };
+    CHECK_FALSE(proves());
+    CHECK_EQ(table_fed_by(site, now).warning({}, {}), "");
+    CHECK_EQ(table_fed_by(site, now).completeness().through_ms, now);
+    site.add({.node = 1, .next_seconds = 900, .has_backlog = true, .restored_to_ms = kOriginDec20}, now, started);
+    CHECK_FALSE(proves());
+    site.add({.node = 1, .next_seconds = 900, .has_backlog = true}, now, started);
+    CHECK_FALSE(proves());
+    site.add({.node = 1, .next_seconds = 900}, now, started);
+    CHECK(proves());
+  }
+
   TEST_CASE("a drained queue counts at the hub only once the uplink has sent it") {
     const auto source_at = [](int64_t through_ms, Origin::State state) {
       Upstream upstream;
@@ -205,12 +227,15 @@ TEST_SUITE("origins") {
     const Bytes sent = encode_site_progress(progress);
     CHECK_EQ(to_hex(sent), "020712010505030303010203010102017001017301040506010102");
     CHECK_EQ(encode_site_progress(decode_site_progress(sent).value()), sent);
-    CHECK_EQ(to_hex(encode_progress_request({2, 3, 4, 5})), "0202030405");
+    CHECK_EQ(to_hex(encode_progress_request({2, 3, 4, 5})), "020203040500");
+    CHECK_EQ(to_hex(encode_rollup_end({10, 20})), "010a14");
     SiteDelivery site;
     site.standing.add(progress, 0, 9);
     site.standing.add({.node = 3, .next_seconds = 60, .has_backlog = true, .lost_rows = 1}, 10);
     const Bytes stored = encode_site_delivery(site);
-    CHECK_EQ(to_hex(stored), "0200000000000001033c05010f0a07080600000701020301010201700101730104050601010201030a00");
+    CHECK_EQ(
+        to_hex(stored),
+        "0200000000000001033c05010f0a0708060000070afe800000000000000001020301010201700101730104050601010201030a00");
     CHECK_EQ(encode_site_delivery(decode_site_delivery(stored).value()), stored);
     const ingest::SourceProgress of_source{9, true, {{1, 2}}, {{3, 4}}};
     CHECK_EQ(to_hex(ingest::encode_source_progresses({{"p", of_source}})), "010101700901010102010304");

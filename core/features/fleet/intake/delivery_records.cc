@@ -17,12 +17,6 @@ bool has_deliveries_table(const Node& node) {
   return node.catalog().schema()->table("ringlet_fleet", "deliveries") != nullptr;
 }
 
-// A node alone does not store each progress, so the site may have been released from these since.
-SiteDelivery without_deadlines(SiteDelivery stored) {
-  for (auto& [id, node] : stored.standing.nodes) node.progress_due_ms = 0;
-  return stored;
-}
-
 // The tables that the site has sent, or else all that it may send.
 std::vector<uint32_t> site_scopes(const SiteRole& role, std::initializer_list<const SiteDelivery*> records) {
   std::vector<uint32_t> scopes;
@@ -53,13 +47,15 @@ Task<void> DeliveryRecords::load(std::string site) {
   const std::string self = to_string(node_.info().host_id);
   for (size_t at = 0; at + 3 <= cells->size(); at += 3) {
     const auto record = records_.find((*cells)[at]);
-    const Result<SiteDelivery> stored = decode_site_delivery((*cells)[at + 2]);
+    Result<SiteDelivery> stored = decode_site_delivery((*cells)[at + 2]);
     if (!stored || record == records_.end()) continue;
     if (at == 0 || (*cells)[at] != (*cells)[at - 3]) record->second.others = {};
-    if ((*cells)[at + 1] != self)
+    if ((*cells)[at + 1] != self) {
       record->second.others.merge(*stored);
-    else if (!record->second.is_loaded)
-      record->second.own.merge(without_deadlines(*stored));
+    } else if (!record->second.is_loaded) {
+      stored->standing.resume(now_ms());
+      record->second.own.merge(*stored);
+    }
   }
   if (site.empty()) refreshed_ms_ = now_ms();
   for (auto& [name, record] : records_) record.is_loaded |= site.empty() || name == site;
@@ -116,7 +112,10 @@ Task<ProgressRequest> DeliveryRecords::add_progress(std::string site, SiteProgre
     if (request.again_seconds == 0) request.again_seconds = standing.follow_up_seconds(progress, now_ms());
     if (!progress.details) progress.through_ms = record.own.slowest_node(now_ms())->through_ms;
   }
-  const bool is_news = standing.add(progress, request.again_seconds, now_ms());
+  const auto remark = remarks.find(site);
+  request.wants_report = progress.details && (!standing.is_checked(progress, started_ms_) ||
+                                              (remark != remarks.end() && remark->second.restored_to_ms));
+  const bool is_news = standing.add(progress, request.again_seconds, now_ms(), started_ms_);
   if (is_news || !its_waits.empty() || !node_.is_alone()) ++record.changes;
   co_await store(std::move(site));
   co_return request;
@@ -127,7 +126,8 @@ Task<void> DeliveryRecords::add_report(std::string site, ReportedDelivery report
   if (!records_[site].is_loaded || !node_.is_alone()) co_await load(site);
   Record& record = records_[site];
   record.own.standing.merge(record.others.standing);
-  record.own.standing.add(report, now_ms());
+  started_ms_ = std::min(started_ms_, now_ms());
+  record.own.standing.add(report, now_ms(), started_ms_);
   if (on_change) on_change();
   if (node_.catalog().format() < kProgressDetailsFormat) co_return;
   ++record.changes;
@@ -140,6 +140,14 @@ Task<void> DeliveryRecords::refresh() {
   if (schema->access)
     for (const SiteRoleRef& role : schema->access->sites) must_load |= !records_[role->name].is_loaded;
   if (must_load) co_await load({});
+  if (!schema->access || node_.catalog().format() < kProgressDetailsFormat) co_return;
+  for (const SiteRoleRef& role : schema->access->sites) {
+    Record& record = records_[role->name];
+    record.own.standing.merge(record.others.standing);
+    if (!record.own.standing.note_missed_progress(node_.is_alone() ? now_ms() : refreshed_ms_)) continue;
+    ++record.changes;
+    co_await store(role->name);
+  }
 }
 
 std::vector<Origin> DeliveryRecords::origins() const {
@@ -154,14 +162,17 @@ std::vector<Origin> DeliveryRecords::origins() const {
   std::vector<Origin> all;
   if (!schema->access) return all;
   for (const SiteRoleRef& role : schema->access->sites) {
-    if (role->secret_hash.empty()) continue;  // it is only invited, or is revoked
     const auto found = records_.find(role->name);
     const auto remark = remarks.find(role->name);
     const Record& record = found == records_.end() ? kNoRecord : found->second;
     SiteStanding standing;
     if (is_known) (standing = record.own.standing).merge(record.others.standing);
     const size_t first = all.size();
-    standing.list_origins(role->name, remark == remarks.end() ? SiteRemarks{} : remark->second, as_of, all);
+    const SiteRemarks of_site = remark == remarks.end() ? SiteRemarks{} : remark->second;
+    if (role->secret_hash.empty())  // it is only invited, or is revoked
+      standing.list_final_loss(role->name, of_site, all);
+    else
+      standing.list_origins(role->name, of_site, as_of, all);
     for (Origin& origin : std::span(all).subspan(first)) {
       // Rows that are known to be missing may be the first ones of a table.
       const bool lacks_rows = origin.state == Origin::State::lagging || !origin.lost.empty();

@@ -31,14 +31,15 @@ class DeliveryRecords final : public Service {
   Task<SiteDeliveries> read(std::string site = {});
 
   Task<void> add_report(std::string site, ReportedDelivery report);
-  Task<void> refresh();  // reads what the other nodes know
+  Task<void> refresh();  // reads what the other nodes know, and stores which sites have become overdue
   bool has_refreshed() const { return refreshed_ms_ != 0; }
-  std::vector<Origin> origins() const;  // the sites that have joined, and their troubled origins. It reads nothing
+  std::vector<Origin> origins()
+      const;  // the sites, their troubled origins, and the losses of former ones. It reads nothing
   uint32_t window_seconds(const std::string& table) const;  // 0: the sites do not fill it from a roll-up
   int64_t last_write_ms(const std::string& site) const;
 
   std::vector<ProgressWait> waits;             // set by core/features/origins
-  std::map<std::string, SiteRemarks> remarks;  // set by the hub, for the sites that have any
+  std::map<std::string, SiteRemarks> remarks;  // set by the hub
   std::function<void()> on_change;             // of origins()
 
  private:

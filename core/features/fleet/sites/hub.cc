@@ -207,10 +207,18 @@ Task<Status> Hub::set_limits(std::string site, SiteLimits limits) {
 }
 
 Task<Status> Hub::revoke(std::string site) {
-  return change(std::move(site), false, [](SiteRole& role) {
+  (void)co_await list();  // so that the backlog of its last report is a loss at once
+  Edit edit = [](SiteRole& role) {
     role.secret_hash = role.invitation_hash = "";
     return Status{};
-  });
+  };
+  CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
+  // If later progress shows that this backlog has arrived, the report must forget it, because that record expires.
+  auto& records = node_.service<DeliveryRecords>();
+  co_await records.refresh();
+  const auto has_lost = [&site](const Origin& origin) { return origin.sites.front() == site; };
+  if (co_await list() && std::ranges::none_of(records.origins(), has_lost)) (void)co_await note_losses(site);
+  co_return Status{};
 }
 
 Task<Status> Hub::remove(std::string site) {
@@ -227,11 +235,12 @@ Task<Status> Hub::remove(std::string site) {
 }
 
 Task<Status> Hub::note_losses(std::string site) {
-  if (!find_site(*node_.catalog().schema(), site)) co_return no_site(site);
+  const SiteRoleRef role = find_site(*node_.catalog().schema(), site);
+  if (!role) co_return no_site(site);
   std::vector<Bytes> row{site};
   CO_TRY(const auto cells, co_await run_as_node(node_, "SELECT record FROM ringlet_fleet.reports WHERE name = ?", row));
   SiteRecord record = from_bytes<SiteRecord>(cells.empty() ? "" : cells.front()).value_or(SiteRecord{});
-  if (std::exchange(record.rows_left_behind, 0) == 0)
+  if (!accept_losses(*role, record))
     co_return invalid("no replaced box of " + site +
                       " has left rows behind; `ringlet uplink noted hub` at the site clears its own losses");
   row.push_back(to_bytes(record));
@@ -305,6 +314,9 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
   const Clock& clock = node_.env().clock;
   std::vector<SiteLine> lines;
   for (const SiteRoleRef& role : sites_in(schema->access)) lines.push_back(summarize(role, {}, 0, clock.wall()));
+  std::map<std::string, SiteRemarks> remarks;
+  const HubRestores announced = restores();
+  for (const SiteLine& line : lines) remarks[line.role->name] = remarks_on(line, {}, announced, clock.wall());
   if (!lines.empty() && schema->table(kFleetKeyspace, "traffic")) {
     const uint32_t newest_ca = authorities().empty() ? 0 : short_hash(authorities().back());
     for (std::vector<Bytes> after;;) {
@@ -317,7 +329,10 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
           Timestamp& contact = record.runs.back().last_contact;
           if (contact < heard->second || safely_before(contact) > clock.wall()) contact = heard->second;
         }
-        if (SiteLine* line = find_line(lines, cells[i])) *line = summarize(line->role, record, newest_ca, clock.wall());
+        SiteLine* const line = find_line(lines, cells[i]);
+        if (line == nullptr) continue;
+        *line = summarize(line->role, record, newest_ca, clock.wall());
+        remarks[cells[i]] = remarks_on(*line, record, announced, clock.wall());
       }
       if (cells.size() < 2 * kPageRows) break;
       after = {cells[cells.size() - 2]};
@@ -326,7 +341,7 @@ Task<Result<std::vector<SiteLine>>> Hub::list() {
   }
   add_limit_findings(lines);
   facts_ = facts_of(lines);
-  if (auto* const records = node_.find_service<DeliveryRecords>()) records->remarks = remarks_on(lines);
+  if (auto* const records = node_.find_service<DeliveryRecords>()) records->remarks = std::move(remarks);
   const std::vector<HubNode> serving = lines.empty() ? std::vector<HubNode>() : nodes();
   for (const SiteLine& line : lines)
     if (only_node_dialed(line.total.dialed, serving) != nullptr) facts_.on_one_node.push_back(line.role->name);

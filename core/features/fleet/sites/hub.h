@@ -39,7 +39,8 @@ class Hub final : public PeriodicService {
   Task<Status> set_limits(std::string site, SiteLimits limits);
   Task<Status> revoke(std::string site);  // its name stays, so that a restore does not bring it back
   Task<Status> remove(std::string site);
-  Task<Status> note_losses(std::string site);  // forgets the rows that replaced boxes have left behind
+  Task<Status> note_losses(
+      std::string site);  // forgets the rows that replaced, revoked or departed boxes have left behind
   Task<Status> end_review() { return set_review(false); }
   Task<Result<std::vector<SiteLine>>> list();  // in the order of the names
   HubRestores restores() const;

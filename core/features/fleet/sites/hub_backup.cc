@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/catalog/catalog_retry.h"
+#include "core/features/fleet/sites/hub.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 
@@ -124,6 +125,7 @@ Task<Status> announce_restore(Node& node, SavedHub saved, std::optional<Timestam
   if (const Status done = co_await change_entry(node.catalog(), "a hub", std::move(plan)); !done)
     co_return fail(done.error().code,
                    "the sites cannot be asked for their newer rows, so repeat the restore: " + done.error().detail);
+  if (Hub* const hub = node.find_service<Hub>()) std::ignore = co_await hub->list();  // so that answers warn at once
   notes.emplace_back(
       "the sites will send their newer rows again; check `ringlet site list` for revocations that were undone");
   co_return Status{};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/numbers.h"
 #include "core/base/utf8.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/catalog/logins/site_logins.h"
@@ -21,6 +22,7 @@ namespace {
 constexpr const char* kKnownRestoreSetting = "hub-restore";
 constexpr Duration kCallTimeout = seconds(60), kFindingsPause = seconds(10), kOlderHubPause = seconds(21600);
 constexpr Duration kMarksPause = seconds(30);  // between reports that only late readings ask for
+constexpr Duration kAskedPause = seconds(30);  // between those that the hub asks for
 constexpr uint64_t kFirstRetrySeconds = 15, kFirstRejectedSeconds = 120, kRejectedSecondsMax = uint64_t{4} * 3600;
 constexpr uint64_t kHubGatherSeconds = 5;
 constexpr uint32_t kFailuresBeforeFinding = 7;  // about a quarter of an hour
@@ -88,6 +90,20 @@ std::string finding_codes_of(const Node& node, bool are_bad) {
   return codes;
 }
 
+uint64_t backlog_rows_in(const UplinkReport& report, bool is_ring) {
+  return is_ring ? (report.waiting_thousandths + 999) / 1000 : report.waiting_rows;
+}
+
+// Any release of a hub lists the finding.
+void add_farewell(SiteReport& report, const std::string& site, uint64_t rows) {
+  if (report.backlog_rows == 0) report.backlog_rows = rows;  // other nodes have them
+  report.findings.insert(
+      report.findings.begin(),
+      {kSiteLeft, "It has left the hub, and gave up " + counted(rows, "row") + ".", HealthLevel::warn,
+       "Run `ringlet site revoke " + site + "` and `ringlet site noted " + site + "`."});
+  limit_report(report);
+}
+
 SiteReport describe(Node& node, const RingRef& ring, const std::vector<Uplinks::Line>& uplinks) {
   SiteReport report{.node = short_hash(to_string(node.info().host_id)),
                     .version = node.info().version,
@@ -100,7 +116,7 @@ SiteReport describe(Node& node, const RingRef& ring, const std::vector<Uplinks::
     if (line.settings->name != kHubUplink) continue;
     report.serials = line.report.serials;
     report.newest = line.report.newest_sent;
-    report.backlog_rows = ring ? (line.report.waiting_thousandths + 999) / 1000 : line.report.waiting_rows;
+    report.backlog_rows = backlog_rows_in(line.report, ring != nullptr);
     report.lost_rows = line.report.losses.rows + line.report.refused_rows;
   }
   const DiskSpace disk = node.service<HealthMonitor>().disk_space().value_or(DiskSpace{});
@@ -197,7 +213,7 @@ bool HubClient::is_reporter() const {
 
 HubStatus HubClient::status() const {
   const bool is_joining = !joining_.token.site.empty();
-  if (!is_joining && !is_joined()) return {};
+  if (!is_joining && !is_joined()) return {.farewell = farewell_};
   const SiteToken& token = (is_joining ? joining_ : link_).token;
   const Attempts& attempts = is_joining ? joins_ : reports_;
   return {attempts.is_rejected ? "rejected"
@@ -252,6 +268,11 @@ Task<void> HubClient::run() {
       node_.service<ingest::LateReadings>().has_news_for_hub()) {
     marks_after_ = now + kMarksPause;
     is_report_wanted_ = true;
+  }
+  // The uplink has reached the hub, so earlier failures are no reason to wait.
+  if (now >= asked_after_ && node_.service<Uplinks>().take_report_request(kHubUplink)) {
+    asked_after_ = now + kAskedPause;
+    reports_.due = now;
   }
   if (now >= reports_.due) (void)co_await in_turn(report());
   if (std::exchange(is_report_wanted_, false) && reports_.failures == 0)
@@ -407,8 +428,17 @@ Task<Status> HubClient::leave() { return in_turn(remove_link()); }
 Task<Status> HubClient::remove_link() {
   const std::string site = (link_.token.site.empty() ? joining_ : link_).token.site;
   if (site.empty()) co_return not_joined();
-  if (uplink().value_or(UplinkSettings{}).site == site)
+  farewell_ = {};
+  if (uplink().value_or(UplinkSettings{}).site == site) {
+    if (const auto lines = co_await node_.service<Uplinks>().ring_report())
+      for (const Uplinks::Line& line : *lines)
+        if (line.settings->name == kHubUplink) farewell_.rows = backlog_rows_in(line.report, ring_ != nullptr);
+    if (farewell_.rows > 0 && is_joined()) farewell_.has_told_hub = (co_await send_report(farewell_.rows)).has_value();
     CO_TRY_STATUS(co_await node_.service<Uplinks>().remove(kHubUplink));
+    if (farewell_.rows > 0)
+      node_.env().log.warning(
+          "fleet", "left the hub, and gave up " + counted(farewell_.rows, "row") + " that it had not received");
+  }
   target_.reset();
   last_answer_ = Timestamp{0};
   co_return co_await set_entries({SetEntry{kJoiningEntry, std::nullopt}, SetEntry{kHubLinkEntry, std::nullopt},
@@ -469,10 +499,12 @@ Task<void> HubClient::send_progress(const SiteReport& report) {
   std::ignore = co_await exchange(uplink(), CallKind::progress, message);
 }
 
-Task<Status> HubClient::send_report() {
+Task<Status> HubClient::send_report(uint64_t rows_given_up) {
   CO_TRY(const std::vector<Uplinks::Line> uplinks, co_await node_.service<Uplinks>().report());
+  std::ignore = node_.service<Uplinks>().take_report_request(kHubUplink);  // this is that report
   if (run_ == 0) run_ = short_hash(node_.env().rng.secret(8));
   SiteReport report = describe(node_, ring_, uplinks);
+  if (rows_given_up > 0) add_farewell(report, link_.token.site, rows_given_up);
   if (reports_.failures == 0) co_await send_progress(report);
   report.run = run_;
   report.last_answer = last_answer_;
@@ -542,6 +574,7 @@ Task<Status> HubClient::follow(ReportAnswer answer) {
   if (is_new && answer.restore.to != Timestamp{INT64_MAX}) {
     CO_TRY_STATUS(co_await uplinks.resend(kHubUplink, answer.restore.id, time_since_restored_state(answer)));
     node_.env().log.info("fleet", "the hub was restored, so the rows that it may have lost are sent again");
+    report_soon();  // which ends the hub's doubt
   }
   Bytes known;
   ByteWriter(known).unsigned_vint(answer.restore.id);

@@ -27,6 +27,12 @@ struct JoinRequest {
   bool keeps_trying = false;  // an unreachable hub is no error, and the node joins later
 };
 
+// What the last `hub leave` of this run has given up.
+struct Farewell {
+  uint64_t rows = 0;
+  bool has_told_hub = false;
+};
+
 struct HubStatus {
   const char* state = "none";  // or joining, joined, rejected
   std::string site, trouble;
@@ -34,6 +40,7 @@ struct HubStatus {
   std::vector<std::string> keyspaces;
   Timestamp last_report{0};                     // by the hub's clock
   std::vector<std::string> unsent_tables = {};  // which no uplink can forward
+  Farewell farewell = {};
 };
 
 class HubClient final : public NodeService {
@@ -46,7 +53,7 @@ class HubClient final : public NodeService {
 
   // Repeating it with the same token changes nothing. Errc::unauthorized: the hub has rejected the token.
   Task<Status> join_hub(JoinRequest request);
-  Task<Status> leave();  // removes the uplink with its backlog
+  Task<Status> leave();  // removes the uplink with its backlog, and tries to tell the hub if there is one
   Task<Status> report_now();
   void report_soon();
   Task<Result<Bytes>> call(CallKind kind, Bytes payload);
@@ -80,7 +87,7 @@ class HubClient final : public NodeService {
   Task<Status> set_entries(std::vector<CatalogChange> changes);
   Task<Status> remove_link();
   Task<Status> report();
-  Task<Status> send_report();
+  Task<Status> send_report(uint64_t rows_given_up = 0);
   Task<void> send_progress(const SiteReport& report);
   void add_details(SiteReport& report, const UplinkSettings& settings);
   HubMove move() const;  // without addresses if none counts
@@ -110,8 +117,9 @@ class HubClient final : public NodeService {
     Instant early_after{};
   };
   std::array<Reported, 2> reported_;  // warnings and bad findings, so that the former never delay the latter
-  Instant details_after_{}, time_after_{}, marks_after_{}, retry_move_after_{};
+  Instant details_after_{}, time_after_{}, marks_after_{}, asked_after_{}, retry_move_after_{};
   std::string move_error_;
+  Farewell farewell_;
   uint64_t diagnosis_request_ = 0;
   DailyAllowance diagnoses_{24};
   bool has_sent_secret_ = false, is_report_wanted_ = false;

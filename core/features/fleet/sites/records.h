@@ -22,6 +22,8 @@ inline constexpr const char* kCopyEntry = "fleet/copy";  // HubRestores: the las
 inline constexpr uint64_t kReportSeconds = 900, kReportSecondsMax = 86400;
 inline constexpr size_t kDiagnosisBytesMax = 64 << 10, kReportBytesMax = 8192 + kDiagnosisBytesMax, kSiteRunsMax = 8;
 
+inline constexpr const char* kSiteLeft =
+    "site_left";  // a finding in the last report of a site that gives up its backlog
 inline constexpr const char* kFleetKeyspace = "ringlet_fleet";
 
 struct SiteToken {

@@ -89,6 +89,11 @@ uint64_t rows_left_behind(const std::vector<SiteRun>& runs, const SiteReport& su
   return total.backlog_rows + total.lost_rows;
 }
 
+bool has_left_hub(const SiteRecord& record) {
+  return !record.runs.empty() &&
+         std::ranges::count(record.runs.back().report.findings, kSiteLeft, &SiteFinding::code) > 0;
+}
+
 // A node forgets a setup's error when it restarts, and a stopped rollout does not make it try again.
 void keep_setup_error(const std::vector<SiteRun>& runs, SiteReport& report) {
   if (!report.setup || !report.setup->id.empty()) return;
@@ -241,14 +246,33 @@ SiteFacts facts_of(const std::vector<SiteLine>& lines) {
   return facts;
 }
 
-std::map<std::string, SiteRemarks> remarks_on(const std::vector<SiteLine>& lines) {
-  std::map<std::string, SiteRemarks> remarks;
-  for (const SiteLine& line : lines) {
-    if (line.state == SiteState::silent) remarks[line.role->name].silent_since_ms = line.last_contact.raw / 1000;
-    if (std::ranges::count(line.total.findings, "site_replaced", &SiteFinding::code) > 0)
-      remarks[line.role->name].has_left_rows = true;
+// A node that has fallen silent before the others may never learn of a restore.
+SiteRemarks remarks_on(const SiteLine& line, const SiteRecord& record, const HubRestores& announced, Timestamp now) {
+  SiteRemarks remarks{.has_left_rows = record.rows_left_behind > 0};
+  if (line.state == SiteState::silent) remarks.silent_since_ms = line.last_contact.raw / 1000;
+  if (record.runs.empty()) return remarks;
+  SiteReport total;
+  const std::vector<uint32_t> nodes = add_nodes(record.runs, total);
+  if (total.backlog_rows + total.lost_rows > 0) remarks.owed_at_ms = record.runs.back().last_contact.raw / 1000;
+  remarks.has_left = has_left_hub(record);
+  const HubRestores restores = merged(announced, record.detected);
+  for (const uint32_t node : nodes) {
+    const SiteRun& run = *std::ranges::find(record.runs.rbegin(), record.runs.rend(), node,
+                                            [](const SiteRun& one) { return one.report.node; });
+    if (node != nodes.front() && is_silent(run.last_contact, run.report.next_seconds, now)) continue;
+    const Timestamp to = restores_since(restores, run.report.known_restore, times_of(*line.role).joined).to;
+    if (to != Timestamp{INT64_MAX})
+      remarks.restored_to_ms = std::min(remarks.restored_to_ms.value_or(INT64_MAX), to.raw / 1000);
   }
   return remarks;
+}
+
+bool accept_losses(const SiteRole& role, SiteRecord& record) {
+  uint64_t rows = std::exchange(record.rows_left_behind, 0);
+  if (role.secret_hash.empty() || has_left_hub(record))
+    for (SiteRun& run : record.runs)
+      rows |= std::exchange(run.report.backlog_rows, 0) | std::exchange(run.report.lost_rows, 0);
+  return rows != 0;
 }
 
 // A site that learns of a restore from the answer has yet to queue what the hub has lost.
@@ -260,7 +284,9 @@ ReportedDelivery delivery_in(const SiteReport& report, const ReportAnswer& answe
           .next_seconds = static_cast<uint32_t>(report.next_seconds),
           .has_backlog = report.backlog_rows > 0 || must_resend,
           .sends_progress = !report.version.starts_with("0.3."),
-          .lost_rows = report.lost_rows};
+          .lost_rows = report.lost_rows,
+          .is_checked = restore.id != 0,
+          .restored_to_ms = must_resend ? std::optional(restore.to.raw / 1000) : std::nullopt};
 }
 
 void add_restore(HubRestores& restores, HubRestore restore) {

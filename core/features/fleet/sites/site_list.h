@@ -44,7 +44,9 @@ Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Time
 SiteLine summarize(SiteRoleRef role, const SiteRecord& record, uint32_t newest_ca, Timestamp now);
 std::vector<const SiteLine*> worst_first(const std::vector<SiteLine>& lines);
 SiteFacts facts_of(const std::vector<SiteLine>& lines);
-std::map<std::string, SiteRemarks> remarks_on(const std::vector<SiteLine>& lines);
+SiteRemarks remarks_on(const SiteLine& line, const SiteRecord& record, const HubRestores& announced, Timestamp now);
+// Forgets what replaced boxes have left behind, and what a site owed that is revoked or has left. Returns whether there was any.
+bool accept_losses(const SiteRole& role, SiteRecord& record);
 ReportedDelivery delivery_in(const SiteReport& report, const ReportAnswer& answer);
 
 void add_restore(HubRestores& restores, HubRestore restore);

@@ -74,10 +74,19 @@ Task<void> MqttSources::on_catalog_change(const CatalogState& /*before*/, const 
 void MqttSources::follow_catalog() {
   if (entries_ == node_.catalog().entries()) return;
   entries_ = node_.catalog().entries();
-  for (auto& [name, slot] : slots_) slot.is_removed = true;
+  for (auto& [name, slot] : slots_) {
+    if (slot.is_removed || find_source(*entries_, name)) continue;
+    note_abandoned_queue(slot, "was removed");
+    SourceProgress& kept = stored_progress_[name] = std::exchange(slot.view.progress, {});
+    if (!kept.lost.empty() && !kept.is_caught_up) kept.note_lost_session(wall_ms());  // its reminder is there already
+    slot.is_removed = true;
+  }
   for (MqttSource& source : sources_in(*entries_)) {
-    const bool is_new = !slots_.contains(source.name);
+    const bool is_new = !slots_.contains(source.name) || slots_[source.name].is_removed;
     Slot& slot = slots_[source.name];
+    if (!is_new &&
+        (source.settings.broker != slot.source.settings.broker || source.client_id() != slot.source.client_id()))
+      note_abandoned_queue(slot, "got another address or client ID");
     if (!source.connects_like(slot.source)) {
       end_client(slot.held.get());
       forget_connection(slot.view.status);
@@ -86,11 +95,14 @@ void MqttSources::follow_catalog() {
     slot.is_removed = false;
     if (is_new) begin_progress(slot);
   }
-  const std::vector<MqttRule> rules = slots_.empty() ? std::vector<MqttRule>() : rules_in(*entries_);
+  follow_former_sources();
+  const std::vector<MqttRule> rules =
+      slots_.empty() && stored_progress_.empty() ? std::vector<MqttRule>() : rules_in(*entries_);
   filters_ = slots_.empty() ? Filters() : subscriptions_for(rules);
-  scopes_.clear();
+  const std::vector<uint32_t> earlier_scopes = std::exchange(scopes_, {});
   for (const MqttRule& rule : rules) scopes_.push_back(table_scope(rule.keyspace, rule.table));
   std::ranges::sort(scopes_);
+  follow_scopes(earlier_scopes);
   for (auto& [name, slot] : slots_) follow_claim(slot);
   if (!slots_.empty()) steps_.wake();
 }
@@ -201,10 +213,11 @@ void MqttSources::follow_claim(Slot& slot) {
 
 Task<void> MqttSources::hold(Slot& slot) {
   const auto on_change = [this, &slot](bool was_lost) {
-    if (was_lost) {
-      unrecorded_losses_[slot.source.name] =
-          "The broker of " + slot.source.name + " had no session at " + timestamp_text(wall_ms());
-      slot.view.progress.note_lost_session(wall_ms());
+    SourceProgress& progress = slot.view.progress;
+    if (was_lost)
+      note_loss(slot, "The broker of " + slot.source.name + " had no session at " + timestamp_text(wall_ms()));
+    if (slot.source.session.version == 0 && !progress.lost.empty()) {  // an abandoned queue has grown until now
+      progress.note_lost_session(wall_ms());
       store_progress_at_ = {};
     }
     records_.wake();
@@ -231,11 +244,11 @@ Task<void> MqttSources::record_sessions() {
   const auto losses = unrecorded_losses_;
   CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     CatalogCommand command{schema.version, {}};
+    for (const auto& [name, text] : losses) {
+      const Reminder reminder{name, text};
+      command.changes.emplace_back(SetEntry{reminder_name(kSessionLost, reminder), encode_reminder(reminder)});
+    }
     for (const MqttSource& stored : sources_in(*catalog.entries())) {
-      if (const auto loss = losses.find(stored.name); loss != losses.end()) {
-        const Reminder reminder{loss->first, loss->second};
-        command.changes.emplace_back(SetEntry{reminder_name(kSessionLost, reminder), encode_reminder(reminder)});
-      }
       const auto slot = slots_.find(stored.name);
       if (slot == slots_.end() || !slot->second.held) continue;
       const MqttSource& held = slot->second.held->source;

@@ -34,6 +34,7 @@ class MqttSources final : public NodeService {
   std::vector<SourceOverview> overview() const;
   const Filters& filters() const { return filters_; }
   std::vector<Reminder> lost_sessions() const;  // including those that the catalog does not have yet
+  Task<void> record_sessions();                 // which also happens in the background
 
   // For core/features/origins, which describes them.
   std::vector<Origin> origins() const;
@@ -71,12 +72,15 @@ class MqttSources final : public NodeService {
   void decide(Slot& slot);
   void follow_claim(Slot& slot);
   Task<void> hold(Slot& slot);
-  Task<void> record_sessions();
 
   // mqtt_sources_progress.cc
   Task<void> load_progress();
   Task<void> store_progress();
   void begin_progress(Slot& slot);
+  void note_loss(Slot& slot, std::string text);
+  void note_abandoned_queue(Slot& slot, const std::string& how);
+  void follow_scopes(const std::vector<uint32_t>& before);
+  void follow_former_sources();
   void note_progress(Slot& slot, std::optional<Instant> confirmed);
   void follow_progress(Slot& slot);
   bool shares_progress() const;
@@ -91,8 +95,9 @@ class MqttSources final : public NodeService {
   const BrokerClient client_;
   CatalogEntriesRef entries_;  // that the slots and filters were read from
   Filters filters_;
-  std::vector<uint32_t> scopes_;  // of the rules, sorted
-  SourceProgresses stored_progress_;
+  std::vector<uint32_t> scopes_;       // of the rules, sorted
+  std::vector<uint32_t> lost_scopes_;  // the same, with those of rules that were removed while a loss stood
+  SourceProgresses stored_progress_;   // of sources without a slot: from before the start, or removed with a loss
   Instant store_progress_at_{};
   Duration confirm_pause_ = kConfirmPauseMax;
   std::map<std::string, Slot> slots_;

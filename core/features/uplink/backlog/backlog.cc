@@ -150,6 +150,7 @@ void UplinkBacklog::resend(uint64_t id, Duration ago) {
   change(account_.settings, true);
   account_.progress.resend_id = id;
   account_.progress.serials.clear();
+  account_.debt().oldest_ms = kUnknownThrough;  // until the next sender has surveyed the backlog
   const auto since = static_cast<uint64_t>(std::max<int64_t>(ago.nanos, 0) / seconds(1).nanos);
   for (const TableBacklogRef& table : tables_)
     account_.count_loss(

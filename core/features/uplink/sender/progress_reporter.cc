@@ -8,6 +8,8 @@
 namespace ringlet {
 namespace {
 
+constexpr Duration kReplayedRowsSentWithin = seconds(10);
+
 Duration delivery_patience(const UplinkAccount& account) {
   return millis(overdue_after_ms(int64_t{1000} * account.settings->delay_seconds()));
 }
@@ -34,6 +36,9 @@ std::optional<SiteProgress> measure_progress(const UplinkAccount& account) {
 
   const int64_t through_ms = std::max<int64_t>(oldest > now ? wall : wall - ((now - oldest) / 1000) - 1000, 0) / 1000;
   details.is_lagging |= std::min(oldest, old_rows_since) < now - delivery_patience(account).nanos;
+  // After a power cut, the commit log replays old writes, most of which the hub has. It keeps what it knew until they are sent.
+  if (details.is_lagging && !account.settings->paused && account.started_at.nanos > now - kReplayedRowsSentWithin.nanos)
+    return std::nullopt;
   details.complete_ms = std::min({details.complete_ms, through_ms, upstream.through_ms});
   details.reporting_node = checksum32(to_string(account.here.self), 0);
   details.has_origins = upstream.has_origins;
@@ -86,6 +91,7 @@ Task<Instant> ProgressReporter::send_if_due(ProgressPacer& pacer) {
   if (request) {
     account_.shared->hub_waits_seconds = request->wait_seconds;
     account_.shared->hub_checks_seconds = request->check_seconds;
+    account_.shared->hub_wants_report = request->wants_report;
   }
   co_return account_.now();
 }
