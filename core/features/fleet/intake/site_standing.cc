@@ -24,10 +24,16 @@ void add_shifted_spans(TimeSpans& spans, const TimeSpans& more, int64_t ahead_ms
   }
 }
 
+// It is listed for good, but its time never changes and concerns only its own table.
+bool has_origin_ended(const Origin& origin) { return origin.kind == Origin::Kind::removed_rollup; }
+
 // Returns whether the change should outlast a restart.
 bool note_node_progress(SiteStanding::OfNode& node, const SiteProgress& progress, uint32_t again_seconds,
                         int64_t now_ms) {
-  const auto is_troubled = [&node] { return node.is_lagging || !node.lost.empty() || !node.origins.empty(); };
+  const auto is_troubled = [&node] {
+    return node.is_lagging || !node.lost.empty() || !std::ranges::all_of(node.origins, has_origin_ended);
+  };
+  const size_t origins_before = node.origins.size();
   const bool was_troubled = is_troubled(), had_origins = node.has_origins;
   const bool was_due = node.progress_due_ms != 0, had_missed = std::exchange(node.has_missed_progress, false);
   const int64_t ahead_ms = progress.clock_ms - now_ms;
@@ -59,8 +65,8 @@ bool note_node_progress(SiteStanding::OfNode& node, const SiteProgress& progress
     node.is_lagging =
         progress.through_ms < progress.clock_ms - overdue_after_ms(int64_t{1000} * progress.interval_seconds);
   }
-  return was_troubled || is_troubled() || had_origins != node.has_origins || had_missed ||
-         was_due != (node.progress_due_ms != 0);
+  return was_troubled || is_troubled() || had_origins != node.has_origins || origins_before != node.origins.size() ||
+         had_missed || was_due != (node.progress_due_ms != 0);
 }
 
 // The progress of a node without details leaves out the rows that it sends again, so only its backlog shows when they have arrived.
@@ -92,7 +98,8 @@ int64_t SiteStanding::OfNode::overdue_at_ms() const {
 
 int64_t SiteStanding::OfNode::complete_ms() const {
   int64_t complete = std::min(through_ms, proven_ms);
-  for (const Origin& origin : origins) complete = std::min(complete, origin.through_ms);
+  for (const Origin& origin : origins)
+    if (!has_origin_ended(origin)) complete = std::min(complete, origin.through_ms);
   return complete;
 }
 
