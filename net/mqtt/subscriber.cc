@@ -14,6 +14,13 @@ namespace {
 constexpr uint16_t kKeepAliveSeconds = 60;
 constexpr uint32_t kUsefulExpirySeconds = 3600;
 constexpr Duration kSubscriberTick = seconds(1), kBetweenSubscriptionRetries = seconds(60);
+constexpr Duration kAskRetainedAfterMax = seconds(6 * 3600);
+constexpr int64_t kAskRetainedBackoff = 8;
+
+bool matches_any_filter(const ingest::Filters& filters, BytesView topic) {
+  std::vector<ingest::Tag> tags;
+  return std::ranges::any_of(filters, [&](const auto& filter) { return ingest::match_topic(filter, topic, tags); });
+}
 
 std::string explanation_of(Reason reason) {
   switch (reason) {
@@ -145,7 +152,7 @@ Status Subscriber::open_session(const Packet& packet) {
   ingest::SessionRecord& record = held_.source.session;
   const bool was_lost = !answer.has_session && record.version != 0 && !record.filters.empty();
   if (!answer.has_session) record.filters.clear();
-  resumed_filters_ = record.filters;
+  known_filters_ = resumed_filters_ = record.filters;
   held_.status.version = record.version = version_;
   held_.on_session_change(was_lost);
   return {};
@@ -167,15 +174,32 @@ Status Subscriber::receive(const Packet& packet) {
   message.is_from_source = true;
   message.may_repeat = publish.is_retained;  // a broker sets that flag only on what it sends because of a SUBSCRIBE
   message.may_be_retained = true;
-  message.was_subscribed = publish.is_retained && publish.qos > 0 && has_resumed_filter(publish.topic);
+  message.was_connected = publish.is_retained && matches_any_filter(unbroken_filters_, publish.topic);
+  message.was_subscribed = message.was_connected || (publish.is_retained && publish.qos > 0 &&
+                                                     matches_any_filter(resumed_filters_, publish.topic));
+  if (publish.qos == 0 && !publish.is_retained)
+    ask_retained_at_ = std::min(ask_retained_at_, now() + ask_retained_after_);
   if (!window_.may_wait(acks_queued(), now())) hurry();
   return {};
 }
 
-bool Subscriber::has_resumed_filter(BytesView topic) const {
-  std::vector<ingest::Tag> tags;
-  return std::ranges::any_of(resumed_filters_,
-                             [&](const auto& filter) { return ingest::match_topic(filter, topic, tags); });
+// Notes what the replays of the next subscriptions will prove. An old filter ends only after the new one was granted, so it still
+// vouches for those.
+//
+// Messages at QoS 0 are not queued, so after an outage a replay may or may not be new. While nothing can have been missed, it is not.
+// Subscribing again then shows which payloads the broker retains, and TopicMemory keeps that for the next connection.
+void Subscriber::follow_filters() {
+  if (changes_.is_waiting()) return;
+  const bool has_missed_nothing = probe_.is_caught_up(now()) && changes_.warning().empty();
+  if (known_filters_ == held_.wanted) {
+    if (now() < ask_retained_at_ || !has_missed_nothing || !topic_memory_.may_use_table()) return;
+    ask_retained_at_ = kNever;
+    ask_retained_after_ = std::min(Duration{kAskRetainedBackoff * ask_retained_after_.nanos}, kAskRetainedAfterMax);
+    changes_.repeat_granted();
+  }
+  std::erase_if(resumed_filters_, [this](const std::string& filter) { return !known_filters_.contains(filter); });
+  unbroken_filters_ = has_missed_nothing ? known_filters_ : ingest::Filters();
+  known_filters_ = held_.wanted;
 }
 
 // A broker has no use for the reason of a rejection, and some close the connection if they get one.
@@ -221,7 +245,7 @@ void Subscriber::request_what_is_due() {
     probe_.note_ping(now(), acks_owed().messages, !changes_.is_waiting());
     next_ping_ = now() + between_pings_;
   }
-  std::erase_if(resumed_filters_, [this](const std::string& filter) { return !held_.wanted.contains(filter); });
+  follow_filters();
   if (changes_.request(held_.wanted, version_, output_)) held_.on_session_change(false);
 }
 

@@ -4,6 +4,7 @@
 //   - the session is never started clean and never deleted, so what was not acknowledged comes again
 //   - it announces no limit on a packet's size, because the broker would drop larger messages without a trace
 //   - a node whose rules may be outdated acknowledges no message that matches none of them
+//   - a live message never has the retain flag. With Retain As Published it could be taken for a replay, and be skipped
 #pragma once
 
 #include <memory>
@@ -40,7 +41,7 @@ class Subscriber final : public Receiver {
   Status handle(const Packet& packet);
   Status open_session(const Packet& packet);
   Status receive(const Packet& packet);
-  bool has_resumed_filter(BytesView topic) const;
+  void follow_filters();
   Task<void> keep_time();
   void request_what_is_due();
   void update_status();
@@ -50,7 +51,10 @@ class Subscriber final : public Receiver {
   ingest::HeldSource& held_;
   Session unreleased_;
   SubscriptionChanges changes_;
-  ingest::Filters resumed_filters_;  // that the session had before this connection, and has had ever since
+  // Before the last subscriptions, these were: wanted; in the session since before this connection; delivering without a queue.
+  ingest::Filters known_filters_, resumed_filters_, unbroken_filters_;
+  Instant ask_retained_at_ = kNever;
+  Duration ask_retained_after_ = seconds(2);
   BrokerWindow window_;
   QueueProbe probe_;
   ConnectionEnd end_;

@@ -51,6 +51,10 @@ void SubscriptionChanges::retry_refused() {
   std::erase_if(answers_, [](const auto& answer) { return is_refusal(answer.second); });
 }
 
+void SubscriptionChanges::repeat_granted() {
+  std::erase_if(answers_, [](const auto& answer) { return !is_refusal(answer.second); });
+}
+
 std::string SubscriptionChanges::warning() const {
   for (const auto& [filter, code] : answers_)
     if (is_refusal(code))

@@ -23,6 +23,7 @@ class SubscriptionChanges {
   bool request(const ingest::Filters& wanted, uint8_t version, Bytes& out);
   Status take_answer(const Packet& packet, uint8_t version);  // SUBACK or UNSUBACK. Errc::protocol
   void retry_refused();                                       // with the next request()
+  void repeat_granted();                                      // likewise. The broker then replays its retained messages
   bool is_waiting() const { return !requests_.empty(); }
   std::string warning() const;  // about a filter that was refused or granted only at QoS 0
 

@@ -99,6 +99,20 @@ void with_source(uint32_t machines, Task<void> (*story)(SourceScene&)) {
   }
 }
 
+template <bool Reconnects>
+Task<void> wider_rule(SourceScene& s) {
+  s.broker.publish("d/door", "1", true);
+  for (const char* state : {"0", "1", "0"}) s.broker.publish("d/door", state);
+  co_await s.expect_rows(4);
+  if (Reconnects) s.broker.cut_connections();
+  co_await s.wait(3);
+  s.broker.publish("e/other", "1", true);
+  co_await s.add_rule("{id}/#", "wide");
+  co_await s.wait(5);
+  co_await s.expect_rows(4);
+  co_await s.expect_rows(1, "wide");
+}
+
 TEST_SUITE("mqtt sources") {
   TEST_CASE("a source acknowledges nothing that a power cut can lose") {
     with_source(1, [](SourceScene& s) -> Task<void> {
@@ -185,6 +199,36 @@ TEST_SUITE("mqtt sources") {
         co_await s.wait(5);
         co_await s.expect_rows(4);
         s.broker.cut_connections();
+      }
+    });
+  }
+
+  TEST_CASE("a wider rule does not open a door again whose retained message is old") {
+    for (const bool reconnects : {false, true}) with_source(1, reconnects ? wider_rule<true> : wider_rule<false>);
+  }
+
+  TEST_CASE("at QoS 0, a retained message that others have followed is no new reading after a restart") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      s.broker.retain_at_qos_0("d/door", "1");
+      for (const char* state : {"0", "1", "0"}) s.broker.publish_at_qos_0("d/door", state);
+      for (int value = 0; value < 53; ++value) {
+        if (value == 12)
+          s.broker.retain_at_qos_0("d/meter", "12");
+        else
+          s.broker.publish_at_qos_0("d/meter", std::to_string(value));
+      }
+      for (const char* state : {"0", "1", "0"}) s.broker.retain_at_qos_0("d/retains all", state);
+      co_await s.wait(6);
+      co_await s.expect_rows(60);
+      for (int round = 0; round < 2; ++round) {
+        co_await s.cluster.crash(0);
+        s.broker.cut_connections();
+        s.broker.retain_at_qos_0("d/retains all", round == 0 ? "1" : "0");
+        co_await s.cluster.wake(0, 1);
+        co_await s.wait(5);
+        for (const char* state : {"1", "0"}) s.broker.publish_at_qos_0("d/door", state);
+        co_await s.wait(6);
+        co_await s.expect_rows(63 + (3 * round));
       }
     });
   }

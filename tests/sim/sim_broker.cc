@@ -196,6 +196,10 @@ void SimBroker::publish(const std::string& topic, const std::string& payload, bo
 void SimBroker::retain_at_qos_0(const std::string& topic, const std::string& payload) {
   retained_[topic] = payload;
   retained_at_qos_0_.insert(topic);
+  publish_at_qos_0(topic, payload);
+}
+
+void SimBroker::publish_at_qos_0(const std::string& topic, const std::string& payload) {
   for (auto& [id, session] : sessions_)
     for (const std::string& filter : session.filters)
       if (session.link != nullptr && is_subscribed_topic(filter, topic)) send_at_qos_0(*session.link, {topic, payload});

@@ -28,6 +28,7 @@ class SimBroker {
   void publish(const std::string& topic, const std::string& payload, bool retains = false);  // at QoS 1
   // Retained, and not queued for a session without a connection. It is replayed at QoS 0.
   void retain_at_qos_0(const std::string& topic, const std::string& payload);
+  void publish_at_qos_0(const std::string& topic, const std::string& payload);  // not retained
   void cut_connections();
   void forget_sessions();
 

@@ -21,6 +21,7 @@ struct Message {
   bool is_from_source = false;     // whose subscriptions may be wider than the rules
   bool may_be_retained = false;    // by a broker whose replays can be told from live messages
   bool was_subscribed = false;     // see SeenPayloads::judge()
+  bool was_connected = false;      // and the connection has lasted since before it was published or first replayed
 
   // Set by TopicMemory.
   std::optional<uint64_t> topic_key = {};

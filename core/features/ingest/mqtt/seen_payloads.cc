@@ -17,7 +17,7 @@ void seen_payload_fields(Fields& f, SeenPayloads& seen) {
   f.optional(seen.newest, has_newest);
   f.list(seen.payloads, [&f](SeenPayloads::Payload& one) {
     f.big_endian(one.hash);
-    f(one.recurs);
+    f.flags({&one.recurs, &one.is_left_behind});
   });
   f.require(seen.payloads.size() <= SeenPayloads::kPayloadsMax);
 }
@@ -27,11 +27,11 @@ void seen_payload_fields(Fields& f, SeenPayloads& seen) {
 Replay SeenPayloads::judge(uint32_t payload, bool was_subscribed) const {
   const auto found = std::ranges::find(payloads, payload, &Payload::hash);
   const bool is_known = found != payloads.end();
-  if (newest == payload || (is_known && !found->recurs)) return Replay::repeat;
+  if (newest == payload || (is_known && (!found->recurs || found->is_left_behind))) return Replay::repeat;
   return was_subscribed && (is_known || !is_complete) ? Replay::delivered : Replay::unknown;
 }
 
-void SeenPayloads::note(uint32_t payload, Replay judged) {
+void SeenPayloads::note(uint32_t payload, Replay judged, bool was_subscribed) {
   auto found = std::ranges::find(payloads, payload, &Payload::hash);
   if (found == payloads.end()) {
     if (payloads.size() == kPayloadsMax) {
@@ -41,6 +41,10 @@ void SeenPayloads::note(uint32_t payload, Replay judged) {
     found = payloads.insert(payloads.end(), Payload{payload});
   } else if (judged == Replay::unknown && newest.value_or(payloads.back().hash) != payload) {
     for (auto one = payloads.begin(); one != payloads.end(); ++one) one->recurs |= one >= found || one->hash == newest;
+  }
+  if (judged != Replay::unknown) {
+    const bool is_left_behind = found->is_left_behind || (was_subscribed && newest && *newest != payload);
+    for (Payload& one : payloads) one.is_left_behind = is_left_behind && one.hash == payload;
   }
   if (judged == Replay::unknown)
     newest = payload;

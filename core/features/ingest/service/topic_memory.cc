@@ -100,12 +100,13 @@ Task<void> TopicMemory::recall(std::span<Message> messages, std::span<const Mqtt
   for (Message& message : messages) {
     if (message.topic_key && !topics_.contains(*message.topic_key)) {  // its record cannot be read
       message.topic_key.reset();
-      if (message.was_subscribed) message.replay = Replay::delivered;
+      if (message.was_subscribed) message.replay = message.was_connected ? Replay::repeat : Replay::delivered;
     }
     if (!message.topic_key || !replayed.contains(*message.topic_key)) continue;
     SeenPayloads& seen = copies.try_emplace(*message.topic_key, topics_[*message.topic_key].seen).first->second;
     if (message.may_repeat) message.replay = seen.judge(payload_hash(message), message.was_subscribed);
-    seen.note(payload_hash(message), message.replay);
+    if (message.was_connected && message.replay == Replay::delivered) message.replay = Replay::repeat;
+    seen.note(payload_hash(message), message.replay, message.was_subscribed);
   }
 }
 
@@ -115,7 +116,7 @@ Task<void> TopicMemory::remember(std::span<const Message> messages) {
     if (!message.topic_key || message.rejection) continue;
     Topic& topic = topics_.at(*message.topic_key);
     const SeenPayloads before = topic.seen;
-    topic.seen.note(payload_hash(message), message.replay);
+    topic.seen.note(payload_hash(message), message.replay, message.was_subscribed);
     if (topic.seen == before) continue;
     changed_.insert(*message.topic_key);
     if (!topic.is_stored_open || (message.may_repeat && topic.seen.payloads != before.payloads))

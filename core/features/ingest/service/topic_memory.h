@@ -34,6 +34,7 @@ class TopicMemory {
   Task<void> recall(std::span<Message> messages, std::span<const MqttRule> rules);
   Task<void> remember(std::span<const Message> messages);
   Task<void> close();  // after the last batch
+  bool may_use_table() const;
 
  private:
   struct Topic {
@@ -42,7 +43,6 @@ class TopicMemory {
   };
 
   bool has_table() const;
-  bool may_use_table() const;
   Task<void> ensure_table();
   Task<void> create_table();
   Task<void> load(uint64_t key);

@@ -32,6 +32,16 @@ TEST_CASE("a door may have opened again, unless the broker would have queued tha
   CHECK(seen.left_open().judge(kClosed, false) == Replay::unknown);
 }
 
+TEST_CASE("a door's retained payload is a repeat once it is known to be old, until another one is replayed") {
+  constexpr uint32_t kClosed = 0, kOpen = 1;
+  SeenPayloads seen = after_live_payloads({kOpen, kClosed, kOpen, kClosed});
+  seen.note(kOpen, seen.judge(kOpen, true), true);
+  CHECK_EQ(to_hex(encode_seen_payloads(seen)), "0103000200000001030000000001");
+  CHECK(seen.left_open().judge(kOpen, false) == Replay::repeat);
+  seen.note(kClosed, seen.judge(kClosed, true), true);
+  CHECK(seen.judge(kOpen, false) == Replay::unknown);
+}
+
 TEST_CASE("the first payloads and a replayed one outlast any number of later ones") {
   SeenPayloads seen;
   for (uint32_t payload = 0; payload < 1000; ++payload) {
