@@ -259,17 +259,16 @@ Task<void> hub_above_a_hub(HubAlerts& h) {
   co_await write(east, h.kWarm);
   co_await h.expect("east firing;", 60);
 
-  // A dead store holds the region's progress back, but does not hide the other's excursion.
+  // A dead store neither delays the other's excursion nor casts doubt on it.
   east.is_cut_off = true;
   co_await h.scene.sleep(seconds(120));
   co_await write(west, h.kWarm);
   co_await h.scene.sleep(seconds(20));
   co_await write(west, h.kCold);
   co_await h.scene.sleep(seconds(90));
-  CHECK(std::ranges::all_of(h.receiver.changes, &ReceivedChange::is_unconfirmed));
-  co_await h.expect("west past firing;west past resolved;", 0);
+  co_await h.expect("west firing;west resolved;", 0);
   east.is_cut_off = false;
-  co_await h.expect("west past firing;west past resolved;", 200);
+  co_await h.expect("", 200);
   for (FleetBox* store : stores) co_await store->stop();
 }
 

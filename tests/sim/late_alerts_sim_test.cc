@@ -1,4 +1,5 @@
 // Alerts for readings that are held up by a broker, a wrong clock or a disk: at a site, and at its hub.
+#include "core/features/ingest/service/held_source.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/sources/source.h"
 #include "tests/sim/hub_alerts_scene.h"
@@ -22,6 +23,10 @@ struct DoorSite {
     co_await h.box.stop();
     at_site.connect(h.box.node, h.box.world);
     broker.serve(h.box.node, h.box.world, 0);
+    ingest::BrokerClient& client = h.box.node.enable_services().broker_client;
+    client = [connect = client](Node& node, ingest::HeldSource& held) {
+      return held.source.name == "dead" ? never_connect(held) : connect(node, held);
+    };
     co_await h.box.start();
     co_await must(node().service<alerts::Alerts>().add_destination({.name = "ops", .url = "http://localhost"}, false));
     co_await must(
@@ -30,9 +35,12 @@ struct DoorSite {
     co_await listen("first", kDoorClosed);
     co_await wait(15);
   }
-  Task<void> add_source() {
-    EntryPlan plan = [](const Schema&, const CatalogEntries& entries) {
-      return ingest::plan_source(entries, "plant", {{"broker", 1883}}, 1);
+  static Task<void> never_connect(ingest::HeldSource& held) {
+    while (!held.is_ending) co_await held.changed.wait();
+  }
+  Task<void> add_source(std::string name = "plant") {
+    EntryPlan plan = [&name](const Schema&, const CatalogEntries& entries) {
+      return ingest::plan_source(entries, name, {{name, 1883}}, 1);
     };
     co_await must(change_entry(node().catalog(), "a source", std::move(plan)));
     co_await wait(8);
@@ -210,11 +218,126 @@ Task<void> silence_behind_a_broker(DoorSite& s) {
   co_await report(20, true);
   co_await s.expect("(evaluation) firing;", 0);
   CHECK(s.at_site.last_text.contains("silence is not detected, because the MQTT source plant"));
+  co_await s.h.expect(" firing;", 0);
+  CHECK(s.h.receiver.last_text.contains("at the site north, because the MQTT source plant"));
   s.broker.unreachable_from.clear();
   co_await report(20, true);
   co_await s.expect("(evaluation) resolved;", 0);
+  co_await s.h.expect(" resolved;", 0);
   co_await report(6, false);
+  co_await s.expect_at_both("b firing;", 0);
+}
+
+Task<void> silence_beside_a_dead_source(DoorSite& s) {
+  co_await s.add_source();
+  co_await s.add_source("dead");
+  co_await s.wait(60);
+  const auto report = [&s](int rounds, bool is_b_alive) -> Task<void> {
+    for (; rounds > 0; --rounds) {
+      s.publish("first", kDoorClosed);
+      if (is_b_alive) s.publish("b", kDoorClosed);
+      co_await s.wait(2);
+    }
+  };
+  co_await report(2, true);
+  co_await s.watch(15'000, alerts::RuleKind::silent);
+  co_await report(20, true);
+  s.at_site.changes.clear();
+  s.cut_broker();
+  co_await report(13, true);
+  s.broker.unreachable_from.clear();
+  co_await report(20, true);
+  co_await s.expect("(evaluation) firing;(evaluation) resolved;", 0);
+  co_await report(12, false);
   co_await s.expect("b firing;", 0);
+}
+
+Task<void> full_disk_at_a_site(DoorSite& s) {
+  co_await s.watch(20'000, alerts::RuleKind::silent);
+  const auto report = [&s](int rounds, bool is_b_alive) -> Task<void> {
+    for (; rounds > 0; --rounds) {
+      for (const std::string door : {"first", "a", "b"})
+        if (is_b_alive || door != "b")
+          std::ignore = co_await s.h.box.run("INSERT INTO k.m (s, time, nanos, value) VALUES ('" + door + "', " +
+                                             std::to_string(s.h.now()) + ", 0, 0)");
+      co_await s.wait(4);
+    }
+  };
+  co_await report(8, true);
+  s.h.box.world.disk.set_capacity(1 << 20);
+  s.h.box.world.disk.plan({.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true});
+  co_await report(20, true);
+  co_await s.h.expect(" firing;", 0);
+  CHECK_MESSAGE(s.h.receiver.last_text.contains("at the site north, because the disk"), s.h.receiver.last_text);
+  co_await s.h.restart_hub_node(0);
+  co_await report(20, true);
+  co_await s.h.expect("", 0);
+  s.h.box.world.disk.clear_faults();
+  s.h.box.world.disk.set_capacity(uint64_t{1} << 40);
+  co_await report(30, false);
+  co_await s.h.expect(" resolved;b firing;", 0);
+}
+
+// The site north is a regional hub. Each of its sites has one door, which is named after it.
+Task<void> slow_and_dead_sites_below(HubAlerts& h) {
+  Node& region = h.box.node.node();
+  require_ok(co_await on_node(region, propose_with_retry(region.catalog(), [](const Schema& schema) {
+                                return CatalogCommand{schema.version,
+                                                      {PutRole{{RoleId{1}, "admin", true, true, {}, {}, {}}}}};
+                              })));
+  co_await h.join();
+  std::map<std::string, FleetBox*> boxes;
+  std::map<std::string, int> doors{{"slow", kDoorClosed}, {"steady", kDoorClosed}, {"dying", kDoorClosed}};
+  const auto report = [&](int rounds) -> Task<void> {
+    for (; rounds > 0; --rounds) {
+      for (const auto& [name, value] : doors)
+        if (boxes.contains(name))
+          MUST(co_await boxes[name]->run("INSERT INTO k.d (s, at, v) VALUES ('" + name + "', " +
+                                         std::to_string(h.now()) + ", " + std::to_string(value) + ")"));
+      co_await h.scene.sleep(seconds(10));
+    }
+  };
+  for (const std::string name : {"slow", "steady", "dying"}) {
+    FleetBox& box = h.scene.new_box(name);
+    box.node.enable_services().dial_uplink =
+        hub_dialer({[&box, &h] { return box.is_cut_off || !h.box.up ? nullptr : &h.box.node.node(); }, h.box.clients});
+    co_await box.start();
+    co_await box.cql.make({"CREATE TABLE k.d (s text, at timestamp, v double, PRIMARY KEY (s, at))"});
+    boxes[name] = &box;
+    co_await report(1);
+    const auto token =
+        co_await on_node(region, region.service<fleet::Hub>().invite({{name, "", {{"region"}}, {"k"}, {}}, 1}));
+    const fleet::JoinRequest request{token.value(), name == "slow" ? 600U : 0U, 900};
+    require_ok(co_await on_node(box.node.node(), box.client().join_hub(request)));
+  }
+  co_await report(3);
+  for (const alerts::RuleKind kind : {alerts::RuleKind::above, alerts::RuleKind::silent})
+    require_ok(co_await h.service().add_rule({.name = kind == alerts::RuleKind::above ? "door" : "quiet",
+                                              .kind = kind,
+                                              .to = {"ops"},
+                                              .keyspace = "k",
+                                              .table = "d",
+                                              .column = "v",
+                                              .for_ms = 60'000,
+                                              .every_ms = 10'000},
+                                             true));
+  co_await report(75);
+  co_await h.expect("", 0);
+  doors["steady"] = kDoorOpen;
+  co_await report(10);
+  co_await h.expect("steady firing;", 0);
+
+  doors["steady"] = kDoorClosed;
+  boxes["dying"]->is_cut_off = true;
+  co_await report(15);
+  co_await h.expect("dying unconfirmed firing;steady resolved;", 0);
+  doors["steady"] = kDoorOpen;
+  co_await report(10);
+  co_await h.expect("steady firing;", 0);
+  doors.erase("slow");
+  co_await report(75);
+  co_await h.expect("slow firing;", 0);
+  for (const auto& [name, box] : boxes) box->is_cut_off = true;
 }
 
 Task<void> stalled_card(DoorSite& s) {
@@ -249,6 +372,15 @@ TEST_SUITE("late_alerts_sim") {
   }
   TEST_CASE("sim: a source that is away is one alert, and not the silence of its sensors") {
     run_hub_alerts(1, 1, at_door_site<silence_behind_a_broker>);
+  }
+  TEST_CASE("sim: a source that is away is not silence, even if another one has long been dead") {
+    run_hub_alerts(1, 1, at_door_site<silence_beside_a_dead_source>);
+  }
+  TEST_CASE("sim: a site's full disk is one alert at its hub, and not the silence of the sensors") {
+    run_hub_alerts(1, 1, at_door_site<full_disk_at_a_site>);
+  }
+  TEST_CASE("sim: a slow or dead site below a regional hub delays only its own alerts at the top") {
+    run_hub_alerts(1, 1, slow_and_dead_sites_below);
   }
   TEST_CASE("sim: a stalled card is one alert, and not the silence of the sensors") {
     run_hub_alerts(1, 1, at_door_site<stalled_card>);

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "core/catalog/catalog_retry.h"
-#include "core/features/alerts/disk_watch.h"
 #include "core/features/alerts/dispatcher.h"
 #include "core/features/alerts/edits.h"
 #include "core/features/alerts/history.h"
@@ -15,6 +14,7 @@
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/ingest/service/late_readings.h"
+#include "core/features/origins/disk_watch.h"
 #include "core/features/origins/origin_watch.h"
 #include "core/features/rollup/rollup_definition.h"
 #include "core/node/upkeep/cache_loan.h"

@@ -49,6 +49,7 @@ void Evaluation::begin(Now now) {
   now_ = now;
   clock_offset_ms_ = now.ms - now.running.nanos / millis(1).nanos;
   blindness_.clear();
+  is_newly_blind_ = false;
   started_ = std::min(started_, now.running);
   const int64_t every = millis(rule.every_ms).nanos;
   due = {(now.running.nanos / every + 1) * every};  // rules with the same interval share their passes
@@ -64,46 +65,6 @@ void Evaluation::begin(Now now) {
     if (track.site != nullptr && track.doubt_ms != kNoTime)
       oldest_doubt_ms_ = std::min(oldest_doubt_ms_, track.doubt_ms);
   }
-}
-
-bool Evaluation::has_marks(const SiteDelivery& site) const {
-  return ledger_.is_extended() && site.sends_marks && site.tables.contains(rule.keyspace + '.' + rule.table);
-}
-
-void Evaluation::describe_table(int64_t window_ms, const SiteDeliveries& sites,
-                                const std::map<std::string, int64_t>& joined_ms) {
-  window_ms_ = window_ms;
-  for (auto& [name, view] : sites_) view.is_current = false;
-  bool has_step = false;
-  for (const auto& [name, site] : sites) {
-    if (!has_marks(site)) continue;
-    SiteView& view = sites_[name];
-    view.begin_pass(rule, site, now_.ms, is_first_);
-    view.follow_clock(now_.running);
-    if (const auto joined = joined_ms.find(name); joined != joined_ms.end())
-      view.follow_history(joined->second + view.now_ms - now_.ms, now_.running);
-    has_step |= view.step_ms != 0;
-  }
-  // A step of the site's clock is no time that a value has lasted.
-  for (auto track = tracks_.begin(); has_step && track != tracks_.end(); ++track)
-    if (const SiteView* site = track->second.site; site != nullptr && site->is_current && rule.has_limit())
-      track->second.skew_ms += site->step_ms;
-  const auto is_gone = [](const auto& site) { return !site.second.is_current; };
-  if (std::ranges::none_of(sites_, is_gone)) return;
-  for (auto& [name, track] : tracks_)
-    if (track.site != nullptr && !track.site->is_current) track.site = nullptr;
-  std::erase_if(sites_, is_gone);
-}
-
-void Evaluation::add_marks(Series& series, const std::string& site, const SiteDelivery& delivery) {
-  if (!has_marks(delivery)) return;
-  sites_[site].take_marks(rule, delivery, now_.ms, is_first_);
-  series.second.site = &sites_[site];
-}
-
-const SiteView* Evaluation::site_named(const std::string& name) const {
-  const auto found = sites_.find(name);
-  return found == sites_.end() ? nullptr : &found->second;
 }
 
 // A roll-up's row has the time at which its window begins, and ages from the end.
@@ -174,7 +135,7 @@ void Evaluation::follow_clock(Track& track) const {
 
 Evaluation::Series* Evaluation::see(const std::string& name, int64_t newest_ms, uint64_t hash,
                                     const std::string& site_name, const ingest::LateSpan* late) {
-  const SiteView* const site = site_named(site_name);
+  const SiteView* const site = site_of(name, site_name);
   const bool may_be_resent = site != nullptr && rule.has_limit() && newest_ms >= site->resend_floor_ms();
   if (newest_ms < std::min(floor_ms(site), late_times(name, newest_ms, late).first) && !may_be_resent &&
       !is_in_doubt(name, newest_ms))
@@ -328,6 +289,7 @@ bool Evaluation::expire() {
     if (rule.kind == RuleKind::silent && has_all_rows)
       for (const auto& [name, alert] : ledger_.alerts(rule.id))
         if (name != kFailureSeries && !alert.is(State::dismissed)) track_of(name);
+    if (is_first_) excuse_silence_at_sites();  // the pass began without tracks
     next_expired_ = tracks_.begin();
   }
   auto& next = *next_expired_;
@@ -353,7 +315,11 @@ void Evaluation::report_failure() {
   status_.error = one_line(outcome_ ? blindness_ : outcome_.error().detail, 300);
   const bool is_fine = status_.error.empty() && outcome_;
   const bool was_fine = ledger_.alert(rule.id, kFailureSeries).is(State::resolved);
-  if (is_fine == was_fine || (!outcome_ && failures_ < 2 && outcome_.error().code != Errc::invalid)) return;
+  const Alert& alert = ledger_.alert(rule.id, kFailureSeries);
+  const bool is_news =
+      is_newly_blind_ && outcome_ && alert.is(State::firing) && !alert.last->text.ends_with(status_.error);
+  if ((is_fine == was_fine && !is_news) || (!outcome_ && failures_ < 2 && outcome_.error().code != Errc::invalid))
+    return;
   ledger_.record(rule,
                  {.series = std::string(kFailureSeries),
                   .state = is_fine ? State::resolved : State::firing,

@@ -15,8 +15,8 @@
 #include "core/features/alerts/late_rows.h"
 #include "core/features/alerts/ledger.h"
 #include "core/features/alerts/origin_states.h"
-#include "core/features/alerts/outage.h"
 #include "core/features/alerts/site_view.h"
+#include "core/features/origins/outage.h"
 
 namespace ringlet::alerts {
 
@@ -83,7 +83,8 @@ class Evaluation {
     int64_t resent_ms = kNoTime;   // a breach that a restored hub got again, while no other value has followed it
     int64_t awaited_ms = kNoTime;  // a pass in which the breach was pending while its source was away
     bool is_late_since_rule = false, is_resent_due = false;
-    bool needs_no_source = false;  // it was heard while the source was not connected
+    int64_t bypassed_ms = INT64_MIN;  // it was heard while the origins that had stopped by then were away
+    int64_t excused_ms = 0;           // of its present silence, in which its site could not store readings
     std::unique_ptr<Review> review{};
     bool is_late(int64_t time_ms) const { return late_from_ms <= time_ms && time_ms <= late_until_ms; }
     bool is_rewound() const { return review && review->from_ms != INT64_MAX; }
@@ -104,7 +105,7 @@ class Evaluation {
                       const std::map<std::string, int64_t>& joined_ms = {});
   void add_origins(const OriginStates& origins);
   void add_late_marks(const ingest::LateSeries* marks);
-  void add_disk_outage(const Outage& outage);
+  void add_disk_outage(const IngestOutage& outage);
   int64_t oldest_needed_ms() const;
   // Takes the time of a partition's newest row. Returns its series, valid until end(), if the rows are needed.
   Series* see(const std::string& series, int64_t newest_ms, uint64_t hash = 0, const std::string& site = {},
@@ -150,8 +151,6 @@ class Evaluation {
   };
 
   const Alert& alert_of(const Series& series) const { return ledger_.alert(rule.id, series.first); }
-  const SiteView* site_named(const std::string& name) const;
-  bool has_marks(const SiteDelivery& site) const;
   int64_t floor_ms(const SiteView* site) const;
   int64_t floor_of(const Track& track) const { return std::min(floor_ms(track.site), track.late_from_ms); }
   bool is_in_doubt(const std::string& series, int64_t time_ms) const;
@@ -166,12 +165,21 @@ class Evaluation {
   void report_past(Series& series, Change start, Change end, int64_t cause_ms);
   void report_failure();
 
+  // evaluation_sites.cc
+  bool has_marks(const SiteDelivery& site) const;
+  bool list_parts(const std::string& site, const AlertHolds& holds);
+  SiteView* site_of(const std::string& series, const std::string& site);
+  SiteView* site_of(const std::string& series);
+  int64_t last_heard_ms(const Series& series) const;
+  void excuse_silence_at_sites();
+
   // evaluation_origins.cc
+  Instant complete_at(const OriginView& origin, const Track& track) const;
   const OriginView* origin_of(const std::string& series) const;
   std::pair<int64_t, int64_t> late_times(const std::string& series, int64_t newest_ms,
                                          const ingest::LateSpan* late) const;
   bool is_of_site(const std::string& series) const;
-  void excuse_silence(const Outage& outage, Duration excused, bool is_of_source);
+  void excuse_silence(const IngestOutage& outage, Duration excused, const OriginView* source);
   enum class Proof : uint8_t { given, awaited, overdue };
   Proof proof_of_absence(const Series& series) const;
 
@@ -204,8 +212,9 @@ class Evaluation {
   std::optional<std::map<std::string, Track>::iterator> next_expired_;
   std::map<std::string, SiteView> sites_;
   std::map<std::string, OriginView> origins_;
-  Outage disk_outage_, source_outage_;
+  IngestOutage disk_outage_, source_outage_;
   bool knows_disk_ = false;
+  bool is_newly_blind_ = false;         // at a site, which is news even if the rule already is at another
   std::string blindness_;               // why silence is not detected in this pass
   int64_t oldest_late_ms_ = INT64_MAX;  // of the table's marks
   Instant passed_at_ = kNever;          // the pass before this one

@@ -297,7 +297,7 @@ bool Evaluation::confirm(Series& series, const Row& row, int64_t fired_ms) {
   return true;
 }
 
-// One dead broker or site below a site holds its progress back for days, while its other rows keep arriving.
+// A dead broker holds its site's progress back for days, while its other rows keep arriving.
 void Evaluation::report_doubted(Series& series) {
   Track& track = series.second;
   if (track.site == nullptr) return track.doubted.clear();

@@ -33,7 +33,7 @@ void Evaluation::add_origins(const OriginStates& origins) {
   const Instant since = source_seen_away_at_ == passed_at_ ? passed_at_ : std::max(view.complete_at, started_);
   source_seen_away_at_ = now_.running;
   source_outage_.add(now_.running, now_.running - since, true, view.absence);
-  excuse_silence(source_outage_, {source_outage_.excused.nanos - before.nanos}, true);
+  excuse_silence(source_outage_, {source_outage_.excused.nanos - before.nanos}, &view);
 }
 
 void Evaluation::add_late_marks(const ingest::LateSeries* marks) {
@@ -42,26 +42,38 @@ void Evaluation::add_late_marks(const ingest::LateSeries* marks) {
   for (const auto& [series, span] : *marks) oldest_late_ms_ = std::min(oldest_late_ms_, span.from_ms);
 }
 
-void Evaluation::add_disk_outage(const Outage& outage) {
+void Evaluation::add_disk_outage(const IngestOutage& outage) {
   const Duration before = std::exchange(disk_outage_, outage).excused;
-  if (std::exchange(knows_disk_, true)) excuse_silence(outage, {outage.excused.nanos - before.nanos}, false);
+  if (std::exchange(knows_disk_, true)) excuse_silence(outage, {outage.excused.nanos - before.nanos}, nullptr);
 }
 
 // Once the outage is as long as the rule's limit, every series would have been silent, and one alert stands for them all.
-void Evaluation::excuse_silence(const Outage& outage, Duration excused, bool is_of_source) {
+void Evaluation::excuse_silence(const IngestOutage& outage, Duration excused, const OriginView* source) {
   if (rule.kind != RuleKind::silent) return;
   const bool has_news = excused.nanos > 0 || outage.lasts(now_.running);
   if (!has_news) return;
   bool holds_any = false;
   for (auto& [name, track] : tracks_) {
-    if (track.fires_at == kNever || (is_of_source && (track.needs_no_source || track.site != nullptr))) continue;
+    if (track.fires_at == kNever) continue;
+    if (source != nullptr && (track.bypassed_ms >= source->absent_ms || track.site != nullptr)) continue;
     track.fires_at =
         std::min(track.fires_at + Duration{std::max<int64_t>(excused.nanos, 0)}, now_.running + millis(rule.for_ms));
-    holds_any = true;
+    // The outage may have begun with a source that this series does not need.
+    holds_any |=
+        source == nullptr || track.bypassed_ms == INT64_MIN || source->now_ms >= source->absent_ms + rule.for_ms;
   }
   const bool is_firing = ledger_.alert(rule.id, kFailureSeries).is(State::firing);
   if (holds_any && (is_firing || outage.length >= millis(rule.for_ms)))
     blindness_ = "silence is not detected, because " + outage.cause;
+}
+
+// Of the origins that may feed the series.
+Instant Evaluation::complete_at(const OriginView& origin, const Track& track) const {
+  if (track.bypassed_ms == INT64_MIN) return origin.complete_at;
+  int64_t through_ms = origin.now_ms;
+  for (const int64_t time_ms : origin.times)
+    if (time_ms > track.bypassed_ms) through_ms = std::min(through_ms, std::max(time_ms, origin.through_ms));
+  return now_.running - millis(origin.now_ms - through_ms);
 }
 
 const Evaluation::OriginView* Evaluation::origin_of(const std::string& series) const {

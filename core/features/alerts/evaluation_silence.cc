@@ -8,6 +8,8 @@
 namespace ringlet::alerts {
 namespace {
 
+constexpr int64_t kBypassMillis = 45'000;  // a reading from so long after an outage began has not been affected by it
+
 Change silence_change(const Rule& rule, State state, int64_t time_ms) {
   const std::string column = one_line(rule.column, 64);
   Change change{.state = state, .time_ms = time_ms};
@@ -38,12 +40,13 @@ void Evaluation::add_signs_of_life(Series& series, const Rows& rows) {
   size_t newest = rows.times.size() - 1;
   while (newest > 0 && !has_value(newest)) --newest;
   bool is_heard = false;
+  const int64_t excused_ms = track.excused_ms;
   for (size_t i = 0; i < rows.times.size(); ++i) {
     const int64_t time = rows.times[i], previous = track.previous_ms;
     if (time < first_needed || !take_row(track, time, has_value(i))) continue;
     // The site's own rule would have noticed a gap between rows that have arrived together.
     const SiteView* const site = track.site;
-    if (site != nullptr && time - previous > rule.for_ms + rule.every_ms &&
+    if (site != nullptr && time - previous > rule.for_ms + rule.every_ms + excused_ms &&
         previous + rule.for_ms <= site->through_ms && previous >= std::max(created_ms(track), site->floor_ms()) &&
         !site->marks.is_history(time) && !alert_of(series).is(State::firing))
       report_past(series, silence_change(rule, State::firing, previous + rule.for_ms),
@@ -64,11 +67,16 @@ void Evaluation::hear(Series& series, int64_t first_ms, int64_t newest_ms) {
   Track& track = series.second;
   track.fires_at = now_.running + millis(rule.for_ms);
   const OriginView* const source = origins_.contains("") ? &origins_.at("") : nullptr;
-  track.needs_no_source =
+  const bool bypasses_source =
       source != nullptr && source->is_overdue && source_outage_.length > millis(2 * rule.every_ms) && !is_first_;
+  track.bypassed_ms = bypasses_source && track.site == nullptr ? source->overdue_ms : INT64_MIN;
+  track.excused_ms = 0;
   // Whatever the sensor's clock says, the site wrote the row after what it had delivered before.
-  if (const SiteView* site = track.site)
+  if (const SiteView* site = track.site) {
     track.skew_ms = std::min(std::max(newest_ms, site->earlier_through_ms), site->now_ms) - newest_ms;
+    if (!site->blindness.empty() && std::min(newest_ms, site->now_ms) > site->absent_ms + kBypassMillis)
+      track.bypassed_ms = site->absent_ms;
+  }
   if (alert_of(series).is(State::firing)) {
     if (has_returned(track, newest_ms)) change(series, silence_change(rule, State::resolved, now_.ms), first_ms);
     return;
@@ -93,14 +101,16 @@ void Evaluation::expire_silence(Series& series) {
     return;
   }
   if (now_.running >= track.fires_at) {
-    const SiteView* const site = sites_.empty() ? nullptr : site_named(tags_of(series.first)[series::kSiteColumn]);
-    const int64_t heard_ms = track.previous_ms == kNoTime ? alert.row_ms : track.previous_ms + track.skew_ms;
+    const SiteView* const site = site_of(series.first);
+    const int64_t needed_ms = last_heard_ms(series) + track.excused_ms + rule.for_ms;
     Change fired = silence_change(rule, State::firing, now_.ms);
-    fired.is_unconfirmed = site != nullptr && site->through_ms < heard_ms + rule.for_ms;
-    bool is_due = !fired.is_unconfirmed || (site->is_overdue() && now_.running >= started_ + millis(site->patience_ms));
+    fired.is_unconfirmed = site != nullptr && site->through_ms < needed_ms;
+    const bool is_excused = site != nullptr && !site->blindness.empty() && track.bypassed_ms < site->absent_ms;
+    bool is_due = !fired.is_unconfirmed ||
+                  (!is_excused && site->is_overdue() && now_.running >= started_ + millis(site->patience_ms));
     // A source that is overdue is one alert of its own, but nothing else would report the roll-up of a site.
     if (const OriginView* origin = site == nullptr ? origin_of(series.first) : nullptr;
-        origin != nullptr && origin->complete_at < track.fires_at && !track.needs_no_source) {
+        origin != nullptr && complete_at(*origin, track) < track.fires_at) {
       fired.is_unconfirmed = true;
       is_due = origin->is_overdue && is_of_site(series.first);
     }

@@ -11,10 +11,13 @@ constexpr int64_t kLaggingMillisMax = 900'000;
 
 void add_origin(OriginState& state, const Origin& origin, int64_t now_ms) {
   state.through_ms = std::min(state.through_ms, origin.live_ms);
+  state.times.push_back(origin.live_ms);
   if (!origin.is_behind()) return;
   const bool is_overdue = origin.state == Origin::State::overdue ||
                           (origin.live_ms != kUnknownThrough && now_ms > origin.live_ms + kLaggingMillisMax);
-  if (is_overdue || !state.is_overdue) state.absence = origin.title() + " is not up to date";
+  if (origin.live_ms >= state.absent_ms) state.absence = origin.title() + " is not up to date";
+  state.absent_ms = std::max(state.absent_ms, origin.live_ms);
+  if (is_overdue) state.overdue_ms = std::max(state.overdue_ms, origin.live_ms);
   state.is_overdue |= is_overdue;
 }
 

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "core/features/fleet/intake/site_delivery.h"
 #include "core/query/origins.h"
@@ -18,6 +19,9 @@ struct OriginState {
   std::string absence{};  // empty unless the origin is known to hold rows back; follows "because"
   // The last outage of a source, until its queue was stored.
   int64_t queued_from_ms = INT64_MIN, queued_until_ms = INT64_MIN;
+  // The time of each origin, and the latest of those that are behind and of those that are overdue.
+  std::vector<int64_t> times{};
+  int64_t absent_ms = INT64_MIN, overdue_ms = INT64_MIN;
 };
 using OriginStates = std::map<std::string, OriginState>;  // by site; the one with an empty name has all other series
 

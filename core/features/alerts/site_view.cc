@@ -12,7 +12,8 @@ void SiteView::take_marks(const Rule& rule, const SiteDelivery& site, int64_t hu
   is_current = true;
   now_ms = hub_ms + site.ahead_ms;
   const int64_t pause_ms = ProgressWait{{}, rule.for_ms, rule.every_ms}.pause_ms();
-  patience_ms = overdue_after_ms(std::max(pause_ms, int64_t{1000} * site.interval_seconds));
+  const int64_t below_ms = round_ms_ == 0 ? 0 : std::max(pause_ms, round_ms_);
+  patience_ms = overdue_after_ms(std::max(pause_ms, int64_t{1000} * site.interval_seconds) + below_ms);
   age_max_ms = rule.late_ms + int64_t{1000} * marks.window_seconds;
   late_edge_ms = std::min(now_ms, hub_ms) - age_max_ms;
   oldest_write_ms = now_ms;
@@ -26,12 +27,39 @@ void SiteView::take_marks(const Rule& rule, const SiteDelivery& site, int64_t hu
   oldest_write_ms = std::max(oldest_write_ms, now_ms - kBacklogMillisMax);
 }
 
-void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first) {
+void SiteView::take_holds(const Rule& rule, const std::optional<SiteDelivery::OfNode>& slowest) {
+  earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);
+  was_blind = !std::exchange(blindness, {}).empty();
+  if (!was_blind) absent_ms = kNoTime;
+  round_ms_ = 0;
+  const AlertHold* absent = nullptr;
+  if (slowest && !slowest->holds.empty()) {
+    const uint32_t table = table_scope(rule.keyspace, rule.table);
+    through_ms = INT64_MAX;
+    for (const AlertHold& hold : slowest->holds) {
+      if (!hold.feeds(table) || hold.sites.size() >= path.size() ||
+          !std::equal(hold.sites.begin(), hold.sites.end(), path.begin() + 1))
+        continue;
+      through_ms = std::min(through_ms, hold.live_ms);
+      round_ms_ = std::max(round_ms_, int64_t{1000} * hold.round_seconds);
+      if (!hold.cause.empty() && (absent == nullptr || hold.live_ms > absent->live_ms)) absent = &hold;
+    }
+    if (through_ms == INT64_MAX) through_ms = slowest->through_ms;
+  }
+  is_announced &= absent != nullptr;
+  if (absent == nullptr) return;
+  absent_ms = absent->live_ms;
+  blindness = "silence is not detected at the site " + path.front();
+  for (const std::string& site : absent->sites) blindness += '/' + site;
+  blindness += ", because " + absent->cause;
+}
+
+void SiteView::begin_pass(const Rule& rule, const SiteDelivery& site,
+                          const std::optional<SiteDelivery::OfNode>& slowest, int64_t hub_ms, bool is_first) {
   evaluated_ms_ = std::min(earlier_pass_ms_, last_pass_ms_);
   earlier_pass_ms_ = std::exchange(last_pass_ms_, hub_ms);
+  take_holds(rule, slowest);
   take_marks(rule, site, hub_ms, is_first);
-  const auto slowest = site.slowest_node(hub_ms);
-  earlier_through_ms = std::exchange(through_ms, slowest ? slowest->through_ms : kNoTime);
   if (through_ms != earlier_through_ms || advanced_ms_ > hub_ms) advanced_ms_ = hub_ms;
   is_held_back = slowest && hub_ms >= advanced_ms_ + patience_ms;
   is_idle = slowest && slowest->again_seconds == 0;

@@ -1,5 +1,7 @@
 // SiteView: what one rule concludes from a site's marks and progress. Times are milliseconds by the site's clock. Pure.
 //
+// Series that the site takes from a slow or troubled site of its own have a view apart, with that one's progress.
+//
 // Always holds
 //   - the progress is read before the rows of a pass, and the marks may be read after them
 #pragma once
@@ -13,7 +15,8 @@ namespace ringlet::alerts {
 
 struct SiteView {
   // Both take the hub's time. REQUIRES: the site has marks for the rule's table.
-  void begin_pass(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first);
+  void begin_pass(const Rule& rule, const SiteDelivery& site, const std::optional<SiteDelivery::OfNode>& slowest,
+                  int64_t hub_ms, bool is_first);
   void take_marks(const Rule& rule, const SiteDelivery& site, int64_t hub_ms, bool is_first);
 
   // Both follow begin_pass().
@@ -30,6 +33,14 @@ struct SiteView {
   bool is_overdue() const { return now_ms >= through_ms + patience_ms; }
   int64_t floor_ms() const;  // no older row counts
 
+  std::vector<std::string> path;  // the site, and those below it that this view is about
+  bool has_parts = false;         // there are views with longer paths
+  Instant listed_at{};            // when the site last had a hold for this path
+  // While readings cannot be stored there. The time is that from which they are missing, and stays for one more pass.
+  std::string blindness;
+  int64_t absent_ms = kNoTime;
+  bool was_blind = false, is_announced = false;  // in the pass before; by an alert
+
   TableDelivery marks;
   bool is_current = false;  // the site still sends marks
   bool is_idle = false;     // it sends no progress until it has new rows
@@ -43,6 +54,9 @@ struct SiteView {
   int64_t step_ms = 0;                   // of the site's clock since the last pass
 
  private:
+  void take_holds(const Rule& rule, const std::optional<SiteDelivery::OfNode>& slowest);
+
+  int64_t round_ms_ = 0;  // of the sites below
   std::optional<int64_t> clock_offset_ms_, seen_history_ms_;
   int64_t forwarded_from_ms_ = INT64_MAX, resend_floor_ms_ = INT64_MAX;
   Instant resends_until_{INT64_MIN};

@@ -4,8 +4,8 @@
 
 #include <functional>
 
-#include "core/features/alerts/disk_watch.h"
 #include "core/features/alerts/evaluation.h"
+#include "core/features/origins/disk_watch.h"
 #include "core/node/node.h"
 
 namespace ringlet::alerts {

@@ -2,6 +2,7 @@
 #include "core/features/origins/origin_watch.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/catalog/catalog.h"
@@ -19,6 +20,8 @@ namespace {
 
 constexpr Duration kOriginsSettleWithin = seconds(5);  // after a start, in which a healthy source has caught up
 constexpr Duration kConfirmPauseOfSite = seconds(5);   // well below the patience of a hub's rules
+constexpr Duration kSiteDiskLookEvery = seconds(2), kHubRequestsLookEvery = seconds(10), kDiskOutageMin = seconds(3);
+constexpr int64_t kSteadySiteLagMillis = 20'000;
 constexpr int kRollupDepthMax = 8;
 
 TableOrigins::Part part_for(const OriginListRef& list, const Table& table) {
@@ -32,6 +35,28 @@ void add_if_fed(const OriginListRef& list, const Table& table, Origins& origins)
     origins.tables[table.id].parts.push_back(part);
 }
 
+// Sites that are up to date share the common hold, which keeps the progress of a large region small. `table` is here, `scope` at the hub.
+void add_site_holds(const AlertHolds& holds, bool is_awaited, int64_t steady_ms, uint32_t table, uint32_t scope,
+                    Upstream& upstream) {
+  for (AlertHold hold : holds) {
+    if (!hold.feeds(table)) continue;
+    if (!hold.scopes.empty()) hold.scopes = {scope};
+    if (hold.sites.size() == 1 && hold.scopes.empty() && hold.cause.empty() && hold.round_seconds == 0) {
+      if (!is_awaited) continue;
+      if (hold.live_ms >= steady_ms) hold.sites.clear();
+    }
+    upstream.add_hold(std::move(hold));
+  }
+}
+
+AlertHold hold_of_origin(const Origin& origin, uint32_t scope) {
+  if (!origin.is_behind()) return {.live_ms = origin.live_ms};
+  return {.sites = origin.sites,
+          .scopes = {scope},
+          .live_ms = origin.live_ms,
+          .cause = origin.kind == Origin::Kind::source ? origin.title() + " is not up to date" : ""};
+}
+
 void add_origin_watch(Node& node, const FeatureContext& /*context*/) {
   node.add_service(std::make_unique<OriginWatch>(node));
 }
@@ -39,7 +64,9 @@ void add_origin_watch(Node& node, const FeatureContext& /*context*/) {
 }  // namespace
 
 OriginWatch::OriginWatch(Node& node)
-    : node_(node), task_(node.env().clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
+    : node_(node),
+      task_(node.env().clock, PeriodicTask::kOnDemand, [this] { return run(); }),
+      disk_task_(node.env().clock, PeriodicTask::kOnDemand, [this] { return watch_disks(); }) {}
 
 // The uplinks start later, so their first progress is held back already.
 Task<Status> OriginWatch::start() {
@@ -49,21 +76,26 @@ Task<Status> OriginWatch::start() {
   node_.service<ingest::MqttSources>().on_change = [this] { run_soon(); };
   co_await publish();
   task_.start(PeriodicTask::FirstRun::now);
+  disk_task_.start(PeriodicTask::FirstRun::after_pause);
+  disk_task_.run_by(started_at_ + kOriginsSettleWithin);
   co_return Status{};
 }
 
 Task<void> OriginWatch::stop() {
   task_.stop();
+  disk_task_.stop();
   co_return;
 }
 
 Task<Status> OriginWatch::join() {
   co_await task_.join();
+  co_await disk_task_.join();
   co_return Status{};
 }
 
 Task<void> OriginWatch::on_catalog_change(const CatalogState& /*before*/, const CatalogState& /*after*/) {
   run_soon();
+  disk_task_.run_by(node_.env().clock.now() + kOriginsSettleWithin);  // by then a new uplink has started
   co_return;
 }
 
@@ -164,8 +196,12 @@ void OriginWatch::add_rollups(const Schema& schema, Origins& origins) {
 void OriginWatch::pass_on(const Schema& schema) {
   const auto& records = node_.service<DeliveryRecords>();
   const bool is_settling = published_at_ < started_at_ + kOriginsSettleWithin;
+  const int64_t steady_ms = (node_.env().clock.wall().raw / 1000) - kSteadySiteLagMillis;
+  std::map<std::string, AlertHolds> site_holds;
   node_.service<Uplinks>().pass_on([&](const UplinkSettings& settings, const ProgressRequest& hub) {
     Upstream upstream{.is_known = sites_ == 0 || records.has_refreshed()};
+    upstream.live_ms = disk_hold_.live_ms;
+    upstream.add_hold(disk_hold_);
     if (origins_->tables.empty()) return upstream;
     const int64_t wait_ms = int64_t{1000} * hub.wait_seconds;
     for (const UplinkTable& forwarded : forwarded_tables(settings, schema)) {
@@ -182,13 +218,39 @@ void OriginWatch::pass_on(const Schema& schema) {
         const bool is_copy = rollup_seconds(*table) != 0 && origin.kind != Origin::Kind::rollup;
         // Nor does a first scan, which has no time at which to hold them.
         const bool is_filling = origin.kind == Origin::Kind::rollup && origin.live_ms == kUnknownThrough;
-        upstream.add(origin, scope, !is_copy && !is_filling && (is_awaited || origin.is_behind()));
+        const bool holds_alerts = !is_copy && !is_filling && (is_awaited || origin.is_behind());
+        upstream.add(origin, scope, holds_alerts);
+        if (is_copy ? origin.is_behind() : is_local && holds_alerts) upstream.add_hold(hold_of_origin(origin, scope));
+        // A site's own holds stand for all origins below it.
+        if (!is_copy && origin.kind == Origin::Kind::site && origin.sites.size() == 1 && origin.name.empty() &&
+            origin.state != Origin::State::unknown) {
+          AlertHolds& holds = site_holds[origin.sites.front()];
+          if (holds.empty()) holds = records.holds_of(origin);
+          add_site_holds(holds, holds_alerts, steady_ms, table_scope(table->keyspace, table->name), scope, upstream);
+        }
         if (is_settling && is_local && origin.state != Origin::State::current) upstream.is_known = false;
       });
     }
     return upstream;
   });
   if (is_settling && !origins_->tables.empty()) task_.run_by(started_at_ + kOriginsSettleWithin);
+}
+
+// A hub whose rules wait for this site must know when the site cannot store readings.
+Task<void> OriginWatch::watch_disks() {
+  const Clock& clock = node_.env().clock;
+  const std::vector<ProgressRequest> hubs = node_.service<Uplinks>().hub_requests();
+  const bool is_awaited = std::ranges::any_of(hubs, [](const ProgressRequest& hub) { return hub.wait_seconds > 0; });
+  if (!hubs.empty()) {
+    disk_task_.run_by(clock.now() + (is_awaited ? kSiteDiskLookEvery : kHubRequestsLookEvery));
+    co_await disks_.look();
+  }
+  const IngestOutage& outage = disks_.outage(node_.is_alone() ? 1 : 2);
+  const bool is_out = !hubs.empty() && outage.lasts(clock.now()) && outage.length >= kDiskOutageMin;
+  if (disk_hold_.cause == (is_out ? outage.cause : "")) co_return;
+  const int64_t began_ms = (clock.wall().raw / 1000) - ((clock.now() - outage.began_at).nanos / millis(1).nanos);
+  disk_hold_ = is_out ? AlertHold{.live_ms = began_ms, .cause = outage.cause} : AlertHold{};
+  run_soon();
 }
 
 // The rules of this node's hub wait for this node's origins too.

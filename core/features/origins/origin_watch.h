@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - every row that a published time covers was stored before that time was published. So take the origins first, and then read
-//   - a node without sources, sites and roll-ups publishes nothing and has no timer
+//   - a node without sources, sites and roll-ups publishes nothing, and has a timer only if it has a hub
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "core/env/periodic_task.h"
 #include "core/features/fleet/intake/site_delivery.h"
+#include "core/features/origins/disk_watch.h"
 #include "core/features/spec/feature_spec.h"
 #include "core/peer/node_service.h"
 #include "core/query/origins.h"
@@ -44,13 +45,16 @@ class OriginWatch final : public NodeService {
   void add_rollups(const Schema& schema, Origins& origins);
   void pass_on(const Schema& schema);
   void set_paces();
+  Task<void> watch_disks();
 
   Node& node_;
   OriginsRef origins_ = std::make_shared<const Origins>();
   std::vector<ProgressWait> waits_;
   size_t sites_ = 0;
   Instant started_at_{}, published_at_{}, read_sites_at_{};
-  PeriodicTask task_;
+  DiskWatch disks_{node_};
+  AlertHold disk_hold_;  // without a cause while the disks take readings
+  PeriodicTask task_, disk_task_;
 };
 
 FeatureSpec origins_spec();

@@ -39,10 +39,12 @@ void site_progress_fields(Fields& f, SiteProgress& progress) {
   ProgressDetails& details = f.is_reading() ? progress.details.emplace() : *progress.details;
   f(details.reporting_node);
   site_time_field(f, details.complete_ms, progress.clock_ms);
-  f.flags({&details.is_lagging, &details.has_origins, &details.is_of_report});
+  bool has_holds = !details.holds.empty();
+  f.flags({&details.is_lagging, &details.has_origins, &details.is_of_report, &has_holds});
   span_fields(f, details.lost, kLostSpansMax);
   f.list(details.origins, [&f](Origin& origin) { origin_fields(f, origin); });
   f.require(details.origins.size() <= kUpstreamOriginsMax);
+  if (has_holds) alert_hold_fields(f, details.holds);
 }
 
 void progress_request_fields(Fields& f, ProgressRequest& request) {
@@ -85,11 +87,11 @@ Instant ProgressPacer::due_at(const SiteProgress& present) const {
   const SiteProgress& known = *acknowledged_;
   if (present.details && (!known.details || present.details->digest != known.details->digest)) return earliest_;
   const auto has_backlog = [](const SiteProgress& of) {
-    return of.through_ms < std::min(of.last_write_ms, of.clock_ms);
+    return of.common_ms() < std::min(of.last_write_ms, of.clock_ms);
   };
   // While rows are gathered or the link is slow, the hub only needs to know that this node is alive.
   if (has_backlog(present) &&
-      std::abs(present.through_ms - known.through_ms) <= int64_t{500} * present.interval_seconds)
+      std::abs(present.common_ms() - known.common_ms()) <= int64_t{500} * present.interval_seconds)
     return again_;
   // After the clock was set back, the last write seems to be happening all the time.
   const bool follows_clock = present.last_write_ms == present.clock_ms && known.last_write_ms == known.clock_ms;

@@ -43,10 +43,14 @@ struct ProgressDetails {
   TimeSpans lost = {};
   std::vector<Origin> origins = {};  // those that are behind, unknown or have lost rows
   uint64_t digest = 0;               // not sent. When it changes, the hub should hear of it
+  AlertHolds holds = {};             // empty: SiteProgress::through_ms applies to all series
 };
 
 // Of one node of a site.
 struct SiteProgress {
+  // Of the series that no slow origin holds back.
+  int64_t common_ms() const { return details && !details->holds.empty() ? details->holds.front().live_ms : through_ms; }
+
   uint32_t node = 0;  // a hash of its host ID
   int64_t clock_ms = 0;
   // Each row that was written before then is settled, is failing, or is history. The node's own origins hold it back (upstream.h).

@@ -2,13 +2,14 @@
 #include "core/features/uplink/upstream.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/checksum.h"
 
 namespace ringlet {
 namespace {
 
-constexpr size_t kUpstreamScopesMax = 32, kUpstreamSamplesMax = 32;
+constexpr size_t kUpstreamSamplesMax = 32;
 
 // Held for microseconds, and never across a wait.
 class UpstreamGuard {
@@ -48,7 +49,47 @@ Origin& upstream_entry(std::vector<Origin>& troubled, const Origin& origin, std:
   return rest;
 }
 
+bool hold_precedes(const AlertHold& a, const AlertHold& b) {
+  return std::forward_as_tuple(a.sites, a.cause, !a.scopes.empty()) <
+         std::forward_as_tuple(b.sites, b.cause, !b.scopes.empty());
+}
+
 }  // namespace
+
+bool AlertHold::feeds(uint32_t table) const { return scopes.empty() || std::ranges::binary_search(scopes, table); }
+
+void alert_hold_fields(Fields& f, AlertHolds& holds) {
+  constexpr size_t kHoldSiteBytesMax = 256;
+  f.list(holds, [&f](AlertHold& hold) {
+    f(hold.sites, hold.scopes);
+    origin_time_field(f, hold.live_ms);
+    f(hold.round_seconds, hold.cause);
+    f.require(
+        hold.sites.size() < kOriginDepthMax && hold.scopes.size() <= kUpstreamScopesMax &&
+        std::ranges::is_sorted(hold.scopes) && hold.cause.size() <= kHoldCauseBytesMax &&
+        std::ranges::all_of(hold.sites, [](const std::string& site) { return site.size() <= kHoldSiteBytesMax; }));
+  });
+  f.require(holds.size() <= kAlertHoldsMax && (holds.empty() || holds.front().is_common()));
+}
+
+void Upstream::add_hold(AlertHold hold) {
+  hold.sites.resize(std::min(hold.sites.size(), kOriginDepthMax - 1));
+  hold.cause.resize(std::min(hold.cause.size(), kHoldCauseBytesMax));
+  auto entry = std::ranges::lower_bound(holds, hold, hold_precedes);
+  if (entry == holds.end() || hold_precedes(hold, *entry)) {
+    if (holds.size() < kAlertHoldsMax) return void(holds.insert(entry, std::move(hold)));
+    entry = holds.begin();
+  }
+  entry->live_ms = std::min(entry->live_ms, hold.live_ms);
+  entry->round_seconds = std::max(entry->round_seconds, hold.round_seconds);
+  for (const uint32_t scope : hold.scopes)
+    if (!entry->feeds(scope)) entry->scopes.insert(std::ranges::upper_bound(entry->scopes, scope), scope);
+  if (entry->scopes.size() <= kUpstreamScopesMax) return;
+  AlertHold wider = std::move(*entry);
+  holds.erase(entry);
+  wider.scopes.clear();
+  add_hold(std::move(wider));
+}
 
 void Upstream::add(const Origin& origin, uint32_t scope, bool holds_alerts) {
   has_origins = true;
@@ -70,6 +111,11 @@ uint64_t Upstream::digest() const {
   for (Origin origin : troubled) {
     origin.through_ms = origin.live_ms = 0;
     bytes += encode_record(origin, origin_fields);
+  }
+  for (const AlertHold& hold : holds) {
+    if (hold.cause.empty() && hold.round_seconds == 0) continue;
+    for (const std::string& site : hold.sites) bytes += site + '/';
+    bytes += hold.cause + std::to_string(hold.round_seconds);
   }
   return hash64(bytes);
 }
@@ -99,6 +145,10 @@ Upstream UpstreamHistory::as_of(Instant moment) {
   }
   for (const Origin& origin : then.troubled)
     merge_delay(upstream_entry(result.troubled, origin, origin.scopes), origin);
+  for (AlertHold& hold : result.holds)
+    if (!std::ranges::binary_search(then.holds, hold, hold_precedes))
+      hold.live_ms = std::min(hold.live_ms, then.holds.front().live_ms);
+  for (const AlertHold& hold : then.holds) result.add_hold(hold);
   return result;
 }
 

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,18 +15,35 @@
 
 namespace ringlet {
 
-inline constexpr size_t kUpstreamOriginsMax = 16;
+inline constexpr size_t kUpstreamOriginsMax = 16, kAlertHoldsMax = 256, kHoldCauseBytesMax = 400,
+                        kUpstreamScopesMax = 32;
+
+// Through which time some of a site's series are complete, for the alerts of its hub. The earliest time that applies to a series counts.
+struct AlertHold {
+  bool is_common() const { return sites.empty() && scopes.empty() && cause.empty(); }
+  bool feeds(uint32_t table) const;  // from table_scope()
+
+  std::vector<std::string> sites = {};  // below the site, the nearest first. Empty: all series
+  std::vector<uint32_t> scopes = {};    // tables at the hub, sorted; empty: all
+  int64_t live_ms = INT64_MAX;
+  uint32_t round_seconds = 0;  // for how long the sites below gather these rows, added up
+  std::string cause = {};      // why readings cannot be stored there, which is not their silence. It follows "because"
+};
+using AlertHolds = std::vector<AlertHold>;  // the common one is first
+void alert_hold_fields(Fields& f, AlertHolds& holds);
 
 struct Upstream {
   // Keeps a troubled origin apart, so that the hub can name it and knows which series it feeds. `scope` is a table at the hub.
   void add(const Origin& origin, uint32_t scope, bool holds_alerts);
-  uint64_t digest() const;  // changes when the hub should hear of it without waiting for rows
+  void add_hold(AlertHold hold);  // those that find no room become part of the common one
+  uint64_t digest() const;        // changes when the hub should hear of it without waiting for rows
 
   bool is_known = true;  // false for a moment after a start
   bool has_origins = false;
   int64_t live_ms = INT64_MAX;     // of the origins that alerts must wait for
   int64_t through_ms = INT64_MAX;  // of all origins that are not in `troubled`
   std::vector<Origin> troubled = {};
+  AlertHolds holds = {AlertHold{}};  // `live_ms` in detail, so that one slow origin delays only its own series
 };
 
 // Any shard may use it.

@@ -155,6 +155,25 @@ TEST_SUITE("origins") {
     CHECK_EQ(upstream.troubled.back().through_ms, 101);
   }
 
+  TEST_CASE("a region with too many slow sites holds all series back for the others, and its holds keep their bytes") {
+    Upstream upstream;
+    for (int i = 0; i < 1000; ++i) upstream.add_hold({{std::to_string(i)}, {}, 2000 - i, 600});
+    CHECK_EQ(upstream.holds.size(), kAlertHoldsMax);
+    CHECK(
+        (upstream.holds[0].is_common() && upstream.holds[0].live_ms == 1001 && upstream.holds[0].round_seconds == 600));
+
+    const SiteProgress progress{7, 9, 2, 6, 5, ProgressDetails{.holds = {{.live_ms = 8}, {{"s"}, {4}, 2, 60, "c"}}}};
+    const Bytes sent = encode_site_progress(progress);
+    CHECK_EQ(to_hex(sent), "0207120d050500110800000200000800000101730104023c0163");
+    CHECK_EQ(encode_site_progress(decode_site_progress(sent).value()), sent);
+    SiteDelivery site;
+    site.add(progress, {}, 9);
+    site.standing.add(progress, 0, 9);
+    const Bytes stored = encode_site_delivery(site);
+    CHECK(to_hex(stored).ends_with("070200000800000101730104023c0163"));
+    CHECK_EQ(decode_site_delivery(stored).value().slowest_node(9)->holds.at(1).cause, "c");
+  }
+
   TEST_CASE("rows that wait or are lost count from the time of their reading") {
     ShardDebt debt;
     const Timestamp wall{1000 * kOriginDec20};

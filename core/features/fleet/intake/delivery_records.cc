@@ -186,6 +186,27 @@ int64_t DeliveryRecords::last_write_ms(const std::string& site) const {
   return std::max(found->second.own.standing.last_write_ms(), found->second.others.standing.last_write_ms());
 }
 
+AlertHolds DeliveryRecords::holds_of(const Origin& site) const {
+  constexpr uint32_t kRoundSecondsMin = 20, kRoundSecondsMax = 366 * 86'400;  // a shorter one is within any patience
+  SiteDelivery delivery;
+  if (const auto found = records_.find(site.sites.front()); found != records_.end())
+    for (const SiteDelivery* one : {&found->second.others, &found->second.own})
+      delivery.merge({.heard_ms = one->heard_ms,
+                      .ahead_ms = one->ahead_ms,
+                      .interval_seconds = one->interval_seconds,
+                      .nodes = one->nodes,
+                      .tables = {}});
+  AlertHolds holds = delivery.slowest_node(now_ms()).value_or(SiteDelivery::OfNode{}).holds;
+  for (AlertHold& hold : holds) hold.live_ms -= delivery.ahead_ms;
+  if (holds.empty()) holds.push_back({.live_ms = site.live_ms});
+  const uint64_t round = delivery.interval_seconds < kRoundSecondsMin ? 0 : delivery.interval_seconds;
+  for (AlertHold& hold : holds) {
+    hold.sites.insert(hold.sites.begin(), site.sites.front());
+    hold.round_seconds = static_cast<uint32_t>(std::min<uint64_t>(hold.round_seconds + round, kRoundSecondsMax));
+  }
+  return holds;
+}
+
 Task<SiteDeliveries> DeliveryRecords::read(std::string site) {
   const SchemaRef schema = node_.catalog().schema();
   std::vector<std::string> names;

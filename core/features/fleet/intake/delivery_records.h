@@ -36,6 +36,8 @@ class DeliveryRecords final : public Service {
   std::vector<Origin> origins() const;  // the sites that have joined, and their troubled origins. It reads nothing
   uint32_t window_seconds(const std::string& table) const;  // 0: the sites do not fill it from a roll-up
   int64_t last_write_ms(const std::string& site) const;
+  // Of a site that is an origin here, as this node would pass them on: with the site's name, its rounds, and this node's clock.
+  AlertHolds holds_of(const Origin& site) const;
 
   std::vector<ProgressWait> waits;             // set by core/features/origins
   std::map<std::string, SiteRemarks> remarks;  // set by the hub, for the sites that have any

@@ -33,7 +33,17 @@ void site_delivery_fields(Fields& f, SiteDelivery& site) {
       delivery_times(f, {&period.opened_ms, &period.oldest_ms, &period.newest_ms});
     });
   });
-  if (has_standing) site_standing_fields(f, site.standing);
+  if (!has_standing) return;
+  site_standing_fields(f, site.standing);
+  std::map<uint32_t, AlertHolds> holds;
+  for (const auto& [id, node] : site.nodes)
+    if (!node.holds.empty()) holds[id] = node.holds;
+  f.until_end(holds, [&f](std::pair<uint32_t, AlertHolds>& node) {
+    f(node.first);
+    alert_hold_fields(f, node.second);
+  });
+  if (!f.is_reading()) return;
+  for (auto& [id, node] : site.nodes) node.holds = std::move(holds[id]);
 }
 
 void add_delivery_period(TableDelivery& table, const TableDelivery::Period& period) {
@@ -93,6 +103,8 @@ void SiteDelivery::add(const SiteProgress& progress, const ProgressRequest& requ
   const bool returns = is_new || (node.again_seconds != 0 && now_ms > node.heard_ms + patience_with(node));
   node = {now_ms, std::min(progress.through_ms, progress.clock_ms), request.again_seconds,
           returns ? now_ms : node.returned_ms};
+  if (progress.details) node.holds = progress.details->holds;
+  for (AlertHold& hold : node.holds) hold.live_ms = std::min(hold.live_ms, progress.clock_ms);
 }
 
 void SiteDelivery::merge(const SiteDelivery& other) {
@@ -118,17 +130,26 @@ void SiteDelivery::merge(const SiteDelivery& other) {
 // The first node that returns after an outage may lack rows, so the others get time to dial again.
 std::optional<SiteDelivery::OfNode> SiteDelivery::slowest_node(int64_t now_ms) const {
   constexpr int64_t kRedialMillis = 60'000;
-  std::optional<OfNode> latest, slowest;
+  const OfNode *latest = nullptr, *slowest = nullptr;
+  AlertHolds holds;
+  bool has_holds = false;
   for (const auto& [id, node] : nodes)
-    if (!latest || node.heard_ms > latest->heard_ms) latest = node;
+    if (!latest || node.heard_ms > latest->heard_ms) latest = &node;
   for (const auto& [id, node] : nodes) {
     const int64_t reachable_ms = latest->again_seconds == 0 ? now_ms : latest->heard_ms;
     const bool is_awaited =
         node.again_seconds != 0 &&
         reachable_ms <= std::max(node.heard_ms, latest->returned_ms + kRedialMillis) + patience_with(node);
-    if (is_awaited && (!slowest || node.through_ms < slowest->through_ms)) slowest = node;
+    if (!is_awaited) continue;
+    if (!slowest || node.through_ms < slowest->through_ms) slowest = &node;
+    has_holds |= !node.holds.empty();
+    holds.insert(holds.end(), node.holds.begin(), node.holds.end());
+    if (node.holds.empty()) holds.push_back({.live_ms = node.through_ms});
   }
-  return slowest ? slowest : latest;
+  if (!slowest) return latest ? std::optional(*latest) : std::nullopt;
+  OfNode found = *slowest;
+  if (has_holds) found.holds = std::move(holds);
+  return found;
 }
 
 Bytes encode_site_delivery(const SiteDelivery& delivery) { return encode_record(delivery, site_delivery_fields); }
@@ -143,8 +164,9 @@ ProgressRequest progress_request(const SiteProgress& progress, std::span<const P
   int64_t least_ms = 10'000, again_ms = INT64_MAX;
   for (const ProgressWait& wait : waits) {
     least_ms = std::min(least_ms, wait.every_ms);
-    const int64_t left_ms = progress.last_write_ms + wait.for_ms - progress.through_ms;
-    if (left_ms >= 0) again_ms = std::min({again_ms, wait.pause_ms(), left_ms + 1000});
+    for (const int64_t through_ms : {progress.through_ms, progress.common_ms()})
+      if (const int64_t left_ms = progress.last_write_ms + wait.for_ms - through_ms; left_ms >= 0)
+        again_ms = std::min({again_ms, wait.pause_ms(), left_ms + 1000});
   }
   ProgressRequest request{.least_seconds = static_cast<uint32_t>(least_ms / 1000)};
   if (again_ms != INT64_MAX)

@@ -37,6 +37,7 @@ struct SiteDelivery {
     int64_t heard_ms = 0, through_ms = 0;
     uint32_t again_seconds = 0;
     int64_t returned_ms = 0;  // when it was first heard, or heard again after it was overdue
+    AlertHolds holds = {};    // stored only in version 2
   };
 
   // Returns whether the change must be stored before the block's rows. Periods from before `started_ms` are not extended.
@@ -44,6 +45,7 @@ struct SiteDelivery {
   void add(const SiteProgress& progress, const ProgressRequest& request, int64_t now_ms);
   void merge(const SiteDelivery& other);
   // The node that decides through which time the whole site has delivered. None: there has been no progress yet.
+  // It has the holds of all nodes that are waited for, and so may have several common ones.
   std::optional<OfNode> slowest_node(int64_t now_ms) const;
 
   bool sends_marks = false;  // its last block had one

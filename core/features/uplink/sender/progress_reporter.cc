@@ -41,6 +41,8 @@ std::optional<SiteProgress> measure_progress(const UplinkAccount& account) {
   news += {static_cast<char>(details.is_lagging), static_cast<char>(old_rows_since != INT64_MAX)};
   details.digest = upstream.digest() ^ hash64(news);
   details.origins = std::move(upstream.troubled);
+  if (upstream.holds.size() > 1) details.holds = std::move(upstream.holds);
+  for (AlertHold& hold : details.holds) hold.live_ms = std::min(hold.live_ms, through_ms);
   SiteProgress progress{.node = checksum32(account.here.self.bytes(), 0),
                         .clock_ms = wall / 1000,
                         .through_ms = std::min(through_ms, upstream.live_ms),

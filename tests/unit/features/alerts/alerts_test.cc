@@ -51,7 +51,7 @@ struct AlertBench {
   Destination to{.name = "ops", .url = "http://localhost/", .id = 3};
   Ledger ledger{1};
   SeriesRoom room{2};
-  Outage disk;
+  IngestOutage disk;
   size_t bytes_max = SIZE_MAX;
   Evaluation evaluation{
       {.name = "hot", .to = {"ops"}, .keyspace = "k", .table = "t", .column = "v", .limit = 90, .id = 5}, ledger, room};

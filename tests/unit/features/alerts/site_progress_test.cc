@@ -17,10 +17,10 @@ TEST_SUITE("site_progress") {
     site.add("k.t", {.clock_ms = kArrival, .oldest_ms = kArrival, .newest_ms = kArrival}, kArrival, 0);
     alerts::SiteView view;
     for (const int64_t now : {kArrival, kResumed, kResumed + 30'000}) {
-      view.begin_pass(rule, site, now, false);
+      view.begin_pass(rule, site, site.slowest_node(now), now, false);
       CHECK_LE(view.floor_ms(), kArrival);
     }
-    view.begin_pass(rule, site, kResumed + 60'000, false);
+    view.begin_pass(rule, site, site.slowest_node(kResumed + 60'000), kResumed + 60'000, false);
     CHECK_GT(view.floor_ms(), kArrival);
   }
 

@@ -1,4 +1,4 @@
-// Outage: the time in which readings could not be stored, so that their absence says nothing about the sensors. Pure.
+// IngestOutage: the time in which readings could not be stored, so that their absence says nothing about the sensors. Pure.
 //
 // Always holds: losses that follow each other closely are one outage, so a disk that stalls again and again gets an alert.
 #pragma once
@@ -7,9 +7,9 @@
 
 #include "core/env/clock.h"
 
-namespace ringlet::alerts {
+namespace ringlet {
 
-struct Outage {
+struct IngestOutage {
   // `lost` has just passed without a way to store readings. Those that waited are stored within moments. If they were rejected,
   // each sensor needs time for its next one, so the loss counts twice.
   void add(Instant now, Duration lost, bool were_rejected, std::string its_cause) {
@@ -29,4 +29,4 @@ struct Outage {
   std::string cause{};  // follows "because"
 };
 
-}  // namespace ringlet::alerts
+}  // namespace ringlet

@@ -3,13 +3,13 @@
 #pragma once
 
 #include "core/env/task.h"
-#include "core/features/alerts/outage.h"
+#include "core/features/origins/outage.h"
 
 namespace ringlet {
 class Node;
 }
 
-namespace ringlet::alerts {
+namespace ringlet {
 
 class DiskWatch {
  public:
@@ -17,13 +17,13 @@ class DiskWatch {
 
   Task<void> look();  // every few seconds, and before a pass
   // A table with several copies takes readings while only one disk fails.
-  const Outage& outage(uint32_t copies) const { return copies > 1 ? of_two_ : of_any_; }
+  const IngestOutage& outage(uint32_t copies) const { return copies > 1 ? of_two_ : of_any_; }
 
  private:
   Node& node_;
-  Outage of_any_, of_two_;
+  IngestOutage of_any_, of_two_;
   Instant looked_at_ = kNever;
   Duration stalled_{};
 };
 
-}  // namespace ringlet::alerts
+}  // namespace ringlet

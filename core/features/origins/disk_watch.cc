@@ -1,5 +1,5 @@
 // The disks of peers are known from their heartbeats.
-#include "core/features/alerts/disk_watch.h"
+#include "core/features/origins/disk_watch.h"
 
 #include <algorithm>
 #include <vector>
@@ -11,7 +11,7 @@
 #include "core/node/node.h"
 #include "core/storage/metadata/store_timer.h"
 
-namespace ringlet::alerts {
+namespace ringlet {
 namespace {
 
 constexpr Duration kDiskLooksApartMax = seconds(60);  // a longer pause is time without rules
@@ -52,4 +52,4 @@ Task<void> DiskWatch::look() {
     of_two_.add(now, losses[1].lost, losses[1].rejects, losses[0].cause + " and " + losses[1].cause);
 }
 
-}  // namespace ringlet::alerts
+}  // namespace ringlet
