@@ -1,4 +1,4 @@
-"""The servers that ingest.py and dashboard.py compare. A server may be several processes, whose figures are added up."""
+"""The servers that ingest.py, dashboard.py and queries.py compare. A server may be several processes, whose figures are added up."""
 
 import contextlib
 import http.client
@@ -32,10 +32,11 @@ def until(what: str, holds: Callable[[], bool], pause: float = 0.05) -> None:
 
 class Server:
     name = ""
+    host = "127.0.0.1"
     kept = "data"  # the folder of its data files
 
     def __init__(self, folder: pathlib.Path) -> None:
-        self.folder, self.port, self.mqtt_port = folder, free_port(), free_port()
+        self.folder, self.port, self.mqtt_port = folder, free_port(self.host), free_port(self.host)
         self.processes: list[subprocess.Popen[bytes]] = []
         self.process = self.start(self.command())
 
@@ -74,14 +75,14 @@ class Server:
 
     def connect(self) -> None:
         for _ in range(600):
-            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), 1):
-                self.connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=300)
+            with contextlib.suppress(OSError), socket.create_connection((self.host, self.port), 1):
+                self.connection = http.client.HTTPConnection(self.host, self.port, timeout=300)
                 return
             time.sleep(0.05)
         raise RuntimeError(f"{self.name} did not start: {self.log()[-500:]}")
 
-    def post(self, path: str, body: bytes = b"") -> str:
-        self.connection.request("POST", path, body)
+    def post(self, path: str, body: bytes = b"", method: str = "POST") -> str:
+        self.connection.request(method, path, body if method == "POST" else None)
         response = self.connection.getresponse()
         text = response.read().decode()
         if response.status >= 300:
@@ -103,21 +104,21 @@ class Server:
 
 
 class Ringlet(Server):
-    name, kept, binary = "Ringlet", "data/sstables", RINGLET
+    name, kept, binary, memory = "Ringlet", "data/sstables", RINGLET, "64M"
 
     def command(self) -> list[object]:
-        self.cql_port = free_port()
+        self.cql_port = free_port(self.host)
         return self.node("data", self.cql_port, self.port, 0)
 
     def node(self, folder: str, cql_port: int, http_port: int, peer_port: int) -> list[object]:
         return [self.binary, "serve", "--data", self.folder / folder, "--cql-port", cql_port, "--http-port", http_port, "--peer-port", peer_port,
-                "--memory", "64M", "--shards", 1, "--telemetry", "off"]
+                "--listen", self.host, "--memory", self.memory, "--shards", 1, "--telemetry", "off"]
 
     def run(self, *words: object) -> str:
         return subprocess.run([self.binary, *map(str, words)], capture_output=True, text=True, check=True).stdout
 
     def flush(self) -> None:
-        self.run("flush", "--http-port", self.port)
+        self.run("flush", "--host", self.host, "--http-port", self.port)
 
     def compact(self) -> None:
         self.run("compact", "bench.readings", "--http-port", self.port)
@@ -183,7 +184,7 @@ class InfluxDb(Server):
         settings.write_text(f"""
             reporting-enabled = false
             reporting-disabled = true
-            bind-address = "127.0.0.1:{free_port()}"
+            bind-address = "{self.host}:{free_port(self.host)}"
             [meta]
             dir = "{self.folder}/meta"
             [data]
@@ -194,7 +195,7 @@ class InfluxDb(Server):
             [monitor]
             store-enabled = false
             [http]
-            bind-address = "127.0.0.1:{self.port}"
+            bind-address = "{self.host}:{self.port}"
             log-enabled = false""")
         return ["influxd", "run", "-config", settings]
 

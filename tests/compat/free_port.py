@@ -12,12 +12,12 @@ import socket
 PORTS = itertools.cycle(random.SystemRandom().sample(range(20000, 32768), 12768))
 
 
-def free_port():
+def free_port(host="127.0.0.1"):
     while True:
         port = next(PORTS)
         with socket.socket() as s:
             try:
-                s.bind(("127.0.0.1", port))
+                s.bind((host, port))
                 return port
             except OSError:
                 continue
