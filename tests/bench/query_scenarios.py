@@ -131,9 +131,10 @@ def little_memory(count: int) -> Scenario:
 
 
 def wide(rows_each: int, numbers: int, text_bytes: int = 0) -> Scenario:
+    """With more memory, the rows with a text would all stay in the memtable, and no file would be read."""
     return Scenario([loads.machines(rows_each, numbers, text_bytes)], [
         Query("one-field", "SELECT mean(f3) AS f3 FROM machines GROUP BY device", "SELECT device, avg(f3) AS f3 FROM machines GROUP BY device",
-              has_time=False)])
+              has_time=False)], memory="64M")
 
 
 def report(count: int, days: int) -> Scenario:
