@@ -148,7 +148,7 @@ Task<Result<std::string>> recompute_windows(const JsonBody& body, Node& node, Ro
   CO_TRY(const RecomputeReport report, co_await rollups.recompute(wish));
   if (report.next.empty() && !wish.is_dry_run) {
     Json news = body;
-    news["has_kept"] = report.has_kept;
+    news["kept"] = report.has_kept;
     std::ignore = co_await ask_rollup_peers(node, "POST", kRecomputedPath, dump(news));
   }
   Json json;
@@ -170,7 +170,7 @@ Task<Response> answer_own_rollups(const Rollups& rollups) { co_return answer(dum
 Task<Response> answer_recomputed(const Call& call, Rollups& rollups) {
   const Result<RecomputeWish> wish = recompute_wish(call.body);
   if (!wish) co_return refuse(wish.error());
-  rollups.note_recomputed(*wish, is_set(call.body, "has_kept"));
+  rollups.note_recomputed(*wish, is_set(call.body, "kept"));
   co_return answer(std::string("{}"));
 }
 
@@ -273,7 +273,7 @@ void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node, Rollups&
   for_peers.add(RouteSpec("GET", kOwnRollupsPath, Need::login, "Lists the roll-ups as this node knows them.")
                     .returns("`rollups`."),
                 [&rollups](const Call&) { return answer_own_rollups(rollups); });
-  for_peers.add(recompute_spec(kRecomputedPath).field("has_kept", field::boolean, "Whether a window was kept."),
+  for_peers.add(recompute_spec(kRecomputedPath).field("kept", field::boolean, "Whether a window was kept."),
                 [&rollups](const Call& call) { return answer_recomputed(call, rollups); });
   const auto handler = [&node, &rollups](const Call& call) { return answered(call, node, rollups); };
   routes.add(

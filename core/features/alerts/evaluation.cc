@@ -15,7 +15,7 @@ constexpr uint8_t kRereads = 2;
 constexpr Duration kFindingsSettle = seconds(30);  // a node that has just started has not made all its findings yet
 
 // Of a firing series during a pass. Its track, its alert, its last change and the pass hold copies of the name.
-size_t memory_of_series(std::string_view name) { return 900 + 8 * name.size(); }
+size_t memory_of_series(std::string_view name) { return 800 + 8 * name.size(); }
 
 }  // namespace
 
