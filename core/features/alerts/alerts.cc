@@ -414,6 +414,9 @@ class AlertService final : public Alerts {
   }
 
   Task<void> evaluate() {
+    // The origins start later. Without them, the first pass would take the rows for complete.
+    if (const auto* const watch = node_.find_service<OriginWatch>(); watch != nullptr && !watch->has_started())
+      co_return evaluating_.run_by(clock_.now() + millis(20));
     const auto due = plan_pass();
     if (!peers_.is_evaluating()) co_return co_await pass_late_rows_on();
     // In this order, no row that a site has reported as delivered is missing from the pass.

@@ -116,6 +116,7 @@ Task<Status> OriginWatch::start() {
   const AccessRef access = node_.catalog().schema()->access;
   if (access && !access->sites.empty() && node_.is_alone()) co_await node_.service<DeliveryRecords>().refresh();
   co_await publish();
+  has_started_ = true;
   task_.start(PeriodicTask::FirstRun::now);
   disk_task_.start(PeriodicTask::FirstRun::after_pause);
   disk_task_.run_by(started_at_ + kOriginsSettleWithin);

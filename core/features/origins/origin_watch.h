@@ -23,7 +23,8 @@ class OriginWatch final : public NodeService {
 
   // Never null. It is at most a few seconds old, or half a minute in a large ring.
   const OriginsRef& current() const { return origins_; }
-  Task<OriginsRef> refresh();  // asks the ring's other nodes first
+  bool has_started() const { return has_started_; }  // before that, current() lacks all origins
+  Task<OriginsRef> refresh();                        // asks the ring's other nodes first
 
   // The recent outages of the sources that feed the table, each until its queue was stored. A row from MQTT that was written within one
   // has waited at the broker, at most since that span's beginning.
@@ -51,6 +52,7 @@ class OriginWatch final : public NodeService {
   OriginsRef origins_ = std::make_shared<const Origins>();
   std::vector<ProgressWait> waits_;
   size_t sites_ = 0;
+  bool has_started_ = false;
   Instant started_at_{}, published_at_{}, read_sites_at_{};
   DiskWatch disks_{node_};
   AlertHold disk_hold_;  // without a cause while the disks take readings
