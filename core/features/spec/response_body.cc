@@ -55,8 +55,9 @@ std::optional<BodyRefusal> known_refusal(std::string_view code) {
 
 // Whether a short text begins with a word of failure, or asks for a login. "0 errors" and "stored, none failed" do neither.
 bool reads_as_failure(std::string_view answer) {
-  constexpr std::string_view kStarts[] = {"error",    "err ",    "fail",   "fatal",  "exception",   "invalid",
-                                          "rejected", "refused", "denied", "not ok", "bad request", "not found"};
+  constexpr std::string_view kStarts[] = {"error",       "err ",      "fail",    "fatal",  "exception",
+                                          "invalid",     "rejected",  "refused", "denied", "not ok",
+                                          "bad request", "not found", "false"};
   constexpr std::string_view kAnywhere[] = {"unauthorized",
                                             "unauthorised",
                                             "forbidden",
@@ -68,7 +69,17 @@ bool reads_as_failure(std::string_view answer) {
                                             "sign in to",
                                             "log in to",
                                             "authentication required",
-                                            "authentication failed"};
+                                            "authentication failed",
+                                            "token expired",
+                                            "limit exceeded",
+                                            "too many requests",
+                                            "unavailable",
+                                            "is locked",
+                                            "timed out",
+                                            "server error",
+                                            "bad gateway",
+                                            "gateway timeout",
+                                            "not allowed"};
   if (answer.starts_with('"')) answer.remove_prefix(1);
   if (answer.size() > kShortAnswerBytesMax) return false;
   const std::string text = lower_case(answer);
@@ -99,7 +110,9 @@ std::optional<BodyRefusal> refusal_in_json(const JsonValue& json) {
   if (is_error_code("errcode", 1) || (has_text && is_error_code("code", 10'001))) return BodyRefusal{};
   const bool names_error = error.kind == JsonValue::Kind::string && !error.text.empty() &&
                            std::ranges::count(kNoErrors, lower_case(error.text)) == 0;
-  if (names_error || reads_as_failure(body_member(json, "status").text)) return BodyRefusal{};
+  if (names_error || !body_member(json, "errors").items.empty()) return BodyRefusal{};
+  for (const std::string_view name : {"status", "result"})
+    if (reads_as_failure(body_member(json, name).text)) return BodyRefusal{};
   return std::nullopt;
 }
 

@@ -56,16 +56,18 @@ TEST_SUITE("confirmation") {
   }
 
   TEST_CASE("a short answer or a document that reports a failure confirms nothing") {
-    for (const char* body : {"error: database not found", "ERROR 1146", "Unauthorized", "401 Unauthorized",
-                             "Access denied", "Login required", "Please sign in to continue", "\"failed\"",
-                             R"({"error":"secret"})", R"({"status":"error","message":"secret"})"}) {
+    for (const char* body :
+         {"error: database not found", "ERROR 1146", "Unauthorized", "401 Unauthorized", "Access denied",
+          "Login required", "Token expired", "Too Many Requests", "Service Unavailable", "database is locked", "false",
+          R"({"errors":["secret"]})", R"({"result":"error"})", "Please sign in to continue", "\"failed\"",
+          R"({"error":"secret"})", R"({"status":"error","message":"secret"})"}) {
       INFO(body);
       CHECK_FALSE(confirms_rows(kPoints, {200, body}));
       CHECK_FALSE(confirms_rows(kFeed, {200, body}));
       CHECK_FALSE(alert_reply(body).has_value());
     }
-    for (const char* body :
-         {R"({"error":null})", R"({"error":""})", R"({"error":false,"status":"ok"})", R"({"error":"none"})"})
+    for (const char* body : {R"({"error":null})", R"({"errors":[]})", R"({"errors":false})", R"({"result":"created"})",
+                             R"({"error":""})", R"({"error":false,"status":"ok"})", R"({"error":"none"})"})
       CHECK(confirms_rows(kFeed, {200, body}));
   }
 
