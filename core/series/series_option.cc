@@ -32,8 +32,9 @@ double rate_in(std::string_view text) {
   for (const auto& [unit, milliseconds] : kUnits) {
     if (!text.ends_with(unit) || text.size() > kRateBytesMax) continue;
     double amount = 0;
-    const char* const end = text.data() + text.size() - unit.size();
-    const bool is_number = std::from_chars(text.data(), end, amount).ptr == end;
+    const std::string_view digits = text.substr(0, text.size() - unit.size());
+    const char* const end = std::from_chars(digits.data(), digits.data() + digits.size(), amount).ptr;
+    const bool is_number = end == digits.data() + digits.size();
     return is_number && std::isfinite(amount) && amount > 0 ? amount / milliseconds : 0;
   }
   return 0;
