@@ -71,7 +71,7 @@ Result<TableFacts> facts_of(CqlClient& client, const TableName& name) {
   return facts;
 }
 
-std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName& name) {
+std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName& name, bool* is_by_size) {
   const auto text = [](const std::string& value) { return to_literal(*native_type(TypeKind::text), value); };
   const auto found =
       rows_of(client.query("SELECT horizon, max_age_seconds, toUnixTimestamp(now()) FROM system_views.retention "
@@ -82,10 +82,11 @@ std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName
     const auto& cell = found->rows[0][column];
     return cell && cell->size() == 8 ? std::optional(load_big<int64_t>(cell->data())) : std::nullopt;
   };
-  Timestamp horizon{number(0).value_or(kNoTimestamp.raw)};
-  if (const auto max_age = number(1), now_ms = number(2); max_age && now_ms)
-    horizon = std::max(horizon, Timestamp{(*now_ms - *max_age * 1000) * 1000});
-  return horizon;
+  const Timestamp horizon{number(0).value_or(kNoTimestamp.raw)};
+  const auto max_age = number(1), now_ms = number(2);
+  const Timestamp by_age = max_age && now_ms ? Timestamp{(*now_ms - *max_age * 1000) * 1000} : kNoTimestamp;
+  if (is_by_size != nullptr) *is_by_size = horizon > by_age;
+  return std::max(horizon, by_age);
 }
 
 }  // namespace ringlet::cli

@@ -30,6 +30,7 @@ Result<TableFacts> facts_of(CqlClient& client, const TableName& name);
 
 // The write timestamp below which the table's retention removes rows, by its horizon or its max_age. kNoTimestamp if it has neither yet;
 // nullopt if the table has no retention.
-std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName& name);
+// `is_by_size` is set if max_bytes has raised it beyond what max_age explains.
+std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName& name, bool* is_by_size = nullptr);
 
 }  // namespace ringlet::cli

@@ -140,12 +140,13 @@ Status Importer::report_repeats() {
 void Importer::warn_of_retention() {
   if (!horizon_) return;
   auto client = CqlClient::connect(options_.target);
-  const auto horizon = client ? retention_horizon_of(*client, table_) : std::nullopt;
+  bool is_by_size = false;
+  const auto horizon = client ? retention_horizon_of(*client, table_, &is_by_size) : std::nullopt;
   if (horizon > Timestamp{std::min(mark_.first_timestamp, oldest_timestamp_)})
     tell("the retention of " + options_.table + " has already removed the " +
          (source_.annotated() ? "oldest" : "first") +
          " rows of this import. To keep them all, raise its limits and import again");
-  else if (horizon > horizon_ && had_table_ && !source_.annotated())
+  else if (is_by_size && horizon > horizon_ && had_table_ && !source_.annotated())
     tell("during this import, the retention of " + options_.table + " removed the rows that were written before " +
          timestamp_text(horizon->raw / 1000) +
          ", even if their readings are newer than the imported ones. Raise its limits before you import history");
