@@ -2,8 +2,8 @@
 //
 // Always holds
 //   - each warning is kept once, and the list is bounded. Many warnings of one kind never crowd out another kind
-//   - only the warnings about tombstones and about aggregates of several partitions are left out: they are about speed, and healthy use
-//     causes them
+//   - only advice for a statement's author is left out, which healthy use causes: about tombstones, aggregates of several partitions,
+//     and last() in a table that sorts newest first
 #pragma once
 
 #include <span>
