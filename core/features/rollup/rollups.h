@@ -4,7 +4,7 @@
 // Always holds
 //   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
 //   - a source may expire or be deleted, and its roll-up stays. Only deletions behind older readings correct it (rollup_housekeeping.h)
-//   - a window that is left as it was after a change is listed by left_windows(), and recompute() makes it anew
+//   - a window that is left as it was after a change is listed by left_windows(), and recompute() computes it again
 //   - a window that lacks samples which were written to the source is counted, logged and reported by status()
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
@@ -90,7 +90,7 @@ class Rollups final : public RetentionHold {
                       std::string target);  // its table stays, and so does the source's change log
   std::vector<RollupStatus> status() const;
   std::vector<LeftStatus> left_windows(const std::string& keyspace, const std::string& target) const;  // by this node
-  // Makes stored windows anew from the readings that are left. It works for a few seconds, and the report says how to go on.
+  // Recomputes stored windows from the readings that are left. It works for a few seconds, and the report says how to go on.
   Task<Result<RecomputeReport>> recompute(RecomputeWish wish);
   // After the last part of a recomputation on any node. `has_kept`: it kept a window as it was.
   void note_recomputed(const RecomputeWish& wish, bool has_kept);

@@ -246,7 +246,7 @@ class Fleet:
                 verdicts[question] = self.check(question, self.begin, end or edges[-1])
                 if self.rng.random() < 0.3:
                     self.check(question, *sorted(self.rng.sample([self.begin, *edges], 2)))
-        time.sleep(1.5)
+        time.sleep(1.5)  # only paces the questions; the answers decide the test
         return verdicts
 
     def sweep_until(self, verdict, questions, end=None):
@@ -270,7 +270,7 @@ class Fleet:
         """A freezer is warm for a moment as the faults begin, so the end of that short excursion has to wait."""
         for site in self.plant.sites.values():
             site.warm_up("d")
-        time.sleep(FOR_MS / 3000)
+        time.sleep(FOR_MS / 3000)  # a third of --for, so that the excursion is short
         for fault in faults:
             self.boxes[fault.part].kill() if fault.how == "kill" else self.links[fault.part].cut(fault.how)
         for site in self.plant.sites.values():
