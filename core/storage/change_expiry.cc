@@ -31,13 +31,13 @@ std::string expiry_spans_setting(const TableId& log, ShardId shard) {
   return "change_expiry/" + to_hex(log.bytes()) + "/" + std::to_string(shard.raw);
 }
 
-std::optional<ExpirySpan> span_of_change(BytesView body, int64_t stream, int64_t position, bool has_retention) {
+std::optional<ExpirySpan> span_of_change(BytesView body, int64_t stream, int64_t position) {
   static_assert(kNoExpiry > Seconds{0});
   const ExpirySpan lasting{stream, position, position, kNoExpiry};
   ExpirySpan span = lasting;
-  const auto note = [&span, has_retention](Timestamp written, Seconds expires) {
+  const auto note = [&span](Timestamp written, Seconds expires) {
     span.earliest = std::min(span.earliest, expires);
-    if (has_retention) span.oldest = std::min(span.oldest, written);
+    span.oldest = std::min(span.oldest, written);
   };
   MutationReader mutation(body);
   for (RangeWrite range; mutation.next_range(range);) continue;

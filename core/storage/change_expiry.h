@@ -22,7 +22,7 @@ namespace ringlet {
 struct ExpirySpan {
   int64_t stream = 0, first = 0, last = 0;  // the positions of the first and the last such change
   Seconds earliest;
-  Timestamp oldest{INT64_MAX};            // of the writes to a table with retention
+  Timestamp oldest{INT64_MAX};            // of the writes
   void include(const ExpirySpan& other);  // REQUIRES: it has the same stream
   friend bool operator==(const ExpirySpan&, const ExpirySpan&) = default;
 };
@@ -33,8 +33,8 @@ inline constexpr size_t kExpirySpansMax = 16;
 
 std::string expiry_spans_setting(const TableId& log, ShardId shard);
 
-// The span of one mutation, or none if neither a TTL nor retention can remove its rows. Static columns do not count.
-std::optional<ExpirySpan> span_of_change(BytesView body, int64_t stream, int64_t position, bool has_retention);
+// The span of one mutation, or none if it writes no row. A table without retention may get one before the change is read.
+std::optional<ExpirySpan> span_of_change(BytesView body, int64_t stream, int64_t position);
 
 // Beyond kExpirySpansMax, two neighbors are merged, so that older spans are longer.
 void append_span(ExpirySpans& spans, const ExpirySpan& span);
