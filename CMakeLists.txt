@@ -115,12 +115,13 @@ ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/legacy core/features net/ad
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
 # Those of unit_tests that have real threads: all that the thread sanitizer can tell something about. They need little of core/storage.
+set(needs_simulator ${CMAKE_SOURCE_DIR}/tests/unit/os/overlay_disk_test.cc)
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
                                         tests/unit/net_peer/*.cc
                                         tests/unit/storage/metadata/*.cc tests/unit/storage/log/*log*.cc tests/unit/storage/memory_disk.cc
                                         tests/unit/storage/compaction/compaction_pause_test.cc
                                         core/storage/log/*.cc core/storage/compaction/compaction_pause.cc
-                   LINKS core/storage/metadata core/os net/transport net/peer thirdparty::lz4)
+                   WITHOUT ${needs_simulator} LINKS core/storage/metadata core/os net/transport net/peer thirdparty::lz4)
 # And those that another architecture can fail: the width of words, alignment, vector instructions, system calls.
 ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/*.cc tests/unit/compression/*.cc tests/unit/os/*.cc
                                           tests/unit/loop/*.cc tests/unit/storage/metadata/*.cc
@@ -129,7 +130,7 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                                           tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
                                           tests/unit/storage/columns/*.cc tests/unit/storage/log/reading_codec_test.cc tests/unit/storage/sstable/sstable_zstd_test.cc
                                           tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
-                   LINKS core/compression core/storage core/os net/transport)
+                   WITHOUT ${needs_simulator} LINKS core/compression core/storage core/os net/transport)
 # The combined simulation reads its nodes' settings as `ringlet serve` does.
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc cli/serve/serve_config.cc cli/serve/serve_settings.cc
                                      cli/serve/member_settings.cc cli/commands/password_file.cc cli/sizes.cc
