@@ -192,6 +192,18 @@ Task<Status> update_from_own_copy(Shard& shard, const Clock& clock, CurrentParti
   co_return Status{};
 }
 
+// A restore brings back rows whose deletions still wait. The table has every deletion that still holds, so the queued ones give way.
+void prefer_copies(CurrentRow& current, const std::vector<RowBatch>& batches) {
+  constexpr PurgeRule kAllDeletions{Seconds{0}, Seconds{INT64_MAX}, Timestamp{INT64_MAX}};
+  for (const size_t i : current.batches) {
+    const TargetRow& row = *batches[i].rows.front();
+    if (row.origin == RowOrigin::written || current.batches.size() == 1) continue;
+    if (const Bytes merged = std::exchange(current.cells, {}); !merged.empty())
+      purge_row(merged, *current.queued->source, kAllDeletions, current.cells);
+    merge_into(current.cells, row.cells);
+  }
+}
+
 }  // namespace
 
 void merge_into(Bytes& row, BytesView other) {
@@ -235,6 +247,8 @@ std::vector<CurrentPartition> group_by_partition(const std::vector<RowBatch>& ba
     merge_into(current.cells, row.cells);
     current.batches.push_back(i);
   }
+  for (CurrentPartition& partition : partitions)
+    for (CurrentRow& current : partition.rows) prefer_copies(current, batches);
   return partitions;
 }
 
