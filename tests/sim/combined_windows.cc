@@ -185,8 +185,16 @@ class Window {
 
   std::string problem_of_samples() const {
     const auto is_counted = [this](const auto& cell) { return !may_be_uncounted(choices_of(cell.second, true)); };
-    const auto least =
-        std::ranges::count_if(rows_, [&](const auto* row) { return std::ranges::any_of(row->second, is_counted); });
+    // A row goes with its last value, and those of a dropped column no longer keep it.
+    const auto is_sample = [&](const auto* row) {
+      const auto is_deletion = [](const Version& one) { return !one.value && !one.is_local; };
+      const auto was_deleted = [&](const auto& cell) { return std::ranges::any_of(cell.second, is_deletion); };
+      const bool has_deletion = std::ranges::any_of(row->second, was_deleted);
+      return std::ranges::any_of(row->second, [&](const auto& cell) {
+        return is_counted(cell) && (!has_deletion || cell.second.back().value);
+      });
+    };
+    const auto least = std::ranges::count_if(rows_, is_sample);
     const int64_t samples = stored("samples") == nullptr ? 0 : integer_of(*stored("samples"));
     if (samples >= least && samples <= std::ssize(rows_)) return "";
     return "samples is " + std::to_string(samples) + ", not " + std::to_string(least) + " to " +
