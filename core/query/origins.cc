@@ -28,10 +28,14 @@ struct OriginDoubt {
   TimeSpan lost{INT64_MAX, INT64_MIN};
 };
 
+bool is_of_rollup(const Origin& origin) {
+  return origin.kind == Origin::Kind::rollup || origin.kind == Origin::Kind::removed_rollup;
+}
+
 std::string delay_sentence(const Origin& origin) {
   using enum Origin::State;
   const bool is_removed = origin.kind == Origin::Kind::removed_rollup;
-  const bool is_rollup = is_removed || origin.kind == Origin::Kind::rollup;
+  const bool is_rollup = is_of_rollup(origin);
   if (origin.state == unknown && !is_rollup)
     return origin.title() + " has sent no progress so its deliveries are unknown";
   std::string text = origin.title();
@@ -48,14 +52,16 @@ std::string delay_sentence(const Origin& origin) {
 std::string loss_sentence(const Origin& origin, TimeSpan lost) {
   constexpr int64_t kEndOfYear9999Ms = 253'402'300'799'000;
   const std::string last = origin_time_text(std::min(lost.last + 999, kEndOfYear9999Ms));
-  if (lost.first <= 0) return origin.title() + " has lost rows from before " + last;
-  return origin.title() + " has lost rows between " + origin_time_text(lost.first) + " and " + last;
+  const std::string text = origin.title() + (is_of_rollup(origin) ? " lacks readings" : " has lost rows");
+  if (lost.first <= 0) return text + " from before " + last;
+  return text + " between " + origin_time_text(lost.first) + " and " + last;
 }
 
 std::string origin_advice(const Origin& origin, bool is_loss) {
   using enum Origin::Kind;
   const std::string there = origin.sites.empty() ? "" : " at the site";
   if (is_loss) {
+    if (is_of_rollup(origin)) return "To accept the loss run `ringlet status --dismiss rollup_incomplete`" + there;
     if (origin.kind == replaced_box) return "To accept the loss run `ringlet site noted NAME` at the site's hub";
     if (origin.kind == former_site)
       return "To accept the loss run `ringlet site revoke NAME` and `ringlet site noted NAME` at the site's hub";

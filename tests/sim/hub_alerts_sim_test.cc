@@ -252,8 +252,8 @@ Task<void> hub_above_a_hub(HubAlerts& h) {
                             ", " + std::to_string(value) + ")"));
   };
   for (FleetBox* store : stores) {
-    store->node.enable_services().dial_uplink =
-        hub_dialer({[store, &region] { return store->is_cut_off ? nullptr : &region; }, h.box.clients});
+    store->node.enable_services().dial_uplink = hub_dialer(
+        {[store, &h] { return store->is_cut_off || !h.box.up ? nullptr : &h.box.node.node(); }, h.box.clients});
     co_await store->start();
     co_await store->cql.make({"CREATE TABLE k.g (s text, at timestamp, v bigint, PRIMARY KEY (s, at))"});
     const auto token = co_await on_node(
@@ -278,6 +278,17 @@ Task<void> hub_above_a_hub(HubAlerts& h) {
   co_await h.expect("", 90);
   co_await write(east, h.kWarm);
   co_await h.expect("east firing;", 60);
+
+  // After its start, the region does not know yet that the top has a rule.
+  co_await write(west, h.kWarm);
+  co_await h.scene.sleep(seconds(3));
+  west.is_cut_off = true;
+  co_await write(west, h.kCold);
+  co_await h.scene.sleep(seconds(13));
+  co_await h.box.lose_power(1);
+  co_await h.expect("", 10);
+  west.is_cut_off = false;
+  co_await h.expect("west unconfirmed firing;west unconfirmed resolved;", 90);
 
   // A dead store neither delays the other's excursion nor casts doubt on it.
   east.is_cut_off = true;

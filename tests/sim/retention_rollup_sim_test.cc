@@ -170,6 +170,7 @@ TEST_CASE("sim: a roll-up counts a window that retention by size has cut before 
     CHECK_LT(co_await s.source_rows(), 200);
     CHECK_GE(s.status().incomplete_windows, 1);
     CHECK_NE(s.status().warning.find("retention removed rows"), std::string::npos);
+    CHECK(s.rollups->losses().begin()->second.contains(s.first_ms));
   });
 }
 

@@ -147,7 +147,7 @@ class Evaluation {
   struct OriginView : OriginState {
     Instant complete_at{};         // `through_ms` in running time
     int64_t floor_ms = INT64_MAX;  // of a roll-up: windows from then on may not have been evaluated yet
-    int64_t earlier_through_ms = INT64_MAX;
+    int64_t known_ms = INT64_MAX, earlier_known_ms = INT64_MAX;  // the last `through_ms` that was known, by pass
   };
 
   const Alert& alert_of(const Series& series) const { return ledger_.alert(rule.id, series.first); }

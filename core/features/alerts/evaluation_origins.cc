@@ -28,9 +28,11 @@ void Evaluation::add_origins(const OriginStates& origins) {
     const auto [entry, is_new] = origins_.try_emplace(name);
     OriginView& view = entry->second;
     const int64_t through_ms = std::clamp(origin.through_ms, origin.now_ms - kBehindMillisMax, origin.now_ms);
-    // One more pass covers a pass that has failed.
-    const int64_t evaluated_ms = std::exchange(view.earlier_through_ms, is_new ? through_ms : view.through_ms);
-    if (window_ms_ > 0) view.floor_ms = std::min({evaluated_ms, view.earlier_through_ms, through_ms}) - window_ms_;
+    // One more pass covers a pass that has failed. An unknown time holds windows back, but is no reason to evaluate old ones.
+    if (is_new) view.known_ms = origin.now_ms;
+    const int64_t evaluated_ms = std::exchange(view.earlier_known_ms, view.known_ms);
+    if (origin.through_ms > kUnknownThrough) view.known_ms = through_ms;
+    if (window_ms_ > 0) view.floor_ms = std::min({evaluated_ms, view.earlier_known_ms, view.known_ms}) - window_ms_;
     static_cast<OriginState&>(view) = origin;
     view.through_ms = through_ms;
     view.complete_at = now_.running - millis(origin.now_ms - through_ms);

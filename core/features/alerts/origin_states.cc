@@ -34,7 +34,9 @@ OriginStates origin_states(const TableOrigins* origins, const TimeSpans& broker_
   OriginState local{now_ms};
   bool has_source = false;
   origins->visit(false, {}, [&](const Origin& origin) {
-    if (origin.state == Origin::State::unknown) return;
+    // Before a roll-up's first pass, its stored windows may lack rows that the origins have delivered since.
+    const bool is_own_rollup = origin.kind == Origin::Kind::rollup && origin.sites.empty();
+    if (origin.state == Origin::State::unknown && !is_own_rollup) return;
     if (origin.sites.empty()) {
       add_origin(local, origin, now_ms);
       has_source |= origin.kind == Origin::Kind::source;

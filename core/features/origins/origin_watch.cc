@@ -46,15 +46,21 @@ bool has_new_rollup(const Schema& before, const Schema& after) {
   return false;
 }
 
+TimeSpans loss_of(const RollupLosses& losses, const TableId& target) {
+  const auto found = losses.find(target);
+  return found == losses.end() ? TimeSpans{} : TimeSpans{found->second};
+}
+
 // It stays overdue for good. The losses of its source's origins still count.
-void add_removed_rollup(const Schema& schema, const Table& target, Origins& origins) {
+void add_removed_rollup(const Schema& schema, const Table& target, TimeSpans lost, Origins& origins) {
   const RollupEnd end = rollup_end(target).value();
   TableOrigins table{.window_ms = int64_t{1000} * end.every_seconds};
   std::vector<Origin> all{{.kind = Origin::Kind::removed_rollup,
                            .name = target.keyspace + '.' + target.name,
                            .state = Origin::State::overdue,
                            .through_ms = end.through_ms,
-                           .live_ms = end.through_ms}};
+                           .live_ms = end.through_ms,
+                           .lost = std::move(lost)}};
   TableRef source = schema.table(target.keyspace, rollup_source(target));
   for (int depth = 0; source && rollup_window_seconds(*source) != 0 && depth < kRollupDepthMax; ++depth)
     source = schema.table(source->keyspace, rollup_source(*source));
@@ -207,33 +213,39 @@ Origins OriginWatch::collect(const Schema& schema) {
         origins.tables[table->id].window_ms =
             int64_t{1000} * node_.service<DeliveryRecords>().window_seconds(table->keyspace + '.' + table->name);
     }
-  for (const TableRef& target : removed) add_removed_rollup(schema, *target, origins);
-  add_rollups(schema, origins);
+  const RollupLosses losses = node_.service<Rollups>().losses();
+  for (const TableRef& target : removed) add_removed_rollup(schema, *target, loss_of(losses, target->id), origins);
+  add_rollups(schema, losses, origins);
   return origins;
 }
 
-// A roll-up is an origin of its table, and so are its source's origins: as its last pass saw them, and as they are now.
-void OriginWatch::add_rollups(const Schema& schema, Origins& origins) {
+// A roll-up is an origin of its table, and so are its source's origins: as its last pass saw them, and at their lowest since.
+void OriginWatch::add_rollups(const Schema& schema, const RollupLosses& losses, Origins& origins) {
   auto& progress = node_.service<RollupProgress>().rollups;
   std::erase_if(progress, [&schema](const auto& one) {
     const TableRef target = schema.table(one.first);
     return !target || rollup_seconds(*target) == 0;
   });
-  for (const auto& [id, rollup] : progress) {
+  for (auto& [id, rollup] : progress) {
     const TableRef target = schema.table(id);
+    TableOrigins table{rollup.finished.source.parts, int64_t{1000} * rollup_seconds(*target)};
+    TableRef source = target;
+    for (int depth = 0; source && rollup_seconds(*source) != 0 && depth < kRollupDepthMax; ++depth)
+      source = schema.table(source->keyspace, rollup_source(*source));
+    if (const TableOrigins* present = source && rollup_seconds(*source) == 0 ? origins.of(source->id) : nullptr) {
+      table.parts.insert(table.parts.end(), present->parts.begin(), present->parts.end());
+      if (rollup.follow_source(*present, published_at_) && !rollup.is_failing) node_.service<Rollups>().hurry(id);
+    }
+    std::vector<Origin> others = rollup.setback_origins();
     const Origin own{.kind = Origin::Kind::rollup,
                      .name = target->keyspace + '.' + target->name,
                      .state = rollup.state(published_at_),
                      .through_ms = rollup.finished.through_ms,
-                     .live_ms = rollup.finished.through_ms};
+                     .live_ms = rollup.finished.through_ms,
+                     .lost = loss_of(losses, id)};
     if (own.state == Origin::State::unknown) task_.run_by(rollup.finished.began + RollupProgress::kFirstPassWithin);
-    TableOrigins table{rollup.finished.source.parts, int64_t{1000} * rollup_seconds(*target)};
-    table.parts.push_back(part_for(std::make_shared<const OriginList>(std::vector{own}), *target));
-    TableRef source = target;
-    for (int depth = 0; source && rollup_seconds(*source) != 0 && depth < kRollupDepthMax; ++depth)
-      source = schema.table(source->keyspace, rollup_source(*source));
-    if (const TableOrigins* present = source && rollup_seconds(*source) == 0 ? origins.of(source->id) : nullptr)
-      table.parts.insert(table.parts.end(), present->parts.begin(), present->parts.end());
+    others.push_back(own);
+    table.parts.push_back(part_for(std::make_shared<const OriginList>(std::move(others)), *target));
     origins.tables[id] = std::move(table);
   }
 }
@@ -250,7 +262,6 @@ void OriginWatch::pass_on(const Schema& schema) {
     upstream.live_ms = disk_hold_.live_ms;
     upstream.add_hold(disk_hold_);
     if (origins_->tables.empty()) return upstream;
-    const int64_t wait_ms = int64_t{1000} * hub.wait_seconds;
     for (const UplinkTable& forwarded : forwarded_tables(settings, schema)) {
       const TableRef table = schema.table(forwarded.keyspace, forwarded.table);
       const TableOrigins* const origins = table ? origins_->of(table->id) : nullptr;
@@ -258,24 +269,30 @@ void OriginWatch::pass_on(const Schema& schema) {
       const uint32_t scope = table_scope(forwarded.route.keyspace, forwarded.route.table);
       origins->visit(false, {}, [&](const Origin& origin) {
         const bool is_local = origin.sites.empty();
+        // A roll-up's copy of its source's origins is up to a minute old, which must not delay the alerts on other tables.
+        const bool is_copy = rollup_seconds(*table) != 0 && origin.kind != Origin::Kind::rollup;
+        // A site's own holds stand for all origins below it.
+        AlertHolds* holds = nullptr;
+        if (!is_copy && origin.kind == Origin::Kind::site && origin.sites.size() == 1 && origin.name.empty() &&
+            origin.state != Origin::State::unknown) {
+          holds = &site_holds[origin.sites.front()];
+          if (holds->empty()) *holds = records.holds_of(origin);
+        }
+        // The hub may get its first rule between two rounds of a site.
+        const int64_t wait_ms =
+            int64_t{1000} *
+            (hub.wait_seconds == 0 && holds != nullptr ? holds->front().round_seconds : hub.wait_seconds);
         const bool is_awaited = is_local ? origin.kind == Origin::Kind::source
                                          : wait_ms > 0 && origin.state != Origin::State::unknown &&
                                                origin.live_ms <= records.last_write_ms(origin.sites.front()) + wait_ms;
-        // A roll-up's copy of its source's origins is up to a minute old, which must not delay the alerts on other tables.
-        const bool is_copy = rollup_seconds(*table) != 0 && origin.kind != Origin::Kind::rollup;
         // Nor does a first scan, which has no time at which to hold them.
         const bool is_filling = origin.kind == Origin::Kind::rollup && origin.live_ms == kUnknownThrough;
         const bool has_ended = origin.kind == Origin::Kind::removed_rollup;
         const bool holds_alerts = !is_copy && !is_filling && !has_ended && (is_awaited || origin.is_behind());
         upstream.add(origin, scope, holds_alerts);
         if (is_copy ? origin.is_behind() : is_local && holds_alerts) upstream.add_hold(hold_of_origin(origin, scope));
-        // A site's own holds stand for all origins below it.
-        if (!is_copy && origin.kind == Origin::Kind::site && origin.sites.size() == 1 && origin.name.empty() &&
-            origin.state != Origin::State::unknown) {
-          AlertHolds& holds = site_holds[origin.sites.front()];
-          if (holds.empty()) holds = records.holds_of(origin);
-          add_site_holds(holds, holds_alerts, steady_ms, table_scope(table->keyspace, table->name), scope, upstream);
-        }
+        if (holds != nullptr)
+          add_site_holds(*holds, holds_alerts, steady_ms, table_scope(table->keyspace, table->name), scope, upstream);
         if (is_settling && is_local && origin.state != Origin::State::current) upstream.is_known = false;
       });
     }

@@ -11,6 +11,7 @@
 #include "core/env/periodic_task.h"
 #include "core/features/fleet/intake/site_delivery.h"
 #include "core/features/origins/disk_watch.h"
+#include "core/features/rollup/rollup_losses.h"
 #include "core/features/spec/feature_spec.h"
 #include "core/peer/node_service.h"
 #include "core/query/origins.h"
@@ -43,7 +44,7 @@ class OriginWatch final : public NodeService {
   void run_soon();
   Task<void> publish();
   Origins collect(const Schema& schema);
-  void add_rollups(const Schema& schema, Origins& origins);
+  void add_rollups(const Schema& schema, const RollupLosses& losses, Origins& origins);
   void pass_on(const Schema& schema);
   void set_paces();
   Task<void> watch_disks();

@@ -29,6 +29,21 @@ Task<std::vector<Finding>> survey_rollups(Node& node, const HealthFacts& facts) 
   co_return found;
 }
 
+std::optional<Finding> find_incomplete_rollups(Node& node) {
+  const SchemaRef schema = node.catalog().schema();
+  std::string means;
+  for (const auto& [id, span] : node.service<Rollups>().losses())
+    if (const TableRef target = schema->table(id)) means += rollup_loss_text(*target, span) + ". ";
+  if (means.empty()) return {};
+  return Finding{.title = "A roll-up has incomplete windows.",
+                 .means = means + "Answers about that time carry a warning.",
+                 .todo =
+                     "`ringlet rollup list` says why, for a day. Fix the cause, and then run `ringlet status "
+                     "--dismiss rollup_incomplete`.",
+                 .is_local = false,
+                 .is_dismissible = true};
+}
+
 using RollupStatuses = std::vector<RollupStatus>;
 
 Task<Status> gather_rollups(Node& node, std::any& data) {
@@ -82,7 +97,9 @@ FeatureSpec rollup_spec() {
   return {
       .add_services = add_rollups,
       .add_passive_services = add_idle_rollups,
-      .health = {.findings = {{"rollups_stopped", nullptr}, {"rollups_lack_columns", nullptr}},
+      .health = {.findings = {{"rollups_stopped", nullptr},
+                              {"rollups_lack_columns", nullptr},
+                              {kRollupIncomplete, find_incomplete_rollups, true}},
                  .survey = survey_rollups},
       .metrics = {{.heading = "Roll-ups",
                    .metrics = kRollups,

@@ -137,6 +137,19 @@ std::vector<RollupStatus> Rollups::status() const {
   return all;
 }
 
+RollupLosses Rollups::losses() const {
+  const SchemaRef schema = node_.catalog().schema();
+  RollupLosses all = rollup_losses_in(*node_.catalog().entries(), *schema);
+  for (const auto& [target, span] : unstored_losses_)
+    if (schema->table(target)) add_rollup_loss(all, target, span);
+  return all;
+}
+
+void Rollups::hurry(const TableId& target) {
+  if (const auto work = work_.find(target); work != work_.end()) work->second.next_pass = {};
+  task().wake();
+}
+
 Timestamp Rollups::needed_from(const TableId& table) const {
   Timestamp oldest = kNothingNeeded;
   for (const TableRef& target : targets()) {
@@ -189,6 +202,7 @@ Rollups::Work& Rollups::work_for(const Table& target) {
   Work& work = at->second;
   work.name = target.keyspace + "." + target.name;
   if (!is_new) return work;
+  work.target = target.id;
   work.caught_up_at = work.wait_counted_at = node_.env().clock.now();
   work.new_since = listed_at_;
   if (stored_.contains(target.id)) work.done = work.read = stored_[target.id];
@@ -255,7 +269,7 @@ Task<void> Rollups::run() {
     task().run_by(work.next_pass);
   }
   if (work_.size() == all.size()) listed_at_ = listed_at;
-  if (has_unstored_count_ && next_count_store_ <= clock.now()) {
+  if ((has_unstored_count_ || !unstored_losses_.empty()) && next_count_store_ <= clock.now()) {
     next_count_store_ = clock.now() + kStoreCountEvery;
     wants_store = true;
   }
@@ -322,9 +336,10 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   account_for(work, ends.positions);
   const bool is_whole = !std::exchange(work.has_log_gap, false);
   const Timestamp unread_from = std::exchange(work.unread_from, began);
-  if (!is_whole && unread_from != kNoTimestamp &&
-      unread_from < node_.service<Retention>().holds().horizon(rollup.source->id))
-    count_omission(work, number_bytes(unread_from.raw), kRemovedUnread);
+  if (const Timestamp horizon = node_.service<Retention>().holds().horizon(rollup.source->id);
+      !is_whole && unread_from != kNoTimestamp && unread_from < horizon)
+    count_omission(work, number_bytes(unread_from.raw), TimeSpan{unread_from.raw / 1000, horizon.raw / 1000},
+                   kRemovedUnread);
   ColumnMarks new_columns = rollup.coverage.marks();
   const ColumnMarks known = std::exchange(work.columns, new_columns);
   std::erase_if(new_columns, [&known](ColumnMark mark) { return known.contains(mark); });
@@ -390,12 +405,13 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
   co_return Status{};
 }
 
-void Rollups::count_omission(Work& work, BytesView key, std::string omission) {
+void Rollups::count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission) {
   const Instant now = node_.env().clock.now();
   work.omission = std::move(omission);
   work.omitted_at = now;
   if (!work.record.count_incomplete(key)) return;
   has_unstored_count_ = true;
+  if (times) add_rollup_loss(unstored_losses_, work.target, *times);
   if (work.incomplete++ != 0 && now - work.logged_at < kLogEvery) return;
   work.logged_at = now;
   node_.env().log.warning(kComponent, work.name + ": " + work.omission);
@@ -403,10 +419,20 @@ void Rollups::count_omission(Work& work, BytesView key, std::string omission) {
 
 // --- the node -----------------------------------------------------------------------------------------------------------
 
+// Until this succeeds, only this node's answers warn. Before format version 4, the catalog has no place for them.
+Task<void> Rollups::store_losses() {
+  Catalog& catalog = node_.catalog();
+  if (unstored_losses_.empty() || catalog.format() < FormatVersion{4} || task().is_stopping()) co_return;
+  const RollupLosses losses = unstored_losses_;
+  CommandPlan plan = [&](const Schema& schema) { return plan_rollup_losses(*catalog.entries(), schema, losses); };
+  if (co_await propose_with_retry(catalog, std::move(plan)) && unstored_losses_ == losses) unstored_losses_.clear();
+}
+
 // No cursor and no column's mark is on the medium before the windows that it stands for. Either may be older than the other: the work
 // since then is repeated. The count and the left windows go first, because nothing behind a stored cursor is counted again.
 Task<Status> Rollups::store() {
   stored_at_ = node_.env().clock.now();
+  co_await store_losses();
   std::map<TableId, RollupCursors> done;
   RollupRecords records;
   for (const TableRef& target : targets())

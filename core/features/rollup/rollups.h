@@ -5,7 +5,7 @@
 //   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
 //   - a source may expire or be deleted, and its roll-up stays. Only deletions behind older readings correct it (rollup_housekeeping.h)
 //   - a window that is left as it was after a change is listed by left_windows(), and recompute() computes it again
-//   - a window that lacks samples which were written to the source is counted, logged and reported by status()
+//   - a window that lacks samples which were written to the source is counted, logged, and reported by status() and losses()
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
 //   - the source's max_age waits for the windows that are not written yet, unless the roll-up has been behind for hours
@@ -27,6 +27,7 @@
 #include "core/features/rollup/rollup_deletions.h"
 #include "core/features/rollup/rollup_expiry.h"
 #include "core/features/rollup/rollup_housekeeping.h"
+#include "core/features/rollup/rollup_losses.h"
 #include "core/features/rollup/rollup_plan.h"
 #include "core/features/rollup/rollup_ranges.h"
 #include "core/features/rollup/rollup_record.h"
@@ -89,12 +90,14 @@ class Rollups final : public RetentionHold {
   Task<Status> remove(std::string keyspace,
                       std::string target);  // its table stays, and so does the source's change log
   std::vector<RollupStatus> status() const;
+  RollupLosses losses() const;  // that any node has found, until an administrator dismisses them
   std::vector<LeftStatus> left_windows(const std::string& keyspace, const std::string& target) const;  // by this node
   // Recomputes stored windows from the readings that are left. It works for a few seconds, and the report says how to go on.
   Task<Result<RecomputeReport>> recompute(RecomputeWish wish);
   // After the last part of a recomputation on any node. `has_kept`: it kept a window as it was.
   void note_recomputed(const RecomputeWish& wish, bool has_kept);
   void follow_schema() { task_.wake(); }  // without it, a roll-up that others define begins within a minute
+  void hurry(const TableId& target);      // its next pass begins now
 
   Timestamp needed_from(const TableId& table) const override;
   bool reads_change_logs() const override { return true; }
@@ -153,7 +156,8 @@ class Rollups final : public RetentionHold {
     Instant next_alter{}, wait_counted_at{};
     Duration waited{};                                     // by max_age, for missing columns
     bool has_odd_times = false, has_likely_times = false;  // among the windows of a bigint time
-    std::string name, trouble, caveat, omission;           // omission: of the last incomplete window
+    TableId target;
+    std::string name, trouble, caveat, omission;  // omission: of the last incomplete window
     Instant omitted_at{}, logged_at{};
     Timestamp unread_from = kNoTimestamp;  // when the log was last read; none: not since the start
     Instant caught_up_at{};                // the last pass that left nothing to do, or the start
@@ -207,7 +211,9 @@ class Rollups final : public RetentionHold {
   Task<Status> read_stream(const Rollup& rollup, Work& work, Cells range);  // the markers of select_changes
   void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
-  void count_omission(Work& work, BytesView key, std::string omission);
+  // `times` are those of the readings that may be missing.
+  void count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission);
+  Task<void> store_losses();
   Task<Status> store();
 
   // rollups_windows.cc
@@ -226,7 +232,8 @@ class Rollups final : public RetentionHold {
   static void report_outcome(const Computation& computed, RollupWindow::Outcome& outcome, Request& request);
   Task<Status> write_batch(Work& work, Batch& batch);
   void keep_unapplied(Work& work, const Windows::value_type& window);
-  void count_incomplete(Work& work, const Windows::value_type& window, const std::string& why);
+  void count_incomplete(const Rollup& rollup, Work& work, const Windows::value_type& window, const std::string& why,
+                        bool is_loss = true);
 
   // rollups_deletions.cc
   void note_run(const Rollup& rollup, Work& work, const Cells& key, int64_t ticks, int64_t written_us);
@@ -276,6 +283,7 @@ class Rollups final : public RetentionHold {
   std::map<TableId, RollupCursors> stored_;
   RollupRecords stored_records_;
   LeftWindowsByTarget left_, stored_left_;
+  RollupLosses unstored_losses_;
   Instant stored_at_{}, next_count_store_{};
   Timestamp listed_at_ = kNoTimestamp;  // when every roll-up last had its Work
   bool has_loaded_ = false;             // stored_ and stored_records_

@@ -214,7 +214,7 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
       if (!computed && computed.error().code == Errc::tombstones) {  // no later attempt would read them
         for (const auto window : due)
           if (!window->second.is_only_checked)
-            count_incomplete(work, *window, "it was skipped: " + computed.error().detail);
+            count_incomplete(rollup, work, *window, "it was skipped: " + computed.error().detail);
         batch.windows.insert(batch.windows.end(), due.begin(), due.end());
         computed = {};
       }
@@ -345,12 +345,16 @@ Task<Status> Rollups::finish_window(const Rollup& rollup, Work& work, Computatio
     outcome.omission = "values with a TTL of " + std::to_string(ttl) +
                        " s expired before they were counted. Use a longer TTL or shorter windows";
   const bool spans_horizon = begins_below && horizon < timestamp_of(pending.beginning_ms + rollup.every_ms);
-  if ((is_news && pending.oldest < horizon.raw) || (pending.unlogged_from < horizon && !is_stored && spans_horizon))
+  const bool has_lost_change = is_news && pending.oldest < horizon.raw;
+  // The oldest window of a new roll-up begins where retention has cut its source. That is no loss.
+  const bool is_loss =
+      !outcome.omission.empty() || has_lost_change || work.is_resumed || pending.unlogged_from != kNoTimestamp;
+  if (has_lost_change || (pending.unlogged_from < horizon && !is_stored && spans_horizon))
     outcome.omission =
         "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
         "shorter windows";
   if (!outcome.omission.empty() && !pending.is_only_checked && !std::exchange(pending.is_counted, true)) {
-    count_incomplete(work, *computed.window, outcome.omission);
+    count_incomplete(rollup, work, *computed.window, outcome.omission, is_loss);
     if (outcome.row && has_unstored_count_) {
       batch.has_deferred = true;
       co_return Status{};
@@ -403,9 +407,13 @@ void Rollups::keep_unapplied(Work& work, const Windows::value_type& window) {
   work.has_new_unapplied = true;
 }
 
-void Rollups::count_incomplete(Work& work, const Windows::value_type& window, const std::string& why) {
-  const std::string beginning = show_text(TypeKind::timestamp, number_bytes(window.second.beginning_ms));
-  count_omission(work, window.first, "the window at " + beginning + " is incomplete: " + why);
+void Rollups::count_incomplete(const Rollup& rollup, Work& work, const Windows::value_type& window,
+                               const std::string& why, bool is_loss) {
+  const int64_t first_ms = window.second.beginning_ms;
+  const std::string beginning = show_text(TypeKind::timestamp, number_bytes(first_ms));
+  const TimeSpan times{first_ms, std::min(first_ms, kOriginMillisMax) + rollup.every_ms - 1};
+  count_omission(work, window.first, is_loss ? std::optional(times) : std::nullopt,
+                 "the window at " + beginning + " is incomplete: " + why);
 }
 
 }  // namespace ringlet

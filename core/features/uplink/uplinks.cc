@@ -198,7 +198,9 @@ void Uplinks::pass_on(const MakeUpstream& make) {
   for (const RunningUplinkRef& uplink : parts_->registry.all()) {
     if (uplink->settings->site.empty()) continue;
     UplinkShared& shared = *uplink->shared;
-    Upstream upstream = make(*uplink->settings, hub_request_in(shared));
+    ProgressRequest hub = hub_request_in(shared);
+    if (!shared.has_hub_answered) hub.wait_seconds = UINT32_MAX;  // its rules may be waiting for any origin
+    Upstream upstream = make(*uplink->settings, hub);
     const std::pair news(upstream.digest() + (upstream.is_known ? 1 : 0),
                          uplink->settings->every_seconds == 0 ? upstream.live_ms : 0);
     shared.upstream.add(parts_->node.env.clock.now(), std::move(upstream));

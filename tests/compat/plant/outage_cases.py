@@ -13,6 +13,7 @@ A report with --require-complete may lack nothing."""
 import collections
 import contextlib
 import csv
+import datetime
 import getpass
 import json
 import os
@@ -314,8 +315,10 @@ class Fleet:
             self.counts.update(long=len(long), confirmed=len(long & confirmed), short=len(short), doubted=len(doubted))
         for change in self.fired("top", "low"):
             site = self.plant.sites[change["tags"]["site::tag"]]
-            windows = [(site.used(at - WINDOW_MS, at), site.is_clean_edge(at)) for at in range(self.begin + WINDOW_MS, now(), WINDOW_MS)]
-            assert change.get("unconfirmed") or any(used == change["value"] or not is_clean for used, is_clean in windows), change
+            at = round(datetime.datetime.fromisoformat(change["time"]).timestamp() * 1000)
+            used = site.used(at, at + WINDOW_MS)
+            assert change.get("unconfirmed") or used == change["value"] or not site.is_clean_edge(at + WINDOW_MS), (
+                f"{change}, but the window has {used}, in the run that began at {self.begin}")
 
 
 def random_faults(rng):

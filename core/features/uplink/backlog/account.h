@@ -62,7 +62,8 @@ struct UplinkShared {
   ProgressPacer pacer;
   std::atomic<int64_t> details_after{INT64_MIN};                      // an Instant
   std::atomic<uint32_t> hub_waits_seconds{0}, hub_checks_seconds{0};  // from its last ProgressRequest
-  std::atomic<bool> hub_wants_report{false};                          // likewise
+  std::atomic<bool> has_hub_answered{false};
+  std::atomic<bool> hub_wants_report{false};  // likewise
   UpstreamHistory upstream;
   std::pair<uint64_t, int64_t> last_upstream;  // its digest and its live time; on shard 0
 };

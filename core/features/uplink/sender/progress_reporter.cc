@@ -93,6 +93,7 @@ Task<Instant> ProgressReporter::send_if_due(ProgressPacer& pacer) {
   if (request) {
     account_.shared->hub_waits_seconds = request->wait_seconds;
     account_.shared->hub_checks_seconds = request->check_seconds;
+    account_.shared->has_hub_answered = true;
     account_.shared->hub_wants_report = request->wants_report;
   }
   co_return account_.now();
