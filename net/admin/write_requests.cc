@@ -147,6 +147,7 @@ Task<Response> write(const Call& call, const Identity& who, Node& node, ReadPace
   const Clock& clock = node.env().clock;
   const bool shares_syncs = ingest.settings().shares_syncs;
   bool may_wait = shares_syncs && !writer.history && ingest.http_pace().may_wait(writer.address, clock.now());
+  Status postponed;
   for (bool is_last = false; !is_last;) {
     // Without memory the slices get shorter. Only a long line has to wait for it.
     if (text.size() > kUnchargedBytes && !co_await ingest.reserve(memory, charge()))
@@ -161,11 +162,12 @@ Task<Response> write(const Call& call, const Identity& who, Node& node, ReadPace
     co_await ingest.shared_syncs().take_turn(writer.protocol, may_wait);
     lines.feed(text, is_last);
     pace.begin_write();
-    const Status stored = co_await ingest.store(source, writer);
+    const Status stored = co_await ingest.store(source, writer, writer.history ? nullptr : &postponed);
     pace.end_write();
     if (!stored) co_return retry_later(stored.error().detail);
     text.erase(0, text.size() - lines.rest().size());
   }
+  if (!postponed) co_return retry_later(postponed.error().detail);
   if (shares_syncs) ingest.http_pace().answered(writer.address, clock.now());
   text.clear();
   if (text.capacity() <= 2 * kSliceBytesMax && text.capacity() > ingest.spare_text().capacity())

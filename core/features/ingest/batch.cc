@@ -164,6 +164,8 @@ void Batch::skip_member(uint32_t source, Error error) {
 }
 
 bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+  if (context_.is_provisional && !point.time_ns) [[unlikely]]
+    return true;
   const bool is_watched =
       point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && *point.time_ns < kUnsetClockNanosMax));
   if (context_.series != nullptr && add_plain(to, point, arrival_ns, source))
@@ -205,8 +207,9 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
     TRY_STATUS(check_key(use.layout));
     Status needed = record_needs(use);
     const bool lacks_only_members = series.is_complete && point.fields.front().value.kind == Value::Kind::json;
-    if (needed || !lacks_only_members) return needed;
-    misfits_.insert(misfits_.end(), missing_.size(), needed.error());
+    const bool is_stored_in_part = context_.is_provisional && series.is_complete && !use.needs.is_missing;
+    if (needed ? !is_stored_in_part : !lacks_only_members) return needed;
+    if (!needed) misfits_.insert(misfits_.end(), missing_.size(), needed.error());
     for (const Field& field : point.fields)
       if (std::ranges::find(missing_, field.name, &NeededColumn::name) != missing_.end()) note_unstored(field);
   }

@@ -6,6 +6,8 @@
 //
 // Always holds
 //   - a point is accepted whole or not at all, except that a JSON member outside the key is skipped if it does not fit
+//   - a provisional batch is written despite its needs(). It has only what a repetition overwrites: the existing fields of points that
+//     have a time, and whose table and tags exist
 //   - a rejected point changes nothing for the others
 //   - points of the same series and time are one row, in which the later value of each field wins, unless they are
 //     objects of one message
@@ -92,6 +94,7 @@ class Batch {
     bool reads_all_partitions = false;      // the caller will, before it writes them
     size_t read_partitions_max = SIZE_MAX;  // of a batch that needs reads
     SeriesCache* series = nullptr;          // null: each series is parsed again
+    bool is_provisional = false;            // the points will be sent again
   };
   // The stored rows that one partition's contested points must be compared with. A point is contested if another series could have its key.
   struct Lookup {

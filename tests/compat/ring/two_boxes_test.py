@@ -75,6 +75,35 @@ def either_survivor() -> None:
 
 
 @test
+def new_field() -> None:
+    """a survivor that cannot add columns stores the readings that fit, and asks for the request again without storing one twice"""
+    with Ring(1) as ring:
+        one, two = ring.members[0], ring.member()
+        assert write(one, 0) == 204
+        ring.join(two, one)
+        until("both have joined", lambda: all_up(one, two))
+        one.kill()
+        until("the loss is noticed", lambda: states(two)[one.address] == "down")
+        later = 1577890000
+        unfit = f"meter,id=a kwh=1,volts=230 {later}\nmeter,id=b,room=hall kwh=2 {later}\nboiler t=60 {later}\nmeter,id=c kwh=3\n"
+        padding = f"# {'x' * 1000}\n" * 900  # so that the last line is in another slice of the body
+        body = f"{unfit}{padding}meter,id=d kwh=4 {later}\n"
+
+        def readings(columns: str) -> list[dict[str, object]]:
+            rows = done(cql(two, f"SELECT id, {columns} FROM plant.meter", "--json")).rows()
+            return sorted((row for row in rows if not row["id"].startswith("m")), key=lambda row: row["id"])
+
+        for _ in range(2):
+            status, answer = post(two, "/write?db=plant&precision=s", body)
+            assert status == 503 and b"majority" in answer, answer
+            assert readings("kwh") == [{"id": "a", "kwh": 1}, {"id": "d", "kwh": 4}]
+        ring.heal()
+        until("the request is stored", lambda: post(two, "/write?db=plant&precision=s", body)[0] == 204)
+        assert [tuple(row.values()) for row in readings("kwh, volts")] == [("a", 1, 230), ("b", 2, None), ("c", 3, None), ("d", 4, None)]
+        assert count(two, "plant.boiler") == 1
+
+
+@test
 def added_copies() -> None:
     """invite names the keyspaces that would get no copy, one flag makes them follow the nodes, and a setup file keeps that"""
     with Ring(2) as ring, Ring(1, first=4) as other:

@@ -9,7 +9,9 @@
 #include "core/data/keys.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/service/late_readings.h"
+#include "core/membership/data_safety.h"
 #include "core/membership/missed_node.h"
+#include "core/membership/ring_keeper.h"
 #include "core/node/memory_plan.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
@@ -59,6 +61,24 @@ ArrivalLane arrival_lane(Node& node) {
   const Timestamp of_peers{replicas->member().newest_stamp.load()};
   return {ring->find(node.info().host_id).value_or(NodeIndex{0}).raw, std::ssize(ring->nodes()),
           std::max(of_peers, newest_local_stamp(replicas->context()))};
+}
+
+// The catalog would wait for a majority longer than senders such as Telegraf wait for a response, and the batch would keep its memory.
+Status check_majority(Node& node) {
+  const RingRef& ring = node.ring_keeper().ring();
+  if (!ring || node.is_alone() || assess_safety(node.ring_keeper().state_of(ring, {})).has_majority) return {};
+  return fail(Errc::unavailable,
+              "new tables and columns need a majority of the ring's nodes: start those that are down, or recover the "
+              "ring");
+}
+
+// Adds the changes that would be refused even if the schema could change. Returns whether any of them is new.
+bool add_refusals(const SchemaPlanner& planner, const std::vector<TableNeeds>& all_needs, SchemaRefusals& refusals) {
+  const size_t before = refusals.size();
+  for (const TableNeeds& needs : all_needs)
+    if (auto statement = planner.create_or_alter(needs); !statement)
+      refusals.emplace(needs.table->keyspace + "." + needs.table->name, std::move(statement).error());
+  return refusals.size() > before;
 }
 
 std::string rejected_table(const Rejection& rejection) {
@@ -133,12 +153,12 @@ Task<bool> Ingest::reserve(MemoryShare& of_buffers, size_t bytes) {
   co_return true;
 }
 
-Task<Status> Ingest::store(PointSource& source, const Writer& writer) {
+Task<Status> Ingest::store(PointSource& source, const Writer& writer, Status* postponed) {
   storing_.enter();
   SchemaRefusals refusals;
   Status stored;
   while (stored && source.bytes_left() > 0) {
-    stored = co_await store_batch(source, writer, refusals);
+    stored = co_await store_batch(source, writer, refusals, postponed);
     co_await Executor::current()->yield_if_due();
   }
   if (!stored) ++counts_[static_cast<size_t>(writer.protocol)].failures;
@@ -146,7 +166,9 @@ Task<Status> Ingest::store(PointSource& source, const Writer& writer) {
   co_return stored;
 }
 
-Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals) {
+Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals,
+                                 Status* postponed) {
+  const bool is_provisional = postponed != nullptr && !*postponed;
   const Clock& clock = node_.env().clock;
   const RequestContext context{
       .clock = clock, .deadline = clock.now() + seconds(kWriteSecondsMax), .cancelled = &stopping_};
@@ -165,16 +187,24 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
     const Guardrails* const guardrails = node_.admission(kHome).author(*schema, writer.identity).guardrails;
     Batch::Context filling{schema, &writer.identity, guardrails,          &refusals, &arrivals_,
                            bytes,  reads_all,        read_partitions_max_};
+    filling.is_provisional = is_provisional;
     co_await parsers_.fill(*batch, std::move(filling), source, storing_.running() == 1);
     const std::vector<TableNeeds> all_needs = batch->needs();
-    if (all_needs.empty()) break;
+    if (is_provisional && add_refusals(planner(writer), all_needs, refusals)) continue;
+    if (is_provisional || all_needs.empty()) break;
     for (const TableNeeds& needs : all_needs) {
       if (round == kSchemaRoundsMax || !context.check())
         co_return fail(Errc::overloaded, "tables and columns are still being created for these points");
       Status changed = co_await create_or_alter(needs, writer);
       if (changed) continue;
-      if (!is_permanent(changed.error())) co_return changed;
-      refusals.emplace(needs.table->keyspace + "." + needs.table->name, std::move(changed).error());
+      if (is_permanent(changed.error())) {
+        refusals.emplace(needs.table->keyspace + "." + needs.table->name, std::move(changed).error());
+        continue;
+      }
+      if (postponed == nullptr) co_return changed;
+      ++counts_[static_cast<size_t>(writer.protocol)].failures;
+      *postponed = std::move(changed);
+      co_return Status{};  // the next batch begins with the same points, and has its own deadline
     }
   }
   const Instant begun = clock.now();
@@ -184,6 +214,10 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
   Status written = co_await separate_and_write(*batch, writer, context);
   if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
   CO_TRY_STATUS(std::move(written));
+  if (is_provisional) {  // its points and rejections are counted when they come again
+    source.commit(*batch);
+    co_return Status{};
+  }
   if (writer.protocol == Protocol::http && !batch->rejections().empty())
     keep_rejected_lines(*batch, source.position(), writer);
   source.commit(*batch);
@@ -502,9 +536,12 @@ Task<Status> Ingest::create_or_alter(const TableNeeds& needs, const Writer& writ
   if (const std::string& keyspace = needs.table->keyspace; !node_.shards()[kHome].schema->keyspace(keyspace)) {
     CO_TRY_STATUS(planner(writer).create_keyspace(keyspace));
     CO_TRY_STATUS(planner(writer).create_or_alter(needs));  // a table that is refused gets no keyspace
+    CO_TRY_STATUS(check_majority(node_));
     CO_TRY_STATUS(co_await create_keyspace(keyspace, writer));
   }
-  co_return co_await run_statement(planner(writer).create_or_alter(needs), writer);
+  CO_TRY(std::string statement, planner(writer).create_or_alter(needs));
+  CO_TRY_STATUS(check_majority(node_));
+  co_return co_await run_statement(std::move(statement), writer);
 }
 
 Task<Status> Ingest::run_statement(Result<std::string> statement, const Writer& writer) {

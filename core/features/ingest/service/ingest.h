@@ -1,7 +1,7 @@
 // Ingest: stores points for the HTTP and MQTT listeners, creating keyspaces, tables and columns as needed. On shard 0's executor.
 //
 // Always holds
-//   - when store() succeeds, every point is either rejected for good or as durable as a CQL write at that level
+//   - when store() succeeds and postpones nothing, every point is either rejected for good or as durable as a CQL write at that level
 //   - when it fails, the cause is temporary and some points may be stored. Sending them again is harmless if they have times
 //   - an acknowledged overwrite wins, also over data from the future that this node holds (future_data.h)
 //   - batches wait for a share of one memory budget, and the listeners' buffers are charged to another
@@ -59,7 +59,9 @@ class Ingest final : public Service {
  public:
   explicit Ingest(Node& node);  // which owns it
 
-  Task<Status> store(PointSource& source, const Writer& writer);
+  // With `postponed`, a schema that cannot change for now does not fail the call, but is the error that it gets. While it has one, only what
+  // fits the schema and has a time is stored, and the caller must have all of the input sent again.
+  Task<Status> store(PointSource& source, const Writer& writer, Status* postponed = nullptr);
   // Gives an existing one the options, and does nothing if it has them.
   Task<Status> create_keyspace(std::string name, const Writer& writer, InfluxOptions options = {});
   Task<Status> create_or_alter(const TableNeeds& needs, const Writer& writer);
@@ -82,7 +84,7 @@ class Ingest final : public Service {
   Task<Status> join() override;
 
  private:
-  Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals);
+  Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals, Status* postponed);
   Task<void> drop_repeats(Batch& batch, Consistency level, const RequestContext& context);
   Task<Status> compare_repeat(Batch& batch, size_t index, const Batch::EarlierRows& rows, Consistency level,
                               const RequestContext& context);
