@@ -9,6 +9,8 @@
 #include "cli/transfer/sstable_importer.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/os/os_clock.h"
+#include "core/snapshot/snapshot_folder.h"
 
 namespace ringlet::cli {
 namespace {
@@ -92,12 +94,13 @@ int export_live(const SstableWork& work, const std::string& table) {
   if (!target) return fail_with(target.error());
   const AdminAddress node{target->host, work.http_port, target->tls, target->user, target->password};
   const auto [keyspace, name] = split_name(table);
-  const auto taken =
-      ask_admin(node, "POST", "/api/v1/snapshots", Json{{"name", ""}, {"keyspace", keyspace}, {"table", name}}.dump());
+  constexpr int64_t kMicrosPerMinute = 60'000'000;
+  const Timestamp now = OsClock().wall();
+  const std::string snapshot_name =
+      auto_snapshot_name(kExportSnapshot, now, std::to_string(now.raw % kMicrosPerMinute), 1);
+  const auto taken = ask_admin(node, "POST", "/api/v1/snapshots",
+                               Json{{"name", snapshot_name}, {"keyspace", keyspace}, {"table", name}}.dump());
   if (!taken) return fail_with(taken.error());
-  const Json answer = Json::parse(*taken, nullptr, false);
-  const Json snapshot = answer.is_object() && answer.contains("snapshot") ? answer["snapshot"] : Json::object();
-  const std::string snapshot_name = snapshot.value("name", "");
   const int exit_code = export_snapshot(work, work.data + "/snapshots/" + snapshot_name, table);
   const auto gone = ask_admin(node, "DELETE", "/api/v1/snapshots", Json{{"name", snapshot_name}}.dump());
   return gone || exit_code != kDone ? exit_code : fail_with(gone.error());

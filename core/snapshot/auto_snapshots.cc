@@ -19,6 +19,7 @@ namespace {
 constexpr int64_t kHourMs = 3600000;
 constexpr Duration kLookEvery = seconds(300), kCheckDiskEvery = seconds(5);
 constexpr size_t kDeletionSnapshotsMax = 256;
+constexpr int64_t kExportHours = 24;
 constexpr const char* kAges = "auto-snapshot-ages";
 constexpr std::string_view kCopySuffix =
     "_restored";  // a restore into the table itself would not show a dropped column or deleted rows
@@ -269,7 +270,7 @@ std::vector<AutoSnapshot> AutoSnapshots::aged(const std::vector<std::string>& na
   looked_ = looked_ + millis(passed_ms);
   SnapshotAges ages;
   for (const std::string& name : names) {
-    if (!is_auto_snapshot(name)) continue;
+    if (!is_auto_snapshot(name) && !is_export_snapshot(name)) continue;
     const auto known = ages_.find(name);
     ages[name] = known == ages_.end() ? 0 : known->second + passed_ms;
   }
@@ -293,6 +294,8 @@ Task<void> AutoSnapshots::remove_outlived() {
     const size_t old = outlived(kind, hours_, of_deletions ? kDeletionSnapshotsMax : kAutoSnapshotsMax);
     for (size_t i = 0; i < kind.size(); ++i) (i < old ? due : spare).push_back(kind[i].name);
   }
+  for (const auto& [name, age_ms] : ages_)
+    if (is_export_snapshot(name) && age_ms >= kExportHours * kHourMs) due.push_back(name);
   for (const std::string& name : due)
     if (task().is_stopping() || !co_await snapshots_.remove(name)) co_return;  // busy: at the next look
   for (const std::string& name : spare) {

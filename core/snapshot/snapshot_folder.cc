@@ -96,6 +96,7 @@ static bool has_time_after(std::string_view what, std::string_view name) {
 
 bool is_expiry_snapshot(std::string_view name) { return has_time_after("expired", name); }
 bool is_deletion_snapshot(std::string_view name) { return has_time_after("deleted", name); }
+bool is_export_snapshot(std::string_view name) { return has_time_after(kExportSnapshot, name); }
 bool is_closed_snapshot(std::string_view name) { return is_expiry_snapshot(name) || is_deletion_snapshot(name); }
 
 bool is_column_snapshot(std::string_view name) { return name.starts_with("dropped-") && name.contains(kColumnOf); }

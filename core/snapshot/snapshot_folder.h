@@ -24,6 +24,9 @@ bool is_expiry_snapshot(std::string_view name);
 bool is_deletion_snapshot(std::string_view name);
 // Either of those two. Unlike other automatic snapshots, they do not get a table's later writes when it is dropped or truncated.
 bool is_closed_snapshot(std::string_view name);
+// One that `ringlet sstable export` takes and deletes. The node expires it if the command was interrupted.
+inline constexpr const char* kExportSnapshot = "sstable_export";
+bool is_export_snapshot(std::string_view name);
 // In place of a name, it tells the nodes to take no snapshot of a table that is about to be dropped. From format version 4 on.
 inline constexpr const char* kWaivedSnapshot = "/waived";
 // What the node calls one that it takes before `of` is `what`: truncated-2026-12-24-17.38-orders, in UTC; the second one of that minute ends

@@ -246,6 +246,22 @@ TEST_SUITE("auto_snapshot_sim") {
     });
   }
 
+  TEST_CASE("sim: the snapshot of an interrupted sstable export goes after a day, whatever auto-snapshot-hours is") {
+    run_sim(5, {.shards = 1}, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      co_await make_tables(driver);
+      driver.node().auto_snapshots().set_hours(0);
+      for (const char* name : {"sstable_export-2026-12-24-17.38-1", "sstable_export-2026"})
+        CHECK(co_await driver.node().snapshots().take(name, {"k", "a"}));
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(int64_t{23} * 3600));
+      CHECK_EQ(kept(world).size(), 2);
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(7200));
+      CHECK_EQ(kept(world), std::vector<std::string>{"sstable_export-2026"});
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE("sim: how long it is kept can be changed while the node runs") {
     run_sim(5, {.shards = 1}, [](SimWorld& world) -> Task<void> {
       NodeDriver driver(world);

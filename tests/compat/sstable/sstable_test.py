@@ -121,6 +121,8 @@ def exported_files_hold_the_same():
         done(ringlet("snapshot", "k", "--name", "one", "--http-port", node.http_port))
         done(ringlet("sstable", "export", folder / "data/snapshots/one", "--out", folder / "all"))
         done(ringlet("sstable", "export", "k.a", "--data", folder / "data", "--out", folder / "live", "--http-port", node.http_port))
+        # The node expires a snapshot of this name if the command cannot delete it.
+        refused(ringlet("sstable", "export", "k.a", "--data", folder, "--out", folder / "none", "--http-port", node.http_port), "snapshots/sstable_export-2")
         assert [path.name for path in (folder / "data/snapshots").iterdir()] == ["one"]
         question = "SELECT p, c, s, l, m, v, writetime(v), writetime(s) FROM k."
         expected = done(node.cql(question + "a", "--json")).out
