@@ -87,6 +87,49 @@ bool awaits_horizon_reset(const Shard& shard, const RestoreRequest& request) {
   return false;
 }
 
+using CorruptParts = std::map<std::string, std::string>;  // the error of each node, by its address
+
+// Such a node restores nothing, like one without a part. With --incomplete it salvages its files instead.
+CorruptParts corrupt_parts(const auto& led) {
+  CorruptParts corrupt;
+  for (const auto& follower : led.followers)
+    if (!led.request.incomplete && !follower.is_silent && follower.problem && follower.problem->code == Errc::corrupt)
+      corrupt[follower.node.address] = follower.problem->detail;
+  return corrupt;
+}
+
+// Fails with the first node's error unless the other parts cover the corrupt ones.
+Task<Status> check_covered(RingSnapshots& snapshots, Catalog& catalog, const RestoreRequest& request,
+                           const CorruptParts& corrupt) {
+  using State = SnapshotOnNode::State;
+  if (corrupt.empty()) co_return Status{};
+  CO_TRY(const auto listed, co_await snapshots.list());
+  const RingRef later = request.backups ? co_await catalog.ring() : nullptr;
+  for (const SnapshotOfRing& snapshot : listed) {
+    if (snapshot.all.name != request.snapshot || is_transfer_snapshot(request.snapshot)) continue;
+    std::set<size_t> indexes;
+    size_t next_part = 0;
+    for (const SnapshotOnNode& node : snapshot.nodes) {
+      if (node.state == State::silent) co_return fail(is_away(node.address));
+      if (node.state == State::missing) continue;
+      if (corrupt.contains(node.address)) indexes.insert(next_part);
+      ++next_part;
+    }
+    if (is_covered_without(snapshot.parts, indexes, {request.keyspace, request.table}, later)) co_return Status{};
+  }
+  co_return fail(Errc::corrupt, "node " + corrupt.begin()->first + ": " + corrupt.begin()->second);
+}
+
+void note_covered(const CorruptParts& corrupt, RestoreReport& report) {
+  for (const auto& [address, error] : corrupt) {
+    std::erase(report.missing, address + ": " + error);
+    report.notes.push_back("the part of node " + address + " is corrupt (" +
+                           error.substr(0, error.find(". Nothing was restored")) +
+                           "), so its rows were restored from the other replicas. Writes below QUORUM that had reached "
+                           "only that node were not; --incomplete also restores what is readable there");
+  }
+}
+
 RestoredRing with_gaps(RestoredRing restored, const SnapshotGaps& gaps) {
   restored.gaps = gaps.missing;
   restored.report.notes.insert(restored.report.notes.end(), gaps.doubts.begin(), gaps.doubts.end());
@@ -187,6 +230,10 @@ Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request, std::o
     (void)co_await news_.wait_until(now + kBetweenQuestions);
   }
   RestoredRing restored = told(*led);
+  // They are judged again, because a node that restarted after the decision has read its files anew.
+  if (const CorruptParts corrupt = corrupt_parts(*led);
+      co_await check_covered(*this, parts_.catalog, led->request, corrupt))
+    note_covered(corrupt, restored.report);
   co_await fill_replicas(restored.report);
   co_return with_gaps(std::move(restored), led->gaps);
 }
@@ -220,10 +267,11 @@ bool RingSnapshots::is_at_work(const Led& led) {
   });
 }
 
-// A node without the snapshot came later, or has lost its disk since. check_coverage() decides whether rows are missing then.
+// A node without the snapshot came later, or has lost its disk since. check_coverage() decides whether rows are missing then, and
+// check_covered() does so for a corrupt part.
 bool RingSnapshots::does_without(const Led& led, const Follower& follower) {
   const Errc why = follower.problem->code;
-  return why == Errc::not_found || (led.request.incomplete && (follower.is_silent || why == Errc::corrupt));
+  return why == Errc::not_found || (follower.is_silent ? led.request.incomplete : why == Errc::corrupt);
 }
 
 Task<Status> RingSnapshots::check_restore(RestoreRequest& request) {
@@ -282,6 +330,8 @@ Task<Status> RingSnapshots::copy_everywhere(Led& led) {
                ? fail(is_away(follower.node.address))
                : fail(follower.problem->code, "node " + follower.node.address + ": " + follower.problem->detail);
   }
+  const CorruptParts corrupt = corrupt_parts(led);
+  if (done) done = co_await check_covered(*this, parts_.catalog, led.request, corrupt);
   if (done && !any) done = fail(*led.followers.front().problem);
   if (done) done = co_await decide(led);
   if (done)

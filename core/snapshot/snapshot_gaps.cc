@@ -123,6 +123,25 @@ SnapshotGaps gaps_of(std::span<const SnapshotSummary> parts, const TableScope& s
   return gaps;
 }
 
+// A corrupt part still tells which tables, ring and replications there were, but with a node ID of zeros it covers nothing.
+bool is_covered_without(std::vector<SnapshotSummary> parts, const std::set<size_t>& corrupt, const TableScope& scope,
+                        const RingRef& later) {
+  std::set<TableId> wanted, intact;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    if (!parts[i].damage.empty()) continue;
+    auto origin = decode_origin(parts[i].origin);
+    if (!origin || !origin->ring) return false;
+    for (const SnapshotTable& table : parts[i].tables)
+      if (needs_coverage(table, scope)) (corrupt.contains(i) ? wanted : intact).insert(table.id);
+    if (!corrupt.contains(i)) continue;
+    origin->replications.erase("");  // see move_gaps_to_version_1()
+    parts[i].origin = encode_origin({{}, origin->ring, origin->replications});
+  }
+  if (intact.empty() || !std::ranges::includes(intact, wanted)) return false;
+  const SnapshotGaps gaps = gaps_of(parts, scope, later);
+  return gaps.missing.empty() && gaps.doubts.empty();
+}
+
 Status check_may_replace(const std::string& source, const RestoreRequest& request, const SnapshotGaps& gaps) {
   if (gaps.missing.empty() || !request.replace || request.accepts_loss) return {};
   return fail(Errc::invalid,

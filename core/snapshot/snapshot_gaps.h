@@ -28,6 +28,10 @@ Result<SnapshotOrigin> decode_origin(BytesView bytes);
 // that took one of the parts.
 SnapshotGaps gaps_of(std::span<const SnapshotSummary> parts, const TableScope& scope, const RingRef& later = nullptr);
 
+// Whether the other parts are known to have every write at QUORUM of the `corrupt` ones, which are indexes into `parts`.
+bool is_covered_without(std::vector<SnapshotSummary> parts, const std::set<size_t>& corrupt, const TableScope& scope,
+                        const RingRef& later = nullptr);
+
 // Errc::invalid if the restore would replace rows that it cannot bring back, without the user's consent. `source` is "the snapshot NAME".
 Status check_may_replace(const std::string& source, const RestoreRequest& request, const SnapshotGaps& gaps);
 

@@ -63,7 +63,7 @@ TEST_SUITE("combined_sim") {
     // The plans of these seeds have shown faults that the first few hundred do not reach.
     if (every_seed())
       all.insert(all.end(),
-                 {340, 1039, 1767, 1864, 2097, 3054, 3234, 3477, 4324, 9109, 10277, 10810, 13698, 17248, 17359});
+                 {340, 1039, 1767, 1864, 2097, 3054, 3234, 3477, 4324, 5439, 9109, 10277, 10810, 13698, 17248, 17359});
     for (const uint64_t seed : all) {
       CatalogState catalog;
       std::string violation = run_seed(seed, read_as_serve_does, catalog);

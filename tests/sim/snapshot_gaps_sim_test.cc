@@ -1,4 +1,5 @@
 // A restore brings back every row or names what it lacks, also after nodes have come and gone.
+#include "core/snapshot/snapshot_folder.h"
 #include "tests/sim/backup_store_scene.h"
 #include "tests/sim/restore_scene.h"
 
@@ -41,9 +42,95 @@ Task<void> back_up_through(SimCluster& cluster, size_t machine) {
   co_await caller.hop();
 }
 
+void corrupt_part(SimCluster& cluster, size_t machine) {
+  SimDisk& disk = cluster.world(machine).disk;
+  const TableId table = backup_store::backed_up_table().id;
+  for (const SnapshotFile& file : read_snapshot(disk, "s").value().files)
+    if (file.table == table) disk.flip_bit(snapshot_file_path("s", table, file.id), file.bytes / 2, 1);
+}
+
+// `kind` is "data" or "parts".
+void corrupt_uploads(SimCluster& cluster, size_t machine, SimDisk& store, const std::string& kind) {
+  const std::string folder = "nodes/" + to_string(cluster.node(machine).node().info().host_id) + "/" + kind + "/";
+  for (const std::string& name : store.list(folder.substr(0, folder.size() - 1)).value())
+    store.flip_bit(folder + name, 50, 1);
+}
+
+Task<Result<BackupOutcome>> replace_from_backup(SimCluster& cluster) {
+  Result<BackupOutcome> outcome;
+  require_ok(co_await cluster.ask(0, [&outcome](Node& node) -> Task<Status> {
+    outcome = co_await node.service<RemoteBackups>().run(
+        {.kind = BackupKind::restore,
+         .target = backup_store::usb_stick(),
+         .request = {.snapshot = "monday", .keyspace = "k", .table = "t", .replace = true}});
+    if (outcome && !outcome->error.empty()) outcome = fail(Errc::io, outcome->error);
+    co_return Status{};
+  }));
+  co_return outcome;
+}
+
 }  // namespace
 
 TEST_SUITE("snapshot_gaps_sim") {
+  TEST_CASE("sim: a restore takes the rows of a corrupt part from the other replicas, and says so") {
+    for (const bool replace : {false, true})
+      with_operator(1, {.factor = 3}, 3, [replace](RestoreScene& scene) -> Task<void> {
+        co_await insert(scene, 0, kRows);
+        co_await scene.take("s");
+        co_await scene.run(0, "TRUNCATE k.t");
+        corrupt_part(scene.cluster, 2);
+        const std::string notes = co_await scene.restore_whole({.snapshot = "s", .replace = replace});
+        CHECK_MESSAGE(notes.contains("the part of node " + scene.cluster.world(2).net.address() + " is corrupt"),
+                      notes);
+        scene.cut_off(2);
+        co_await scene.pass(seconds(10));
+        CHECK_EQ(co_await scene.count("k.t", 2, Consistency::one), kRows);
+      });
+  }
+
+  TEST_CASE("sim: a restore changes nothing if the intact parts may lack rows of the corrupt ones") {
+    for (const auto& [factor, corrupt] : {std::pair<uint32_t, size_t>{1, 1}, {3, 2}})
+      with_operator(1, {.factor = factor}, 3, [corrupt](RestoreScene& scene) -> Task<void> {
+        co_await insert(scene, 0, kRows);
+        co_await scene.take("s");
+        co_await scene.run(0, "TRUNCATE k.t");
+        co_await insert(scene, 0, 1);
+        for (size_t machine = 1; machine <= corrupt; ++machine) corrupt_part(scene.cluster, machine);
+        for (const bool replace : {false, true}) {
+          const auto refused = co_await scene.try_restore({.snapshot = "s", .replace = replace});
+          CHECK((!refused && refused.error().detail.contains("Nothing was restored: use --incomplete")));
+          CHECK_EQ(co_await scene.count("k.t"), 1);
+        }
+      });
+  }
+
+  TEST_CASE("sim: a backup is restored without one corrupt part only if the other replicas have its rows") {
+    for (const uint32_t factor : {1U, 3U})
+      for (const std::string kind : {"data", "parts"})
+        run_cluster(1, {.factor = factor}, [&](SimCluster& cluster) -> Task<void> {
+          INFO(kind, ", replication factor ", factor);
+          SimDisk store(cluster.scheduler, cluster.rng, {});
+          RestoreScene scene{{cluster}};
+          co_await backup_store::found_backed_up_ring(cluster, store, {backup_store::backed_up_table()});
+          require_ok(co_await cluster.ask(0, backup_store::back_up_monday));
+          co_await scene.run(0, "TRUNCATE k.t");
+          corrupt_uploads(cluster, 2, store, kind);
+          if (factor == 3) {
+            const auto restored = co_await replace_from_backup(cluster);
+            require_ok(restored ? Status{} : fail(restored.error()));
+            CHECK(
+                std::ranges::any_of(restored->notes, [](const std::string& note) { return note.contains("corrupt"); }));
+            CHECK_EQ(co_await scene.count("k.t", 2, Consistency::one), backup_store::kBackupRows);
+            co_await scene.run(0, "TRUNCATE k.t");
+            corrupt_uploads(cluster, 1, store, "data");
+          }
+          const auto refused = co_await replace_from_backup(cluster);
+          CHECK((!refused && refused.error().detail.contains("--incomplete")));
+          CHECK_EQ(co_await scene.count("k.t"), 0);
+          co_await cluster.stop();
+        });
+  }
+
   TEST_CASE("sim: a snapshot whose node has left replaces nothing without consent, and a merge names the gap") {
     with_operator(1, {.machines = 4, .factor = 1}, 3, [](RestoreScene& scene) -> Task<void> {
       co_await insert(scene, 0, kRows);

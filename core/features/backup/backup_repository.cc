@@ -5,6 +5,7 @@
 
 #include "core/base/numbers.h"
 #include "core/catalog/logins/password_hash.h"
+#include "core/features/backup/corrupt_parts.h"
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/snapshot/snapshot_folder.h"
@@ -499,11 +500,11 @@ Task<Result<BackupCounts>> BackupRepository::download(const BackupJob& job, Node
   BackupCounts counts;
   auto schema = std::make_shared<Schema>();
   std::vector<BackupPart> own;
+  CorruptParts corrupt(job, node);
   for (size_t i = 0; i < head.nodes.size(); ++i) {
     auto part = co_await part_of(head, head.nodes[i]);
     if (!part && !is_lost(part.error())) co_return fail(part.error());
-    if (!part && !job.request.incomplete)
-      co_return fail(Errc::corrupt, part.error().detail + "; use --incomplete to restore the other nodes' files");
+    corrupt.add(head.nodes[i], part);
     if (part) merge_schema(*schema, *part->snapshot.schema);
     if (assigned[i] != node) continue;
     if (part)
@@ -511,6 +512,7 @@ Task<Result<BackupCounts>> BackupRepository::download(const BackupJob& job, Node
     else
       ++counts.corrupt_files;
   }
+  CO_TRY_STATUS(corrupt.check_manifests(counts.corrupt_files));
   if (ring.size() < head.nodes.size() + head.missing_nodes) limit_replication(*schema, ring.size());
 
   const std::string snapshot = job.snapshot_name();
@@ -538,8 +540,15 @@ Task<Result<BackupCounts>> BackupRepository::download(const BackupJob& job, Node
   Status begun = begin_snapshot(disk, snapshot);
   if (begun) begun = finish_snapshot(disk, snapshot, {.taken_at = head.taken_at, .schema = schema});
   if (!begun && begun.error().code != Errc::exists) co_return fail(begun.error());
-  for (size_t i = 0; i < own.size(); ++i)
-    CO_TRY_STATUS(co_await download_part(snapshot_part(snapshot, i + 1), own[i], job, counts));
+  for (size_t i = 0; i < own.size(); ++i) {
+    const std::string folder = snapshot_part(snapshot, i + 1);
+    const Status fetched = co_await download_part(folder, own[i], job, counts);
+    if (fetched) continue;
+    if (fetched.error().code != Errc::corrupt || !corrupt.can_do_without(own[i].node)) co_return fail(fetched.error());
+    ++counts.corrupt_files;
+    own[i].snapshot.files.clear();
+    CO_TRY_STATUS(finish_snapshot_part(disk, folder, own[i].snapshot));
+  }
   co_return counts;
 }
 

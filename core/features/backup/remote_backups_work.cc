@@ -4,6 +4,7 @@
 #include "core/base/numbers.h"
 #include "core/catalog/catalog.h"
 #include "core/env/run_on.h"
+#include "core/features/backup/corrupt_parts.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/restore_mapping.h"
 #include "core/membership/repairs.h"
@@ -172,6 +173,7 @@ Task<Result<BackupCounts>> RemoteBackups::transfer(const BackupJob& job) {
     return store_in(counts, job.kind == BackupKind::restore ? repository.download(job, self) : repository.verify(job));
   };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, work));
+  if (job.kind == BackupKind::restore) CO_TRY_STATUS(check_corrupt_parts(job, counts, node_.catalog().format()));
   // Where the peers can replace a corrupt file, the node starts over once. What it has uploaded is not sent again.
   if (uploads && counts.corrupt_files > 0 && co_await healer.verify_and_heal(tables)) {
     CO_TRY_STATUS(co_await node_.snapshots().remove(job.snapshot_name()));
@@ -424,6 +426,8 @@ Task<Status> RemoteBackups::commit_snapshot_restore(const BackupJob& job, Backup
 }
 
 Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& outcome) {
+  if (const Status covered = check_corrupt_parts(job, outcome.counts, node_.catalog().format()); !covered)
+    co_return fail(Errc::corrupt, "nothing was restored: " + covered.error().detail);
   BackupManifest manifest;
   const RepositoryWork read = [&](BackupRepository& repository) {
     return store_in(manifest, repository.manifest(job.request.snapshot));
@@ -458,7 +462,11 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
     outcome.missing.push_back("the files that node " + address +
                               " had downloaded before it was removed or replaced; repeat the restore");
   outcome.notes.insert(outcome.notes.end(), job.outcome.notes.begin(), job.outcome.notes.end());
-  if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
+  if (outcome.counts.corrupt_files > 0 && !job.request.incomplete)
+    outcome.notes.emplace_back(
+        "one node's part of the backup is corrupt, so its rows were restored from the other replicas. Writes below "
+        "QUORUM that had reached only that node were not; --incomplete also restores what is readable of that part");
+  else if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
     outcome.missing.push_back("the files of " + counted(nodes, "node") + " of the original ring");
   if (const size_t nodes = head.nodes.size() + head.missing_nodes;
       nodes != job.workers.size() && node_.catalog().schema()->keyspaces.size() > before->keyspaces.size())
