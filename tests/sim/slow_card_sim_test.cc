@@ -120,9 +120,8 @@ TEST_CASE("sim: once a disk is known to hang, every node serves without it, also
   });
 }
 
-TEST_CASE("sim: a snapshot does not wait for a node whose disk hangs, and names it") {
+TEST_CASE("sim: a snapshot does not wait for a node whose disk hangs before its first write, and names it") {
   in_ring({.services = true}, [](StatementScene& scene) -> Task<void> {
-    co_await write_for(scene, 10);  // the new ring has chosen its voters by then
     scene.cluster.world(kBadCard).hang_disk(seconds(60));
     co_await write_for(scene, 25);
     const Instant asked = scene.cluster.scheduler.now();

@@ -9,6 +9,7 @@
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
 #include "core/storage/log/commit_log_format.h"
+#include "core/storage/metadata/store_timer.h"
 
 namespace ringlet {
 namespace {
@@ -150,8 +151,12 @@ Result<std::unique_ptr<File>> LogSegmentMaker::try_to_create(SegmentId id, uint6
   return file;
 }
 
+// Writes wait here without reaching an fsync, as the first one of a node that has just joined does.
 Task<Result<LogSegmentFile>> LogSegmentMaker::finish() {
+  DiskTimer& timer = disk_timer_of(local_);
+  timer.begin(DiskTimer::Work::metadata);
   co_await errand_.finish();
+  timer.end_metadata();
   co_return std::move(*result_);
 }
 
