@@ -39,9 +39,9 @@ class SourceScene {
     };
     require_ok(co_await cluster.ask(asked, [&](Node& node) { return change_entry(node.catalog(), "a source", plan); }));
   }
-  Task<void> add_rule(std::string filter, std::string table = "t", std::vector<std::string> keys = {}) {
-    const ingest::MqttRule rule{
-        .filter = filter, .keyspace = "s", .table = table, .level = Consistency::quorum, .keys = keys};
+  Task<void> add_rule(std::string filter, std::string table = "t", std::vector<std::string> keys = {},
+                      Consistency level = Consistency::quorum) {
+    const ingest::MqttRule rule{.filter = filter, .keyspace = "s", .table = table, .level = level, .keys = keys};
     const auto add = [&](Node& node) -> Task<Status> {
       CO_TRY_STATUS(co_await node.service<ingest::MqttIngest>().add_rule(rule, {}, {}));
       co_return Status{};
@@ -416,6 +416,27 @@ TEST_SUITE("mqtt sources") {
       s.publish(10);
       co_await s.expect_rows(s.sent);
       CHECK_EQ(s.finding("mqtt_session_lost"), "");
+    });
+  }
+
+  TEST_CASE("the survivor of two boxes reports a member that it cannot add, and stores the readings behind it") {
+    with_source(2, [](SourceScene& s) -> Task<void> {
+      co_await s.add_rule("one/{id}", "one", {}, Consistency::one);
+      co_await s.wait(5);
+      s.publish(1, "one/a");
+      co_await s.expect_rows(1, "one");
+      s.asked = 1;
+      co_await s.cluster.crash(0);
+      s.broker.publish("one/a", R"({"value": 1, "volts": 230, "time": 1600000000})");
+      s.publish(5, "one/b");
+      co_await s.wait(100);
+      CHECK_EQ(s.broker.unacknowledged(), 6);
+      co_await s.wait(200);
+      CHECK_EQ(s.broker.unacknowledged(), 0);
+      CHECK(s.finding("points_rejected").contains("need the first of two boxes"));
+      co_await s.cluster.wake(0, 1);
+      co_await s.wait(30);
+      co_await s.expect_rows(7, "one");
     });
   }
 

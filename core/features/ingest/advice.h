@@ -7,6 +7,7 @@ inline constexpr const char* kTypeAdvice = "; send such values under another nam
 inline constexpr const char* kUnknownMemberAdvice =
     ": add it, or run `ringlet mqtt set` with --unknown-members ignore or add";
 inline constexpr const char* kCreationLimitAdvice = ": drop some, or create further ones with CQL";
+inline constexpr const char* kMajorityAdvice = ": start those that are down, or recover the ring";
 inline constexpr const char* kCollisionAdvice = ": rename one on the device";
 inline constexpr const char* kSameRowAdvice =
     ": use a table whose key ends with `nanos`, or has the member that tells them apart";

@@ -29,6 +29,8 @@ constexpr std::array kKinds{
          "Run `ringlet mqtt set FILTER --unknown-members add`, or `ignore`."},
     Kind{kCreationLimitAdvice, Errc::invalid, "writes may create no more keyspaces, tables or columns",
          "Drop some, or create further ones with CQL. For more tables, raise `--ingest-tables-max` and `--memory`."},
+    Kind{kMajorityAdvice, Errc::invalid, "new tables and columns need the first of two boxes",
+         "Start that box, or run `ringlet ring recover` if it is lost."},
     Kind{kCollisionAdvice, Errc::invalid, "two members get the same name when flattened", "Rename one on the device."},
     Kind{kSameRowAdvice, Errc::invalid, "objects of one message have the same key and time",
          "Give the rule a new table, and name what tells them apart with `--key`."},

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/utf8.h"
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
+#include "core/features/ingest/advice.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/service/late_readings.h"
 #include "core/membership/data_safety.h"
@@ -68,8 +70,7 @@ Status check_majority(Node& node) {
   const RingRef& ring = node.ring_keeper().ring();
   if (!ring || node.is_alone() || assess_safety(node.ring_keeper().state_of(ring, {})).has_majority) return {};
   return fail(Errc::unavailable,
-              "new tables and columns need a majority of the ring's nodes: start those that are down, or recover the "
-              "ring");
+              std::string("new tables and columns need a majority of the ring's nodes") + kMajorityAdvice);
 }
 
 // Adds the changes that would be refused even if the schema could change. Returns whether any of them is new.
@@ -154,6 +155,7 @@ Task<bool> Ingest::reserve(MemoryShare& of_buffers, size_t bytes) {
 }
 
 Task<Status> Ingest::store(PointSource& source, const Writer& writer, Status* postponed) {
+  if (awaits_majority_since_ && check_majority(node_)) awaits_majority_since_.reset();
   storing_.enter();
   SchemaRefusals refusals;
   Status stored;
@@ -164,6 +166,19 @@ Task<Status> Ingest::store(PointSource& source, const Writer& writer, Status* po
   if (!stored) ++counts_[static_cast<size_t>(writer.protocol)].failures;
   storing_.leave();
   co_return stored;
+}
+
+// MQTT acknowledges in order, so one message that waits for a column holds up all readings of a bridge or a source, until its broker drops
+// them unnoticed. The survivor of two boxes may be alone for weeks. So it soon rejects what is new, which is counted and reported.
+Error Ingest::give_up_on_majority(Error error, const Writer& writer) {
+  constexpr Duration kMajorityAwaitedFor = seconds(120);  // longer than a restart of the other box
+  if (writer.protocol != Protocol::mqtt || writer.level != Consistency::one) return error;
+  const Status has_majority = check_majority(node_);
+  if (has_majority || node_.ring_keeper().ring()->nodes().size() != 2) return error;
+  const Instant now = node_.env().clock.now();
+  awaits_majority_since_ = awaits_majority_since_.value_or(now);
+  if (now < *awaits_majority_since_ + kMajorityAwaitedFor) return error;
+  return fail(Errc::invalid, has_majority.error().detail, Advice{kMajorityAdvice}).error();
 }
 
 Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals,
@@ -197,6 +212,7 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
         co_return fail(Errc::overloaded, "tables and columns are still being created for these points");
       Status changed = co_await create_or_alter(needs, writer);
       if (changed) continue;
+      changed = fail(give_up_on_majority(std::move(changed).error(), writer));
       if (is_permanent(changed.error())) {
         refusals.emplace(needs.table->keyspace + "." + needs.table->name, std::move(changed).error());
         continue;

@@ -107,6 +107,7 @@ class Ingest final : public Service {
                                                         const RequestContext& context);
   Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
   SchemaPlanner planner(const Writer& writer) const;
+  Error give_up_on_majority(Error error, const Writer& writer);
   Task<void> advance_stamps();
   Timestamp timestamp_for(const Batch& batch);
 
@@ -126,6 +127,7 @@ class Ingest final : public Service {
   std::vector<NewestWrites> newest_writes_;  // one for each shard
   size_t read_partitions_max_ = kReadPartitionsMax;
   Timestamp last_timestamp_{0};
+  std::optional<Instant> awaits_majority_since_;  // for the columns of an MQTT message
   std::array<IngestCounts, 2> counts_;
   RecentRejections recent_rejections_;
   RecentNotices recent_notices_;
