@@ -9,6 +9,7 @@
 #include "core/base/planted.h"
 #include "core/catalog/sites/site_access.h"
 #include "core/cql/groups/group_plan.h"
+#include "core/cql/groups/time_range.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/data/original_names.h"
@@ -23,6 +24,7 @@
 #include "core/query/processor_impl.h"
 #include "core/replication/replicas.h"
 #include "core/replication/stamp_gossip.h"
+#include "core/series/description.h"
 #include "core/storage/gap.h"
 #include "core/time/data_clock.h"
 
@@ -277,6 +279,17 @@ static Result<TableRef> table_to_read(const TableRef& planned, std::optional<Byt
 
 OriginsRef& origins_in(QueryProcessor& processor) { return static_cast<Processor&>(processor).origins(); }
 
+RemovedRows& removed_rows_in(QueryProcessor& processor) { return static_cast<Processor&>(processor).removed_rows(); }
+
+static Task<void> warn_of_removed_rows(RemovedRows& removed, const cql::BoundSelect& select,
+                                       std::vector<std::string>& warnings) {
+  const TableRef& table = select.plan->table();
+  const Column* const time = series::time_column(*table);
+  if (time == nullptr || select.where.nothing) co_return;
+  std::string warning = co_await removed.warning(table, cql::selected_times(*table, *time, select.where));
+  if (!warning.empty()) warnings.push_back(std::move(warning));
+}
+
 void stop_kept_scans(QueryProcessor& processor) { static_cast<Processor&>(processor).kept_scans().stop(); }
 
 static RequestContext with_timeout(const RequestContext& context, std::optional<int64_t> timeout_ns) {
@@ -348,6 +361,8 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
       if (std::string late = origin_warning(*of_table, bound, *std::get<RowsResult>(result.body).metadata);
           !late.empty())
         result.warnings.push_back(std::move(late));
+    if ((plan.selection().aggregates() || plan.group_plan() != nullptr) && removed_rows_.has_horizon(*table))
+      co_await warn_of_removed_rows(removed_rows_, bound, result.warnings);
   }
   auto& rows = std::get<RowsResult>(result.body);
   rows.metadata_renewed = rows.metadata->id != statement.first_result_id;

@@ -7,6 +7,7 @@
 #include "core/query/origins.h"
 #include "core/query/prepared.h"
 #include "core/query/processor.h"
+#include "core/query/removed_rows.h"
 #include "core/query/select.h"
 #include "core/query/system/system_tables.h"
 #include "core/query/trouble_log.h"
@@ -59,6 +60,7 @@ class Processor final : public QueryProcessor {
   void end_trace(std::unique_ptr<Trace> trace) override;
   KeptScans& kept_scans() { return kept_scans_; }
   OriginsRef& origins() { return origins_; }
+  RemovedRows& removed_rows() { return removed_rows_; }
 
  private:
   Shard& home() { return services_.shards[services_.shard]; }
@@ -118,6 +120,7 @@ class Processor final : public QueryProcessor {
   SchemaRef catalog_schema_, schema_;
   PlanCache plans_;
   OriginsRef origins_;
+  RemovedRows removed_rows_{services_.shards, services_.shard, services_.env.clock};
   uint32_t traces_writing_ = 0;
   cql::PlainWrite plain_write_;  // of execute_directly()
   struct {

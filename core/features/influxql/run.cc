@@ -7,7 +7,9 @@
 #include "core/features/influxql/select.h"
 #include "core/features/influxql/show.h"
 #include "core/features/ingest/service/ingest.h"
+#include "core/influxql/time_range.h"
 #include "core/node/node.h"
+#include "core/query/removed_rows.h"
 
 namespace ringlet::influxql {
 namespace {
@@ -21,6 +23,25 @@ Task<Time> statement_time(Node& node, const RunOptions& options, const RequestCo
     if (options.shard.raw != 0) co_await node.shards()[options.shard].executor.hop();
   }
   co_return now;
+}
+
+// Raw points show where they begin, and last() does not depend on older ones.
+Task<void> add_removal_warnings(RemovedRows& removed, const Plan& plan, Window outer, bool is_aggregated,
+                                std::string& warnings) {
+  constexpr size_t kWarningBytesMax = 4096;  // a pattern can match many measurements
+  const auto in_millis = [](Time time) { return time == INT64_MIN ? time : time / 1'000'000; };
+  const Window times = overlap(plan.times, outer);
+  is_aggregated |= std::ranges::any_of(plan.calls, [](const Call& call) {
+    return call.aggregate != Aggregate::none && call.aggregate != Aggregate::last;
+  });
+  for (const Measurement* measurement : plan.measurements) {
+    if (!is_aggregated || !removed.has_horizon(*measurement->table) || warnings.size() > kWarningBytesMax) continue;
+    const std::string warning =
+        co_await removed.warning(measurement->table, {in_millis(times.first), in_millis(times.last)});
+    if (!warnings.contains(warning)) warnings.append(warnings.empty() ? "" : ". ").append(warning);
+  }
+  for (const Plan& inner : plan.subqueries)
+    co_await add_removal_warnings(removed, inner, times, is_aggregated, warnings);
 }
 
 }  // namespace
@@ -49,6 +70,8 @@ Task<Status> run(Node& node, const Statement& statement, const RunOptions& optio
   CO_TRY(const Plan plan, plan_query(query, measurements, now));
   if (const OriginsRef& origins = origins_in(node.processor(options.shard)); origins && options.warnings && !is_show)
     add_origin_warnings(*origins, plan, *options.warnings);
+  if (options.warnings != nullptr && !is_show)
+    co_await add_removal_warnings(removed_rows_in(node.processor(options.shard)), plan, {}, false, *options.warnings);
   co_return co_await (is_show ? show_contents(execution, query, plan, sink) : run_select(execution, plan, sink));
 }
 

@@ -165,7 +165,8 @@ void Batch::skip_member(uint32_t source, Error error) {
 
 bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
   const bool is_watched =
-      point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && *point.time_ns < kUnsetClockNanosMax));
+      point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && (*point.time_ns < kUnsetClockNanosMax ||
+                                                                             *point.time_ns % 1'000'000 != 0)));
   if (context_.series != nullptr && add_plain(to, point, arrival_ns, source))
     return !is_watched || check_own_time(to, arrival_ns);
   const uint32_t points_before = points_;  // a point that needs columns gets no row yet

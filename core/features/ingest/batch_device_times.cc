@@ -20,6 +20,9 @@ bool Batch::check_own_time(const Destination& to, int64_t arrival_ns) {
   const Column* const time = partition.table->layout.time;
   if (time == nullptr || time->kind != ColumnKind::clustering) return true;  // the table keeps only the last reading
   const uint32_t row = partition.rows.last;
+  // A line with a plausible time is watched only if its table cuts that time to the millisecond.
+  const bool is_plausible_line = to.topic.empty() && rows_[row].time_ns >= kUnsetClockNanosMax;
+  if (is_plausible_line && !partition.table->layout.merges_milliseconds) return true;
   Contested* const contested = !contested_.empty() && contested_.back().row == row ? &contested_.back() : nullptr;
   if (to.objects != nullptr && !keep_object_apart(*to.objects, contested)) {
     if (!possible_repeats_.empty() && possible_repeats_.back().row == row) possible_repeats_.pop_back();
@@ -28,8 +31,8 @@ bool Batch::check_own_time(const Destination& to, int64_t arrival_ns) {
         with_advice(Errc::invalid, "an earlier object of the message has the same key and time", kSameRowAdvice));
     return false;
   }
-  const bool is_clock_off =
-      std::abs((rows_[row].time_ns / kSecondNanos) - (arrival_ns / kSecondNanos)) > kDeviceClockSecondsMax;
+  const bool is_clock_off = !is_plausible_line && std::abs((rows_[row].time_ns / kSecondNanos) -
+                                                           (arrival_ns / kSecondNanos)) > kDeviceClockSecondsMax;
   const Notice notice = is_clock_off ? Notice::replaced_by_clock : Notice::replaced_at_once;
   if (contested != nullptr) {
     contested->if_replacing = notice;

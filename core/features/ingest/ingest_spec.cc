@@ -34,7 +34,10 @@ std::optional<Finding> find_readings_replaced(Node& node) {
   if (by_clock.empty() && at_once.empty()) return {};
   std::string means = "The earlier values are lost.";
   if (!by_clock.empty()) means += " A device's clock seems to be unset or stuck: " + by_clock + ".";
-  if (!at_once.empty()) means += " A device sent a current time more than once: " + at_once + ".";
+  if (!at_once.empty())
+    means +=
+        " A device sent a time more than once, or times within one millisecond to a table without `nanos`: " + at_once +
+        ".";
   return make_finding(by_clock.empty() ? HealthLevel::note : HealthLevel::warn,
                       "Readings replaced different ones with the same time in the last hour.", means,
                       "Unless these were corrections, set the device's clock, send no time, or run `ringlet mqtt set "

@@ -51,6 +51,10 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<void> adopt(HorizonMap horizons) override;
   Task<void> await_lowering(Instant deadline) override;
 
+  // Why max_bytes has not removed the oldest readings first.
+  enum class Disorder : uint8_t { history, timestamps };
+  std::vector<std::string> out_of_order(Disorder cause) const;  // the tables and keyspaces, within the last day
+
  private:
   Task<void> look();
   Task<void> watch(Shard& shard);
@@ -71,6 +75,8 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<void> measure(Budget& budget);
   Task<AgeSamples> sample(const Budget& budget, Timestamp now, std::optional<Timestamp> exact_through);
   Task<void> evict(const Budget& budget, Eviction eviction);
+  Task<bool> displaces_readings(const Budget& budget, Timestamp oldest, Timestamp keep_from);
+  void note_disorder(const Budget& budget, Disorder cause);
 
   // horizon_lowering.cc
   bool awaits_reset(const Table& table) const;
@@ -89,6 +95,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   bool is_stored_ = true;              // horizons_ and the time service's memory are in metadata.db
   HorizonMap evicted_below_;           // while that is between the horizon and the present
   std::map<TableId, Instant> warned_of_eviction_;
+  std::map<std::pair<Disorder, std::string>, Instant> disorder_until_;
   size_t sized_tables_ = 0;  // with max_bytes, at the last look
   Instant measure_at_{};     // if they are many, unless files or the schema change earlier
   Instant age_at_{};         // with many limited tables, earlier looks only check the clock

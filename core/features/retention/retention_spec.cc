@@ -2,6 +2,8 @@
 #include "core/features/retention/retention_spec.h"
 
 #include "core/data/retention_limits.h"
+#include "core/features/retention/retention.h"
+#include "core/node/node.h"
 
 namespace ringlet {
 namespace {
@@ -11,6 +13,26 @@ bool is_retained(const TableReport& t) { return may_have_horizon(t.table->option
 void per_retained_table(Samples& m, uint64_t (*get)(const TableReport&)) {
   for (const TableReport& t : m.tables)
     if (is_retained(t)) m.add(get(t), {t.table->keyspace, t.table->name});
+}
+
+std::optional<Finding> find_retention_out_of_order(Node& node) {
+  const auto* const retention = node.find_service<Retention>();
+  if (retention == nullptr) return {};
+  const std::string by_history = in_a_row(retention->out_of_order(Retention::Disorder::history));
+  const std::string by_timestamps = in_a_row(retention->out_of_order(Retention::Disorder::timestamps));
+  if (by_history.empty() && by_timestamps.empty()) return {};
+  std::string means = "The limit removes the oldest writes, whatever the times of their readings.";
+  if (!by_history.empty())
+    means += " History that was written later has pushed out newer readings: " + by_history + ".";
+  if (!by_timestamps.empty())
+    means += " Rows went in the order of their arrival, because their write timestamps are equal or in the future: " +
+             by_timestamps + ".";
+  return make_finding(by_history.empty() ? HealthLevel::note : HealthLevel::warn,
+                      "A size limit removed rows out of order in the last day.", means,
+                      by_history.empty()
+                          ? "Correct the writer's timestamps, unless `ringlet clock repair` gave the rows theirs."
+                          : "Raise `max_bytes`, and restore the newer readings from a backup. `ringlet import` loads "
+                            "line protocol without this effect.");
 }
 
 constexpr Metric kRetention[] = {
@@ -36,6 +58,7 @@ constexpr Metric kRetention[] = {
 
 FeatureSpec retention_spec() {
   return {
+      .health = {.findings = {{"retention_out_of_order", find_retention_out_of_order, true}}},
       .metrics = {{.heading = "Retention",
                    .metrics = kRetention,
                    .when = "Present only for tables that have, or have had, retention.",

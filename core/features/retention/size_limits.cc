@@ -3,6 +3,8 @@
 #include "core/data/retention_limits.h"
 #include "core/features/retention/horizon_plan.h"
 #include "core/features/retention/retention.h"
+#include "core/query/removed_rows.h"
+#include "core/query/row_probe.h"
 #include "core/storage/retention/cutter.h"
 
 namespace ringlet {
@@ -12,6 +14,15 @@ constexpr Duration kEvictionWarningEvery = seconds(3600);
 // Flushes wait above this share of max_bytes. One more slice of flushes and one that a cut rewrites still fit into 120 percent.
 constexpr uint64_t kRoomPercent = 103;
 constexpr size_t kSharedSamplesMax = 8192, kThinnedSamples = 2048;
+constexpr Duration kDisorderShownFor = seconds(86400);
+constexpr size_t kDisordersMax = 16;
+
+Timestamp oldest_kept_write(const AgeSamples& samples) {
+  Timestamp oldest{INT64_MAX};
+  for (const AgeSample& sample : samples)
+    if (sample.at != kNoTimestamp) oldest = std::min(oldest, sample.at);
+  return oldest;
+}
 
 }  // namespace
 
@@ -25,6 +36,11 @@ struct Retention::Budget {
   RetentionLimits limits;
   std::vector<Member> members = {};
   RetainedUsage total = {};
+
+  std::string title() const {
+    const Table& first = *members.front().table;
+    return limits.is_shared ? "the keyspace " + first.keyspace : first.keyspace + "." + first.name;
+  }
 };
 
 Task<void> Retention::keep_sizes() {
@@ -116,7 +132,10 @@ Task<void> Retention::keep_size(Budget& budget) {
   // The files of many small tables all cover the same time, so their statistics only tell which ones have to be read.
   std::optional<Timestamp> exact_through;
   if (budget.limits.is_shared) exact_through = latest_cut(co_await sample(budget, facts.now, kNoTimestamp), facts);
-  const SizePlan plan = plan_for_size(co_await sample(budget, facts.now, exact_through), facts);
+  AgeSamples samples = co_await sample(budget, facts.now, exact_through);
+  const Timestamp oldest = oldest_kept_write(samples);
+  const SizePlan plan = plan_for_size(std::move(samples), facts);
+  const bool displaces = co_await displaces_readings(budget, oldest, plan.evict_below.value_or(plan.horizon));
   HorizonMap wanted;
   for (const auto& [table, horizon, removed_below] : budget.members) {
     // The plan is void if a limit was altered or a peer raised a horizon meanwhile.
@@ -125,6 +144,7 @@ Task<void> Retention::keep_size(Budget& budget) {
     if (parts_.holds.horizon(table->id) != horizon || looks_.is_stopping()) co_return;
     if (plan.horizon > std::max(horizon, facts.horizon)) wanted[table->id] = plan.horizon;
   }
+  if (displaces) note_disorder(budget, Disorder::history);
   if (!wanted.empty()) co_await raise(std::move(wanted), Source::own_limits);
   if (plan.eviction) co_await evict(budget, *plan.eviction);
   if (!plan.evict_below) co_return;
@@ -138,14 +158,51 @@ Task<void> Retention::keep_size(Budget& budget) {
   co_await parts_.shards.visit_all(evict_oldest);
 }
 
+// Whether removing the writes from `oldest` until `keep_from` takes readings that arrived promptly, and leaves far older ones. A few stray
+// readings are no history, and neither are those of an unset clock.
+Task<bool> Retention::displaces_readings(const Budget& budget, Timestamp oldest, Timestamp keep_from) {
+  constexpr int64_t kPromptMillis = 86'400'000;
+  constexpr uint32_t kHistoryRowsLeast = 100;
+  if (keep_from <= oldest) co_return false;
+  const series::Time prompt_from = (oldest.raw / 1000) - kPromptMillis;
+  const RowProbe history{.times = {kUnsetClockBelow.raw / 1000, prompt_from - kHistoryAgeMillis},
+                         .written = {.first = keep_from.raw},
+                         .rows_max = kHistoryRowsLeast};
+  const RowProbe prompt{.times = {prompt_from, keep_from.raw / 1000}, .written = {.last = keep_from.raw - 1}};
+  for (const RowProbe& probe : {history, prompt}) {
+    uint32_t rows = 0;
+    auto count = [&](Shard& shard) -> Task<void> {
+      for (const Budget::Member& member : budget.members)
+        if (rows < probe.rows_max && !looks_.is_stopping())
+          rows += co_await count_probed_rows(shard, member.table, probe, parts_.env.clock);
+    };
+    co_await parts_.shards.visit_all(count);
+    if (rows < probe.rows_max) co_return false;
+  }
+  co_return true;
+}
+
+void Retention::note_disorder(const Budget& budget, Disorder cause) {
+  disorder_until_[{cause, budget.title()}] = parts_.env.clock.now() + kDisorderShownFor;
+  if (disorder_until_.size() > kDisordersMax)
+    disorder_until_.erase(std::ranges::min_element(disorder_until_, {}, [](const auto& one) { return one.second; }));
+}
+
+std::vector<std::string> Retention::out_of_order(Disorder cause) const {
+  std::vector<std::string> titles;
+  for (const auto& [key, until] : disorder_until_)
+    if (key.first == cause && parts_.env.clock.now() < until) titles.push_back(key.second);
+  return titles;
+}
+
 Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
+  note_disorder(budget, Disorder::timestamps);
   const Table& first = *budget.members.front().table;
   if (Instant& next = warned_of_eviction_[first.id]; next <= parts_.env.clock.now()) {
     next = parts_.env.clock.now() + kEvictionWarningEvery;
     parts_.env.log.warning(
         "retention",
-        (budget.limits.is_shared ? "the keyspace " + first.keyspace : first.keyspace + "." + first.name) +
-            " exceeds its max_bytes of " + byte_size(budget.limits.max_bytes) + ", and most of its rows " +
+        budget.title() + " exceeds its max_bytes of " + byte_size(budget.limits.max_bytes) + ", and most of its rows " +
             (eviction.keep_from == kNoTimestamp
                  ? "have write timestamps in the future, from a clock that is or was ahead"
                  : "have the same write timestamp, from `ringlet clock repair` or from a writer that repeats it") +

@@ -13,10 +13,10 @@
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/data/original_names.h"
-#include "core/data/time_text.h"
 #include "core/env/event.h"
 #include "core/features/origins/origin_watch.h"
 #include "core/query/processor.h"
+#include "core/query/removed_rows.h"
 #include "core/query/shown_warnings.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/current_copies.h"
@@ -41,7 +41,6 @@ constexpr size_t kReportBlockValuesMax = 64U << 10, kReportBlockWindowsMax = 100
 constexpr size_t kReportAlikeWarningsMax = 20;
 constexpr int32_t kReportPageRows = 1024;
 constexpr Duration kReportPageTimeMax = seconds(120);
-constexpr int64_t kReportHistoryAgeMillis = int64_t{2} * 86'400'000;  // more than a roll-up's longest window
 constexpr const char* kReportUnproven = "the period is not known to be complete: ";
 
 constexpr Field kReportSeriesMembers[] = {{"tags", field::string.map().required(), "The value of each tag."}};
@@ -151,21 +150,20 @@ class ReportRun {
     return missing.empty() ? Status{} : fail(Errc::busy, kReportUnproven + missing);
   }
 
-  // Rows go by the time of their write, so a period that begins before that time has lost the readings that arrived promptly.
-  // If it still has far older ones, it is history that was written later, and is whole.
+  // A bill needs no proof that rows have gone (RemovedRows): a period that begins before the kept writes is in doubt, also under a TTL.
+  // Without that proof, one that still has far older readings is history that was written later, and is whole.
   Task<Status> check_retention(const ReportPlan& plan, const ReportPeriod& period) {
     const Timestamp horizon = node_.shards()[ShardId{0}].horizons.current->of(table_->id);
     const series::Time kept_from = report_kept_from(*table_, horizon, context_.clock.wall().raw / 1000);
     const TimeSpan times = period.times_left();
     if (kept_from == 0 || times.first >= kept_from) co_return Status{};
-    const ReportBlock history{{times.first}, std::min(times.last + 1, kept_from - kReportHistoryAgeMillis)};
+    const ReportBlock history{{times.first}, std::min(times.last + 1, kept_from - kHistoryAgeMillis)};
     CO_TRY(const bool is_history, co_await has_readings(plan, history, period.rule()));
-    if (is_history) co_return Status{};
-    const std::string reason = "the table no longer keeps rows that were written before " +
-                               timestamp_text(kept_from).substr(0, 19) +
-                               " UTC. Report from a roll-up or make the table's retention and TTL longer";
+    if (is_history && (co_await removed_rows_in(node_.processor(ShardId{0})).warning(table_, times)).empty())
+      co_return Status{};
+    const std::string reason = removal_reason(*table_, kept_from);
     if (requires_complete()) co_return fail(Errc::busy, kReportUnproven + reason);
-    const std::string warning = "The result may be incomplete: " + reason;
+    const std::string warning = kMayBeIncomplete + reason;
     warnings_.add({&warning, 1});
     co_return Status{};
   }

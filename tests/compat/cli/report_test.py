@@ -121,7 +121,7 @@ def report_beyond_retention() -> None:
     fresh_keyspace("cli_report", *table("live", month, (40, 10), True), *table("imported", month, (40, 10), False),
                    *table("expiring", f"default_time_to_live = {30 * 86400}", (10,), True))
     for name in ("live", "expiring"):
-        assert "WARNING: The result may be incomplete: the table no longer keeps" in done(bill(name, 45)).out, name
+        assert f"WARNING: The result may be incomplete: the table cli_report.{name} no longer keeps" in done(bill(name, 45)).out, name
         refused(bill(name, 45, "--require-complete"), "no longer keeps rows that were written before")
         assert "WARNING" not in done(bill(name, 20, "--require-complete")).out, name
     assert "WARNING" not in done(bill("imported", 45, "--require-complete")).out

@@ -1,0 +1,186 @@
+// What answers and health say when retention or an overwrite has taken rows.
+#include <doctest/doctest.h>
+
+#include "core/features/health/health_monitor.h"
+#include "core/features/influxql/run.h"
+#include "core/features/ingest/service/ingest.h"
+#include "tests/sim/cql_client.h"
+
+namespace ringlet::sim {
+namespace {
+
+constexpr int64_t kDayMillis = 86'400'000;
+
+class WarningNode final : influxql::ResultSink {
+ public:
+  explicit WarningNode(SimWorld& world) : world_(world), driver_(world), client_(world, driver_) {
+    driver_.enable_services();
+    driver_.options().auto_snapshot_hours = 0;
+  }
+
+  Task<void> start(std::string options) {
+    require_ok(co_await driver_.start(world_.shards.size()));
+    co_await client_.make(
+        {"CREATE TABLE k.r (s int, time timestamp, v int, pad blob, PRIMARY KEY (s, time))" + options});
+  }
+  Task<void> restart() {
+    co_await stop();
+    require_ok(co_await driver_.start(world_.shards.size()));
+    co_await pass();
+  }
+  Task<void> stop() { require_ok(co_await driver_.stop()); }
+  Task<void> pass() { co_await Executor::current()->sleep_until(world_.clock.now() + seconds(12)); }
+  Task<void> cql(std::string text) { return client_.must(std::move(text)); }
+  int64_t ago(int64_t days) const { return (world_.clock.wall().raw / 1000) - (days * kDayMillis); }
+
+  // Readings of 2 KB, a millisecond apart. 0: they are written now.
+  Task<void> write(int64_t from_ms, int count, int64_t written_ms = 0) {
+    const std::string stamp = written_ms == 0 ? "" : " USING TIMESTAMP " + std::to_string(written_ms * 1000);
+    for (int i = 0; i < count; ++i) {
+      Bytes pad;
+      while (pad.size() < 2000) ByteWriter(pad).big(dice_.next());
+      co_await cql("INSERT INTO k.r (s, time, v, pad) VALUES (" + std::to_string(i % 4) + ", " +
+                   std::to_string(from_ms + i) + ", 1, 0x" + to_hex(pad) + ")" + stamp);
+    }
+  }
+  Task<void> store(std::string lines) {
+    auto& points = driver_.node().service<ingest::Ingest>();
+    ingest::LineSource source("k", 1, points.arrival_ns());
+    source.feed(lines, true);
+    require_ok(co_await points.store(source, {.identity = {kNodeItself}}));
+    CHECK_EQ(source.rejected(), 0);
+  }
+
+  Task<bool> cql_warns(std::string selectors, int64_t from_ms, int64_t to_ms = 0) {
+    const auto answer = co_await client_.run("SELECT " + selectors + " FROM k.r WHERE s = 0" +
+                                             (from_ms == 0 ? "" : " AND time >= " + std::to_string(from_ms)) +
+                                             (to_ms == 0 ? "" : " AND time < " + std::to_string(to_ms)));
+    REQUIRE(answer);
+    co_return std::ranges::any_of(answer->warnings, tells_of_retention);
+  }
+  Task<bool> influxql_warns(const char* text) {
+    MemoryBudget memory(64 << 20);
+    std::string warnings;
+    const auto statements = influxql::parse(text);
+    REQUIRE(statements);
+    const influxql::RunOptions options{.who = {kNodeItself}, .database = "k", .warnings = &warnings};
+    const RequestContext context{.clock = world_.clock, .memory = &memory};
+    require_ok(co_await influxql::run(driver_.node(), statements->front(), options, *this, context));
+    co_return tells_of_retention(warnings);
+  }
+  Task<std::string> finding(const char* code) {
+    const auto verdict = co_await driver_.node().service<HealthMonitor>().look();
+    REQUIRE(verdict);
+    const auto found = std::ranges::find(verdict->findings, code, &Finding::code);
+    co_return found == verdict->findings.end() ? "" : found->means;
+  }
+
+ private:
+  static bool tells_of_retention(const std::string& warning) { return warning.contains("k.r no longer keeps rows"); }
+  Task<Status> write(const influxql::SeriesHead& /*head*/, bool /*begins_series*/,
+                     std::span<const influxql::Value> /*rows*/) override {
+    co_return Status{};
+  }
+
+  SimWorld& world_;
+  NodeDriver driver_;
+  CqlClient client_;
+  SeededRng dice_{1};
+};
+
+void on_warning_node(uint64_t seed, std::function<Task<void>(WarningNode&)> play) {
+  run_sim(seed, {.shards = (seed % 2) + 1}, [&play](SimWorld& world) -> Task<void> {
+    WarningNode node(world);
+    co_await play(node);
+    co_await node.stop();
+  });
+}
+
+TEST_CASE("sim: an aggregate warns if its range reaches into what retention has removed") {
+  on_warning_node(1, [](WarningNode& node) -> Task<void> {
+    co_await node.start("");
+    for (const int days : {40, 10}) co_await node.write(node.ago(days), 1, node.ago(days));
+    co_await node.write(node.ago(30) + 600'000, 1, node.ago(30) + 600'000);
+    co_await node.write(node.ago(400), 1);
+    const int64_t month_ago = node.ago(30);
+    co_await node.cql("ALTER TABLE k.r WITH retention = {'max_age': '30d'}");
+    for (int life = 0; life < 2; ++life) {
+      CHECK(co_await node.cql_warns("sum(v)", node.ago(45)));
+      CHECK(co_await node.cql_warns("increase(v)", node.ago(45), node.ago(35)));
+      CHECK(co_await node.cql_warns("count(*)", node.ago(500)));
+      CHECK(co_await node.influxql_warns("SELECT sum(v) FROM r WHERE time > now() - 45d"));
+      CHECK(co_await node.influxql_warns("SELECT sum(v) FROM (SELECT v FROM r) WHERE time > now() - 45d"));
+
+      CHECK_FALSE(co_await node.cql_warns("sum(v)", month_ago - 1000));
+      CHECK_FALSE(co_await node.cql_warns("sum(v)", 0));
+      CHECK_FALSE(co_await node.cql_warns("v", node.ago(45)));
+      CHECK_FALSE(co_await node.cql_warns("sum(v)", node.ago(410), node.ago(390)));  // history that was written later
+      for (const char* text : {"SELECT sum(v) FROM r WHERE time > now() - 30d", "SELECT sum(v) FROM r",
+                               "SELECT v FROM r WHERE time > now() - 45d", "SELECT last(v) FROM r WHERE time > 0"})
+        CHECK_FALSE(co_await node.influxql_warns(text));
+      co_await node.pass();
+      co_await node.restart();
+    }
+  });
+}
+
+TEST_CASE("sim: an aggregate does not warn of a retention that has removed nothing") {
+  on_warning_node(2, [](WarningNode& node) -> Task<void> {
+    co_await node.start(" WITH retention = {'max_age': '30d', 'max_bytes': '1G'}");
+    co_await node.write(node.ago(29), 1, node.ago(29));
+    co_await node.pass();
+    CHECK_FALSE(co_await node.cql_warns("sum(v)", node.ago(90)));
+    CHECK_FALSE(co_await node.influxql_warns("SELECT sum(v) FROM r WHERE time > now() - 90d"));
+  });
+}
+
+TEST_CASE("sim: health tells when history pushes current readings out of max_bytes") {
+  for (const uint64_t seed : {1, 2})
+    on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
+      co_await node.start(std::string(" WITH retention = {'max_bytes': '1M'}") +
+                          (seed == 1 ? "" : " AND CLUSTERING ORDER BY (time DESC)"));
+      const int64_t began = node.ago(0);
+      co_await node.write(began, 800);
+      co_await node.write(node.ago(1), 300);  // late readings
+      co_await node.write(1000, 150);         // an unset clock
+      co_await node.pass();
+      CHECK_EQ(co_await node.finding("retention_out_of_order"), "");
+      co_await node.write(node.ago(100), 400);
+      co_await node.pass();
+      CHECK((co_await node.finding("retention_out_of_order")).contains("k.r"));
+      CHECK(co_await node.cql_warns("count(*)", began));
+    });
+}
+
+TEST_CASE("sim: history that only pushes out older history is no finding") {
+  on_warning_node(1, [](WarningNode& node) -> Task<void> {
+    co_await node.start(" WITH retention = {'max_bytes': '1M'}");
+    for (const int days : {300, 200, 100}) co_await node.write(node.ago(days), 300);
+    co_await node.pass();
+    CHECK_EQ(co_await node.finding("retention_out_of_order"), "");
+    CHECK(co_await node.cql_warns("count(*)", node.ago(310), node.ago(290)));
+  });
+}
+
+TEST_CASE("sim: health tells when max_bytes evicts rows whose write timestamps are equal") {
+  on_warning_node(2, [](WarningNode& node) -> Task<void> {
+    co_await node.start(" WITH retention = {'max_bytes': '1M'}");
+    co_await node.write(node.ago(0), 800, node.ago(0));
+    co_await node.pass();
+    CHECK((co_await node.finding("retention_out_of_order")).contains("equal or in the future"));
+  });
+}
+
+TEST_CASE("sim: health tells when lines within one millisecond replace each other") {
+  on_warning_node(2, [](WarningNode& node) -> Task<void> {
+    co_await node.start("");
+    const std::string line = " " + std::to_string(node.ago(1));
+    co_await node.store("r,s=1 v=1i" + line + "000000\nr,s=1 v=2i" + line + "000000\n");  // a correction
+    CHECK_EQ(co_await node.finding("readings_replaced"), "");
+    co_await node.store("r,s=2 v=1i" + line + "000100\nr,s=2 v=2i" + line + "500100\n");
+    CHECK((co_await node.finding("readings_replaced")).contains("millisecond"));
+  });
+}
+
+}  // namespace
+}  // namespace ringlet::sim
