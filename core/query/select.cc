@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/answer_too_large.h"
+#include "core/cql/plan/selection_nodes.h"
 #include "core/data/keys.h"
 #include "core/data/row_position.h"
 #include "core/query/groups/select_reader.h"
@@ -58,6 +59,7 @@ class SelectRun {
     co_return result;
   }
   const SelectCounts& counts() const { return counts_; }
+  const cql::SelectionState& selection_state() { return run_.state(); }
 
  private:
   // first() and last() read each partition from their end, unless something else depends on the direction.
@@ -506,13 +508,17 @@ bool is_being_replaced(Shards& shards, const TableId& id) {
 
 Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& source, const RequestContext& context,
                                     std::vector<std::string>& warnings, ReadSize& size) {
-  const auto report = [&](Result<RowsResult> result, const SelectCounts& counts) -> Result<RowsResult> {
+  const auto report = [&](Result<RowsResult> result, auto& reader) -> Result<RowsResult> {
+    const SelectCounts& counts = reader.counts();
     if (context.trace != nullptr) [[unlikely]]
       trace_counts(counts, *context.trace);
     size = {counts.rows, counts.tombstones};
     if (!result) return read_failure(std::move(result).error(), request.text, counts.prefix);
     if (size.tombstones > request.tombstones.warn)
       warnings.push_back(tombstone_warning(size.rows, size.tombstones, request.text, counts.prefix));
+    if (request.plan.selection().aggregates() && reader.selection_state().has_wrapped_sum)
+      warnings.emplace_back(
+          "A sum is wrong, because it has wrapped around in its integer type: use sum(cast(COLUMN AS varint))");
     return result;
   };
   const bool has_group_plan = request.plan.group_plan() != nullptr;
@@ -531,11 +537,11 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
     }
     if (reader->needs_rows()) continue;
     warnings.insert(warnings.end(), reader->warnings().begin(), reader->warnings().end());
-    co_return report(std::move(result), reader->counts());
+    co_return report(std::move(result), *reader);
   }
   SelectRun run(request, source, context);
   auto result = co_await run.run();
-  co_return report(std::move(result), run.counts());
+  co_return report(std::move(result), run);
 }
 
 }  // namespace ringlet

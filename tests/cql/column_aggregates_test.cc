@@ -17,6 +17,13 @@ std::string with_table(std::string text, const std::string& table) {
   return text;
 }
 
+Task<bool> warns_of(NodeScene& scene, std::string query, std::string words) {
+  const std::vector<std::string> binds;
+  const auto answer = co_await scene.statements.run(query, binds, std::nullopt);
+  REQUIRE_MESSAGE(answer, query);
+  co_return std::ranges::any_of(answer->warnings, [&](const std::string& one) { return one.contains(words); });
+}
+
 Task<int64_t> traced_number(NodeScene& scene, std::string query, std::string after) {
   const std::string trace = co_await scene.activities(co_await scene.traced(std::move(query)));
   const size_t at = trace.find(after);
@@ -218,6 +225,37 @@ TEST_SUITE("column aggregates") {
         const auto answer = co_await scene.statements.run("SELECT " + selection + " WHERE k = 1", binds, std::nullopt);
         CHECK_EQ(answer.value().warnings.size(), selection == "last(v) FROM d" ? 1 : 0);
       }
+    });
+  }
+
+  TEST_CASE("a sum of integers warns if it has wrapped around, and only then") {
+    SceneOptions options = kReadingsScene;
+    options.setup.emplace_back("CREATE TABLE w (k int, ts timestamp, s smallint, b bigint, PRIMARY KEY (k, ts))");
+    for (const char* row :
+         {"1, 1, 30000, 9000000000000000000", "1, 2, 30000, 9000000000000000000", "1, 3, -30000, -9000000000000000000"})
+      options.setup.push_back(std::string("INSERT INTO w (k, ts, s, b) VALUES (") + row + ")");
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      const std::vector<Row> as_in_cassandra = {{"-5536"}};
+      CHECK_EQ(co_await scene.rows("SELECT sum(s) FROM w WHERE k = 1 AND ts < 3"), as_in_cassandra);
+      for (const std::string sums : {"sum(s)", "sum(b)", "sum(s), median(s)", "sum(s + s - s)"}) {
+        const std::string query = "SELECT " + sums + " FROM w WHERE k = 1";
+        CHECK_MESSAGE(co_await warns_of(scene, query + " AND ts < 3", "wrapped around"), sums);
+        CHECK_FALSE_MESSAGE(co_await warns_of(scene, query, "wrapped around"), sums);
+      }
+    });
+  }
+
+  TEST_CASE("a condition or an aggregated expression warns if its field has another column") {
+    SceneOptions options = kReadingsScene;
+    options.setup.emplace_back(
+        R"(CREATE TABLE f (k int, ts timestamp, v bigint, "v::float" double, w int, PRIMARY KEY (k, ts)))");
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      for (const char* query : {"SELECT ts FROM f WHERE v > 5 ALLOW FILTERING", "SELECT sum(cast(v AS double)) FROM f",
+                                "SELECT max(v * 2) FROM f", "SELECT sum(v) / 1000 FROM f"})
+        CHECK_MESSAGE(co_await warns_of(scene, query, "the same field"), query);
+      for (const char* query : {"SELECT v FROM f WHERE w > 5 ALLOW FILTERING", "SELECT sum(reading(v) * 2) FROM f",
+                                R"(SELECT sum(v) + sum("v::float") FROM f)"})
+        CHECK_FALSE_MESSAGE(co_await warns_of(scene, query, "the same field"), query);
     });
   }
 

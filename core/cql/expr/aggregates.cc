@@ -117,24 +117,39 @@ class Sum : public AggregateState {
   explicit Sum(const TypeRef& type) : kind_(kind_of(type)), sum_(*convert_number(TypeKind::bigint, bigint(0), kind_)) {}
   Status add(BytesView value) override {
     if (value.empty()) return {};
+    if (integer_width(kind_) != 0) {
+      uint64_t word = 0;
+      for (const char byte : value) word = (word << 8) | static_cast<uint8_t>(byte);
+      exact_.add(integer_of(word, integer_width(kind_)));
+      return {};
+    }
     TRY(sum_, compute(ArithmeticOperator::add, kind_, sum_, value));
     return {};
   }
   Status add_words(std::span<const uint64_t> words, size_t width) override {
     if (width != integer_width(kind_)) return AggregateState::add_words(words, width);
-    uint64_t sum = 0;
-    for (const uint64_t word : words) sum += word;
-    return AggregateState::add_words({&sum, 1}, width);
+    series::IntegerSum sum = exact_;
+    for (const uint64_t word : words) sum.add(integer_of(word, width));
+    exact_ = sum;
+    return {};
   }
   void merge(const series::Summary& summary) override {
-    const series::Word sum = series::word_of(summary.integer_sum.wrapped);
-    MUST(add_words({&sum, 1}, integer_width(kind_)).has_value());
+    exact_.add(summary.integer_sum.wrapped);
+    exact_.wraps = series::integer_of(series::word_of(exact_.wraps) + series::word_of(summary.integer_sum.wraps));
   }
-  Result<FunctionValue> result() const override { return sum_; }
+  bool has_wrapped() const override {
+    const size_t width = integer_width(kind_);
+    return width != 0 && (exact_.wraps != 0 || integer_of(series::word_of(exact_.wrapped), width) != exact_.wrapped);
+  }
+  Result<FunctionValue> result() const override {
+    const size_t width = integer_width(kind_);
+    return width == 0 ? sum_ : bigint(exact_.wrapped).substr(8 - width);
+  }
 
  private:
   TypeKind kind_;
-  Bytes sum_;
+  Bytes sum_;  // of varints and decimals
+  series::IntegerSum exact_;
 };
 
 // Of floats and doubles: added as doubles, with what each addition lost carried on to the next one (Kahan), as in Cassandra.

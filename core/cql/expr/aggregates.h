@@ -28,6 +28,7 @@ class AggregateState {
   virtual void add_step(double /*increase*/) { MUST(false); }               // of increase()
   virtual series::TimeWeightedMean* weighted_mean() { return nullptr; }     // of time_weighted_avg()
   virtual bool is_mean_of_nothing() const { return false; }                 // whose result is 0, as in Cassandra
+  virtual bool has_wrapped() const { return false; }                        // a sum that its type cannot hold
   virtual void set_percent(double) { MUST(false); }
   virtual Result<FunctionValue> result() const = 0;  // may be asked before anything was added
   virtual size_t bytes() const { return 0; }         // held of what was added, where it may be much

@@ -250,6 +250,7 @@ Status GroupTable::read_group(const Group& group, FinishedGroup& out) const {
     if (is_empty_window && calls_[i]->kind() != AggregateKind::time_weighted) continue;
     if (state.is_mean_of_nothing() || (shows_gaps && calls_[i]->kind() == AggregateKind::sum && !state.has_value))
       continue;
+    state_.has_wrapped_sum |= state.has_wrapped();
     TRY(out.results[i], state.result());
   }
   return {};

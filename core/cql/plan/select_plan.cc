@@ -15,25 +15,55 @@
 namespace ringlet::cql {
 namespace {
 
-// The columns to which the selection applies an aggregate that reads only the column that it names.
-std::vector<const Column*> plainly_aggregated_columns(const Select& select, const Table& table) {
+// Adds the columns that reach an aggregate of one column, as they are or through casts and arithmetic.
+void add_plainly_aggregated(const Selector& selector, bool is_aggregated, const Table& table,
+                            std::vector<const Column*>& columns) {
   constexpr std::string_view kOfOneColumn[] = {"avg", "sum", "min", "max", "count", "first", "last"};
-  std::vector<const Column*> columns;
-  for (const SelectItem& item : select.items) {
-    const auto* const call = std::get_if<FunctionSelector>(&item.selector.node);
-    if (call == nullptr || call->arguments.size() != 1 || std::ranges::count(kOfOneColumn, call->name.name) == 0)
-      continue;
-    if (const auto* const argument = std::get_if<ColumnSelector>(&call->arguments[0].node))
-      if (const Column* const column = table.find(argument->column)) columns.push_back(column);
+  const auto descend = [&](const Selector& inner) { add_plainly_aggregated(inner, is_aggregated, table, columns); };
+  if (const auto* const named = std::get_if<ColumnSelector>(&selector.node)) {
+    if (const Column* const column = table.find(named->column); column != nullptr && is_aggregated)
+      columns.push_back(column);
+  } else if (const auto* const cast = std::get_if<CastSelector>(&selector.node)) {
+    descend(*cast->of);
+  } else if (const auto* const negation = std::get_if<NegationSelector>(&selector.node)) {
+    descend(*negation->of);
+  } else if (const auto* const operation = std::get_if<ArithmeticSelector>(&selector.node)) {
+    descend(*operation->left);
+    descend(*operation->right);
+  } else if (const auto* const brackets = std::get_if<TupleSelector>(&selector.node)) {
+    std::ranges::for_each(brackets->elements, descend);
+  } else if (const auto* const call = std::get_if<FunctionSelector>(&selector.node);
+             call != nullptr && !is_aggregated) {
+    is_aggregated = std::ranges::count(kOfOneColumn, call->name.name) != 0;
+    std::ranges::for_each(call->arguments, descend);
   }
-  return columns;
+}
+
+bool may_have_sibling_columns(const Table& table) {
+  return std::ranges::any_of(table.regulars, [](const Column& column) { return column.name.contains("::"); });
+}
+
+// Empty unless a condition tests only one of the columns that hold a field's numbers.
+std::string partial_condition_warning(const Select& select, const Table& table) {
+  const series::Description description = series::describe(table);
+  for (const Relation& relation : select.where) {
+    const auto* const test = std::get_if<ColumnRelation>(&relation.node);
+    const Column* const column = test != nullptr ? table.find(test->target.column) : nullptr;
+    const series::Field* const field = column != nullptr ? description.field_of(*column) : nullptr;
+    if (field == nullptr || std::ranges::count(field->numbers, column) == 0) continue;
+    for (const Column* other : field->numbers)
+      if (other != column)
+        return "A condition on " + quote_if_needed(column->name) + " leaves out the values in " +
+               quote_if_needed(other->name) + ", which holds the same field: query each column, or use InfluxQL";
+  }
+  return {};
 }
 
 // Empty unless an aggregate leaves out numbers of its field, which a change of type has put into a sibling column.
 std::string partial_field_warning(const Select& select, const Table& table) {
-  if (std::ranges::none_of(table.regulars, [](const Column& column) { return column.name.contains("::"); })) return {};
   const series::Description description = series::describe(table);
-  const std::vector<const Column*> named = plainly_aggregated_columns(select, table);
+  std::vector<const Column*> named;
+  for (const SelectItem& item : select.items) add_plainly_aggregated(item.selector, false, table, named);
   for (const Column* column : named) {
     const series::Field* const field = description.field_of(*column);
     if (field == nullptr || std::ranges::count(field->numbers, column) == 0) continue;
@@ -162,9 +192,9 @@ Status SelectPlan::prepare_clauses(const Select& select, size_t marker_count, co
     else if (restrictions_.partition_key_is_in())
       warnings_.push_back("Aggregation query used on multiple partition keys (IN restriction)");
   }
-  if (selection_.aggregates())
-    if (std::string partial = partial_field_warning(select, table); !partial.empty())
-      warnings_.push_back(std::move(partial));
+  if (may_have_sibling_columns(table))
+    for (const auto warning_of : {partial_field_warning, partial_condition_warning})
+      if (std::string partial = warning_of(select, table); !partial.empty()) warnings_.push_back(std::move(partial));
   if (selection_.fold_plan().has_last_alone && sorts_newest_first(table))
     warnings_.push_back(
         "last() gives the oldest value here, because the table's clustering order is newest first: use first() for the "

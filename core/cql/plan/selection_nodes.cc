@@ -428,6 +428,7 @@ std::unexpected<Error> row_too_large(size_t bytes_max) {
 Result<TermValue> AggregateNode::value(const RowInput&, const SelectionState& state) const {
   if (!state.group.results.empty()) return borrowed(state.group.results[index_]);
   if (state.has_null_means && state.aggregates[index_]->is_mean_of_nothing()) return TermValue::null();
+  state.has_wrapped_sum |= state.aggregates[index_]->has_wrapped();
   TRY(FunctionValue result, state.aggregates[index_]->result());
   return result ? TermValue::own(*std::move(result)) : TermValue::null();
 }

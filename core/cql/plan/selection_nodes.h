@@ -27,7 +27,8 @@ struct SelectionState {
   std::vector<bool> has_met_value;  // by aggregate, in this partition
   GroupWindow window;
   FinishedGroup group = {};
-  bool has_null_means = false;  // for no values
+  bool has_null_means = false;           // for no values
+  mutable bool has_wrapped_sum = false;  // among the results that were read
 
   // Calls add(state) of one aggregate, within row_bytes_max.
   template <class Add>

@@ -24,6 +24,7 @@ class SelectReader {
   bool needs_rows() const { return needs_rows_; }
   const SelectCounts& counts() const { return counts_; }
   const std::vector<std::string>& warnings() const { return warnings_; }  // for the client
+  const cql::SelectionState& selection_state() { return run_.state(); }
 
  protected:
   virtual Status begin_partition() = 0;  // `input_` has its tags
