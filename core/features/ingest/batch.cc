@@ -167,7 +167,8 @@ bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, u
   if (context_.is_provisional && !point.time_ns) [[unlikely]]
     return true;
   const bool is_watched =
-      point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && *point.time_ns < kUnsetClockNanosMax));
+      point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && (*point.time_ns < kUnsetClockNanosMax ||
+                                                                             *point.time_ns % 1'000'000 != 0)));
   if (context_.series != nullptr && add_plain(to, point, arrival_ns, source))
     return !is_watched || check_own_time(to, arrival_ns);
   const uint32_t points_before = points_;  // a point that needs columns gets no row yet
