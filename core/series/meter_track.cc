@@ -20,6 +20,11 @@ void append_levels(std::span<const Level> later, std::vector<Level>& levels) {
   levels.insert(levels.end(), later.begin(), later.end());
 }
 
+// A plain step may still begin at a false value, such as one that was held until the meter had caught up with it.
+bool waits_for_verdict(const std::vector<Level>& levels, size_t step) {
+  return step == 1 || !levels[step - 1].is_plain;
+}
+
 Word without_negative_zero(Kind kind, Word value) { return real_of(kind, value) == 0 ? 0 : value; }
 
 // Times in the order in which a search meets them.
@@ -67,9 +72,9 @@ void MeterTrack::thin(const Context& context, Levels& levels) {
   const MeterSteps steps(levels, context.rules);
   for (size_t i = 1; i < levels.size(); ++i) {
     Level& level = levels[i];
-    if (level.is_plain || !steps.is_plain(i)) continue;
+    if (!level.is_plain && !steps.is_plain(i)) continue;
     level.is_plain = true;
-    if (level.owner == Level::kNoOwner) continue;
+    if (level.owner == Level::kNoOwner || waits_for_verdict(levels, i)) continue;
     context.sink->add_step(context.call, keys_[level.owner], steps.rise(i));
     free_key(level);
   }
@@ -112,7 +117,7 @@ double MeterTrack::add(const Context& context, uint64_t bucket, const Bytes* key
     const MeterSteps steps(levels, context.rules);
     const size_t step = levels.size() - 1;
     level.is_plain = step != 0 && (steps.keeps_rising(step) || steps.is_plain(step));
-    if (level.is_plain)
+    if (level.is_plain && !waits_for_verdict(levels, step))
       sum += steps.rise(step);
     else if (key != nullptr)
       level.owner = keep_key(*key);

@@ -9,6 +9,8 @@
 #include <optional>
 #include <tuple>
 
+#include "core/series/meter_days.h"
+
 namespace ringlet::series {
 namespace {
 
@@ -18,6 +20,7 @@ constexpr double kFarFactor = 30;                // times the pace: no jitter an
 constexpr double kImpossibleFactor = 1000;       // times every step nearby
 constexpr double kYoungReadingMax = 100;  // what a counter may reach from 0 in a step, if no other step gives a measure
 constexpr double kCycleTicksMax = 35 * kDayTicks;  // a counter that starts again does so at least monthly
+constexpr double kHabitTicks = 5 * kDayTicks;      // in so long a time, a meter has shown its largest steps
 
 struct Register {
   double size = 0;  // the value at which it shows 0 again
@@ -45,6 +48,8 @@ class StepJudge : MeterSteps {
         verdicts_[i].amount = rise(i);
       else
         open_.push_back(i);
+    // The first level may be a false value that was held, and only the step to it can show that.
+    if (is_step(1)) verdicts_[1].wants_earlier = is_held(0) || (rise(1) < 0 && !is_net());
     if (open_.empty()) return std::move(verdicts_);
     measure();
     const std::vector<Excursion> excursions = find_excursions();
@@ -88,6 +93,7 @@ class StepJudge : MeterSteps {
     }
   }
 
+  bool is_short() const { return changes_.back() <= kAroundSteps; }
   bool is_near_start(size_t i) const { return places_[i] < kContextLevels; }
   bool is_near_end(size_t i) const { return places_.back() - places_[i] < kContextLevels; }
   bool are_in_reach(size_t earlier, size_t later) const {
@@ -143,6 +149,7 @@ class StepJudge : MeterSteps {
 
   // The most that can have flowed during the step without raising suspicion.
   double credible(size_t i) const { return std::max(kCredibleFactor * pace_at(i), allowance(i)); }
+  bool is_allowed(size_t i, double amount) const { return amount <= allowance(i) && !spans_a_day(i); }
   bool is_mild(size_t i) const { return !is_fall(i) && !is_too_fast(i) && std::abs(rise(i)) <= credible(i); }
   bool may_have_restarted(size_t i) const { return value(i) >= 0 && !exceeds_rate(value(i), i - 1, i); }
   bool falls_to_start(size_t i) const { return is_fall(i) && may_have_restarted(i) && value(i) <= credible(i); }
@@ -163,8 +170,11 @@ class StepJudge : MeterSteps {
     const auto open = std::ranges::upper_bound(open_, i + 3);
     if (open == open_.begin() || open[-1] + 3 < i) return std::abs(rise(i)) / 2;  // as if thin_out() had left it out
     const double own = at_pace_of(i, time), alone = is_plain(i) ? own / 2 : 0;
-    if (!climbs(i - 1) || std::abs(rise(i)) > kImpossibleFactor * std::abs(rise(i - 1))) return alone;
+    if (!climbs(i - 1)) return alone;
     const double pair = std::min(own, at_pace_of(i - 1, time));
+    if (climbs(i - 2) && climbs(i + 1) &&
+        std::abs(rise(i)) > kImpossibleFactor * std::max(std::abs(rise(i - 2)), std::abs(rise(i + 1))))
+      return alone;  // two false values in a row
     const bool undoes_drop = is_step(i - 2) && -10 * rise(i - 2) > rise(i - 1) && value(i) >= value(i - 3);
     const bool is_undone =
         is_step(i + 1) && -10 * rise(i + 1) > rise(i) && value(i - 2) > 0 && value(i + 1) >= value(i - 2);
@@ -201,9 +211,12 @@ class StepJudge : MeterSteps {
   bool is_ordinary(size_t i) {
     const double amount = is_fall(i) ? value(i) : std::abs(rise(i));
     if (exceeds_rate(amount, i - 1, i)) return false;
-    if ((amount <= allowance(i) && !spans_a_day(i)) || is_usual(i, amount, ticks(i))) return true;
+    if (is_allowed(i, amount) || is_usual(i, amount, ticks(i))) return true;
     want_all(i);
-    return (is_net() || (changes_.back() <= kAroundSteps && !leaps_from_zero(i))) && (is_mild(i) || falls_to_start(i));
+    if (!is_mild(i) && !falls_to_start(i)) return false;
+    const bool is_new = ticks_between(levels_[0].first, levels_.back().last) < kHabitTicks;
+    return is_net() ||
+           (is_short() && !leaps_from_zero(i) && (is_new || amount <= (kUsualFactor + 1) * largest_near(i)));
   }
 
   // --- counters that start again ---
@@ -225,15 +238,17 @@ class StepJudge : MeterSteps {
     };
     const auto at = std::ranges::lower_bound(open_, fall);
     const double top = value(fall - 1);
+    const bool reaches_start = is_near_start(fall) && is_near(0, fall);
+    // In a new series, a lifetime meter that is a few weeks old grows just as a monthly counter does.
+    const double cycle = reaches_start && beginning_ == Beginning::of_series ? kHabitTicks : kCycleTicksMax;
     bool only_climbs = true, grows_fast = false;
     for (auto i = at; i != open_.begin() && are_in_reach(i[-1], fall) && is_near(i[-1], fall); --i) {
       const size_t step = i[-1];
       if (is_restart(step)) return {true, step};
       only_climbs &= rise(step) > 0 && (rise(step) <= top / 4 || is_mild(step));
       const double share = 1 - value(step) / top, time = ticks_between(levels_[step].first, levels_[fall - 1].first);
-      grows_fast |= only_climbs && share >= 0.05 && time <= share * kCycleTicksMax;
+      grows_fast |= only_climbs && share >= 0.05 && time <= share * cycle;
     }
-    const bool reaches_start = is_near_start(fall) && is_near(0, fall);
     for (const size_t asker : askers) verdicts_[asker].wants_earlier |= reaches_start;
     for (auto i = at + 1; i != open_.end() && are_in_reach(fall, *i) && is_near(fall, *i); ++i)
       if (is_restart(*i)) return {true, *i};
@@ -253,24 +268,6 @@ class StepJudge : MeterSteps {
            std::ranges::any_of(std::array{fall - 3, fall - 2, fall - 1, fall + 1, fall + 2, fall + 3}, falls_too);
   }
 
-  // A reading that only alternates between a pause at 0 and one value is that of a counter with one use in each cycle, or of a lifetime
-  // meter that sleeps. The latter is likelier only if the values grow, by little beside their level, and never fall.
-  bool is_used_once_a_cycle(size_t fall) const {
-    if (is_lifetime() || is_net() || value(fall) != 0 || !is_held(fall)) return false;
-    if (is_step(fall + 1) && is_too_fast(fall + 1)) return false;
-    size_t pauses = 0;
-    bool grows = false, is_unlike_lifetime = false;
-    for (size_t i = fall - std::min(fall - 1, kAroundSteps); i <= fall + kAroundSteps && i < levels_.size(); ++i) {
-      if (!is_step(i) || (value(i) == 0) == (value(i - 1) == 0)) return false;
-      pauses += value(i) == 0 ? 1 : 0;
-      if (i < 2 || value(i) == 0) continue;
-      const double gain = difference(i - 2, i);
-      grows |= gain > 0;
-      is_unlike_lifetime |= gain < -value(i) / 1000 || gain > value(i) / 50;
-    }
-    return pauses >= 2 && (is_unlike_lifetime || !grows);
-  }
-
   // --- excursions ---
 
   // Whether the second step leads back to the level that the first has left.
@@ -279,7 +276,7 @@ class StepJudge : MeterSteps {
     const double depth = std::abs(rise(leaves)), away = std::min(depth, std::abs(off));
     const uint64_t length = changes_[returns] - changes_[leaves];
     if (gain < -away / 10 || (off < 0 ? rise(returns) <= 0 : gain >= off / 2) || (level <= 0 && !is_net())) return {};
-    if (length > kNearSteps && is_mild(returns)) return {};
+    if (length > 1 && is_mild(returns)) return {};
     if (is_resetting() && is_fall(leaves) && !is_too_fast(returns) &&
         (std::abs(rise(returns)) <= allowance(returns) || pace(leaves, returns, 0) == 0))
       return {};
@@ -296,8 +293,6 @@ class StepJudge : MeterSteps {
     if (has_wandered && !is_spike && (depth < level / 2 || level < kImpossibleFactor * step)) return {};
     // The level must stand out from the pace. Otherwise this is how any small counter behaves.
     if (!is_lifetime() && !is_spike && std::min(depth, is_net() ? depth : level) < kCredibleFactor * step) return {};
-    // A level that stands still while the reading moves is itself the glitch.
-    if (gain == 0 && length > kNearSteps && off < 0) return {};
     const bool is_odd = (gain == 0 && length > 1) || gain < -std::abs(level) / 100 || (gain > level && !is_net());
     if (step == 0) {
       if (gain > away / 10 || (level == 1 && gain == 0)) return {};  // the second is a switch
@@ -334,7 +329,7 @@ class StepJudge : MeterSteps {
   std::vector<Excursion> find_excursions() {
     std::vector<Excursion> all;
     for (auto leaves = open_.begin(); leaves != open_.end(); ++leaves) {
-      if (is_mild(*leaves) || is_used_once_a_cycle(*leaves)) continue;
+      if (is_mild(*leaves) || is_used_once_a_cycle(levels_, rules_, *leaves)) continue;
       std::optional<Excursion> found;
       for (auto back = leaves + 1; !found && back != open_.end() && are_in_reach(*leaves, *back); ++back)
         found = excursion_between(*leaves, *back);
@@ -386,11 +381,13 @@ class StepJudge : MeterSteps {
     const bool may_restart = !is_lifetime() && !is_net();
     const double level = value(one.leaves - 1);
     const double cycle = spans_a_day(one.leaves) ? std::max(kCycleTicksMax, 12 * ticks(one.leaves)) : kDayTicks;
-    bool is_doubtful =
-        one.is_doubtful || exceeds_rate(difference(one.leaves - 1, one.returns), one.leaves - 1, one.returns);
+    const double gain = difference(one.leaves - 1, one.returns);
+    bool is_doubtful = one.is_doubtful || exceeds_rate(gain, one.leaves - 1, one.returns) ||
+                       (may_restart && is_short() && kEstablishedSteps * gain > level);
     for (size_t i = one.leaves - std::min(one.leaves - 1, kContextLevels);
          may_restart && !is_doubtful && i < std::min(levels_.size(), one.returns + kContextLevels); ++i)
-      is_doubtful = proven_by(i, 2 * cycle) > level;
+      is_doubtful = proven_by(i, 2 * cycle) > level ||
+                    (i > one.leaves && i < one.returns && verdicts_[i].amount > 0 && at_pace_of(i, 2 * cycle) > level);
     for (const size_t end : {one.leaves, one.returns}) {
       want_changes(end, one.leaves, one.returns, kChangesToSee);
       if (is_doubtful) doubt(end, Doubt::excursion, verdicts_[end].amount);
@@ -456,9 +453,10 @@ class StepJudge : MeterSteps {
   // A drop of less than a tenth that belongs to no excursion. It is jitter, the next start of a counter that had counted little, or a fault.
   void judge_drop(size_t i) {
     const double size = -rise(i), level = value(i - 1);
-    const bool may_be_start =
-        100 * size > level && may_have_restarted(i) && (value(i) <= allowance(i) || is_usual(i, value(i), ticks(i)));
-    if (may_be_start && cycle_around(i, {i}).is_known) {
+    const bool may_be_start = 100 * size > level && may_have_restarted(i);
+    if (may_be_start) want_all(i);
+    if (may_be_start && (value(i) <= allowance(i) || is_usual(i, value(i), ticks(i))) &&
+        cycle_around(i, {i}).is_known) {
       verdicts_[i].amount = value(i);
       if (spans_a_day(i)) doubt(i, Doubt::restart, value(i));
       return;
@@ -484,6 +482,16 @@ class StepJudge : MeterSteps {
     return i == 1 && beginning_ == Beginning::of_series && value(0) == 0 && std::ranges::any_of(open_, falls_asleep);
   }
 
+  // A rise of an ordinary size can still be the return from a false zero, if it leads straight back to the old level.
+  void doubt_false_zero(size_t i) {
+    if (is_net() || !is_step(i - 1) || value(i - 1) != 0 || value(i - 2) <= 0 || difference(i - 2, i) < 0) return;
+    want_all(i);
+    const double reach = pace(i - 1, i, ticks_between(levels_[i - 2].last, levels_[i].first));
+    const bool lands = difference(i - 2, i) < kUsualFactor * reach && value(i - 2) > kCredibleFactor * pace_at(i);
+    if ((lands && !is_usual(i, rise(i), ticks(i))) || is_zero_within_a_day(levels_, rules_, i - 1))
+      doubt(i, Doubt::jump, rise(i));
+  }
+
   // A rise, or any step of a net meter, that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.
   void judge_jump(size_t i) {
     constexpr double kSureDays = 100;
@@ -496,7 +504,7 @@ class StepJudge : MeterSteps {
         is_steep(i) && ((step > 0 && size > kImpossibleFactor * step && from > kEstablishedSteps * step) ||
                         (from > kYoungReadingMax && size > kImpossibleFactor * from));
     if (!is_mild(i)) want_all(i);  // even if it is ordinary, it may lie within an excursion
-    if (!is_impossible && !leaves_high_level && is_ordinary(i)) return;
+    if (((!is_impossible && !leaves_high_level) || is_allowed(i, size)) && is_ordinary(i)) return doubt_false_zero(i);
     want_all(i);
     if (wakes_first(i, kFarFactor)) {
       verdicts_[i].amount = 0;
@@ -505,11 +513,23 @@ class StepJudge : MeterSteps {
     }
     if (is_too_fast(i)) return doubt(i, Doubt::too_fast, 0);
     if (step == 0) {
+      doubt_false_zero(i);
       if (amount > 0 && (leaps_from_zero(i) || (from > 0 && size > kFarFactor * from))) doubt(i, Doubt::jump, amount);
       return;
     }
     if (is_impossible) return doubt(i, Doubt::left_out, 0);
-    if (size > from / (amount < 0 ? 10'000 : 1000)) doubt(i, Doubt::jump, amount);
+    if (size > from / (amount < 0 ? 10'000 : 1000) || is_unprecedented(i)) doubt(i, Doubt::jump, amount);
+  }
+
+  // Whether the step is several times every other that the meter has taken in days, also for the time that it took.
+  bool is_unprecedented(size_t step) const {
+    double most = largest_near(step), seen = 0;
+    for (size_t i = 1; i < levels_.size(); ++i) {
+      if (i == step || !are_in_reach(std::min(i, step), std::max(i, step))) continue;
+      most = std::max<double>(most, climbs(i) ? std::abs(rise(i)) : levels_[i].peak);
+      seen += ticks_between(levels_[i - 1].first, levels_[i].first);
+    }
+    return seen >= kHabitTicks && std::abs(rise(step)) > kUsualFactor * most;
   }
 
   double largest_near(size_t step) const {
@@ -545,7 +565,8 @@ class StepJudge : MeterSteps {
       for (size_t i = source - std::min(source - 1, kAroundSteps);
            i <= source + (is_open(i - 1) || is_open(i) ? kExcursionPlacesMax : kAroundSteps); ++i) {
         if (!is_step(i) || (verdicts_[i].doubt != Doubt::none && verdicts_[i].doubt != Doubt::shifted)) continue;
-        const bool is_next = (is_open(i - 1) && is_open(i + 1)) || (is_open(i) && (i + 1 == source || i == source + 1));
+        const bool is_next = (is_open(i - 1) && is_open(i + 1)) || (i + 1 == source && is_open(i)) ||
+                             (i == source + 1 && (is_open(i) || is_held(source)));
         if (!is_next && kEstablishedSteps * std::abs(rise(i)) <= std::abs(value(i - 1))) continue;
         verdicts_[i].partner = source;
         doubt(i, Doubt::noise, verdicts_[i].amount);

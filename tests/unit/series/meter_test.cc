@@ -6,85 +6,15 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <map>
 #include <numbers>
 #include <optional>
 #include <random>
 #include <set>
 
-#include "core/series/meter_track.h"
+#include "tests/unit/series/meter_query.h"
 
 namespace ringlet::series::meter_model {
 namespace {
-
-constexpr Time kMinute = 60'000, kHour = 60 * kMinute, kDay = 24 * kHour;
-
-struct Reading {
-  Time time;
-  double shown, flowed;  // since the previous reading that showed the meter's register
-  bool is_false = false;
-  double error = 0;  // of a false reading
-};
-using Readings = std::vector<Reading>;
-
-struct Answer : StepSink {
-  void add_step(size_t, const Bytes&, double increase) override { total += increase; }
-  void add_doubt(size_t, const Bytes&, const DoubtfulStep& step) override { doubts.push_back(step); }
-  double total = 0;
-  std::vector<DoubtfulStep> doubts;
-  size_t edges = 0, bytes_max = 0;
-};
-
-// Reads as a query does: the buckets in any order, and then the edges for as long as the track wants them.
-Answer ask(const Readings& readings, Time from, Time until, MeterFacts facts = {}, Time bucket_length = INT64_MAX) {
-  Answer answer;
-  const MeterTrack::Context context{{Kind::real, facts}, &answer};
-  std::map<uint64_t, std::span<const Reading>> buckets;
-  for (const Reading& one : readings) {
-    auto& bucket = buckets[static_cast<uint64_t>(one.time / bucket_length) * 0x9E3779B97F4A7C15];
-    bucket = {bucket.empty() ? &one : bucket.data(), bucket.size() + 1};
-  }
-  MeterTrack track;
-  const Bytes key = "group";
-  for (const auto& [bucket, all] : buckets)
-    for (const Reading& one : all) {
-      if (one.time < from || one.time >= until) continue;
-      const Word value = word_of(one.shown);
-      const double plain = track.add(context, bucket, &key, {&one.time, 1}, {&value, 1});
-      answer.total += plain;
-      answer.bytes_max = std::max(answer.bytes_max, track.bytes());
-    }
-  for (; track.is_reading(EdgeSide::before) || track.is_reading(EdgeSide::after); track.deepen(context))
-    for (const EdgeSide side : {EdgeSide::before, EdgeSide::after})
-      for (const auto& [bucket, all] : buckets)
-        for (size_t i = 0; i < all.size(); ++i) {
-          const Reading& one = all[side == EdgeSide::before ? all.size() - 1 - i : i];
-          if (side == EdgeSide::before ? one.time >= from : one.time < until) continue;
-          if (!track.wants(side, one.time)) break;
-          track.add_edge(context, side, bucket, {one.time, word_of(one.shown)});
-          ++answer.edges;
-        }
-  track.finish(context);
-  return answer;
-}
-
-Readings series_of(Time interval, int count, auto value_at) {
-  Readings readings;
-  for (int i = 0; i < count; ++i) readings.push_back({i * interval, static_cast<double>(value_at(i)), 0});
-  return readings;
-}
-
-Readings hourly(std::initializer_list<double> values) {
-  Readings readings;
-  for (const double value : values) readings.push_back({std::ssize(readings) * kHour, value, 0});
-  return readings;
-}
-
-// The total of all readings, if it is in doubt.
-std::optional<double> doubted(const Readings& readings, MeterFacts facts = {}) {
-  const Answer answer = ask(readings, 0, INT64_MAX, facts);
-  return answer.doubts.empty() ? std::nullopt : std::optional(answer.total);
-}
 
 enum class Story : uint8_t {
   lifetime,
@@ -230,8 +160,6 @@ class Generator {
 struct Tally {
   int answers = 0, right = 0, warned = 0, indistinguishable = 0, silently_wrong = 0, periods = 0, not_adding_up = 0;
 };
-
-bool is_same(double a, double b) { return std::abs(a - b) < 1e-4; }
 
 constexpr double kFewSteps = 4;
 constexpr std::array kRegisterSizes{1e3, 1e4, 1e5, 1e6, 65.536, 655.36, 6553.6, 65536., 0x1p24 / 1000, 0x1p24 / 100};
@@ -477,10 +405,57 @@ TEST_SUITE("meters") {
       }
   }
 
-  TEST_CASE("a new meter is not taken for a restart just because the old one was young") {
-    Tally tally;
-    audit(Story::replaced, 12841, {}, tally);
-    CHECK_EQ(tally.silently_wrong, 0);
+  TEST_CASE("the step after a false value is in doubt, also if the value was held until the meter caught up") {
+    // The meter counts 2 an hour. From hour 50 on it shows what it reaches only in hour 80.
+    for (const double shown : {5161., 5162.1}) {
+      const Readings readings =
+          series_of(kHour, 120, [=](int i) { return i >= 50 && i <= 80 ? shown : 5000 + (2 * i); });
+      CHECK_FALSE(ask(readings, 70 * kHour, INT64_MAX).doubts.empty());
+    }
+  }
+
+  TEST_CASE("a rise far beyond every step of several days is in doubt, however high the reading is") {
+    const auto with_rise = [](int extra) {
+      return series_of(kHour, 200, [=](int i) { return 50'000 + i + (i > 150 ? extra : 0); });
+    };
+    CHECK_EQ(doubted(with_rise(5)), 204);
+    CHECK_FALSE(doubted(with_rise(2)));
+    CHECK_FALSE(doubted(with_rise(5), {MeterKind::lifetime, 10. / kHour}));
+    Readings outage = with_rise(0);
+    outage.erase(outage.begin() + 150, outage.begin() + 170);
+    CHECK_FALSE(doubted(outage));
+  }
+
+  TEST_CASE("rare faults of the model are right or in doubt, and add up") {
+    struct Case {
+      const char* name;
+      Story story;
+      uint64_t seed;
+      Setting setting = {};
+    };
+    using enum Story;
+    for (const Case& one : std::initializer_list<Case>{
+             {"a new meter is no restart just because the old one was young", replaced, 12841},
+             {"a new meter is no restart just because the old one grew like a monthly counter", replaced, 20428},
+             {"garbage counts the same in every range", garbage, 33186},
+             {"a long stretch of garbage is in doubt throughout", garbage, 20212},
+             {"a restart within a long glitch counts the same in every range", daily_glitches, 20998},
+             {"the range begins within a false value that the counter catches up with", daily_glitches, 8361},
+             {"the range begins with a slight drop from a held false value", glitches, 12452},
+             {"a high reading shifts by five steps and stays there", drifting_glitch, 8668},
+             {"two false rises in a row do not vouch for each other", drifting_glitch, 1621, {Reader::daily}},
+             {"a short series rises by five steps", daily_glitches, 7684, {Reader::monthly, true}},
+             {"a short series rises within a rate that allows anything",
+              daily_glitches,
+              9988,
+              {Reader::monthly, true, true}},
+             {"a slight drop of a small counter counts the same in every range", daily_glitches, 3627}}) {
+      INFO(std::string(one.name));
+      Tally tally;
+      audit(one.story, one.seed, one.setting, tally);
+      CHECK_EQ(tally.silently_wrong, 0);
+      CHECK_EQ(tally.not_adding_up, 0);
+    }
   }
 
   TEST_CASE("memory does not grow with the readings, and an ordinary meter needs one reading before the range") {
