@@ -35,7 +35,7 @@ class SimBroker::Link final : public Stream {
   Result<size_t> try_write(BytesView bytes) override {
     if (world_.disk.crashed()) stop();
     if (is_closed_) return fail(Errc::io, "the connection was reset");
-    for (ByteReader in(bytes); !in.done() && !is_closed_;) {
+    for (ByteReader in(bytes); !in.done() && !is_closed_ && !hangs;) {
       const uint8_t first = in.u8(), length = in.u8();
       MUST(length < 0x80 && length <= in.left());
       broker_.handle(*this,
@@ -74,6 +74,7 @@ class SimBroker::Link final : public Stream {
   Bytes output;
   Session* session = nullptr;
   uint8_t version = 4;
+  bool hangs = false;
 
  private:
   SimBroker& broker_;
@@ -208,6 +209,14 @@ void SimBroker::publish_at_qos_0(const std::string& topic, const std::string& pa
 void SimBroker::cut_connections() {
   for (auto& [id, session] : sessions_)
     if (session.link != nullptr) session.link->stop();
+}
+
+void SimBroker::hang_connections() {
+  for (auto& [id, session] : sessions_) {
+    if (session.link == nullptr) continue;
+    session.link->hangs = true;
+    std::exchange(session.link, nullptr)->session = nullptr;
+  }
 }
 
 void SimBroker::forget_sessions() {

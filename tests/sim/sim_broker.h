@@ -30,6 +30,7 @@ class SimBroker {
   void retain_at_qos_0(const std::string& topic, const std::string& payload);
   void publish_at_qos_0(const std::string& topic, const std::string& payload);  // not retained
   void cut_connections();
+  void hang_connections();  // they stay open, but nothing passes any more
   void forget_sessions();
 
   size_t unacknowledged() const;

@@ -269,7 +269,7 @@ TEST_SUITE("origins") {
         "0200000000000001033c05010f0a0708060000070afe800000000000000001020301010201700101730104050601010201030a00");
     CHECK_EQ(encode_site_delivery(decode_site_delivery(stored).value()), stored);
     const ingest::SourceProgress of_source{9, true, {{1, 2}}, {{3, 4}}};
-    CHECK_EQ(to_hex(ingest::encode_source_progresses({{"p", of_source}})), "010101700901010102010304");
+    CHECK_EQ(to_hex(ingest::encode_source_progresses({{"p", of_source}})), "01010170090101010201030400");
     const Bytes report = ingest::encode_sources_report({7, true, {{"p", {.progress = of_source}}}, true});
     CHECK_EQ(to_hex(report.substr(kPeerMessageTagOffset)),
              "93020701010170" + std::string(52, '0') + "0901010102010304");

@@ -31,7 +31,7 @@ MqttSources::MqttSources(Node& node, BrokerClient client)
     : node_(node),
       client_(std::move(client)),
       steps_(node.env().clock, PeriodicTask::kOnDemand, [this] { return step(); }),
-      records_(node.env().clock, PeriodicTask::kOnDemand, [this] { return record_sessions(); }) {}
+      records_(node.env().clock, PeriodicTask::kOnDemand, [this] { return record(); }) {}
 
 Instant MqttSources::now() const { return node_.env().clock.now(); }
 
@@ -46,6 +46,7 @@ Task<Status> MqttSources::start() {
   records_.start(PeriodicTask::FirstRun::after_pause);
   steps_.start(PeriodicTask::FirstRun::after_pause);
   follow_catalog();
+  if (!unrecorded_losses_.empty()) records_.wake();
   co_return Status{};
 }
 
@@ -53,6 +54,7 @@ Task<Status> MqttSources::start() {
 Task<void> MqttSources::stop() {
   steps_.stop();
   records_.stop();
+  ping_decided_.notify_all();
   for (auto& [name, slot] : slots_) end_client(slot.held.get());
   const Instant deadline = now() + kClientsEndWithin;
   while (clients_.running() > 0 && co_await client_ended_.wait_until(deadline)) continue;
@@ -75,8 +77,7 @@ void MqttSources::follow_catalog() {
   if (entries_ == node_.catalog().entries()) return;
   entries_ = node_.catalog().entries();
   for (auto& [name, slot] : slots_) {
-    if (slot.is_removed || find_source(*entries_, name)) continue;
-    note_abandoned_queue(slot, "was removed");
+    if (slot.is_removed || find_source(*entries_, name) || !may_end_session(slot, "was removed")) continue;
     SourceProgress& kept = stored_progress_[name] = std::exchange(slot.view.progress, {});
     if (!kept.lost.empty() && !kept.is_caught_up) kept.note_lost_session(wall_ms());  // its reminder is there already
     slot.is_removed = true;
@@ -84,9 +85,9 @@ void MqttSources::follow_catalog() {
   for (MqttSource& source : sources_in(*entries_)) {
     const bool is_new = !slots_.contains(source.name) || slots_[source.name].is_removed;
     Slot& slot = slots_[source.name];
-    if (!is_new &&
-        (source.settings.broker != slot.source.settings.broker || source.client_id() != slot.source.client_id()))
-      note_abandoned_queue(slot, "got another address or client ID");
+    const bool has_moved =
+        source.settings.broker != slot.source.settings.broker || source.client_id() != slot.source.client_id();
+    if (!is_new && has_moved && !may_end_session(slot, "got another address or client ID")) continue;
     if (!source.connects_like(slot.source)) {
       end_client(slot.held.get());
       forget_connection(slot.view.status);
@@ -96,13 +97,7 @@ void MqttSources::follow_catalog() {
     if (is_new) begin_progress(slot);
   }
   follow_former_sources();
-  const std::vector<MqttRule> rules =
-      slots_.empty() && stored_progress_.empty() ? std::vector<MqttRule>() : rules_in(*entries_);
-  filters_ = slots_.empty() ? Filters() : subscriptions_for(rules);
-  const std::vector<uint32_t> earlier_scopes = std::exchange(scopes_, {});
-  for (const MqttRule& rule : rules) scopes_.push_back(table_scope(rule.keyspace, rule.table));
-  std::ranges::sort(scopes_);
-  follow_scopes(earlier_scopes);
+  follow_rules(slots_.empty() && stored_progress_.empty() ? std::vector<MqttRule>() : rules_in(*entries_));
   for (auto& [name, slot] : slots_) follow_claim(slot);
   if (!slots_.empty()) steps_.wake();
 }
@@ -119,6 +114,7 @@ Task<void> MqttSources::step() {
     follow_claim(slot);
     follow_progress(slot);
   }
+  follow_last_pings();
   if (on_change) on_change();
   if (now() >= store_progress_at_) records_.wake();
   steps_.run_by(now() + kSourceStep);
@@ -148,7 +144,8 @@ Task<void> MqttSources::ask(NodeId peer) {
 
 Task<Bytes> MqttSources::answer(PeerRequest /*request*/) {
   SourcesReport report{node_.catalog().schema()->version.raw, can_hold()};
-  for (const auto& [name, slot] : slots_) report.sources[name] = slot.view;
+  for (const auto& [name, slot] : slots_) (report.sources[name] = slot.view).progress = shown_progress(slot);
+  for (const auto& [name, text] : unrecorded_losses_) report.sources[name].progress.is_in_doubt = true;
   report.has_progress = shares_progress();
   co_return encode_sources_report(report);
 }
@@ -212,21 +209,12 @@ void MqttSources::follow_claim(Slot& slot) {
 }
 
 Task<void> MqttSources::hold(Slot& slot) {
-  const auto on_change = [this, &slot](bool was_lost) {
-    SourceProgress& progress = slot.view.progress;
-    if (was_lost)
-      note_loss(slot, "The broker of " + slot.source.name + " had no session at " + timestamp_text(wall_ms()));
-    if (slot.source.session.version == 0 && !progress.lost.empty()) {  // an abandoned queue has grown until now
-      progress.note_lost_session(wall_ms());
-      store_progress_at_ = {};
-    }
-    records_.wake();
-  };
+  const auto on_change = [this, &slot](bool was_lost) { note_session(slot, was_lost); };
   slot.view.status.is_subscribed = false;
   slot.held = std::make_unique<HeldSource>(
       slot.source, slot.view.status, on_change, [this] { return has_current_rules(); }, filters_);
   slot.held->on_progress = [this, &slot](std::optional<Instant> confirmed) { note_progress(slot, confirmed); };
-  slot.held->confirm_pause = confirm_pause_;
+  pace(slot);
   slot.view.progress.is_caught_up = false;
   slot.held_since = now();
   if (!peers_.empty() && slot.view.status.error.empty())  // a failing source moves on every 20 seconds
@@ -239,6 +227,11 @@ Task<void> MqttSources::hold(Slot& slot) {
 }
 
 Task<void> MqttSources::record_sessions() {
+  while (has_last_ping() && !steps_.is_stopping()) co_await ping_decided_.wait();
+  co_await record();
+}
+
+Task<void> MqttSources::record() {
   if (now() >= store_progress_at_) co_await store_progress();
   Catalog& catalog = node_.catalog();
   const auto losses = unrecorded_losses_;
@@ -256,19 +249,20 @@ Task<void> MqttSources::record_sessions() {
     }
     return command;
   };
-  if (co_await propose_with_retry(catalog, std::move(plan)))
-    for (const auto& [name, text] : losses) unrecorded_losses_.erase(name);
-  else
-    records_.run_by(now() + kRecordRetry);
+  if (!co_await propose_with_retry(catalog, std::move(plan))) co_return records_.run_by(now() + kRecordRetry);
+  for (const auto& [name, text] : losses) unrecorded_losses_.erase(name);
+  if (!losses.empty()) co_await store_progress();  // which is no longer in doubt
 }
 
 std::vector<SourceOverview> MqttSources::overview() const {
   const RingRef members = ring();
   std::vector<SourceOverview> all;
   for (const auto& [name, slot] : slots_) {
-    if (slot.is_removed) continue;
-    SourceOverview& one = all.emplace_back(slot.source, slot.view.status);
-    if (slot.source.is_paused)
+    const Result<MqttSource> source = find_source(*entries_, name);
+    if (slot.is_removed || !source) continue;
+    SourceOverview& one = all.emplace_back(*source, slot.view.status);
+    if (!source->connects_like(slot.source)) forget_connection(one.status);
+    if (source->is_paused)
       forget_connection(one.status);
     else if (!members)
       one.holder = node_.info().address;

@@ -4,11 +4,13 @@
 // Always holds
 //   - a node has at most one client for a source, and the next one starts only after that has ended
 //   - receiving never waits for the catalog, which needs a majority and a disk with room
+//   - a queue that a change gives up is lost, unless a ping after the change finds it empty. Until then the old connection stays
 //   - a ring without sources sends nothing and has no timer
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,7 +36,7 @@ class MqttSources final : public NodeService {
   std::vector<SourceOverview> overview() const;
   const Filters& filters() const { return filters_; }
   std::vector<Reminder> lost_sessions() const;  // including those that the catalog does not have yet
-  Task<void> record_sessions();                 // which also happens in the background
+  Task<void> record_sessions();  // which also happens in the background. It waits for the answers to last pings
 
   // For core/features/origins, which describes them.
   std::vector<Origin> origins() const;
@@ -51,8 +53,17 @@ class MqttSources final : public NodeService {
   Task<Bytes> answer(PeerRequest request) override;
 
  private:
+  // The holder sends it. The other nodes wait for the holder's verdict.
+  struct LastPing {
+    std::string loss;  // what to say if it fails
+    Instant asked_at;
+    uint64_t catalog_version = 0;
+    std::optional<NodeId> holder = {};  // none: this node
+    bool ends_session = false, is_answered = false, is_decided = false;
+  };
   struct Slot {
-    MqttSource source;  // as the catalog has it
+    MqttSource source;  // as the catalog has it, or had it before a last ping that ends the session
+    std::optional<LastPing> last_ping;
     bool is_removed = false;
     SourceView view;
     std::unique_ptr<HeldSource> held;
@@ -72,14 +83,22 @@ class MqttSources final : public NodeService {
   void decide(Slot& slot);
   void follow_claim(Slot& slot);
   Task<void> hold(Slot& slot);
+  Task<void> record();
 
   // mqtt_sources_progress.cc
   Task<void> load_progress();
   Task<void> store_progress();
   void begin_progress(Slot& slot);
   void note_loss(Slot& slot, std::string text);
-  void note_abandoned_queue(Slot& slot, const std::string& how);
-  void follow_scopes(const std::vector<uint32_t>& before);
+  void note_session(Slot& slot, bool was_lost);
+  void give_up_queue(Slot& slot, const std::string& how, bool ends_session);
+  bool may_end_session(Slot& slot, const std::string& how);
+  std::optional<bool> was_queue_empty(const Slot& slot, const LastPing& ping) const;
+  void follow_last_pings();
+  bool has_last_ping() const;
+  SourceProgress shown_progress(const Slot& slot) const;
+  void pace(Slot& slot) const;
+  void follow_rules(std::vector<MqttRule> rules);
   void follow_former_sources();
   void note_progress(Slot& slot, std::optional<Instant> confirmed);
   void follow_progress(Slot& slot);
@@ -94,6 +113,7 @@ class MqttSources final : public NodeService {
   Node& node_;
   const BrokerClient client_;
   CatalogEntriesRef entries_;  // that the slots and filters were read from
+  std::vector<MqttRule> rules_;
   Filters filters_;
   std::vector<uint32_t> scopes_;       // of the rules, sorted
   std::vector<uint32_t> lost_scopes_;  // the same, with those of rules that were removed while a loss stood
@@ -107,7 +127,7 @@ class MqttSources final : public NodeService {
   Instant started_at_, stepped_at_;
   PeriodicTask steps_, records_;
   TaskGroup clients_;
-  Event client_ended_;
+  Event client_ended_, ping_decided_;
 };
 
 }  // namespace ringlet::ingest

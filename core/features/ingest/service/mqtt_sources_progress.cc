@@ -12,6 +12,14 @@ namespace {
 constexpr const char* kSourceProgressSetting = "mqtt-source-progress";
 constexpr FormatVersion kSourceProgressFormat{5};
 constexpr Duration kStoreSourceProgressEvery = seconds(900);  // a power cut makes an outage seem longer by at most that
+constexpr Duration kLastPingWithin = seconds(10), kHoldersVerdictWithin = seconds(20);
+constexpr int64_t kSessionChangeMillisMax = 10'000;  // from the last ping in one session until the next one opens
+
+void add_scopes(std::vector<uint32_t>& scopes, const std::vector<uint32_t>& more) {
+  scopes.insert(scopes.end(), more.begin(), more.end());
+  std::ranges::sort(scopes);
+  scopes.erase(std::ranges::unique(scopes).begin(), scopes.end());
+}
 
 }  // namespace
 
@@ -21,9 +29,16 @@ bool MqttSources::shares_progress() const { return node_.catalog().format() >= k
 
 Task<void> MqttSources::load_progress() {
   store_progress_at_ = now() + kStoreSourceProgressEvery;
-  if (sources_in(*node_.catalog().entries()).empty() && lost_sessions().empty()) co_return;
+  const CatalogEntriesRef entries = node_.catalog().entries();
+  if (sources_in(*entries).empty() && rules_in(*entries).empty() && lost_sessions().empty()) co_return;
   if (const auto stored = co_await node_.local().setting(kSourceProgressSetting); stored && *stored)
     stored_progress_ = decode_source_progresses(**stored).value_or(SourceProgresses{});
+  for (auto& [name, progress] : stored_progress_) {
+    add_scopes(lost_scopes_, progress.lost_scopes);
+    if (!std::exchange(progress.is_in_doubt, false)) continue;
+    unrecorded_losses_[name] = "The source " + name + " may have lost its broker's queue when its node stopped";
+    progress.note_lost_session(wall_ms());
+  }
 }
 
 // After a failure, the stored times stay earlier than they could be.
@@ -31,7 +46,11 @@ Task<void> MqttSources::store_progress() {
   store_progress_at_ = now() + kStoreSourceProgressEvery;
   SourceProgresses all = stored_progress_;
   for (const auto& [name, slot] : slots_)
-    if (!slot.is_removed) all[name] = slot.view.progress;
+    if (!slot.is_removed) all[name] = shown_progress(slot);
+  for (auto& [name, progress] : all) {
+    progress.is_in_doubt |= unrecorded_losses_.contains(name);
+    progress.lost_scopes = lost_scopes_;
+  }
   if (all.empty()) co_return;
   std::ignore = co_await node_.local().set_setting(kSourceProgressSetting, encode_source_progresses(all));
 }
@@ -51,32 +70,121 @@ void MqttSources::note_loss(Slot& slot, std::string text) {
   records_.wake();
 }
 
-// Every node sees the change, but the holder may have ended its connection because of it. So the others go by earlier evidence.
-void MqttSources::note_abandoned_queue(Slot& slot, const std::string& how) {
+// Nothing is queued for a source between two sessions, so the loss lasts until the next one opens.
+void MqttSources::note_session(Slot& slot, bool was_lost) {
+  SourceProgress& progress = slot.view.progress;
+  const SessionRecord& before = slot.source.session;
+  const bool follows_pause = before.version == 0 && !before.filters.empty() && !filters_.empty() &&
+                             slot.held->source.session.filters.empty() && progress.lost.empty() &&
+                             wall_ms() > progress.through_ms + kSessionChangeMillisMax;
+  if (was_lost || follows_pause)
+    note_loss(slot, "The broker of " + slot.source.name + " had no session at " + timestamp_text(wall_ms()));
+  if (before.version == 0 && !progress.lost.empty()) {
+    progress.note_lost_session(wall_ms());
+    store_progress_at_ = {};
+  }
+  records_.wake();
+}
+
+// Every node sees the change. One that does not reach the holder leaves the verdict to those that do.
+void MqttSources::give_up_queue(Slot& slot, const std::string& how, bool ends_session) {
   const SourceView& view = slot.view;
-  if (slot.source.session.version == 0 || slot.source.session.filters.empty()) return;
+  const SessionRecord& session = slot.source.session;
+  const bool is_between_sessions =
+      session.version == 0 && wall_ms() <= view.progress.through_ms + kSessionChangeMillisMax;
+  if (session.filters.empty() || is_between_sessions) return;
+  LastPing ping{.loss = "The source " + slot.source.name + " " + how + " at " + timestamp_text(wall_ms()) +
+                        ", before it had stored its broker's queue",
+                .asked_at = now(),
+                .catalog_version = node_.catalog().schema()->version.raw,
+                .ends_session = ends_session};
   const bool is_holder = node_.is_alone() || view.claim.holder == node_.info().host_id;
   const bool has_lost_holder =
       view.claim.turn != 0 && !view.reaches_holder && !peers_.empty() && !view.progress.is_caught_up;
   if (slot.source.is_paused ||
-      (is_holder ? !view.progress.is_caught_up : !view.status.error.empty() || has_lost_holder))
-    note_loss(slot, "The source " + slot.source.name + " " + how + " at " + timestamp_text(wall_ms()) +
-                        ", before it had stored its broker's queue");
+      (is_holder ? !view.progress.is_caught_up : !view.status.error.empty() || has_lost_holder)) {
+    slot.last_ping.reset();
+    return note_loss(slot, std::move(ping.loss));
+  }
+  if (!is_holder && !view.reaches_holder) return;
+  if (!is_holder) ping.holder = view.claim.holder;
+  slot.last_ping = std::move(ping);
+  pace(slot);
+  if (slot.held) slot.held->changed.notify_all();
+  store_progress_at_ = {};
+  records_.wake();
 }
 
-// A source ignores the queued messages of a table that no rule fills any more.
-void MqttSources::follow_scopes(const std::vector<uint32_t>& before) {
-  if (std::ranges::any_of(before, [this](uint32_t scope) { return !std::ranges::binary_search(scopes_, scope); }))
-    for (auto& [name, slot] : slots_)
-      if (!slot.is_removed) note_abandoned_queue(slot, "lost a table's last rule");
-  if (lost_sessions().empty()) {
-    lost_scopes_.clear();
-    return;
+bool MqttSources::may_end_session(Slot& slot, const std::string& how) {
+  if (!slot.last_ping || !slot.last_ping->ends_session) give_up_queue(slot, how, true);
+  if (slot.last_ping) slot.last_ping->ends_session = true;
+  return !slot.last_ping || slot.last_ping->is_decided;
+}
+
+// None: it is not known yet. A holder records its own loss, and stays in doubt until the catalog has that.
+std::optional<bool> MqttSources::was_queue_empty(const Slot& slot, const LastPing& ping) const {
+  if (ping.is_answered) return true;
+  if (!ping.holder)
+    return slot.view.progress.is_caught_up && now() < ping.asked_at + kLastPingWithin ? std::nullopt
+                                                                                      : std::optional(false);
+  const auto holder = peers_.find(*ping.holder);
+  if (holder == peers_.end()) return false;
+  const SourcesReport& report = holder->second.report;
+  const auto theirs = report.sources.find(slot.source.name);
+  const bool has_decided = report.catalog_version >= ping.catalog_version &&
+                           (theirs == report.sources.end() || !theirs->second.progress.is_in_doubt);
+  if (has_decided && report.catalog_version <= node_.catalog().schema()->version.raw) return true;
+  return now() < ping.asked_at + kHoldersVerdictWithin ? std::nullopt : std::optional(has_decided);
+}
+
+void MqttSources::follow_last_pings() {
+  bool has_verdict = false;
+  for (auto& [name, slot] : slots_) {
+    if (!slot.last_ping) continue;
+    LastPing& ping = *slot.last_ping;
+    const std::optional<bool> was_empty = was_queue_empty(slot, ping);
+    if (!was_empty) continue;
+    if (!*was_empty) note_loss(slot, ping.loss);
+    has_verdict = ping.is_decided = true;
   }
-  lost_scopes_.insert(lost_scopes_.end(), before.begin(), before.end());
-  lost_scopes_.insert(lost_scopes_.end(), scopes_.begin(), scopes_.end());
-  std::ranges::sort(lost_scopes_);
-  lost_scopes_.erase(std::ranges::unique(lost_scopes_).begin(), lost_scopes_.end());
+  if (!has_verdict) return;
+  entries_ = nullptr;
+  follow_catalog();
+  for (auto& [name, slot] : slots_) {
+    if (slot.last_ping && slot.last_ping->is_decided) slot.last_ping.reset();
+    pace(slot);
+  }
+  store_progress_at_ = {};
+  ping_decided_.notify_all();
+}
+
+bool MqttSources::has_last_ping() const {
+  return std::ranges::any_of(slots_, [](const auto& one) { return one.second.last_ping.has_value(); });
+}
+
+SourceProgress MqttSources::shown_progress(const Slot& slot) const {
+  SourceProgress progress = slot.view.progress;
+  progress.is_in_doubt = slot.last_ping && !slot.last_ping->holder;
+  return progress;
+}
+
+void MqttSources::pace(Slot& slot) const {
+  if (slot.held) slot.held->confirm_pause = slot.last_ping ? Duration{} : confirm_pause_;
+}
+
+// A source ignores the queued messages that no rule stores any more.
+void MqttSources::follow_rules(std::vector<MqttRule> rules) {
+  for (auto& [name, slot] : slots_) {
+    if (slot.is_removed || (slot.last_ping && slot.last_ping->ends_session)) continue;
+    if (drops_queued_topics(slot.source.session.filters, rules_, rules)) give_up_queue(slot, "lost a rule", false);
+  }
+  rules_ = std::move(rules);
+  filters_ = slots_.empty() ? Filters() : subscriptions_for(rules_);
+  add_scopes(lost_scopes_, std::exchange(scopes_, {}));
+  for (const MqttRule& rule : rules_) scopes_.push_back(table_scope(rule.keyspace, rule.table));
+  std::ranges::sort(scopes_);
+  add_scopes(lost_scopes_, scopes_);
+  if (lost_sessions().empty() && !has_last_ping()) lost_scopes_.clear();
 }
 
 // A removed source's loss lasts as long as its reminder. That may arrive after the removal, so the last time is kept for it.
@@ -105,6 +213,8 @@ void MqttSources::note_progress(Slot& slot, std::optional<Instant> confirmed) {
   const bool was_behind = !progress.is_caught_up;
   progress.confirm(wall_ms() - ((now() - *confirmed).nanos / millis(1).nanos), wall_ms());
   slot.advanced_at = now();
+  if (slot.last_ping && *confirmed >= slot.last_ping->asked_at && !std::exchange(slot.last_ping->is_answered, true))
+    steps_.wake();
   if (was_behind && progress.backlogs.size() == 1) store_progress_at_ = {};  // so that a power cut finds some time
   if (on_change) on_change();
 }
@@ -132,12 +242,13 @@ std::vector<Origin> MqttSources::origins() const {
   std::vector<Origin> all;
   for (const auto& [name, slot] : slots_) {
     const SourceProgress& progress = slot.view.progress;
-    const bool has_no_queue = scopes_.empty() || (slot.source.is_paused && slot.source.session.version == 0);
-    if (slot.is_removed || (has_no_queue && progress.lost.empty())) continue;
+    const bool has_no_queue = scopes_.empty() || (slot.source.is_paused && slot.source.session == SessionRecord{});
+    const bool may_have_lost = !progress.lost.empty() || slot.last_ping;
+    if (slot.is_removed || (has_no_queue && !may_have_lost)) continue;
     const bool is_known = slot.held || node_.is_alone() || shares_progress();
     all.push_back({.kind = Origin::Kind::source,
                    .name = name,
-                   .scopes = progress.lost.empty() || lost_scopes_.empty() ? scopes_ : lost_scopes_,
+                   .scopes = !may_have_lost || lost_scopes_.empty() ? scopes_ : lost_scopes_,
                    .state = is_known ? progress.state(wall_ms(), now() - slot.advanced_at) : Origin::State::unknown,
                    .through_ms = progress.through_ms,
                    .live_ms = progress.through_ms,
@@ -175,8 +286,7 @@ Task<void> MqttSources::hear_peers() {
 
 void MqttSources::set_confirm_pause(Duration pause) {
   confirm_pause_ = pause;
-  for (auto& [name, slot] : slots_)
-    if (slot.held) slot.held->confirm_pause = pause;
+  for (auto& [name, slot] : slots_) pace(slot);
 }
 
 }  // namespace ringlet::ingest

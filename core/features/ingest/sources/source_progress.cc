@@ -13,6 +13,7 @@ void source_progresses_fields(Fields& f, SourceProgresses& all) {
   f.list(all, [&f](std::pair<std::string, SourceProgress>& source) {
     f(source.first);
     source_progress_fields(f, source.second);
+    f(source.second.lost_scopes);
   });
 }
 
@@ -43,7 +44,7 @@ TimeSpans SourceProgress::backlogs_with_open_one() const {
 
 void source_progress_fields(Fields& f, SourceProgress& progress) {
   origin_time_field(f, progress.through_ms);
-  f(progress.is_caught_up);
+  f.flags({&progress.is_caught_up, &progress.is_in_doubt});
   span_fields(f, progress.lost, kLostSpansMax);
   span_fields(f, progress.backlogs, kSourceBacklogsMax);
 }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "core/env/clock.h"
 #include "core/query/origins.h"
@@ -31,6 +32,9 @@ struct SourceProgress {
   TimeSpans lost = {};
   // From the last confirmed time before an outage until its queue was stored. Both the readings and their writes fall into it.
   TimeSpans backlogs = {};
+  // This node is giving up the queue, and has neither the answer to its last ping nor a record of the loss. merge() ignores it.
+  bool is_in_doubt = false;
+  std::vector<uint32_t> lost_scopes = {};  // only in metadata.db: the tables that its loss concerns
 };
 using SourceProgresses = std::map<std::string, SourceProgress>;  // by source
 

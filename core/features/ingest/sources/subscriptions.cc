@@ -36,6 +36,19 @@ bool filters_overlap(std::string_view a, std::string_view b) {
   return true;
 }
 
+bool drops_queued_topics(const Filters& session, std::span<const MqttRule> before, std::span<const MqttRule> after) {
+  return std::ranges::any_of(before, [&](const MqttRule& rule) {
+    const std::string filter = covering_filter(rule.filter, rule.filter);
+    const auto overlaps = [&filter](const std::string& other) { return filters_overlap(filter, other); };
+    const auto replaces_it = [&](const MqttRule& other) {
+      const std::string wider = covering_filter(other.filter, other.filter);
+      return other.keyspace == rule.keyspace && other.table == rule.table && overlaps(wider) &&
+             covering_filter(filter, wider) == wider;
+    };
+    return std::ranges::any_of(session, overlaps) && std::ranges::none_of(after, replaces_it);
+  });
+}
+
 Filters subscriptions_for(std::span<const MqttRule> rules) {
   Filters filters;
   for (const MqttRule& rule : rules) {
