@@ -173,6 +173,12 @@ std::vector<Origin> DeliveryRecords::origins() const {
       standing.list_final_loss(role->name, of_site, all);
     else
       standing.list_origins(role->name, of_site, as_of, all);
+    if (TimeSpans lost = ended_boxes ? ended_boxes(*role) : TimeSpans(); !lost.empty())
+      all.push_back({.kind = role->secret_hash.empty() ? Origin::Kind::former_site : Origin::Kind::replaced_box,
+                     .sites = {role->name},
+                     .through_ms = kOriginMillisMax,
+                     .live_ms = kOriginMillisMax,
+                     .lost = std::move(lost)});
     for (Origin& origin : std::span(all).subspan(first)) {
       // Rows that are known to be missing may be the first ones of a table.
       const bool lacks_rows = origin.state == Origin::State::lagging || !origin.lost.empty();
@@ -181,6 +187,14 @@ std::vector<Origin> DeliveryRecords::origins() const {
     }
   }
   return all;
+}
+
+Task<TimeSpans> DeliveryRecords::losses_if_ended(std::string site) {
+  if (!records_[site].is_loaded || !node_.is_alone()) co_await load(site);
+  SiteStanding standing = records_[site].own.standing;
+  standing.merge(records_[site].others.standing);
+  const auto remark = remarks.find(site);
+  co_return standing.losses_if_ended(remark == remarks.end() ? SiteRemarks{} : remark->second, now_ms());
 }
 
 uint32_t DeliveryRecords::window_seconds(const std::string& table) const {

@@ -19,6 +19,7 @@
 namespace ringlet {
 
 class Node;
+struct SiteRole;
 
 class DeliveryRecords final : public Service {
  public:
@@ -35,14 +36,16 @@ class DeliveryRecords final : public Service {
   bool has_refreshed() const { return refreshed_ms_ != 0; }
   std::vector<Origin> origins()
       const;  // the sites, their troubled origins, and the losses of former ones. It reads nothing
+  Task<TimeSpans> losses_if_ended(std::string site);        // see SiteStanding
   uint32_t window_seconds(const std::string& table) const;  // 0: the sites do not fill it from a roll-up
   int64_t last_write_ms(const std::string& site) const;
   // Of a site that is an origin here, as this node would pass them on: with the site's name, its rounds, and this node's clock.
   AlertHolds holds_of(const Origin& site) const;
 
-  std::vector<ProgressWait> waits;             // set by core/features/origins
-  std::map<std::string, SiteRemarks> remarks;  // set by the hub
-  std::function<void()> on_change;             // of origins()
+  std::vector<ProgressWait> waits;                        // set by core/features/origins
+  std::map<std::string, SiteRemarks> remarks;             // set by the hub
+  std::function<TimeSpans(const SiteRole&)> ended_boxes;  // set by the hub: what revoked and replaced boxes have lost
+  std::function<void()> on_change;                        // of origins()
 
  private:
   struct Record {

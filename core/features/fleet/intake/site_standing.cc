@@ -307,6 +307,30 @@ void SiteStanding::list_final_loss(const std::string& site, const SiteRemarks& r
   if (!former.lost.empty()) out.push_back(std::move(former));
 }
 
+// A node that has not reported yet may be the box's successor. A box that has left has said what it owed.
+TimeSpans SiteStanding::losses_if_ended(const SiteRemarks& remarks, int64_t now_ms) const {
+  constexpr uint32_t kPromptSecondsMax = 19;
+  constexpr int64_t kPromptEndMillis = 60'000;
+  if (remarks.has_left) return {};
+  SiteStanding box = *this;
+  if (!members.empty()) std::erase_if(box.nodes, [](const auto& node) { return !node.second.has_reported; });
+  std::vector<Origin> origins;
+  box.list_origins({}, remarks, now_ms, origins);
+  bool is_prompt = box.last_write_ms() != 0 && std::ranges::all_of(box.nodes, [](const auto& node) {
+                     return node.second.interval_seconds <= kPromptSecondsMax;
+                   });
+  int64_t through_ms = now_ms;
+  TimeSpans lost;
+  for (const Origin& origin : origins) {
+    for (const TimeSpan& span : origin.lost) add_span(lost, span);
+    if (has_origin_ended(origin)) continue;
+    through_ms = std::min(through_ms, origin.through_ms);
+    is_prompt &= origin.state == Origin::State::current;
+  }
+  if (!is_prompt || through_ms < now_ms - kPromptEndMillis) add_span(lost, {through_ms, now_ms});
+  return lost;
+}
+
 void site_standing_fields(Fields& f, SiteStanding& standing) {
   f.list(standing.nodes, [&f](std::pair<uint32_t, SiteStanding::OfNode>& entry) {
     SiteStanding::OfNode& node = entry.second;

@@ -77,6 +77,9 @@ struct SiteStanding {
                     std::vector<Origin>& out) const;
   // Appends the loss of a site that will send nothing more, if it has one.
   void list_final_loss(const std::string& site, const SiteRemarks& remarks, std::vector<Origin>& out) const;
+  // What the hub cannot vouch for if the site's box sends nothing more: its losses, and the time since its last confirmation.
+  // A box that sends at once and has confirmed a time within the last minute ends at that time instead.
+  TimeSpans losses_if_ended(const SiteRemarks& remarks, int64_t now_ms) const;
   int64_t last_write_ms() const;
 
   std::map<uint32_t, OfNode> nodes;  // as their reports name them

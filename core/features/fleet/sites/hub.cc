@@ -9,7 +9,6 @@
 #include "core/catalog/logins/site_logins.h"
 #include "core/catalog/member_names.h"
 #include "core/data/time_text.h"
-#include "core/env/run_on.h"
 #include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/fleet/sites/diagnosis_requests.h"
 #include "core/features/fleet/sites/hub_backup.h"
@@ -18,7 +17,6 @@
 #include "core/membership/membership.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/own_tables.h"
-#include "core/storage/shard/shard.h"
 
 namespace ringlet::fleet {
 namespace {
@@ -63,6 +61,18 @@ Status authorize(const Schema& schema, const Call& call, SiteRequest::Action act
   return authorize_site(schema, *call.client.identity.site, {action});
 }
 
+void edit_times(SiteRole& role, const std::function<void(SiteTimes&)>& edit) {
+  SiteTimes times = times_of(role);
+  edit(times);
+  role.record = to_bytes(times);
+}
+
+Task<TimeSpans> losses_if_ended(Node& node, std::string site) {
+  const SiteRoleRef role = find_site(*node.catalog().schema(), site);
+  if (!role || role->secret_hash.empty() || node.catalog().format() < kSiteEndsFormat) co_return TimeSpans();
+  co_return co_await node.service<DeliveryRecords>().losses_if_ended(std::move(site));
+}
+
 uint64_t month_of(Timestamp time) {
   const auto day = civil_from_days(to_seconds(time).raw / 86400);
   return static_cast<uint64_t>(day.year) * 12 + day.month;
@@ -77,19 +87,6 @@ void add_finding(SiteLine* line, const char* code, std::string title) {
   if (line == nullptr || line->state == SiteState::revoked) return;
   line->total.findings.push_back({code, std::move(title)});
   line->state = std::min(line->state, SiteState::unhealthy);
-}
-
-void add_spaces(const Shard& shard, std::map<std::string, SpaceUse>& uses) {
-  for (const auto& [keyspace_name, keyspace] : shard.schema->keyspaces)
-    for (const auto& [name, table] : keyspace->tables) {
-      const std::string space = space_of(*table);
-      if (space != keyspace_name && table->partition_key.front().name != "site") continue;
-      SpaceUse& use = uses[space];
-      use.table = table;
-      use.horizon = std::max(use.horizon, shard.horizons.current->of(table->id));
-      if (const auto files = shard.engine.live_files(table->id))
-        for (const ManifestFile& file : *files) use.bytes += file.bytes;
-    }
 }
 
 }  // namespace
@@ -193,7 +190,7 @@ Task<Result<std::string>> Hub::invite(Invitation invitation) {
                   "the site " + role.name + " has joined already: --replace lets another box take its name over");
     role.keyspaces = token.keyspaces;
     role.invitation_hash = site_secret_hash(token.secret);
-    role.record = to_bytes(SiteTimes{expires, times_of(role).joined, times_of(role).replaced});
+    edit_times(role, [expires](SiteTimes& times) { times.invitation_expires = expires; });
     return apply_limits(invitation.limits, role);
   };
   CO_TRY_STATUS(co_await ensure_tables());
@@ -208,7 +205,9 @@ Task<Status> Hub::set_limits(std::string site, SiteLimits limits) {
 
 Task<Status> Hub::revoke(std::string site) {
   (void)co_await list();  // so that the backlog of its last report is a loss at once
-  Edit edit = [](SiteRole& role) {
+  const TimeSpans lost = co_await losses_if_ended(node_, site);
+  Edit edit = [&lost](SiteRole& role) {
+    if (!role.secret_hash.empty()) note_end_of_box(role, lost);
     role.secret_hash = role.invitation_hash = "";
     return Status{};
   };
@@ -240,12 +239,18 @@ Task<Status> Hub::note_losses(std::string site) {
   std::vector<Bytes> row{site};
   CO_TRY(const auto cells, co_await run_as_node(node_, "SELECT record FROM ringlet_fleet.reports WHERE name = ?", row));
   SiteRecord record = from_bytes<SiteRecord>(cells.empty() ? "" : cells.front()).value_or(SiteRecord{});
-  if (!accept_losses(*role, record))
+  const bool has_ended_box = !losses_of_ended_boxes(*role).empty();
+  if (!accept_losses(*role, record) && !has_ended_box)
     co_return invalid("no replaced box of " + site +
                       " has left rows behind; `ringlet uplink noted hub` at the site clears its own losses");
   row.push_back(to_bytes(record));
   CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)", row));
   task().wake();
+  Edit edit = [](SiteRole& noted) {
+    edit_times(noted, [](SiteTimes& times) { times.lost_earlier = times.lost_last = {}; });
+    return Status{};
+  };
+  if (has_ended_box) CO_TRY_STATUS(co_await change(site, false, std::move(edit)));
   co_return Status{};
 }
 
@@ -389,48 +394,6 @@ Task<void> Hub::store_traffic() {
     is_traffic_stored_ = false;
 }
 
-// --- the sites' shares of space -----------------------------------------------------------------------------------------
-
-Task<void> Hub::measure_spaces() {
-  const auto ask_disk = [this] { return node_.env().disk.space(); };
-  const Result<DiskSpace> disk = co_await run_on(node_.env().local, ask_disk);
-  std::map<std::string, SpaceUse> uses;
-  auto add = [&uses](Shard& shard) -> Task<void> { co_return add_spaces(shard, uses); };
-  co_await node_.shards().visit_all(add);
-  node_.logins().sites().shares().measured(uses, disk ? disk->free_bytes : UINT64_MAX, *node_.catalog().schema(),
-                                           node_.env().clock);
-}
-
-// Each node has a row with its ShareCounts, which are encoded like the traffic of month 0.
-Task<void> Hub::follow_shares() {
-  co_await measure_spaces();
-  const auto cells = co_await run_as_node_on_any(node_, "SELECT name, record FROM ringlet_fleet.shares LIMIT 100");
-  if (!cells) co_return;
-  ShareCounts own, others;
-  for (size_t i = 0; i < cells->size(); i += 2) {
-    auto stored = from_bytes<MonthlyTraffic>((*cells)[i + 1]);
-    if (!stored) continue;
-    if ((*cells)[i] == to_string(node_.info().host_id))
-      own.swap(stored->bytes);
-    else
-      SiteShares::add_node(stored->bytes, others);
-  }
-  SiteLogins& sites = node_.logins().sites();
-  const bool has_new_usage = sites.follow_usage(own, *node_.catalog().schema(), node_.env().clock);
-  SiteShares& shares = sites.shares();
-  shares.follow(own, others, *node_.catalog().schema(), node_.env().clock);
-  if (shares.take_news() || has_new_usage || !are_shares_stored_) co_await store_shares();
-}
-
-Task<void> Hub::store_shares() {
-  const MonthlyTraffic counts{0, node_.logins().sites().counts(node_.env().clock)};
-  if (counts.bytes.empty()) co_return;
-  std::vector<Bytes> row{to_string(node_.info().host_id), to_bytes(counts)};
-  const auto stored = co_await run_as_node(node_, "INSERT INTO ringlet_fleet.shares (name, record) VALUES (?, ?)",
-                                           std::move(row), Consistency::one);
-  are_shares_stored_ = stored.has_value();
-}
-
 // The hub adds these itself, because a stolen site would not report them.
 void Hub::add_limit_findings(std::vector<SiteLine>& lines) {
   static constexpr Duration kShownFor = seconds(900);  // longer than an uplink waits between attempts
@@ -454,17 +417,22 @@ Task<Result<Bytes>> Hub::enrol(const Call& call) {
   if (call.payload.size() != kSiteHashBytes || call.payload == login.hash)
     co_return fail(Errc::invalid, "an enrolment must hold the SHA-256 of a new secret");
   if (enrolling_ == kEnrollingMax) co_return fail(Errc::overloaded, "too many sites are joining at once");
+  TimeSpans lost;
   Edit edit = [&](SiteRole& role) -> Status {
     const Timestamp now = node_.env().clock.wall();
     if (role.invitation_hash != login.hash || times_of(role).invitation_expires < now)
       return fail(Errc::unauthorized, "the invitation has expired or was used");
+    if (!role.secret_hash.empty()) note_end_of_box(role, lost);
     role.secret_hash = call.payload;
     role.invitation_hash.clear();
     const bool replaces = times_of(role).joined.raw != 0 && node_.catalog().format() >= kManagedSitesFormat;
-    role.record = to_bytes(SiteTimes{.joined = now, .replaced = replaces ? now : Timestamp{0}});
+    edit_times(role, [&](SiteTimes& times) {
+      times = {Timestamp{0}, now, replaces ? now : Timestamp{0}, times.lost_earlier, times.lost_last};
+    });
     return {};
   };
   ++enrolling_;
+  lost = co_await losses_if_ended(node_, login.name);
   const Status done = co_await change(login.name, false, std::move(edit));
   --enrolling_;
   CO_TRY_STATUS(done);
@@ -495,6 +463,28 @@ Task<Result<bool>> Hub::has_serials(const SiteReport& report) {
   co_return true;
 }
 
+// A box that takes over ends the one before it. One that has joined again delivers what it had not confirmed.
+Task<Status> Hub::follow_box(const SiteRole& role, const SiteRecord& record, const SiteReport& report) {
+  constexpr int64_t kTakeOverPauseMicros = 3'600'000'000;  // so that a site cannot keep the catalog busy
+  const Timestamp now = node_.env().clock.wall();
+  const uint32_t login = short_hash(role.secret_hash);
+  const bool takes_over = node_.catalog().format() >= kManagedSitesFormat && is_take_over(record, login, report) &&
+                          now.raw > times_of(role).replaced.raw + kTakeOverPauseMicros;
+  const bool returns = has_joined_again(record, login, report) && !times_of(role).lost_last.empty();
+  if (!takes_over && !returns) co_return Status{};
+  TimeSpans lost;
+  if (takes_over) lost = co_await losses_if_ended(node_, role.name);
+  Edit mark = [&](SiteRole& site) {
+    edit_times(site, [&](SiteTimes& times) {
+      if (returns) times.lost_last.clear();
+      if (takes_over) times.replaced = now;
+    });
+    note_end_of_box(site, lost);
+    return Status{};
+  };
+  co_return co_await change(role.name, false, std::move(mark));
+}
+
 // Only a quorum can tell which restores the site has missed. Without one, a report that may be evidence of a restore is not stored.
 Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAnswer& answer) {
   constexpr const char* kSelect = "SELECT record FROM ringlet_fleet.reports WHERE name = ?";
@@ -520,16 +510,7 @@ Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAn
                      ", which will send its rows again. If the hub runs on an older copy, repeat later revocations");
     CO_TRY_STATUS(co_await set_review(true));  // first, because storing the report removes the evidence
   }
-  constexpr int64_t kTakeOverPauseMicros = 3'600'000'000;  // so that a site cannot keep the catalog busy
-  if (has_quorum && node_.catalog().format() >= kManagedSitesFormat &&
-      is_take_over(record, short_hash(role.secret_hash), report) &&
-      now.raw > times_of(role).replaced.raw + kTakeOverPauseMicros) {
-    Edit mark = [now](SiteRole& site) {
-      site.record = to_bytes(SiteTimes{times_of(site).invitation_expires, times_of(site).joined, now});
-      return Status{};
-    };
-    CO_TRY_STATUS(co_await change(role.name, false, std::move(mark)));
-  }
+  if (has_quorum) CO_TRY_STATUS(co_await follow_box(role, record, report));
   const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
   if (node_.catalog().format() < kManagedSitesFormat) record.rows_left_behind = 0;
   row.push_back(to_bytes(record));

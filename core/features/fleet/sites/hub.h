@@ -64,6 +64,7 @@ class Hub final : public PeriodicService {
   Task<Result<bool>> has_serials(const SiteReport& report);
   using Edit = std::function<Status(SiteRole&)>;
   Task<Status> change(std::string site, bool creates, Edit edit);
+  Task<Status> follow_box(const SiteRole& role, const SiteRecord& record, const SiteReport& report);
   Task<Status> set_review(bool is_needed);
   Task<Status> ensure_tables();
   Task<Status> add_traffic(std::vector<SiteLine>& lines);

@@ -202,9 +202,13 @@ void fields_of(Fields& f, SiteRecord& record) {
 }
 
 void fields_of(Fields& f, SiteTimes& times) {
-  const uint8_t version = f.version(times.replaced.raw != 0 ? 2 : 1, 1, 2);
+  const uint8_t without_losses = times.replaced.raw != 0 ? 2 : 1;
+  const uint8_t version = f.version(times.lost_earlier.empty() && times.lost_last.empty() ? without_losses : 3, 1, 3);
   f(times.invitation_expires, times.joined);
-  if (version == 2) f(times.replaced);
+  if (version >= 2) f(times.replaced);
+  if (version < 3) return;
+  span_fields(f, times.lost_earlier, kLostSpansMax);
+  span_fields(f, times.lost_last, kLostSpansMax);
 }
 
 void fields_of(Fields& f, MonthlyTraffic& traffic) {

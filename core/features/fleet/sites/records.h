@@ -8,11 +8,13 @@
 #include "core/features/health/verdict.h"
 #include "core/features/ingest/late_series.h"
 #include "core/features/uplink/records.h"
+#include "core/query/origins.h"
 
 namespace ringlet::fleet {
 
 inline constexpr FormatVersion kSitesFormat{3}, kManagedSitesFormat{4};  // the second has the records of version 2
 inline constexpr FormatVersion kHubTimeFormat{5};                        // of reports and answers of version 3
+inline constexpr FormatVersion kSiteEndsFormat{5};                       // of SiteTimes of version 3
 inline constexpr const char* kHubUplink = "hub";
 inline constexpr const char* kHubLinkEntry = "fleet/hub";
 inline constexpr const char* kJoiningEntry = "fleet/joining";
@@ -138,6 +140,8 @@ struct SiteRecord {
 struct SiteTimes {
   Timestamp invitation_expires{0}, joined{0};
   Timestamp replaced{0};  // version 2: when it last joined again, or another box took over from its backup
+  // Version 3: what boxes had lost or not confirmed when they were revoked or replaced. The last of them may still return.
+  TimeSpans lost_earlier = {}, lost_last = {};
 };
 
 // The bytes that one node of the hub has exchanged with each site.

@@ -24,6 +24,12 @@ bool is_silent(Timestamp contact, uint64_t report_seconds, Timestamp now) {
 
 bool are_peers(const SiteReport& a, const SiteReport& b) { return has(a.peers, b.node) || has(b.peers, a.node); }
 
+bool is_known_box(const SiteRecord& record, const SiteReport& report) {
+  return std::ranges::any_of(record.runs, [&report](const SiteRun& run) {
+    return run.report.node == report.node || are_peers(run.report, report);
+  });
+}
+
 // Each run has received an answer from after the other's first report, so both were running at once. A report that is delayed past a
 // restart cannot show that. Of runs that overlap, only different nodes of one ring are legitimate.
 bool are_clones(const SiteRun& a, const SiteRun& b) {
@@ -143,11 +149,25 @@ bool may_see_sites(const Schema& schema, const Identity& who) {
 
 SiteTimes times_of(const SiteRole& role) { return from_bytes<SiteTimes>(role.record).value_or(SiteTimes{}); }
 
+TimeSpans losses_of_ended_boxes(const SiteRole& role) {
+  SiteTimes times = times_of(role);
+  for (const TimeSpan& span : times.lost_last) add_span(times.lost_earlier, span);
+  return times.lost_earlier;
+}
+
+void note_end_of_box(SiteRole& role, TimeSpans lost) {
+  SiteTimes times = times_of(role);
+  times.lost_earlier = losses_of_ended_boxes(role);
+  times.lost_last = std::move(lost);
+  role.record = to_bytes(times);
+}
+
+bool has_joined_again(const SiteRecord& record, uint32_t login, const SiteReport& report) {
+  return record.login != login && is_known_box(record, report);
+}
+
 bool is_take_over(const SiteRecord& record, uint32_t login, const SiteReport& report) {
-  return record.login == login && !record.runs.empty() &&
-         std::ranges::none_of(record.runs, [&report](const SiteRun& run) {
-           return run.report.node == report.node || are_peers(run.report, report);
-         });
+  return record.login == login && !record.runs.empty() && !is_known_box(record, report);
 }
 
 Timestamp add_report(SiteRecord& record, uint32_t login, SiteReport report, Timestamp now) {

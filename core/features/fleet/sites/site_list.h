@@ -35,7 +35,11 @@ std::span<const SiteRoleRef> sites_in(const AccessRef& access);
 // Whether the role may read the hub's own keyspace, or a table in each keyspace that a site sends.
 bool may_see_sites(const Schema& schema, const Identity& who);
 SiteTimes times_of(const SiteRole& role);
+TimeSpans losses_of_ended_boxes(const SiteRole& role);
+void note_end_of_box(SiteRole& role, TimeSpans lost);
 
+// Whether a known box reports with a new login. It still has its backlog.
+bool has_joined_again(const SiteRecord& record, uint32_t login, const SiteReport& report);
 // Whether an unknown box reports with the login of the known ones, as after `restore --take-over`.
 bool is_take_over(const SiteRecord& record, uint32_t login, const SiteReport& report);
 // Returns the time of the contact, which is later than the record's others unless the hub's clock was set back.

@@ -2,6 +2,7 @@
 #include "core/features/fleet/sites/sites_spec.h"
 
 #include "core/base/numbers.h"
+#include "core/features/fleet/intake/delivery_records.h"
 #include "core/features/fleet/intake/intake.h"
 #include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/sites/hub.h"
@@ -23,6 +24,7 @@ void add_hub_and_client(Node& node, const FeatureContext& context) {
   if (context.options.allows_hub_diagnosis) client.diagnose = [&node] { return node.service<Diagnosis>().text(); };
   serve_intake(node, std::bind_front(&Hub::store_serial, &hub),
                [&node](const Call& call, WriteBlock& block) { return merge_shared_windows(node, call, block); });
+  node.service<DeliveryRecords>().ended_boxes = losses_of_ended_boxes;
 }
 
 // Its sentences quote nothing that a site has reported.

@@ -58,6 +58,7 @@ TEST_CASE("sites: the records keep their bytes") {
   CHECK_EQ(hex_of_record(ReportAnswer{.trusted_time = Timestamp{1}}), "0300000000000000000002");
   CHECK_EQ(hex_of_record(SiteRecord{.rows_left_behind = 5}), "0200000100000005");
   CHECK_EQ(hex_of_record(SiteTimes{.replaced = Timestamp{1}}), "02000002");
+  CHECK_EQ(hex_of_record(SiteTimes{.lost_earlier = {{1, 2}}, .lost_last = {{3, 4}}}), "03000000010102010304");
   CHECK_EQ(hex_of_record(HubMove{{{"a", 1}}, {{"b", 2}}}), "010101610101016202");
   CHECK_EQ(hex_of_record(WindowPart{{{"v", "x"}}}), "010101760178");
   CHECK_EQ(hex_of_record(SiteTimes{Timestamp{1}, Timestamp{2}}), "010204");
