@@ -55,6 +55,8 @@ Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureR
     catalog = {last.schema(), nullptr, last.format(), last.entries()};
   }
   if (scene.cluster.size() > 1 && !scene.has_failed()) co_await change_topology(scene, writers, features);
+  for (const FeatureRef& feature : features)
+    if (!scene.has_failed()) co_await feature->epilogue();
 }
 
 Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_settings, std::string& violation,

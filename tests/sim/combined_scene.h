@@ -134,7 +134,8 @@ class Feature {
   // After its last audit, a ring changes its replication and exchanges nodes. `has_lost_parts`: all replicas of some rows may be new.
   virtual Task<void> before_exchange() { co_return; }
   virtual Task<void> after_exchange(bool /*has_lost_parts*/) { co_return; }
-  virtual Task<void> finish() { co_return; }  // after the nodes have stopped
+  virtual Task<void> epilogue() { co_return; }  // a story of its own after all else, so it changes no earlier draw
+  virtual Task<void> finish() { co_return; }    // after the nodes have stopped
 };
 inline constexpr int kRounds = 24;
 

@@ -1,12 +1,14 @@
 // Sensors behind a broker, in a keyspace of their own. They publish whether or not a node is connected, links are cut, and an overlapping
 // rule comes and goes. Every reading must become one row, and the broker's session must never count as lost.
 // One sensor has an old retained message without a time, which no replay may store again.
+// In the end the broker is cut off for a while. Answers must warn while they lack its queue, and an excursion in it must be reported.
 #include <functional>
 #include <string>
 
 #include "core/catalog/catalog_retry.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
+#include "tests/sim/alert_scene.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/sim_broker.h"
@@ -16,7 +18,7 @@ namespace {
 
 class SourceFeature final : public Feature {
  public:
-  explicit SourceFeature(Scene& scene) : scene_(scene), broker_(scene.dice.below(UINT32_MAX)) {}
+  SourceFeature(Scene& scene, uint64_t seed) : scene_(scene), broker_(seed), dice_(seed) {}
 
   Task<void> prepare() override {
     broker_.newest_version = scene_.plan["broker"] == "MQTT 5" ? 5 : 4;
@@ -60,8 +62,103 @@ class SourceFeature final : public Feature {
     co_await drain();
   }
 
+  Task<void> epilogue() override {
+    co_await watch_door();
+    co_await expect_recovery();
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) broker_.unreachable_from.insert(m);
+    if (dice_.below(2) == 0) broker_.hang_connections();
+    broker_.cut_connections();
+    co_await scene_.sleep(millis(2));
+    const int64_t opened_ms = publish_door(kDoorOpen);
+    co_await scene_.skip(seconds(20));
+    for (uint64_t count = 1 + dice_.below(40); count > 0; --count) {
+      publish_door(0);
+      co_await scene_.sleep(millis(2));
+    }
+    if (dice_.below(2) == 0) scene_.restart(static_cast<size_t>(dice_.below(scene_.cluster.size())));
+    co_await scene_.heal();
+    co_await scene_.skip(seconds(65));  // by then a silent source is overdue
+    co_await is_door_settled();
+    broker_.window = 1 + static_cast<size_t>(dice_.below(20));
+    broker_.unreachable_from.clear();
+    co_await expect_recovery();
+    co_await wait_until("an excursion that waited at a broker is reported", [&] {
+      return std::ranges::any_of(receiver_.changes, [&](const ReceivedChange& change) {
+        return change.rule == "door" && change.state == "firing" && change.series.contains("door") &&
+               change.time_ms >= opened_ms;
+      });
+    });
+    add_figure("combined: outages of a broker");
+  }
+
  private:
   static constexpr const char* kOverlapping = "broker/other/{sensor}";
+  static constexpr int kDoorOpen = 100;
+
+  int64_t publish_door(int value) {
+    const int64_t time_ms = scene_.now() / 1000;
+    broker_.publish("broker/door/a",
+                    R"({"value": )" + std::to_string(value) + R"(, "time": )" + std::to_string(time_ms) + "}");
+    ++door_readings_;
+    return time_ms;
+  }
+
+  // A node takes its sender of alerts at its start.
+  Task<void> watch_door() {
+    receiver_.connect(scene_.cluster);
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) {
+      scene_.restart(m);
+      co_await scene_.heal();
+    }
+    co_await scene_.insist("a session that the broker kept is not reported as lost", check_session);
+    co_await scene_.insist("a loss is dismissed", [](Node& node) -> Task<Status> {
+      if (node.service<ingest::MqttSources>().lost_sessions().empty()) co_return Status{};
+      co_return co_await remove_reminders(node.catalog(), ingest::kSessionLost);
+    });
+    const alerts::Rule door{.name = "door",
+                            .to = {"ops"},
+                            .keyspace = "broker",
+                            .table = "t",
+                            .column = "value",
+                            .limit = kDoorOpen - 1,
+                            .for_ms = dice_.below(2) == 0 ? 0 : 10'000,
+                            .every_ms = 2000,
+                            .late_ms = 30'000};
+    co_await scene_.insist("a door is watched", [&](Node& node) -> Task<Status> {
+      auto& service = node.service<alerts::Alerts>();
+      CO_TRY_STATUS(co_await service.add_destination({.name = "ops", .url = "http://localhost/"}, true));
+      co_return co_await service.add_rule(door, true);
+    });
+    co_await scene_.skip(seconds(10));
+  }
+
+  // Whether no node warns. All readings of the door are older than a source may be silent, so an answer without a warning has them.
+  Task<bool> is_door_settled() {
+    bool is_settled = true;
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) {
+      std::string warnings;
+      Records rows;
+      const Select select{.text = "SELECT value FROM broker.t WHERE sensor = 'door' ALLOW FILTERING",
+                          .warnings = &warnings};
+      const Status read = co_await scene_.cluster.ask(m, [&](Node& node) { return select_on(node, select, rows); });
+      if (!read || warnings.contains("may be incomplete"))
+        is_settled = false;
+      else if (rows.size() != door_readings_)
+        scene_.violate("an answer that lacks a broker's queue has a warning",
+                       "node " + std::to_string(m) + " has " + std::to_string(rows.size()) + " of " +
+                           std::to_string(door_readings_) + " rows");
+    }
+    co_return is_settled;
+  }
+
+  Task<void> expect_recovery() {
+    constexpr int kLooksMax = 200;
+    for (int look = 0; !co_await is_door_settled() && !scene_.has_failed(); ++look) {
+      if (look == kLooksMax)
+        scene_.violate("answers stop warning once a broker's queue is stored", "not within 100 seconds");
+      co_await scene_.sleep(millis(500));
+    }
+  }
 
   void publish(size_t count) {
     for (; count > 0; --count, ++sent_)
@@ -104,20 +201,24 @@ class SourceFeature final : public Feature {
     });
   }
 
+  // A source that is disconnected cannot know that nothing was queued for the rule that goes.
   static Task<Status> check_session(Node& node) {
-    const auto losses = node.service<ingest::MqttSources>().lost_sessions();
+    auto losses = node.service<ingest::MqttSources>().lost_sessions();
+    std::erase_if(losses, [](const Reminder& loss) { return loss.text.contains("lost a rule"); });
     co_return losses.empty() ? Status{} : fail(Errc::invalid, losses.front().text);
   }
 
   Scene& scene_;
   SimBroker broker_;
-  size_t sent_ = 0, stale_rows_ = 0;
+  SeededRng dice_;  // of the epilogue
+  AlertReceiver receiver_;
+  size_t sent_ = 0, stale_rows_ = 0, door_readings_ = 0;
 };
 
 }  // namespace
 
 FeatureRef source_feature(Scene& scene, Writers& /*writers*/) {
-  return scene.plan.has("broker") ? std::make_unique<SourceFeature>(scene) : nullptr;
+  return scene.plan.has("broker") ? std::make_unique<SourceFeature>(scene, scene.dice.below(UINT32_MAX)) : nullptr;
 }
 
 }  // namespace ringlet::sim::combined
