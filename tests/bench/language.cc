@@ -3,6 +3,8 @@
 // shard's thread; the time is that of the quickest of ten rounds, since whatever else a machine does makes the others slower.
 //
 // The node is a whole one with a fresh directory, --log-mode periodic and one shard; all rows are in memory.
+//
+// `language origins` measures what the check of a hub's origins adds to queries of one site. It gives the shard its origins directly.
 #include <array>
 #include <cstdio>
 #include <cstdlib>
@@ -12,6 +14,7 @@
 #include "core/features/features.h"
 #include "core/node/node.h"
 #include "core/node/node_options.h"
+#include "core/query/origins.h"
 #include "core/query/processor.h"
 #include "tests/unit/os_world.h"
 
@@ -33,6 +36,7 @@ namespace {
 constexpr uint32_t kRounds = 10, kRequests = 10000, kRows = kRounds * kRequests;
 constexpr uint32_t kPageRows = 5000;  // as many as each sensor has
 constexpr uint32_t kWritesTogether = 32;
+constexpr uint32_t kSites = 1000, kSiteRows = 100, kSiteRequests = 1000;
 
 template <class T>
 T need(Result<T> result) {
@@ -65,6 +69,17 @@ struct Number {
   BoundValue bound() const { return {BoundValue::Kind::bytes, BytesView(bytes.data(), bytes.size())}; }
 };
 
+OriginsRef sites_in_state(const TableId& table, Origin::State state) {
+  const uint32_t scope = table_scope("bench", "hub");
+  std::vector<Origin> sites;
+  sites.reserve(kSites);
+  for (uint32_t site = 0; site < kSites; ++site)
+    sites.push_back({.sites = {"site" + std::to_string(site)}, .scopes = {scope}, .state = state, .through_ms = 1});
+  Origins origins;
+  origins.tables[table].parts.push_back({std::make_shared<const OriginList>(std::move(sites)), scope});
+  return std::make_shared<const Origins>(std::move(origins));
+}
+
 class Bench {
  public:
   explicit Bench(Node& node) : processor_(node.processor(ShardId{0})), context_{node.env().clock} {}
@@ -86,14 +101,40 @@ class Bench {
                      kPageRows);
   }
 
+  Task<void> run_origins(const Catalog& catalog) {
+    co_await make_tables();
+    co_await ask(
+        "CREATE TABLE bench.hub (site text, id int, time timestamp, v double, PRIMARY KEY ((site, id), time))");
+    for (uint32_t row = 0; row < kSiteRows; ++row)
+      co_await ask("INSERT INTO bench.hub (site, id, time, v) VALUES ('site500', 1, " + std::to_string(row) + ", 1)");
+    const TableId table = catalog.schema()->table("bench", "hub")->id;
+    const std::pair<std::string, OriginsRef> cases[] = {
+        {"no origins", nullptr},
+        {"healthy sites", sites_in_state(table, Origin::State::current)},
+        {"overdue sites", sites_in_state(table, Origin::State::overdue)}};
+    const std::string series = " FROM bench.hub WHERE site = 'site500' AND id = 1";
+    requests_ = kSiteRequests;
+    std::printf("%-34s %12s %12s\n", "", "microseconds", "allocations");
+    for (const auto& [name, origins] : cases) {
+      origins_in(processor_) = origins;
+      co_await measure(("one row, " + name).c_str(), "SELECT v" + series + " AND time = 50", {}, 1);
+      co_await measure(("sum of 100 rows, " + name).c_str(), "SELECT sum(v)" + series, {}, 1);
+      MUST(origins_in(processor_) == origins);
+    }
+  }
+
  private:
+  Task<void> ask(std::string statement) {
+    need(co_await processor_.query(statement, QueryOptions{}, client_, context_));
+  }
+
   Task<void> make_tables() {
     const std::string columns = " (sensor int, at int, serial int, value double, note text, PRIMARY KEY (sensor, at))";
     for (const std::string& statement :
          {std::string("CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"),
           "CREATE TABLE bench.plain" + columns, "CREATE TABLE bench.indexed" + columns,
           std::string("CREATE INDEX ON bench.indexed (serial)")})
-      need(co_await processor_.query(statement, QueryOptions{}, client_, context_));
+      co_await ask(statement);
   }
 
   // `rows`: how many each answer has; 0: the statement writes.
@@ -102,7 +143,7 @@ class Bench {
     id_ = std::get<PreparedResult>(prepared.body).id;
     options_.values = std::move(values);
     options_.page_size = kPageRows;
-    const uint32_t requests = rows == kPageRows ? kRows / kPageRows : kRequests;
+    const uint32_t requests = rows == kPageRows ? kRows / kPageRows : requests_;
     const double things = static_cast<double>(requests) * std::max(rows, 1u);
     double quickest = std::numeric_limits<double>::max();
     const uint64_t allocated = allocations;
@@ -151,22 +192,23 @@ class Bench {
   QueryOptions options_;
   RowsResult answer_;
   Writes writes_;
+  uint32_t requests_ = kRequests;
 };
 
-Task<void> run(Env& env) {
+Task<void> run(Env& env, bool of_origins) {
   NodeOptions options;
   options.memory_bytes = size_t{1} << 30;
   options.log.mode = LogMode::periodic;
   const std::unique_ptr<Node> node = need(co_await start_node(env, std::move(options)));
   Bench bench(*node);
-  co_await bench.run();
+  co_await (of_origins ? bench.run_origins(node->catalog()) : bench.run());
   MUST((co_await node->stop(env.clock.now() + seconds(60))).has_value());
 }
 
 }  // namespace
 
-int main() {
+int main(int argc, char** argv) {
   OsWorld world;
-  world.run(run(world.env()));
+  world.run(run(world.env(), argc > 1 && std::string_view(argv[1]) == "origins"));
   return 0;
 }

@@ -25,7 +25,7 @@ if [[ "${1:-}" =~ ^(ring|ingest|dashboard|gateway_chain|queries)$ ]]; then
 fi
 if [ "${1:-}" = language ]; then
   cmake --build build/release --target language >/dev/null
-  exec build/release/language
+  exec build/release/language "${@:2}"
 fi
 cmake --build build/release --target ringlet load >/dev/null
 if [[ "${1:-}" =~ ^(alert_cost|memory|data_sets|indexes|lone_writer|many_tables|site_bytes|time_series)$ ]]; then
