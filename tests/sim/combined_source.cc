@@ -78,6 +78,7 @@ class SourceFeature final : public Feature {
     if (dice_.below(2) == 0) scene_.restart(static_cast<size_t>(dice_.below(scene_.cluster.size())));
     co_await scene_.heal();
     co_await scene_.skip(seconds(65));  // by then a silent source is overdue
+    co_await scene_.sleep(seconds(2));  // a skip makes the nodes' timers late
     co_await is_door_settled();
     broker_.window = 1 + static_cast<size_t>(dice_.below(20));
     broker_.unreachable_from.clear();
