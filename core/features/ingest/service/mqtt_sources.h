@@ -101,6 +101,7 @@ class MqttSources final : public NodeService {
   void follow_rules(std::vector<MqttRule> rules);
   void follow_former_sources();
   void note_progress(Slot& slot, std::optional<Instant> confirmed);
+  bool has_holder_removed(const Slot& slot) const;
   void follow_progress(Slot& slot);
   bool shares_progress() const;
   int64_t wall_ms() const;

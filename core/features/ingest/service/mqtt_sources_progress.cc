@@ -219,9 +219,19 @@ void MqttSources::note_progress(Slot& slot, std::optional<Instant> confirmed) {
   if (on_change) on_change();
 }
 
+// This node follows a removal later than the holder, which is no delay of the source.
+bool MqttSources::has_holder_removed(const Slot& slot) const {
+  const auto holder = peers_.find(slot.view.claim.holder);
+  if (holder == peers_.end()) return false;
+  const SourcesReport& report = holder->second.report;
+  const auto theirs = report.sources.find(slot.source.name);
+  return (slot.last_ping || report.catalog_version > node_.catalog().schema()->version.raw) &&
+         (theirs == report.sources.end() || theirs->second.progress.through_ms == kUnknownThrough);
+}
+
 void MqttSources::follow_progress(Slot& slot) {
   SourceProgress& progress = slot.view.progress;
-  if (!slot.held) progress.is_caught_up = false;
+  if (!slot.held && !has_holder_removed(slot)) progress.is_caught_up = false;
   for (const auto& [id, peer] : peers_) {
     const auto theirs = peer.report.sources.find(slot.source.name);
     if (theirs == peer.report.sources.end() || !peer.report.has_progress) continue;
