@@ -1,17 +1,32 @@
-// Each need has a loop of its own over the values.
+// Each need has a loop of its own over the values. A sum of doubles has no vector loop, because its bits must be those of Cassandra.
 #include "core/series/summary.h"
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 
 #include "core/base/must.h"
-#include "core/data/value_order.h"
 
 namespace ringlet::series {
 namespace {
 
-uint64_t rank_of(Kind kind, Word word) {
-  return kind == Kind::real ? ordered_double_bits(word) : word ^ (uint64_t{1} << 63);
+constexpr size_t kVectorValuesMin = 8;
+
+uint64_t rank_of(Kind kind, Word word) { return rank_of_word(order_of(kind), word); }
+
+void add_integers(std::span<const Word> values, IntegerSum& sum) {
+  constexpr int64_t kHalf = int64_t{1} << 32;
+  if (values.size() < kVectorValuesMin) {
+    for (const Word value : values) sum.add(integer_of(value));
+    return;
+  }
+  for (size_t at = 0; at < values.size(); at += kLoopWordsMax) {
+    const SplitSum split = word_loops().sum_integers(values.subspan(at, std::min(kLoopWordsMax, values.size() - at)));
+    const int64_t within = static_cast<int32_t>(split.high);
+    sum.wraps += (split.high - within) / kHalf;
+    sum.add(within * kHalf);
+    sum.add(split.low);
+  }
 }
 
 // `flip` is all ones for the maximum.
@@ -23,6 +38,24 @@ void keep_extreme(Kind kind, uint64_t flip, std::span<const Time> times, std::sp
     best = {times.empty() ? 0 : times[i], values[i]};
     best_rank = rank;
   }
+}
+
+// Most stretches hold no new extreme, and the others few values that equal it.
+void keep_extremes(Kind kind, Needs needs, std::span<const Time> times, std::span<const Word> values,
+                   Summary& summary) {
+  const bool has_vectors = values.size() >= kVectorValuesMin && values.size() <= kLoopWordsMax;
+  const RankRange range = has_vectors ? word_loops().extremes(order_of(kind), values) : RankRange{};
+  const auto keep = [&](uint64_t flip, uint64_t rank, Sample& best) {
+    if (!has_vectors) return keep_extreme(kind, flip, times, values, best);
+    if ((rank ^ flip) > (rank_of(kind, best.value) ^ flip)) return;
+    for (uint64_t equal = word_loops().find_within(order_of(kind), {rank, rank}, values); equal != 0;
+         equal &= equal - 1) {
+      const auto at = static_cast<size_t>(std::countr_zero(equal));
+      keep_extreme(kind, flip, times.empty() ? times : times.subspan(at, 1), values.subspan(at, 1), best);
+    }
+  };
+  if ((needs & kNeedsMin) != 0) keep(0, range.low, summary.min);
+  if ((needs & kNeedsMax) != 0) keep(UINT64_MAX, range.high, summary.max);
 }
 
 }  // namespace
@@ -51,12 +84,9 @@ void Summary::add(Kind kind, Needs needs, std::span<const Time> times, std::span
     for (const Word value : values) sum.add(std::bit_cast<double>(value));
     real_sum = sum;
   } else if ((needs & kNeedsSum) != 0) {
-    IntegerSum sum = integer_sum;
-    for (const Word value : values) sum.add(integer_of(value));
-    integer_sum = sum;
+    add_integers(values, integer_sum);
   }
-  if ((needs & kNeedsMin) != 0) keep_extreme(kind, 0, times, values, min);
-  if ((needs & kNeedsMax) != 0) keep_extreme(kind, UINT64_MAX, times, values, max);
+  if ((needs & (kNeedsMin | kNeedsMax)) != 0) keep_extremes(kind, needs, times, values, *this);
   if ((needs & (kNeedsFirst | kNeedsLast)) != 0) {
     if (times.back() < first.time) first = {times.back(), values.back()};
     if (times.back() >= last.time) last = {times.back(), values.back()};

@@ -7,6 +7,7 @@
 
 #include <span>
 
+#include "core/base/word_loops.h"
 #include "core/series/number.h"
 
 namespace ringlet::series {
@@ -57,6 +58,7 @@ struct Summary {
   double running_mean = 0, squares = 0;  // the moments (Welford)
 };
 
+inline WordOrder order_of(Kind kind) { return kind == Kind::real ? WordOrder::doubles : WordOrder::integers; }
 bool is_less(Kind kind, Word a, Word b);
 
 }  // namespace ringlet::series

@@ -30,6 +30,24 @@ void BitWriter::finish(Bytes& out) const {
   for (unsigned shift = 0; shift < used_; shift += 8) out.push_back(static_cast<char>(word_ >> shift));
 }
 
+// Each code begins where the one before ends, so vectors cannot help. But one load has several codes.
+void BitReader::rice_run(unsigned k, uint32_t count, uint64_t* out) {
+  for (const uint64_t* const end = out + count; out != end;) {
+    uint64_t word = peek();
+    unsigned left = kPeekBits;
+    do {
+      const auto zeros = static_cast<unsigned>(std::countr_zero(word | uint64_t{1} << kPeekBits));
+      const unsigned plain = std::min(zeros, 3u), extra = zeros - plain, length = zeros + 1 + extra + k;
+      if (length > left) break;
+      *out++ = ((plain + low_bits(extra)) << k) + (word >> (zeros + 1) & low_bits(extra + k));
+      word >>= length;
+      left -= length;
+    } while (out != end);
+    at_ += kPeekBits - left;
+    if (left == kPeekBits) *out++ = long_rice(k);
+  }
+}
+
 uint64_t BitReader::long_rice(unsigned k) {
   constexpr unsigned kZerosMax = 3 + 63;
   unsigned zeros = 0;

@@ -80,6 +80,7 @@ class BitReader {
     at_ += length;
     return ((plain + low_bits(extra)) << k) + (word >> (zeros + 1) & low_bits(extra + k));
   }
+  void rice_run(unsigned k, uint32_t count, uint64_t* out);  // that many calls of rice()
   uint64_t number() {
     const uint64_t width = rice(2);
     if (width <= 1) return width;

@@ -1,6 +1,8 @@
 // Parses and decodes sequences. Parsing checks that every group lies inside the bits, and decoding stays inside its group.
 #include "core/storage/columns/sequence.h"
 
+#include "core/base/word_loops.h"
+
 namespace ringlet::columns {
 namespace {
 
@@ -25,10 +27,13 @@ bool read_residuals(const char* bits, const ParsedGroup& group, uint32_t count, 
   bool is_corrupt = false;
   switch (group.code) {
     case Code::packed:
-      for (uint32_t i = 0; i < count; ++i) out[i] = in.bits(parameter);
+      if (parameter <= kUnpackBitsMax && count * parameter <= group.bits)
+        word_loops().unpack(bits, group.begin, parameter, {out, count});
+      else
+        for (uint32_t i = 0; i < count; ++i) out[i] = in.bits(parameter);
       break;
     case Code::rice:
-      for (uint32_t i = 0; i < count; ++i) out[i] = in.rice(parameter);
+      in.rice_run(parameter, count, out);
       break;
     case Code::sparse:
       std::fill_n(out, count, 0);
