@@ -15,6 +15,7 @@
 #include "core/data/original_names.h"
 #include "core/env/event.h"
 #include "core/features/origins/origin_watch.h"
+#include "core/node/upkeep/cache_loan.h"
 #include "core/query/processor.h"
 #include "core/query/removed_rows.h"
 #include "core/query/shown_warnings.h"
@@ -37,7 +38,8 @@ namespace ringlet::http {
 namespace {
 
 constexpr size_t kReportsRunningMax = 2, kReportsMax = 16;  // the others wait
-constexpr size_t kReportBlockValuesMax = 64U << 10, kReportBlockWindowsMax = 1000, kReportPieceBytes = 32U << 10;
+constexpr size_t kReportBlockValuesOwn = 64U << 10, kReportMemoryParts = 32;
+constexpr size_t kReportBlockWindowsMax = 1000, kReportPieceBytes = 32U << 10;
 constexpr size_t kReportAlikeWarningsMax = 20;
 constexpr int32_t kReportPageRows = 1024;
 constexpr Duration kReportPageTimeMax = seconds(120);
@@ -207,7 +209,11 @@ class ReportRun {
 
   Task<Status> write_block(const ReportPlan& plan, ReportPeriod& period) {
     const size_t width = plan.all_series().size();
-    const ReportBlock block = period.take_block(std::min(kReportBlockWindowsMax, kReportBlockValuesMax / width));
+    // Each block costs a statement for each series, so many series need large blocks. The cache lends that memory.
+    const size_t values_max =
+        std::max(kReportBlockValuesOwn, node_.info().memory_bytes / kReportMemoryParts / sizeof(double));
+    const ReportBlock block = period.take_block(std::min(kReportBlockWindowsMax, values_max / width));
+    if (width * block.starts.size() > kReportBlockValuesOwn) node_.service<CacheLoan>().request();
     std::vector<double> values(width * block.starts.size(), plan.value_without_row());
     size_t column = 0;
     const TakeRow place = [&](ReportPlan::Row row, const ResultMetadata& metadata) {
