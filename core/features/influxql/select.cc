@@ -1,6 +1,7 @@
 // Rows are pushed from the scans through subqueries to the sink. They are collected only where several sources have to be ordered by time.
 #include "core/features/influxql/select.h"
 
+#include "core/features/influxql/row_sorter.h"
 #include "core/features/influxql/table_source.h"
 #include "core/influxql/limits.h"
 #include "core/influxql/operators/evaluate.h"
@@ -8,34 +9,6 @@
 
 namespace ringlet::influxql {
 namespace {
-
-// Sorts the rows of several series by time, and keeps only those that LIMIT can reach.
-class Collector final : public RowConsumer {
- public:
-  Collector(Execution& execution, const Plan& plan)
-      : plan_(plan), rows_max_(plan.calls.empty() ? plan.rows.end() : UINT64_MAX), memory_(execution) {}
-  Task<Result<bool>> take(Values more) override {
-    const size_t width = plan_.input_width();
-    for (size_t at = 0; at < more.size(); at += width) {
-      if (last_ && !is_before(more[at].integer(), *last_, plan_.is_descending)) co_return false;
-      rows.append(more.subspan(at, width));
-      CO_TRY_STATUS(memory_.set(3 * rows.bytes()));  // sorting copies them
-      if (rows.values.size() / width / 2 < rows_max_) continue;
-      rows.sort_by_time(width, plan_.is_descending);
-      const Rows all = std::exchange(rows, {});
-      rows.append(Values(all.values).first(static_cast<size_t>(rows_max_) * width));
-      last_ = rows.values[rows.values.size() - width].integer();
-    }
-    co_return more.size() / width < rows_max_;
-  }
-  Rows rows;
-
- private:
-  const Plan& plan_;
-  const uint64_t rows_max_;
-  std::optional<Time> last_;  // enough rows up to this time are there
-  Charge memory_;
-};
 
 class Selection final : RowConsumer {
  public:
@@ -77,6 +50,7 @@ class Selection final : RowConsumer {
   Status check_windows(Window times) const;
   bool wants_one_end() const;
   Task<Status> read(std::span<const Member> members, Window times);
+  Task<Status> read_members(std::span<const Member> members, SourceRead read, RowConsumer& consumer);
   Task<Result<bool>> take(Values rows) override;
 
   Execution& execution_;
@@ -314,34 +288,46 @@ Task<Result<bool>> Selection::take(Values rows) {
   co_return wants_more&& output_ != nullptr;
 }
 
+// Series are merged while each gets a useful buffer. Beyond that it is cheaper to read each once, and to sort the rows that match.
 Task<Status> Selection::read(std::span<const Member> members, Window times) {
-  const Member& first = members.front();
   constexpr size_t kSeriesPerRow = 64;  // beyond this, sorting the first rows takes less memory than merging
+  constexpr size_t kMergedRowsMin = 64;
+  const Member& first = members.front();
   const size_t count = first.end - first.begin;
-  const bool sorts = needs_order(plan_) && (members.size() > 1 || (count > 1 && !sources_[first.source]->can_merge()) ||
-                                            sources_[first.source]->series[first.begin].is_folded ||
-                                            (plan_.calls.empty() && plan_.rows.end() <= count / kSeriesPerRow));
-  SourceRead read{0, 0, times, plan_.is_descending, needs_order(plan_) && !sorts, UINT32_MAX, &*evaluation_};
+  const bool must_sort =
+      needs_order(plan_) && (members.size() > 1 || (count > 1 && !sources_[first.source]->can_merge()) ||
+                             sources_[first.source]->series[first.begin].is_folded ||
+                             (plan_.calls.empty() && plan_.rows.end() <= count / kSeriesPerRow));
+  const size_t merge_bytes = 2 * count * kMergedRowsMin * plan_.input_width() * sizeof(Value);
+  const bool is_crowded = needs_order(plan_) && plan_.calls.empty() && merge_bytes > execution_.buffer_bytes();
+  SourceRead read{0, 0, times, plan_.is_descending, false, UINT32_MAX, &*evaluation_};
   read.whole = evaluation_->whole_read();
   if (plan_.calls.empty()) read.rows_hint = std::min(read.rows_hint, plan_.rows.end());
   if (wants_one_end()) {
     read.is_descending = plan_.calls[0].aggregate == Aggregate::last;
     read.rows_hint = 1;
   }
-  Collector collector(execution_, plan_);
+  if (must_sort || (is_crowded && count > 1)) {
+    const size_t bytes_left = execution_.bytes_max() - std::min(execution_.bytes, execution_.bytes_max());
+    RowSorter sorter(execution_, plan_, bytes_left / 4 * 3);
+    Status sorted = co_await read_members(members, read, sorter);
+    if (sorted) sorted = co_await sorter.finish();
+    if (sorted) co_return co_await sorter.drain(*this);
+    if (must_sort || !sorter.has_failed_to_spill()) co_return sorted;
+    co_await close();  // a merge needs no disk
+  }
+  read.is_merged = needs_order(plan_);
+  co_return co_await read_members(members, read, *this);
+}
+
+Task<Status> Selection::read_members(std::span<const Member> members, SourceRead read, RowConsumer& consumer) {
   for (const Member& member : members) {
     Source* const source = sources_[member.source].get();
     if (Source* const before = std::exchange(last_read_, source); before != nullptr && before != source)
       co_await before->close();
     read.begin = member.begin;
     read.end = member.end;
-    CO_TRY_STATUS(co_await source->read(read, sorts ? static_cast<RowConsumer&>(collector) : *this));
-  }
-  const size_t width = plan_.input_width(), step = (kBatchBytes / sizeof(Value) / width + 1) * width;
-  collector.rows.sort_by_time(width, plan_.is_descending);
-  const Values sorted = collector.rows.values;
-  for (size_t at = 0; at < sorted.size(); at += step) {
-    CO_TRY(std::ignore, co_await take(sorted.subspan(at, std::min(step, sorted.size() - at))));
+    CO_TRY_STATUS(co_await source->read(read, consumer));
   }
   co_return Status{};
 }

@@ -1,0 +1,127 @@
+// A record is the time in the plan's order, the row's number, and for each further value its type and then its word or its sized text.
+#include "core/features/influxql/row_sorter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/node/node.h"
+
+namespace ringlet::influxql {
+namespace {
+
+constexpr size_t kSortCopies = 3;  // a vector may be half empty, and sorting copies it
+
+uint64_t time_flip(const Plan& plan) { return plan.is_descending ? uint64_t{INT64_MAX} : uint64_t{1} << 63; }
+
+}  // namespace
+
+RowSorter::RowSorter(Execution& execution, const Plan& plan, size_t bytes_max)
+    : execution_(execution),
+      plan_(plan),
+      bytes_max_(bytes_max),
+      rows_max_(plan.calls.empty() ? plan.rows.end() : UINT64_MAX),
+      memory_(execution) {}
+
+Task<Result<bool>> RowSorter::take(Values more) {
+  const size_t width = plan_.input_width();
+  for (size_t at = 0; at < more.size(); at += width) {
+    if (last_ && !is_before(more[at].integer(), *last_, plan_.is_descending)) co_return false;
+    if (records_) {
+      CO_TRY_STATUS(co_await spill(more.subspan(at)));
+      break;
+    }
+    rows_.append(more.subspan(at, width));
+    if (rows_.values.size() / width / 2 >= rows_max_) trim();
+    if (kSortCopies * rows_.bytes() > bytes_max_)
+      CO_TRY_STATUS(co_await begin_spilling());
+    else
+      CO_TRY_STATUS(memory_.set(kSortCopies * rows_.bytes()));
+  }
+  co_return more.size() / width < rows_max_;
+}
+
+void RowSorter::trim() {
+  const size_t width = plan_.input_width();
+  rows_.sort_by_time(width, plan_.is_descending);
+  const Rows all = std::exchange(rows_, {});
+  rows_.append(Values(all.values).first(static_cast<size_t>(rows_max_) * width));
+  last_ = rows_.values[rows_.values.size() - width].integer();
+}
+
+// While the rows move, their share and that of the records make up `bytes_max_`.
+Task<Status> RowSorter::begin_spilling() {
+  const size_t records_bytes = std::min(bytes_max_ / 2, execution_.buffer_bytes());
+  records_.emplace(execution_.node.env(), records_bytes);
+  const Rows rows = std::exchange(rows_, {});
+  CO_TRY_STATUS(memory_.set(records_bytes + rows.bytes()));
+  CO_TRY_STATUS(co_await spill(rows.values));
+  co_return memory_.set(records_bytes);
+}
+
+Task<Status> RowSorter::spill(Values rows) {
+  const size_t width = plan_.input_width();
+  for (Bytes record; records_ && !rows.empty(); rows = rows.subspan(width)) {
+    record.clear();
+    ByteWriter out(record);
+    out.big(rows[0].word ^ time_flip(plan_));
+    out.big(spilled_rows_++);
+    for (const Value& value : rows.subspan(1, width - 1)) {
+      out.u8(static_cast<uint8_t>(value.type));
+      if (value.type == ValueType::text)
+        out.sized_bytes(value.text());
+      else if (!value.is_null())
+        out.little(value.word);
+    }
+    records_->add(record);
+    if (records_->is_full()) CO_TRY_STATUS(note_spill(co_await records_->spill()));
+  }
+  co_return Status{};
+}
+
+Status RowSorter::note_spill(Status spilled) {
+  if (spilled) return {};
+  has_failed_to_spill_ = true;
+  return invalid("the rows fit neither into the query memory nor into a scratch file (" + spilled.error().detail +
+                 "): select fewer series or a shorter time range, add GROUP BY * or LIMIT, or raise --memory");
+}
+
+Task<Status> RowSorter::finish() {
+  if (records_) co_return note_spill(co_await records_->finish());
+  rows_.sort_by_time(plan_.input_width(), plan_.is_descending);
+  co_return Status{};
+}
+
+void RowSorter::read_record(BytesView record) {
+  ByteReader in(record);
+  rows_.values.push_back(Value::of_time(series::integer_of(in.big<uint64_t>() ^ time_flip(plan_))));
+  std::ignore = in.big<uint64_t>();
+  for (size_t slot = 1; slot < plan_.input_width(); ++slot) {
+    const auto type = static_cast<ValueType>(in.u8());
+    rows_.values.push_back(type == ValueType::text   ? rows_.keep_text(in.sized_bytes())
+                           : type == ValueType::null ? Value{}
+                                                     : Value{in.little<uint64_t>(), 0, type});
+  }
+  MUST(!in.bad() && in.done());
+}
+
+Task<Status> RowSorter::drain(RowConsumer& consumer) {
+  const size_t width = plan_.input_width(), step = ((kBatchBytes / sizeof(Value) / width) + 1) * width;
+  const Values sorted = rows_.values;
+  bool wants_more = true;
+  for (size_t at = 0; wants_more && at < sorted.size(); at += step) {
+    CO_TRY(wants_more, co_await consumer.take(sorted.subspan(at, std::min(step, sorted.size() - at))));
+  }
+  if (!records_) co_return Status{};
+  RecordSorter& records = *records_;
+  CO_TRY_STATUS(co_await records.seek({}));
+  while (wants_more && !records.record().empty()) {
+    for (rows_.clear(); rows_.bytes() < kBatchBytes && !records.record().empty();) {
+      read_record(records.record());
+      CO_TRY_STATUS(co_await records.next());
+    }
+    CO_TRY(wants_more, co_await consumer.take(rows_.values));
+  }
+  co_return Status{};
+}
+
+}  // namespace ringlet::influxql
