@@ -23,6 +23,13 @@ struct ScanField {
   Needs needs = 0;  // for summaries
 };
 
+// A row passes if it has a number in that field, whose rank in the field's order_of() is within the range.
+struct ScanTest {
+  uint32_t field = 0;  // in Scan::fields
+  RankRange ranks;
+};
+inline constexpr size_t kScanTestsMax = 16;
+
 // Where a row's time is. Rows without a time, or with one that Time cannot hold, are left out.
 struct TimeAxis {
   ColumnId column;                     // a timestamp or a timeuuid
@@ -49,6 +56,8 @@ struct Scan {
   Seconds now;
   bool checks_rows = true;  // false: Wants::partitions is content with a live static row, and `has_rows` is false then
   bool skips_nan = false;   // a cell that holds NaN counts as missing. From format version 4 on
+  // Rows that fail one are left out, like those of other times. Before format version 5, peers are asked for their rows instead.
+  std::vector<ScanTest> tests = {};
 };
 
 Kind kind_of(const Type& type);

@@ -117,6 +117,15 @@ class Twins {
     std::string where = has_key ? " WHERE k = " + number(3) : "";
     if (const uint64_t at = rng_() % 200; rng_() % 2 == 0)
       where += (has_key ? " AND ts >= " : " WHERE ts >= ") + time(at) + " AND ts <= " + time(at + rng_() % 200);
+    for (uint64_t tests = rng_() % 4 / 2 * (1 + rng_() % 2), first = rng_() % 4; tests > 0; --tests) {
+      const std::array<std::pair<const char*, std::string>, 4> limits{
+          {{"d", pick({"0", "-0.0", "NaN", "Infinity", "850.5", "-400"})},
+           {"f", number(50) + "." + number(10)},
+           {"i", pick({"-900", "0", "2147483647"})},
+           {"b", number(uint64_t{1} << 62)}}};
+      const auto& [name, limit] = limits.at((first + tests) % limits.size());
+      where += (where.empty() ? " WHERE " : " AND ") + (name + pick({" < ", " <= ", " > ", " >= ", " = "})) + limit;
+    }
     const std::string floor =
         " GROUP BY k, floor(ts, " + pick({"1m", "7m", "1h", "1mo", "10m, '2025-12-31 23:57:00+0000'"}) + ")";
     const std::string groups = pick({"", " GROUP BY k", " GROUP BY k", floor, floor, floor, " GROUP BY k, ts"});
@@ -185,7 +194,7 @@ TEST_SUITE("column aggregates") {
         for (uint64_t k = 0; k < 3; ++k) co_await twins.insert(k, 0, seed % 4 == 0 ? 500 : 300, 1);
         co_await twins.flush();
         for (int round = 0; round < 5; ++round) {
-          for (int i = 0; i < 12; ++i) co_await twins.compare(twins.query());
+          for (int i = 0; i < 18; ++i) co_await twins.compare(twins.query());
           rows_folded += co_await traced_number(scene, "SELECT avg(d) FROM columns", "Aggregated ");
           CHECK_EQ(co_await traced_number(scene, "SELECT avg(d) FROM rows", "Aggregated "), 0);
           co_await twins.disturb();
@@ -212,6 +221,16 @@ TEST_SUITE("column aggregates") {
       CHECK_GT(co_await traced_number(scene, "SELECT count(*), avg(v) FROM t WHERE k = 1 GROUP BY k, floor(ts, 1h)",
                                       "Aggregated "),
                1450);
+    });
+  }
+
+  TEST_CASE("a condition on a number is tested on the columns") {
+    with_node(kReadingsScene, [](NodeScene& scene) -> Task<void> {
+      co_await write_readings(scene);
+      const std::string query = "SELECT count(*), min(v) FROM t WHERE v > 1400 AND v <= 1450 ALLOW FILTERING";
+      const std::vector<Row> expected = {{"100", "1401.0"}};
+      CHECK_EQ(co_await scene.rows(query), expected);
+      CHECK_GT(co_await traced_number(scene, query, "Aggregated "), 2990);
     });
   }
 

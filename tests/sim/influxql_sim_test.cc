@@ -257,6 +257,56 @@ TEST_SUITE("influxql") {
     });
   }
 
+  TEST_CASE("sim: InfluxQL sorts the raw rows of many series in a scratch file, or merges them if the disk is full") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      std::string lines;
+      for (int i = 0; i < 6000; ++i)
+        lines += "m,id=" + std::to_string(i % 600) + " v=" + std::to_string(i * 37 % 101) + "i,s=\"" +
+                 std::string(static_cast<size_t>(i % 400), 'x') + "\" " + std::to_string(i / 7) + "\n";
+      co_await node.start({}, lines);
+      for (const char* text : {"SELECT * FROM m", "SELECT * FROM m WHERE v > 20 ORDER BY time DESC",
+                               "SELECT * FROM m LIMIT 3000 OFFSET 5", "SELECT s, id FROM m, m"}) {
+        node.memory_bytes = 256 << 20;
+        const std::string whole = co_await node.ask(text);
+        CHECK(whole.size() > 500'000);
+        node.memory_bytes = 1 << 20;
+        co_await node.expect({{text, whole.c_str()}});
+      }
+      node.memory_bytes = 2 << 20;
+      const std::string sorted = co_await node.ask("SELECT * FROM m");
+      world.disk.plan({.kind = FaultKind::no_space, .for_good = true});
+      co_await node.expect({{"SELECT * FROM m", sorted.c_str()}});
+      world.disk.clear_faults();
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: a comparison that the scan makes selects the same points as one of an expression") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      const std::array<std::string, 6> numbers{"0", "-0", "2", "-2", "9007199254740993", "-9223372036854775807"};
+      std::string lines;
+      for (size_t i = 0; i < 200; ++i)
+        lines += "m,h=" + std::to_string(i % 2) + " f=" + numbers.at(i % 5) + (i % 4 == 0 ? ".5" : "") +
+                 (i % 7 == 0 ? "" : ",n=" + numbers.at(i % 6) + "i") + ",mixed=" + numbers.at(i % 4) +
+                 (i % 3 == 1 ? "i " : " ") + std::to_string(i) + "\n";
+      co_await node.start({}, lines);
+      for (const std::string field : {"f", "n", "mixed", "n::float", "f::integer"})
+        for (const char* op : {" < ", " <= ", " = ", " >= ", " > "})
+          for (const char* number : {"0", "-2.5", "2", "9007199254740992.0", "9007199254740992"})
+            for (const std::string select :
+                 {"SELECT * FROM m WHERE ", "SELECT count(n), last(f) FROM m WHERE h = '1' AND "}) {
+              const std::string expected = co_await node.ask((select + field + " * 1" + op + number).c_str());
+              co_await node.expect({{(select + field + op + number).c_str(), expected.c_str()}});
+              const std::string mirrored = co_await node.ask((select + number + op + field + " * 1").c_str());
+              co_await node.expect({{(select + number + op + field).c_str(), mirrored.c_str()}});
+            }
+      co_await node.expect({{"SELECT last(f) FROM m WHERE n < -2", "[m] 197,2.0"}});
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: InfluxQL fails if its table loses its rows or a column between two reads") {
     for (const char* change : {"TRUNCATE k.m", "ALTER TABLE k.m DROP v", "DROP TABLE k.m"})
       run_sim(2, [change](SimWorld& world) -> Task<void> {

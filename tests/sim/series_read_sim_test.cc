@@ -129,6 +129,7 @@ struct SeriesScene : StatementScene, TraceSink {
     if (scan.counts_rows) scan.windows.length = milli * below(4) * below(50);
     for (const Needs end = below(2) == 0 ? kNeedsFirst : kNeedsLast; ScanField & field : scan.fields)
       if (!scan.counts_rows) field.needs = end;
+    if (below(2) == 0) add_test(scan);
     if (below(2) == 0) scan.rows_hint = static_cast<uint32_t>(1 + below(20));
     if (below(2) == 0) {
       scan.ranges.clear();
@@ -142,6 +143,39 @@ struct SeriesScene : StatementScene, TraceSink {
     return scan;
   }
 
+  // Of a field that the scan has, or of one that it reads only for the test.
+  void add_test(Scan& scan) {
+    if (below(2) == 0 && std::ranges::count(scan.fields, id("i"), &ScanField::column) == 0)
+      scan.fields.push_back({id("i")});
+    const auto field = static_cast<uint32_t>(below(std::ssize(scan.fields)));
+    if (scan.fields[field].column == id("x")) return;
+    std::vector<int64_t> values{0};
+    for (const auto& [prefix, one] : model)
+      for (const ModelRow& row : one.rows)
+        if (row.values.contains(scan.fields[field].column)) values.push_back(row.values.at(scan.fields[field].column));
+    const auto drawn_rank = [&] {
+      return rank_of(scan.fields[field], values[static_cast<size_t>(below(std::ssize(values)))]);
+    };
+    const uint64_t one = drawn_rank(), other = below(4) == 0 ? one : drawn_rank();
+    scan.tests.push_back({field, {std::min(one, other), std::max(one, other)}});
+    if (scan.fields.back().needs == 0 && field + 1 != scan.fields.size()) scan.fields.pop_back();
+  }
+
+  uint64_t rank_of(const ScanField& field, int64_t value) const {
+    const bool is_real = field.column == id("d") || field.column == id("f");
+    return is_real ? rank_of_word(WordOrder::doubles, word_of(static_cast<double>(value)))
+                   : rank_of_word(WordOrder::integers, word_of(value));
+  }
+
+  bool passes(const Scan& scan, const ModelRow& row) const {
+    return std::ranges::all_of(scan.tests, [&](const ScanTest& test) {
+      const auto value = row.values.find(scan.fields[test.field].column);
+      if (value == row.values.end()) return false;
+      const uint64_t rank = rank_of(scan.fields[test.field], value->second);
+      return test.ranks.low <= rank && rank <= test.ranks.high;
+    });
+  }
+
   static std::string expected_window(const Scan& scan, Time first, const std::multimap<Time, const ModelRow*>& rows) {
     Numbers all{first, scan.counts_rows ? std::ssize(rows) : 0};
     for (const ScanField& field : scan.fields) {
@@ -149,7 +183,7 @@ struct SeriesScene : StatementScene, TraceSink {
       int64_t sum = 0;
       for (const auto& [_, row] : rows)
         if (row->values.contains(field.column)) sum += values.emplace_back(row->values.at(field.column));
-      if (values.empty()) continue;
+      if (values.empty() || field.needs == 0) continue;
       if (field.needs == kNeedsAll)
         all.insert(all.end(),
                    {std::ssize(values), sum, std::ranges::min(values), std::ranges::max(values), values.front()});
@@ -164,7 +198,7 @@ struct SeriesScene : StatementScene, TraceSink {
     std::map<Time, std::multimap<Time, const ModelRow*>> windows;
     for (const ModelRow& row : one.rows) {
       const Time time = scan.windows.tick == Tick::nanosecond ? row.millis * 1'000'000 + row.nanos : row.millis;
-      if (!scan.times.contains(time)) continue;
+      if (!scan.times.contains(time) || !passes(scan, row)) continue;
       if (scan.wants == Wants::partitions) return {"has rows"};
       if (scan.wants == Wants::summaries) {
         windows[cut.at(time).first].emplace(time, &row);
@@ -213,7 +247,7 @@ struct SeriesScene : StatementScene, TraceSink {
     for (auto s = piece.summaries.begin(); const SummaryWindow& window : piece.windows) {
       Numbers all{window.first, scan.counts_rows ? integer_of(window.rows) : 0};
       for (size_t f = 0; f < scan.fields.size(); ++f, ++s) {
-        if (s->count == 0) continue;
+        if (s->count == 0 || scan.fields[f].needs == 0) continue;
         if (scan.fields[f].needs == kNeedsAll)
           all.insert(all.end(), {integer_of(s->count), std::lround(s->sum(kind(f))), number(f, s->min.value),
                                  number(f, s->max.value), number(f, s->first.value)});
@@ -472,6 +506,22 @@ TEST_CASE("sim: replicas send partial results of series only from format version
   };
   with_series(1, {.machines = 2, .factor = 1}, [](SeriesScene& scene) { return kPlay(scene, FormatVersion{2}); });
   with_series(1, {.machines = 2, .factor = 1}, [](SeriesScene& scene) { return kPlay(scene, FormatVersion{3}); });
+}
+
+TEST_CASE("sim: replicas test fields only from format version 5 on, and send their rows before") {
+  static constexpr auto kPlay = [](SeriesScene& scene, FormatVersion release) -> Task<void> {
+    for (const size_t machine : {0, 1}) scene.cluster.node(machine).options().versions.supported = release;
+    co_await scene.create();
+    co_await scene.append(0);
+    co_await scene.load_model(0);
+    Scan scan = scene.whole_scan(Wants::summaries);
+    scan.tests = {{0, {scene.rank_of(scan.fields[0], 3), UINT64_MAX}}};
+    const uint64_t before = scene.cluster.world(0).net.totals().bytes;
+    co_await scene.check(0, scan, Consistency::one);
+    CHECK((scene.cluster.world(0).net.totals().bytes - before > 10 * kRows) == (release.raw < 5));
+  };
+  with_series(1, {.machines = 2, .factor = 1}, [](SeriesScene& scene) { return kPlay(scene, FormatVersion{4}); });
+  with_series(1, {.machines = 2, .factor = 1}, [](SeriesScene& scene) { return kPlay(scene, FormatVersion{5}); });
 }
 
 TEST_CASE("sim: the latest values of all series need no blocks of older files") {

@@ -98,6 +98,45 @@ bool plan_scan_input(const AggregateNode& call, bool merges_series, ScanPlan& ou
   return true;
 }
 
+// The numbers that meet the condition, in CQL's order. None: it is no plain comparison of a number.
+std::optional<RankRange> passing_ranks(const ColumnTest& test) {
+  using enum RelationOperator;
+  const Type& type = *test.column->type;
+  const series::Kind kind = series::kind_of(type);
+  if (test.column->kind != ColumnKind::regular || kind == series::Kind::bytes || type.kind == TypeKind::counter ||
+      test.values.size() != 1 || test.values[0].empty() || test.text || test.all_bits || test.map_entry)
+    return std::nullopt;
+  series::Word word = 0;
+  for (const char byte : test.values[0]) word = (word << 8) | static_cast<uint8_t>(byte);
+  const size_t unused = 64 - (8 * std::min<size_t>(test.values[0].size(), 8));
+  if (type.kind == TypeKind::float_) word = series::word_of(double{std::bit_cast<float>(static_cast<uint32_t>(word))});
+  if (kind == series::Kind::integer) word = series::word_of(series::integer_of(word << unused) >> unused);
+  const uint64_t rank = rank_of_word(series::order_of(kind), word);
+  if (test.op == equal) return RankRange{rank, rank};
+  if (test.op == less_equal) return RankRange{0, rank};
+  if (test.op == greater_equal) return RankRange{rank, UINT64_MAX};
+  if (test.op == less && rank != 0) return RankRange{0, rank - 1};
+  if (test.op == greater && rank != UINT64_MAX) return RankRange{rank + 1, UINT64_MAX};
+  return std::nullopt;
+}
+
+bool plan_scan_tests(const RowFilter& filter, ScanPlan& out) {
+  auto& fields = out.scan.fields;
+  for (const ColumnTest& test : filter.tests) {
+    if (is_tag(*test.column)) continue;
+    const std::optional<RankRange> ranks = passing_ranks(test);
+    if (!ranks || out.scan.tests.size() == series::kScanTestsMax) return false;
+    const auto is_same = [&](const series::ScanField& one) { return one.column == test.column->id && !one.fallback; };
+    const auto field = static_cast<uint32_t>(std::ranges::find_if(fields, is_same) - fields.begin());
+    if (field == fields.size()) {
+      fields.push_back({test.column->id});
+      out.kinds.push_back(series::kind_of(*test.column->type));
+    }
+    out.scan.tests.push_back({field, *ranks});
+  }
+  return true;
+}
+
 // PER PARTITION LIMIT 1 over series, which is how Cassandra's users ask for latest values. The fields are the clustering columns and then
 // the regular ones, in the order of a row.
 std::optional<ScanPlan> plan_first_rows(const BoundSelect& bound, ScanPlan out) {
@@ -132,9 +171,12 @@ std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState
   const BoundRestrictions& where = bound.where;
   const bool folds = selection.aggregates() || selection.groups();
   if (table.is_virtual || table.is_compact || table.clustering.empty() || bound.merge_partitions || where.nothing ||
-      where.full_rows || !where.values.empty() || !where.filter.tests_only_tags() || (plan.distinct() && folds))
+      where.full_rows || !where.values.empty() || !where.filter.tuples.empty() || (plan.distinct() && folds))
     return std::nullopt;
+  const bool tests_fields = !where.filter.tests_only_tags();
+  if (tests_fields && !folds) return std::nullopt;
   ScanPlan out{&plan};
+  out.tests_tags = std::ranges::any_of(where.filter.tests, [](const ColumnTest& test) { return is_tag(*test.column); });
   out.scan.windows.tick = series::Tick::millisecond;
   out.scan.checks_rows = !plan.distinct() || !plan.static_only_rows();
   if (plan.distinct()) return out;
@@ -149,11 +191,14 @@ std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState
     needs_times |= needs_points || (merges_series && is_at_end(call->kind()));
   }
   // A condition on tags reads each partition by itself, which pays only for series.
-  if ((needs_times || !where.filter.empty()) && !begins_with_timestamp(table)) return std::nullopt;
+  if ((needs_times || out.tests_tags) && !begins_with_timestamp(table)) return std::nullopt;
+  if (tests_fields && needs_points)
+    return std::nullopt;  // the readings beyond the range's edges are found without the tests
   if (needs_times) out.scan.axis = series::TimeAxis{table.clustering[0].id};
   out.scan.wants = needs_points ? Wants::points : Wants::summaries;
   for (const auto& call : selection.calls())
     if (!plan_scan_input(*call, merges_series, out)) return std::nullopt;
+  if (!plan_scan_tests(where.filter, out)) return std::nullopt;
   return out;
 }
 

@@ -29,6 +29,7 @@ struct ScanPlan {
   std::vector<Input> inputs = {};        // by aggregate
   std::vector<series::Kind> kinds = {};  // by field
   std::optional<Floor> floor = {};
+  bool tests_tags = false;  // the scan makes only the tests of fields
 };
 
 std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState& state);

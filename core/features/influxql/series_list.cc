@@ -64,7 +64,8 @@ std::vector<const Key*> tags_of_key(const Measurement& measurement) {
 
 SeriesList::SeriesList(Execution& execution, const Plan& plan, const Measurement& measurement,
                        std::span<const std::string> tags)
-    : labels(1),
+    : condition(plan.condition),
+      labels(1),
       row(plan.input_width()),
       is_known(row.size()),
       execution_(execution),
@@ -117,24 +118,24 @@ size_t SeriesList::label_of(const Column& column) {
 Expr SeriesList::enter(const Series& series) {
   for (size_t slot = 1; slot < row.size(); ++slot)
     if (label_of_slot_[slot] != 0) row[slot] = tag_value(series.key[label_of_slot_[slot]]);
-  return residual(plan_.condition, row.data(), is_known);
+  return residual(condition, row.data(), is_known);
 }
 
 // The values that the condition allows in the column; empty if it does not list them.
-std::vector<std::string> SeriesList::choices_for(const Expr& condition, const Column& column) const {
+std::vector<std::string> SeriesList::choices_for(const Expr& test, const Column& column) const {
   std::vector<std::string> choices;
-  if (condition.op <= Op::all) {
-    for (const Expr& part : condition.args) {
+  if (test.op <= Op::all) {
+    for (const Expr& part : test.args) {
       std::vector<std::string> more = choices_for(part, column);
-      if (more.empty() == (condition.op == Op::any)) return more;
+      if (more.empty() == (test.op == Op::any)) return more;
       choices.insert(choices.end(), more.begin(), more.end());
       if (choices.size() > kNamedPartitionsMax) return {};
     }
-  } else if (is_comparison(condition.op) && condition.args[0].op == Op::tag_column &&
-             labels[label_of_slot_[condition.args[0].slot]] == &column) {
-    const Expr& other = condition.args[1];
-    if (condition.op == Op::equal && other.op == Op::string) choices.push_back(other.text);
-    if (condition.op == Op::matches) choices.assign(other.regex->choices().begin(), other.regex->choices().end());
+  } else if (is_comparison(test.op) && test.args[0].op == Op::tag_column &&
+             labels[label_of_slot_[test.args[0].slot]] == &column) {
+    const Expr& other = test.args[1];
+    if (test.op == Op::equal && other.op == Op::string) choices.push_back(other.text);
+    if (test.op == Op::matches) choices.assign(other.regex->choices().begin(), other.regex->choices().end());
   }
   return choices;
 }
@@ -144,7 +145,7 @@ std::vector<ReadRange> SeriesList::named_partitions() const {
   std::vector<std::vector<std::string>> choices;
   size_t count = keys.empty() ? 0 : 1;
   for (const Key* key : keys) {
-    count *= choices.emplace_back(choices_for(plan_.condition, *key->column)).size();
+    count *= choices.emplace_back(choices_for(condition, *key->column)).size();
     if (count == 0 || count > kNamedPartitionsMax) return {};
   }
   std::vector<ReadRange> ranges;
@@ -267,7 +268,7 @@ Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found
     if (piece->begins_partition) CO_TRY_STATUS(begin_partition(*piece));
     if (!splits_partitions) {
       if (piece->has_rows || !needs_rows) CO_TRY_STATUS(add_current(found));
-    } else if (enter(current_); residual(plan_.condition, row.data(), is_of_partition_).is_false()) {
+    } else if (enter(current_); residual(condition, row.data(), is_of_partition_).is_false()) {
       table_.skip_partition();
     } else {
       CO_TRY_STATUS(add_rows(*piece, found));

@@ -22,6 +22,7 @@ class SeriesList {
     return column != nullptr && (column->kind == ColumnKind::clustering || column->kind == ColumnKind::regular);
   }
 
+  Expr condition;                     // the plan's, unless the reader has taken parts of it over
   std::vector<const Column*> labels;  // for each part of Series::key; null: it has no column
   std::vector<Value> row;
   std::vector<uint8_t> is_known;  // for each slot: `row` has its value
@@ -30,7 +31,7 @@ class SeriesList {
 
  private:
   size_t label_of(const Column& column);
-  std::vector<std::string> choices_for(const Expr& condition, const Column& column) const;
+  std::vector<std::string> choices_for(const Expr& test, const Column& column) const;
   std::vector<ReadRange> named_partitions() const;
   Status begin_partition(const series::Piece& piece);
   Status add_rows(const series::Piece& piece, std::vector<Series>& found);

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include <cmath>
+#include "core/features/influxql/field_tests.h"
 #include "core/features/influxql/series_list.h"
 #include "core/influxql/operators/evaluate.h"
 #include "core/influxql/time_range.h"
@@ -30,6 +31,9 @@ class TableSource final : public Source {
         table_(execution, measurement) {
     for (size_t slot = 1; slot < plan.input_width(); ++slot)
       if (list_.is_known[slot] == 0) bind(slot);
+    if (!needs_rows)  // SHOW asks whether the tags alone meet the whole condition
+      list_.condition =
+          take_field_tests(plan.condition, [this](uint32_t slot) { return testable(slot); }, table_.scan.tests);
     for (size_t i = 1; i < list_.labels.size(); ++i)
       if (const Column* label = list_.labels[i]; SeriesList::is_in_rows(label) && !list_.precedes_time(*label))
         row_labels_.emplace_back(i, table_.add_field(*label));
@@ -50,7 +54,7 @@ class TableSource final : public Source {
     if (!plan_.results.empty() && plan_.series.is_all() &&
         std::ranges::count(bindings_, true, &Binding::is_selected) == 0)
       co_return Status{};
-    if (can_summarize_ && list_.labels.size() == 1 && plan_.condition.is_true())
+    if (can_summarize_ && list_.labels.size() == 1 && list_.condition.is_true())
       series.push_back({{measurement_.name}});  // stands for all partitions
     else
       CO_TRY_STATUS(co_await list_.find(plan_.series.is_all() || needs_rows_ ? times : Window{},
@@ -130,6 +134,16 @@ class TableSource final : public Source {
     } else if (input.type == ValueType::boolean && key.numbers.back()->type->kind == TypeKind::boolean) {
       add_binding(slot, *key.numbers.back());
     }
+  }
+
+  // A float column is shown with its shortest decimal digits, which compare differently.
+  std::optional<TestableField> testable(uint32_t slot) const {
+    const auto binding = std::ranges::find(bindings_, slot, &Binding::slot);
+    if (binding == bindings_.end() || binding->is_tag || binding->is_float || !binding->numbers.empty() ||
+        binding->kind == series::Kind::bytes || binding->column->type->kind == TypeKind::counter ||
+        (binding->type != ValueType::real && binding->kind != kind_of(binding->type)))
+      return std::nullopt;
+    return TestableField{static_cast<uint32_t>(binding->field), binding->kind, binding->type};
   }
 
   bool shows_field(const Expr& expr) const {

@@ -71,7 +71,7 @@ Task<Status> SelectReader::read(std::vector<ReadRange> ranges) {
   stops_ = false;
   if (ranges.empty()) co_return Status{};
   for (ReadRange& range : ranges) range.counts = context_.trace != nullptr ? &counts_.sources : nullptr;
-  if (scan_ != nullptr && (request_.bound.where.filter.empty() || plan_.distinct())) {
+  if (scan_ != nullptr && (!scan_->tests_tags || plan_.distinct())) {
     series::Scan scan = scan_->scan;
     scan.ranges = std::move(ranges);
     co_return co_await read_pieces(scan, nullptr);

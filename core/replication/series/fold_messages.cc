@@ -11,7 +11,7 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little);  // words are copied as they are
 constexpr uint32_t kResults = 1, kDigests = 2, kHeadsOnly = 4, kCountsRows = 8, kNanoseconds = 16, kChecksRows = 32,
-                   kSkipsNan = 64;
+                   kSkipsNan = 64, kHasTests = 128;
 constexpr uint8_t kHasDigest = 1, kIsDeleted = 2;
 constexpr size_t kFieldsMax = 4096, kShardsMax = 1024, kSummaryWordsMax = 13;
 
@@ -103,7 +103,8 @@ Bytes encode_fold_command(const FoldCommand& command) {
   const uint32_t flags = (command.wants_results ? kResults : 0) | (command.wants_digests ? kDigests : 0) |
                          (command.heads_only ? kHeadsOnly : 0) | (scan.counts_rows ? kCountsRows : 0) |
                          (scan.windows.tick == Tick::nanosecond ? kNanoseconds : 0) |
-                         (scan.checks_rows ? kChecksRows : 0) | (scan.skips_nan ? kSkipsNan : 0);
+                         (scan.checks_rows ? kChecksRows : 0) | (scan.skips_nan ? kSkipsNan : 0) |
+                         (scan.tests.empty() ? 0 : kHasTests);
   for (const uint32_t number :
        {uint32_t{command.shard}, uint32_t{command.shards}, flags, static_cast<uint32_t>(scan.wants), command.items_max,
         command.page_bytes, command.page_rows, command.tombstones_max})
@@ -120,6 +121,9 @@ Bytes encode_fold_command(const FoldCommand& command) {
     write_column(field.fallback, out);
     out.u8(field.needs);
   }
+  if (!scan.tests.empty()) out.unsigned_vint(scan.tests.size());
+  for (const ScanTest& test : scan.tests)
+    for (const uint64_t number : {uint64_t{test.field}, test.ranks.low, test.ranks.high}) out.unsigned_vint(number);
   out.unsigned_vint(scan.ranges.size());
   for (const ReadRange& range : scan.ranges) write_range(range, false, out);
   return bytes;
@@ -133,7 +137,7 @@ Result<FoldCommand> decode_fold_command(BytesView bytes) {
   Scan& scan = command.scan;
   command.shard = static_cast<uint16_t>(read_up_to(in, kShardsMax));
   command.shards = static_cast<uint16_t>(read_up_to(in, kShardsMax));
-  const uint32_t flags = read_up_to(in, 2 * kSkipsNan - 1);
+  const uint32_t flags = read_up_to(in, 2 * kHasTests - 1);
   scan.skips_nan = (flags & kSkipsNan) != 0;
   scan.checks_rows = (flags & kChecksRows) != 0;
   command.wants_results = (flags & kResults) != 0;
@@ -155,6 +159,8 @@ Result<FoldCommand> decode_fold_command(BytesView bytes) {
   if (time) scan.axis = {*time, nanos};
   scan.fields.resize(read_up_to(in, kFieldsMax));
   for (ScanField& field : scan.fields) field = {read_column(in).value_or(ColumnId{}), read_column(in), in.u8()};
+  if ((flags & kHasTests) != 0) scan.tests.resize(read_up_to(in, kScanTestsMax));
+  for (ScanTest& test : scan.tests) test = {read_up_to(in, kFieldsMax), {in.unsigned_vint(), in.unsigned_vint()}};
   scan.ranges.resize(read_up_to(in, kFoldRangesMax));
   for (ReadRange& range : scan.ranges) {
     TRY(const bool is_marked, read_range(in, range));

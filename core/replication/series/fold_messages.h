@@ -2,9 +2,9 @@
 // between nodes (rpc/messages.h). Pure. The decoders give Errc::corrupt. Numbers are vints, and words are 8 little-endian bytes.
 //
 // Command   table 16 bytes; shard, shards, flags (bit 0 results, 1 digests, 2 heads only, 3 counts rows, 4 nanoseconds, 5 checks rows,
-//           and from format version 4 on, 6 skips NaN), wants, the four limits;
+//           and from format version 4 on, 6 skips NaN, and from 5 on, 7 has tests), wants, the four limits;
 //           signed length, months, offset, first time, last time, now; sized zone; axis, nanos; n x (column, fallback, u8 needs);
-//           n x range (rpc/read_bounds.h). A column is its ID + 1, or 0 for none
+//           if it has tests n x (field, lowest rank, highest rank); n x range (rpc/read_bounds.h). A column is its ID + 1, or 0 for none
 // Page      u8 1 if it completes the ranges, the node's shards, then entries
 // Entry     range, sized prefix, sized next position, u8 flags (bit 0 a digest follows, 1 the partition is deleted), [word], rows, rows from
 //           columns, tombstones, sized piece

@@ -60,7 +60,9 @@ Bytes edge_before(const Table& table, int64_t millis) {
 
 void plan_order(FoldPlan& plan) {
   const auto all_need = [&](Needs needs) {
-    return std::ranges::all_of(plan.fields, [&](const auto& field) { return field.needs == needs; });
+    return std::ranges::all_of(plan.fields, [&](const auto& field) {
+      return field.needs == needs || (field.is_tested && field.needs == 0);  // each row of the scan has that one
+    });
   };
   const Scan& scan = plan.scan;
   plan.stops_early = scan.wants == Scan::Wants::summaries && !scan.counts_rows && scan.windows.is_whole() &&
@@ -99,6 +101,13 @@ Result<FoldPlan> FoldPlan::make(const Table& table, const Scan& scan) {
     is_valid &=
         !wanted.fallback || (field.kind == Kind::real && kind_of(*field.fallback.column->type) == Kind::integer);
   }
+  for (const ScanTest& test : scan.tests) {
+    is_valid &= test.field < plan.fields.size() && plan.fields[test.field].kind != Kind::bytes &&
+                plan.fields[test.field].value.width != 0;
+    if (!is_valid) break;
+    plan.fields[test.field].is_tested = true;
+    plan.fields[test.field].is_only_counted = false;
+  }
   if (!is_valid) return fail(Errc::invalid, "these columns of " + table.name + " cannot be read as a series");
   if (std::ranges::all_of(table.clustering, [](const Column& column) { return width_of(*column.type) != 0; }))
     for (const Column& column : table.clustering) plan.position_bytes += 1 + width_of(*column.type);
@@ -108,7 +117,8 @@ Result<FoldPlan> FoldPlan::make(const Table& table, const Scan& scan) {
 
 void FoldPlan::adapt(ReadRange& range) const {
   const bool descends = time.is_key() && time.column->descending;
-  if (stops_early && !fields.empty()) range.reversed = (fields.front().needs == kNeedsLast) != descends;
+  if (stops_early && !fields.empty())
+    range.reversed = (std::ranges::count(fields, kNeedsLast, &Field::needs) != 0) != descends;
   if (!is_first_key(time)) return;
   Slice bounds;
   const auto limit = [&](Time edge, int64_t past, Bytes& bound) {

@@ -16,7 +16,7 @@ struct FoldPlan {
     Source value, fallback;
     Kind kind = Kind::bytes;
     Needs needs = 0;
-    bool is_only_counted = false;
+    bool is_only_counted = false, is_tested = false;
   };
 
   // The table and the scan must outlive the plan. Errc::invalid if they do not fit together.

@@ -50,6 +50,19 @@ uint32_t PieceFolder::add(RowBatch& batch) {
   if (!plan_.scan.axis)
     for (uint32_t i = 0; i < batch.rows; ++i) batch.times[i] = row_number_ + (reversed_ ? -Time{i} : Time{i});
   row_number_ += reversed_ ? -Time{batch.rows} : Time{batch.rows};
+  if (plan_.scan.tests.empty()) return add_passing(batch);
+  std::array<uint8_t, columns::kGroupRows> from;
+  const uint32_t kept = batch.keep_passing(from), all = std::exchange(batch.rows, kept);
+  const uint32_t used = add_passing(batch);
+  batch.rows = all;
+  if (state_ == State::open) return all;
+  // The failing rows before the passing one that ends the fold are used, as they would be one by one.
+  const bool has_used_last =
+      state_ == State::satisfied && (plan_.is_in_time_order || plan_.scan.wants == Scan::Wants::partitions);
+  return has_used_last ? from[used - 1] + 1U : from[used];
+}
+
+uint32_t PieceFolder::add_passing(RowBatch& batch) {
   for (size_t field = 0; plan_.scan.skips_nan && field < fields_.size(); ++field)
     if (plan_.fields[field].kind == Kind::real && !plan_.fields[field].value.is_key())
       leave_out_nan(batch.fields[field], batch.rows);

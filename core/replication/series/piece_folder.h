@@ -20,6 +20,7 @@ class PieceFolder {
   BytesView finish(BytesView static_row, bool is_inexact);  // empty if there is nothing to send
 
  private:
+  uint32_t add_passing(RowBatch& batch);
   uint32_t add_points(const RowBatch& batch, uint32_t begin);
   uint32_t add_to_window(const RowBatch& batch, uint32_t begin);
   uint32_t end_of_search(const RowBatch& batch, uint32_t begin, uint32_t end);

@@ -209,7 +209,37 @@ Status RowBatch::read_row(BytesView position, BytesView row) {
     }
     out.has[0] = out.has_all ? 1 : 0;
   }
+  passing_ = find_passing();
   return {};
+}
+
+// --- tests ---
+
+uint64_t RowBatch::find_passing() const {
+  uint64_t passing = UINT64_MAX;
+  for (const ScanTest& test : plan_.scan.tests) {
+    const Values& values = fields[test.field];
+    passing &=
+        word_loops().find_within(order_of(plan_.fields[test.field].kind), test.ranks, {values.words.data(), rows});
+    for (uint32_t row = 0; !values.has_all && row < rows; ++row) passing &= ~(uint64_t{values.has[row] == 0} << row);
+  }
+  return passing;
+}
+
+uint32_t RowBatch::keep_passing(std::array<uint8_t, kGroupRows>& from) {
+  uint32_t kept = 0;
+  for (uint64_t left = rows == 0 ? 0 : passing_; left != 0; left &= left - 1)
+    from[kept++] = static_cast<uint8_t>(std::countr_zero(left));
+  if (kept == rows) return kept;
+  const auto move_forward = [&](auto& array) {
+    for (uint32_t row = 0; row < kept; ++row) array[row] = array[from[row]];
+  };
+  move_forward(times);
+  for (Values& values : fields) {
+    move_forward(values.words);
+    if (!values.has_all) move_forward(values.has);
+  }
+  return kept;
 }
 
 // --- column blocks ---
@@ -342,9 +372,37 @@ void RowBatch::read_column(const Source& source, Values& out) {
       hashes[i] += cell_hash(key_hashes_[i], source.column->id, timestamps_[i] + later[i], out.words[i]);
 }
 
+void RowBatch::read_field(size_t field, bool reversed) {
+  Values& out = fields[field];
+  read_column(plan_.fields[field].value, out);
+  if (const Source& fallback = plan_.fields[field].fallback; fallback.column != nullptr) {
+    Values other{};
+    read_column(fallback, other);
+    for (size_t i = 0; i < rows; ++i)
+      if (other.has[i] != 0 && std::exchange(out.has[i], 1) == 0) out.words[i] = as_real(other.words[i]);
+  }
+  if (!reversed) return;
+  std::reverse(out.words.begin(), out.words.begin() + rows);
+  std::reverse(out.has.begin(), out.has.begin() + rows);
+}
+
+// The tested fields come first, so that a group without a passing row costs nothing more. A digest needs all fields in any case.
 Status RowBatch::read_group(uint32_t begin, uint32_t end, bool reversed) {
   begin_ = begin;
   rows = end - begin;
+  const auto comes_first = [this](const FoldPlan::Field& field) {
+    return field.is_tested && !wants_hashes_ && !field.value.is_key() && !field.fallback.is_key();
+  };
+  const bool tests_first =
+      !plan_.scan.tests.empty() && std::ranges::all_of(plan_.scan.tests, [&](const ScanTest& test) {
+        return comes_first(plan_.fields[test.field]);
+      });
+  if (tests_first) {
+    for (size_t f = 0; f < fields.size(); ++f)
+      if (plan_.fields[f].is_tested) read_field(f, reversed);
+    passing_ = find_passing();
+    if (passing_ == 0) return is_corrupt_ ? Status(columns::corrupt_columns()) : Status{};
+  }
   for (size_t f = 0; f < key_fields_.size(); ++f) sequence(static_cast<columns::SequenceId>(1 + f), key_fields_[f]);
   if (wants_hashes_) hash_keys();
   if (plan_.scan.axis) {
@@ -353,23 +411,13 @@ Status RowBatch::read_group(uint32_t begin, uint32_t end, bool reversed) {
     if (plan_.nanos.is_key()) key_column(plan_.nanos, nanos);
     convert_times(raw.data(), plan_.nanos.is_key() ? nanos.data() : nullptr);
   }
-  const auto orient = [&](auto& array) {
-    if (reversed) std::reverse(array.begin(), array.begin() + rows);
-  };
-  for (size_t f = 0; f < fields.size(); ++f) {
-    Values& out = fields[f];
-    read_column(plan_.fields[f].value, out);
-    if (const Source& fallback = plan_.fields[f].fallback; fallback.column != nullptr) {
-      Values other{};
-      read_column(fallback, other);
-      for (size_t i = 0; i < rows; ++i)
-        if (other.has[i] != 0 && std::exchange(out.has[i], 1) == 0) out.words[i] = as_real(other.words[i]);
-    }
-    orient(out.words);
-    orient(out.has);
+  for (size_t f = 0; f < fields.size(); ++f)
+    if (!tests_first || !plan_.fields[f].is_tested) read_field(f, reversed);
+  if (!tests_first) passing_ = find_passing();
+  if (reversed) {
+    std::reverse(times.begin(), times.begin() + rows);
+    std::reverse(hashes.begin(), hashes.begin() + rows);
   }
-  orient(times);
-  orient(hashes);
   return is_corrupt_ ? Status(columns::corrupt_columns()) : Status{};
 }
 

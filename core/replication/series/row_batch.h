@@ -32,6 +32,9 @@ class RowBatch {
   uint64_t hash_of_static(BytesView row) const;
   uint64_t hash_of(BytesView position, const Deletion& deletion) const;  // 0 if it does not count
 
+  // Moves the times and values of the rows that pass the scan's tests to the front, and returns their number. `from` gets their places.
+  uint32_t keep_passing(std::array<uint8_t, columns::kGroupRows>& from);
+
   static constexpr Time kNoNanos = INT64_MIN;  // the time of a row that nanoseconds cannot express
   uint32_t rows = 0, tombstones = 0;
   bool has_met_empty = false;  // a time or a number without bytes; the caller resets it
@@ -54,11 +57,14 @@ class RowBatch {
   void read_column(const Source& source, Values& out);
   void read_words(const columns::Slot& slot, Words& out);
   void hash_keys();
+  void read_field(size_t field, bool reversed);
+  uint64_t find_passing() const;
 
   const FoldPlan& plan_;
   const bool wants_hashes_;
   const PurgeRule purge_;
   Words key_hashes_{}, timestamps_{};
+  uint64_t passing_ = 0;  // a bit for each row. If none is set, the batch may lack the times and the untested values
 
   // Of one row.
   BytesView position_;

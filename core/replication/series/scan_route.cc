@@ -11,13 +11,13 @@
 
 namespace ringlet::series {
 
-ScanRoute::ScanRoute(Replicas& replicas, const Placement& placement, const Table& table, Consistency level,
+ScanRoute::ScanRoute(Replicas& replicas, const Placement& placement, const FoldPlan& plan, Consistency level,
                      const NodeSet& failed, const NodeSet& slow)
-    : replicas_(replicas), placement_(placement), table_(table.id), level_(level), slow_(slow) {
+    : replicas_(replicas), placement_(placement), table_(plan.table.id), level_(level), slow_(slow) {
   const Ring& ring = placement.ring();
-  if (const TableRef newest = replicas.table(table.id); newest && !is_serial(level))
+  if (const TableRef newest = replicas.table(table_); newest && !is_serial(level))
     usable_ = replicas.health().alive(ring) & ~failed & ~nodes_left_out(*newest, ring);
-  if (all_fold_series(replicas.context())) return;
+  if (plan.scan.tests.empty() ? all_fold_series(replicas.context()) : all_test_fields(replicas.context())) return;
   for (size_t i = 0; i < ring.nodes().size(); ++i)
     if (!replicas.is_self(ring.nodes()[i])) usable_.reset(i);
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "core/replication/replicas.h"
+#include "core/replication/series/fold_plan.h"
 
 namespace ringlet::series {
 
@@ -17,7 +18,7 @@ struct Segment {
 
 class ScanRoute {
  public:
-  ScanRoute(Replicas& replicas, const Placement& placement, const Table& table, Consistency level,
+  ScanRoute(Replicas& replicas, const Placement& placement, const FoldPlan& plan, Consistency level,
             const NodeSet& failed, const NodeSet& slow);
   void add(size_t origin, ReadRange range, std::vector<Segment>& out);
 

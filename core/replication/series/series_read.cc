@@ -79,7 +79,8 @@ class MergedLanes final : public SeriesRead {
                          scan.rows_hint,
                          scan.now,
                          scan.checks_rows,
-                         scan.skips_nan}};
+                         scan.skips_nan,
+                         scan.tests}};
   }
 
   bool take_memory() { return memory_.grow_to(kBytesAtStart); }
@@ -128,7 +129,7 @@ class MergedLanes final : public SeriesRead {
   void plan_lanes() {
     placement_ = coordinator_.placement_of(table_->id);
     std::optional<ScanRoute> route;
-    if (placement_) route.emplace(replicas(), *placement_, *table_, options_.level, failed_, slow_);
+    if (placement_) route.emplace(replicas(), *placement_, plan_, options_.level, failed_, slow_);
     std::vector<Segment>& segments = passes_.front().segments;
     size_t origin = origin_;
     for (; origin < plan_.scan.ranges.size() && segments.size() < kSegmentsAtOnce; ++origin) {

@@ -43,6 +43,15 @@ TEST_CASE("a scan that skips NaN has golden bytes") {
   CHECK(decode_fold_command(bytes).value().scan.skips_nan);
 }
 
+TEST_CASE("a scan with tests of fields has golden bytes") {
+  FoldCommand command = example_command();
+  command.scan.tests = {{0, {3, UINT64_MAX}}};
+  const Bytes bytes = encode_fold_command(command);
+  CHECK(to_hex(bytes).substr(32) ==
+        "010280a301096432f0ffffffff1400000a780e035554430200010300ff010003ffffffffffffffffff01020000010001ff00");
+  CHECK(decode_fold_command(bytes).value().scan.tests.at(0).ranks == command.scan.tests[0].ranks);
+}
+
 TEST_CASE("partial results and their digest have golden bytes, and no part of a piece decodes") {
   Table table;
   table.clustering = {{ColumnId{1}, "t", native_type(TypeKind::timestamp), ColumnKind::clustering}};
