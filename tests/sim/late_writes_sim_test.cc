@@ -162,7 +162,8 @@ TEST_SUITE("late_writes_sim") {
   }
 
   TEST_CASE("sim: a restore that one node refuses leaves no snapshot of what it would have replaced") {
-    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+    run_cluster(1, {.factor = 1}, [](SimCluster& cluster) -> Task<void> {
+      cluster.wish({.factor = 1, .level = Consistency::one, .patience = seconds(5)});  // so no part can be left out
       Database database = co_await three_nodes(cluster);
       co_await write_some(database);
       require_ok(co_await database.ask(take_base));
