@@ -225,8 +225,7 @@ size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp n
   if (part != nullptr) part->rows_before += rows.rows.size();
   if (rows.empty()) return 0;
   const auto stream = ByteReader(log.stream.key).big<int64_t>();
-  if (const auto span = span_of_change(body, stream, change_position(end)))
-    log.note_expiry(*span);
+  if (const auto span = span_of_change(body, stream, change_position(end))) log.note_expiry(*span);
   Bytes prefix;
   append_partition_prefix(rows.token, rows.partition_key, prefix);
   const size_t before = log.active->bytes();
