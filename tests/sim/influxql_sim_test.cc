@@ -262,11 +262,13 @@ TEST_SUITE("influxql") {
       InfluxqlNode node(world);
       std::string lines;
       for (int i = 0; i < 6000; ++i)
-        lines += "m,id=" + std::to_string(i % 600) + " v=" + std::to_string(i * 37 % 101) + "i,s=\"" +
-                 std::string(static_cast<size_t>(i % 400), 'x') + "\" " + std::to_string(i / 7) + "\n";
+        lines += "m,half=" + std::to_string(i % 2) + ",id=" + std::to_string(i % 600) +
+                 " v=" + std::to_string(i * 37 % 101) + "i,s=\"" + std::string(static_cast<size_t>(i % 400), 'x') +
+                 "\" " + std::to_string(i / 7) + "\n";
       co_await node.start({}, lines);
-      for (const char* text : {"SELECT * FROM m", "SELECT * FROM m WHERE v > 20 ORDER BY time DESC",
-                               "SELECT * FROM m LIMIT 3000 OFFSET 5", "SELECT s, id FROM m, m"}) {
+      for (const char* text :
+           {"SELECT * FROM m", "SELECT * FROM m WHERE v > 20 ORDER BY time DESC", "SELECT * FROM m LIMIT 3000 OFFSET 5",
+            "SELECT s, id FROM m, m", "SELECT s FROM (SELECT s FROM m GROUP BY half)"}) {
         node.memory_bytes = 256 << 20;
         const std::string whole = co_await node.ask(text);
         CHECK(whole.size() > 500'000);

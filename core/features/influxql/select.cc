@@ -12,10 +12,11 @@ namespace {
 
 class Selection final : RowConsumer {
  public:
-  Selection(Execution& execution, const Plan& plan, bool may_cut, size_t depth)
+  Selection(Execution& execution, const Plan& plan, bool may_cut, size_t depth, bool is_outermost = false)
       : execution_(execution),
         plan_(plan),
         depth_(depth),
+        is_outermost_(is_outermost),
         sources_memory_(execution),
         memory_(execution),
         part_{.is_descending = plan.is_descending} {
@@ -56,6 +57,7 @@ class Selection final : RowConsumer {
   Execution& execution_;
   const Plan& plan_;
   const size_t depth_;  // the number of statements around it that hold windows
+  const bool is_outermost_;
   Charge sources_memory_, memory_;
   ListPart part_;
   std::string counted_name_;  // the last measurement,
@@ -309,7 +311,10 @@ Task<Status> Selection::read(std::span<const Member> members, Window times) {
   }
   if (must_sort || (is_crowded && count > 1)) {
     const size_t bytes_left = execution_.bytes_max() - std::min(execution_.bytes, execution_.bytes_max());
-    RowSorter sorter(execution_, plan_, bytes_left / 4 * 3);
+    // The other statements of a nest need their memory while this one sorts.
+    const bool is_alone = is_outermost_ && plan_.subqueries.empty();
+    const size_t bytes_max = is_alone ? bytes_left / 4 * 3 : std::min(bytes_left / 2, execution_.buffer_bytes());
+    RowSorter sorter(execution_, plan_, bytes_max);
     Status sorted = co_await read_members(members, read, sorter);
     if (sorted) sorted = co_await sorter.finish();
     if (sorted) co_return co_await sorter.drain(*this);
@@ -378,7 +383,7 @@ class SeriesWriter final : public RowConsumer {
 }  // namespace
 
 Task<Status> run_select(Execution& execution, const Plan& plan, ResultSink& sink) {
-  Selection selection(execution, plan, true, 0);
+  Selection selection(execution, plan, true, 0, true);
   SeriesWriter writer(plan, sink);
   Status status;
   do {
