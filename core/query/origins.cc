@@ -62,9 +62,10 @@ std::string origin_advice(const Origin& origin, bool is_loss) {
   const std::string there = origin.sites.empty() ? "" : " at the site";
   if (is_loss) {
     if (is_of_rollup(origin)) return "To accept the loss run `ringlet status --dismiss rollup_incomplete`" + there;
-    if (origin.kind == replaced_box) return "To accept the loss run `ringlet site noted NAME` at the site's hub";
-    if (origin.kind == former_site)
-      return "To accept the loss run `ringlet site revoke NAME` and `ringlet site noted NAME` at the site's hub";
+    const std::string site = origin.sites.empty() ? "NAME" : printable(origin.sites.back());
+    const std::string noted = "`ringlet site noted " + site + "` at the site's hub";
+    if (origin.kind == replaced_box) return "To accept the loss run " + noted;
+    if (origin.kind == former_site) return "To accept the loss make sure that the site is revoked and run " + noted;
     return origin.kind == source ? "To accept the loss run `ringlet status --dismiss mqtt_session_lost`" + there
                                  : "To accept the loss run `ringlet uplink noted hub` at the site";
   }

@@ -196,8 +196,12 @@ Task<void> end_of_site(EndScene& s) {
 Task<void> end_of_healthy_site(EndScene& s) {
   FleetBox& steady = *co_await s.join("steady", 0);
   for (int i = 0; i < 20; ++i, co_await s.wait(3)) co_await s.write(steady);
+  const int64_t revoked = s.now();
   require_ok(co_await s.scene.hub().revoke("steady"));
-  co_await s.expect({}, "", true);
+  co_await s.wait(1);
+  co_await s.expect({0, revoked - 20'000}, "", true);
+  co_await s.expect({0, revoked}, "ringlet site noted steady", true);
+  require_ok(co_await s.scene.hub().note_losses("steady"));
 
   FleetBox& returner = *co_await s.join("returner", 600);
   co_await s.wait(30);
@@ -223,7 +227,7 @@ TEST_SUITE("origins") {
   TEST_CASE("sim: the time that a revoked or replaced site has not confirmed is a loss until it is noted") {
     run_ends(1, end_of_site);
   }
-  TEST_CASE("sim: a revoked site causes no warning if it was up to date or has joined again") {
+  TEST_CASE("sim: a revoked site has lost only its last seconds if it was up to date, and nothing if it joins again") {
     run_ends(1, end_of_healthy_site);
   }
 }

@@ -470,6 +470,7 @@ Task<void> origin_former_site(OriginScene& s) {
     const int64_t delivered = s.now();
     co_await s.wait(60);
     require_ok(co_await on_node(box.node.node(), uplinks.pause(fleet::kHubUplink, true)));
+    const int64_t held = s.now();
     co_await s.write(box);
     co_await s.wait(1);
     if (name == "leaver") {
@@ -486,8 +487,7 @@ Task<void> origin_former_site(OriginScene& s) {
       co_await s.wait(30);
     }
     require_ok(co_await s.scene.hub().revoke(name));
-    CHECK_EQ((co_await s.missing_proof(s.now())).empty(), name == "done");
-    if (name == "done") continue;
+    CHECK_EQ((co_await s.missing_proof(held)).empty(), name == "done");
     co_await s.crash_hub();
     co_await s.wait(8);
     co_await s.expect("", "the former site " + name + " has lost rows");

@@ -76,7 +76,8 @@ void note_state_check(SiteStanding::OfNode& node, const ReportedDelivery& report
     node.resend_ms = standing_time(now_ms);
     return;
   }
-  const bool may_be_resending = node.resend_ms != 0 && !node.has_details && report.has_backlog &&
+  const bool may_be_resending = node.resend_ms != 0 && report.has_backlog &&
+                                (!node.has_details || node.through_ms < node.resend_ms) &&
                                 now_ms < node.resend_ms + kOlderSiteResendMillisMax;
   if (report.is_checked && !may_be_resending) {
     node.checked_ms = standing_time(now_ms);
@@ -248,7 +249,9 @@ void SiteStanding::list_origins(const std::string& site, const SiteRemarks& rema
     for (const TimeSpan& span : node.lost) add_span(own.lost, span);
     if (node.overdue_at_ms() < (is_overdue ? last_heard_ms : now_ms)) continue;
     own.through_ms = std::min({own.through_ms, node.through_ms, node.proven_ms});
-    own.live_ms = std::min(own.live_ms, node.live_ms);
+    // Only a site with details is asked for the report that lifts this limit.
+    own.live_ms =
+        std::min({own.live_ms, node.live_ms, node.has_details || node.resend_ms != 0 ? node.proven_ms : INT64_MAX});
     if (node.is_lagging || node.resend_ms != 0) own.state = lagging;
     for (const Origin& theirs : node.origins) {
       Origin& origin = out.emplace_back(theirs);
@@ -309,25 +312,19 @@ void SiteStanding::list_final_loss(const std::string& site, const SiteRemarks& r
 
 // A node that has not reported yet may be the box's successor. A box that has left has said what it owed.
 TimeSpans SiteStanding::losses_if_ended(const SiteRemarks& remarks, int64_t now_ms) const {
-  constexpr uint32_t kPromptSecondsMax = 19;
-  constexpr int64_t kPromptEndMillis = 60'000;
   if (remarks.has_left) return {};
   SiteStanding box = *this;
   if (!members.empty()) std::erase_if(box.nodes, [](const auto& node) { return !node.second.has_reported; });
   std::vector<Origin> origins;
   box.list_origins({}, remarks, now_ms, origins);
-  bool is_prompt = box.last_write_ms() != 0 && std::ranges::all_of(box.nodes, [](const auto& node) {
-                     return node.second.interval_seconds <= kPromptSecondsMax;
-                   });
   int64_t through_ms = now_ms;
   TimeSpans lost;
   for (const Origin& origin : origins) {
     for (const TimeSpan& span : origin.lost) add_span(lost, span);
     if (has_origin_ended(origin)) continue;
     through_ms = std::min(through_ms, origin.through_ms);
-    is_prompt &= origin.state == Origin::State::current;
   }
-  if (!is_prompt || through_ms < now_ms - kPromptEndMillis) add_span(lost, {through_ms, now_ms});
+  add_span(lost, {through_ms, now_ms});
   return lost;
 }
 

@@ -5,7 +5,7 @@
 // Always holds
 //   - times are milliseconds by the hub's clock
 //   - a hub that has started may run on an older copy. So a node's progress proves nothing new until one of its reports has shown that
-//     the hub lacks nothing, or that the node has queued it again. Alerts do not wait for that
+//     the hub lacks nothing, or that the node has queued it again. Of the alerts, only those on roll-ups wait for that
 //   - records can be merged in any order, and have a limited size whatever a site sends
 #pragma once
 
@@ -78,7 +78,6 @@ struct SiteStanding {
   // Appends the loss of a site that will send nothing more, if it has one.
   void list_final_loss(const std::string& site, const SiteRemarks& remarks, std::vector<Origin>& out) const;
   // What the hub cannot vouch for if the site's box sends nothing more: its losses, and the time since its last confirmation.
-  // A box that sends at once and has confirmed a time within the last minute ends at that time instead.
   TimeSpans losses_if_ended(const SiteRemarks& remarks, int64_t now_ms) const;
   int64_t last_write_ms() const;
 
