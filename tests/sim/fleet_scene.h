@@ -29,7 +29,7 @@ struct FleetBox : Site {
   using Site::Site;
   fleet::HubClient& client() { return node.node().service<fleet::HubClient>(); }
   Task<Status> join(std::string token, bool keeps_trying = false) {
-    return on_node(node.node(), client().join_hub({std::move(token), every_seconds, 10, keeps_trying}));
+    return on_node(node.node(), client().join_hub({std::move(token), every_seconds, report_seconds, keeps_trying}));
   }
   Task<Status> report() { return on_node(node.node(), client().report_now()); }
   Task<void> write() {
@@ -38,7 +38,7 @@ struct FleetBox : Site {
   }
 
   std::string name;
-  uint64_t every_seconds = 0;
+  uint64_t every_seconds = 0, report_seconds = 10;
   bool is_cut_off = false;
   std::function<void()> on_traffic = [] {};  // before and after each request
   int64_t written = 0;

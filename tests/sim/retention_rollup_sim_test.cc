@@ -174,6 +174,19 @@ TEST_CASE("sim: a roll-up counts a window that retention by size has cut before 
   });
 }
 
+TEST_CASE("sim: the time of an incomplete window survives a power cut although the catalog has no place for it") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    s.site.node.options().versions.supported = FormatVersion{3};
+    co_await s.begin("'max_age': '1d'");
+    co_await s.write(s.first_ms, "USING TTL 2");
+    co_await s.site.sleep(seconds(200));
+    REQUIRE_EQ(s.rollups->losses().size(), 1);
+    co_await s.lose_power(1);
+    co_await s.site.sleep(seconds(5));
+    CHECK_EQ(s.rollups->losses().size(), 1);
+  });
+}
+
 TEST_CASE("sim: a roll-up writes its window on a full disk, so that max_age can free the disk") {
   on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
     s.site.world.disk.set_capacity(32u << 20);

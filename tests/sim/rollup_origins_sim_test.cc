@@ -33,7 +33,7 @@ Task<void> await_bill(HubAlerts& h, int64_t until_ms, int64_t samples) {
   CHECK_EQ(number_in(cells.value().at(0)), samples);
 }
 
-Task<void> partial_window_at_start(HubAlerts& h) {
+Task<void> watch_minute_sums(HubAlerts& h) {
   co_await h.join();
   co_await add_minute_sums(h);
   alerts::Rule low = ExcursionModel(0).rule("k", 20'000);
@@ -42,6 +42,10 @@ Task<void> partial_window_at_start(HubAlerts& h) {
   low.column = "v_sum";
   low.limit = 8;
   require_ok(co_await h.service().add_rule(low, true));
+}
+
+Task<void> partial_window_at_start(HubAlerts& h) {
+  co_await watch_minute_sums(h);
   co_await sleep_to_second(h, 50);
   co_await h.write("a", 2, 3);
   h.box.is_cut_off = true;
@@ -49,6 +53,33 @@ Task<void> partial_window_at_start(HubAlerts& h) {
   co_await h.restart_hub_node(0);
   h.box.is_cut_off = false;
   co_await h.expect("", 150);
+}
+
+// The copy is taken in the middle of a window. The site sends new rows before it learns that the hub lacks older ones.
+Task<void> partial_window_of_older_copy(HubAlerts& h) {
+  h.box.report_seconds = 900;
+  co_await watch_minute_sums(h);
+  co_await sleep_to_second(h, 10);
+  co_await h.write("a", 2, 10);
+  SimDisk& disk = h.scene.cluster.world(0).disk;
+  const DiskState copy = survivor_of(disk.state(), 1, {});
+  co_await h.write("a", 8, 100);
+  co_await h.scene.crash_hub_node(0);
+  disk.restart(copy);
+  co_await h.scene.cluster.wake(0, 0);
+  for (int second = 0; second < 150; ++second) co_await h.write("b", 9);
+  co_await h.expect("", 0);
+}
+
+Task<void> late_reading_on_one_node(HubAlerts& h) {
+  co_await add_minute_sums(h);
+  co_await sleep_to_second(h, 5);
+  Node& node = h.scene.node();
+  const int64_t end = h.now() - 120'000;
+  MUST(co_await run_as_node(node,
+                            "INSERT INTO k.f (site, s, at, v) VALUES ('', 'a', " + std::to_string(end - 1) + ", 1)"));
+  require_ok(co_await node.service<Rollups>().catch_up(node.catalog().schema()->table("k", "f_60s")));
+  co_await await_bill(h, end, 1);
 }
 
 Task<void> resend_to_older_hub(HubAlerts& h) {
@@ -110,6 +141,12 @@ TEST_SUITE("rollup_origins") {
   }
   TEST_CASE("sim: the roll-up of a hub that starts from an older copy proves nothing before it has the resent rows") {
     run_hub_alerts(1, 2, resend_to_older_hub);
+  }
+  TEST_CASE("sim: a hub that starts from an older copy raises no alarm for the window in which that was taken") {
+    run_hub_alerts(1, 3, partial_window_of_older_copy);
+  }
+  TEST_CASE("sim: a roll-up that is asked to catch up has the late reading that was just written") {
+    run_hub_alerts(1, 1, late_reading_on_one_node);
   }
   TEST_CASE("sim: an old reading that a site has held back counts for a roll-up only once that has read it") {
     run_hub_alerts(1, 1, late_old_reading);

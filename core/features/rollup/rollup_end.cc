@@ -41,6 +41,26 @@ uint32_t rollup_window_seconds(const Table& target) {
   return end ? end->every_seconds : rollup_seconds(target);
 }
 
+int64_t rollup_start_ms(const Table& target) {
+  const auto found = target.options.extensions.find(kRollupStartExtension);
+  return found == target.options.extensions.end() ? 0
+                                                  : decode_rollup_end(found->second).value_or(RollupEnd{}).through_ms;
+}
+
+int64_t kept_from_ms(const Table& table, Timestamp horizon, int64_t now_ms) {
+  const int64_t ttl_ms = int64_t{1000} * table.options.default_time_to_live;
+  return std::max(
+      {rollup_start_ms(table), horizon == kNoTimestamp ? 0 : horizon.raw / 1000, ttl_ms > 0 ? now_ms - ttl_ms : 0});
+}
+
+TableRef with_rollup_start(const Table& target, int64_t source_kept_from_ms, FormatVersion format) {
+  auto started = std::make_shared<Table>(target);
+  if (format >= kRollupEndFormat && source_kept_from_ms > 0)
+    started->options.extensions[kRollupStartExtension] =
+        encode_rollup_end({rollup_seconds(target), source_kept_from_ms});
+  return started;
+}
+
 TableRef with_rollup_ended(const Table& target, const Origins* origins, FormatVersion format) {
   auto ended = std::make_shared<Table>(*with_rollup_definition(target, {}));
   RollupEnd end{rollup_seconds(target)};

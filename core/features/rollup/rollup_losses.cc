@@ -13,9 +13,8 @@ namespace {
 
 constexpr int64_t kLastLossMillis = 253'402'300'799'999;  // of the year 9999
 
-Reminder loss_reminder(const Table& target, TimeSpan span) {
-  return {to_hex(target.id.bytes()) + ' ' + std::to_string(span.first) + ' ' + std::to_string(span.last),
-          rollup_loss_text(target, span)};
+std::string loss_subject(const TableId& target, TimeSpan span) {
+  return to_hex(target.bytes()) + ' ' + std::to_string(span.first) + ' ' + std::to_string(span.last);
 }
 
 // A time that cannot be read makes the span wider.
@@ -46,9 +45,22 @@ RollupLosses rollup_losses_in(const CatalogEntries& entries, const Schema& schem
   return losses;
 }
 
+std::string rollup_loss_setting(const TableId& target) { return "rollup_loss/" + to_hex(target.bytes()); }
+
+Bytes encode_rollup_loss(const TableId& target, TimeSpan span) {
+  return encode_reminder({loss_subject(target, span), {}});
+}
+
+std::optional<TimeSpan> decode_rollup_loss(BytesView bytes) {
+  const Result<Reminder> reminder = decode_reminder(bytes);
+  return reminder ? std::optional(span_in_subject(reminder->subject)) : std::nullopt;
+}
+
 std::string rollup_loss_text(const Table& target, TimeSpan span) {
-  return target.keyspace + '.' + target.name + " lacks readings between " + timestamp_text(span.first).substr(0, 19) +
-         " and " + timestamp_text(std::min(span.last + 999, kLastLossMillis)).substr(0, 19) + " UTC";
+  const std::string since =
+      span.first == 0 ? "from before " : "between " + timestamp_text(span.first).substr(0, 19) + " and ";
+  return target.keyspace + '.' + target.name + " lacks readings " + since +
+         timestamp_text(std::min(span.last + 999, kLastLossMillis)).substr(0, 19) + " UTC";
 }
 
 CatalogCommand plan_rollup_losses(const CatalogEntries& entries, const Schema& schema, const RollupLosses& more) {
@@ -57,7 +69,7 @@ CatalogCommand plan_rollup_losses(const CatalogEntries& entries, const Schema& s
   std::map<std::string, Bytes> wanted;
   for (const auto& [target, span] : all)
     if (const TableRef table = schema.table(target)) {
-      const Reminder reminder = loss_reminder(*table, span);
+      const Reminder reminder{loss_subject(target, span), rollup_loss_text(*table, span)};
       wanted[reminder_name(kRollupIncomplete, reminder)] = encode_reminder(reminder);
     }
   CatalogCommand command{schema.version, {}};

@@ -63,7 +63,7 @@ Task<Status> Rollups::add(RollupWish wish) {
     co_return fail(Errc::invalid,
                    "there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
   for (const std::string& statement : setup.statements) CO_TRY_STATUS(co_await query(statement));
-  CO_TRY_STATUS(co_await define(wish.keyspace, wish.target(), setup.definition));
+  CO_TRY_STATUS(co_await define(wish.keyspace, wish.target(), setup.definition, !there));
   if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
     work->second.scans_again = true;
     work->second.trouble.clear();  // this may have been the fix
@@ -80,12 +80,19 @@ Task<Status> Rollups::remove(std::string keyspace, std::string target) {
   co_return co_await define(std::move(keyspace), std::move(target), RollupDefinition{});
 }
 
-Task<Status> Rollups::define(std::string keyspace, std::string target, RollupDefinition definition) {
+Task<Status> Rollups::define(std::string keyspace, std::string target, RollupDefinition definition, bool is_new_table) {
   CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
     const TableRef table = schema.table(keyspace, target);
     if (!table) return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
-    if (definition.every_seconds != 0)
-      return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*table, definition)}}};
+    if (definition.every_seconds != 0) {
+      TableRef defined = with_rollup_definition(*table, definition);
+      if (const TableRef source = source_of(*defined); source && is_new_table) {
+        const int64_t kept_ms = kept_from_ms(*source, node_.service<Retention>().holds().horizon(source->id),
+                                             node_.env().clock.wall().raw / 1000);
+        defined = with_rollup_start(*defined, kept_ms, node_.catalog().format());
+      }
+      return CatalogCommand{schema.version, {PutTable{defined}}};
+    }
     const OriginsRef& origins = origins_in(node_.processor(ShardId{0}));
     return CatalogCommand{schema.version,
                           {PutTable{with_rollup_ended(*table, origins.get(), node_.catalog().format())}}};
@@ -137,19 +144,6 @@ std::vector<RollupStatus> Rollups::status() const {
   return all;
 }
 
-RollupLosses Rollups::losses() const {
-  const SchemaRef schema = node_.catalog().schema();
-  RollupLosses all = rollup_losses_in(*node_.catalog().entries(), *schema);
-  for (const auto& [target, span] : unstored_losses_)
-    if (schema->table(target)) add_rollup_loss(all, target, span);
-  return all;
-}
-
-void Rollups::hurry(const TableId& target) {
-  if (const auto work = work_.find(target); work != work_.end()) work->second.next_pass = {};
-  task().wake();
-}
-
 Timestamp Rollups::needed_from(const TableId& table) const {
   Timestamp oldest = kNothingNeeded;
   for (const TableRef& target : targets()) {
@@ -195,6 +189,10 @@ Task<void> Rollups::load() {
   if (const auto kept = co_await node_.local().setting(kLeftSetting); kept && *kept)
     if (auto left = decode_left_windows(**kept)) left_ = stored_left_ = *std::move(left);
   stored_at_ = node_.env().clock.now();
+  for (const TableRef& target : targets())
+    if (const auto kept = co_await node_.local().setting(rollup_loss_setting(target->id)); kept && *kept)
+      if (const auto span = decode_rollup_loss(**kept)) add_rollup_loss(kept_losses_, target->id, *span);
+  unstored_losses_ = kept_losses_;
 }
 
 Rollups::Work& Rollups::work_for(const Table& target) {
@@ -338,8 +336,7 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   const Timestamp unread_from = std::exchange(work.unread_from, began);
   if (const Timestamp horizon = node_.service<Retention>().holds().horizon(rollup.source->id);
       !is_whole && unread_from != kNoTimestamp && unread_from < horizon)
-    count_omission(work, number_bytes(unread_from.raw), TimeSpan{unread_from.raw / 1000, horizon.raw / 1000},
-                   kRemovedUnread);
+    count_omission(work, number_bytes(unread_from.raw), TimeSpan{0, horizon.raw / 1000}, kRemovedUnread);
   ColumnMarks new_columns = rollup.coverage.marks();
   const ColumnMarks known = std::exchange(work.columns, new_columns);
   std::erase_if(new_columns, [&known](ColumnMark mark) { return known.contains(mark); });
@@ -419,20 +416,11 @@ void Rollups::count_omission(Work& work, BytesView key, std::optional<TimeSpan> 
 
 // --- the node -----------------------------------------------------------------------------------------------------------
 
-// Until this succeeds, only this node's answers warn. Before format version 4, the catalog has no place for them.
-Task<void> Rollups::store_losses() {
-  Catalog& catalog = node_.catalog();
-  if (unstored_losses_.empty() || catalog.format() < FormatVersion{4} || task().is_stopping()) co_return;
-  const RollupLosses losses = unstored_losses_;
-  CommandPlan plan = [&](const Schema& schema) { return plan_rollup_losses(*catalog.entries(), schema, losses); };
-  if (co_await propose_with_retry(catalog, std::move(plan)) && unstored_losses_ == losses) unstored_losses_.clear();
-}
-
 // No cursor and no column's mark is on the medium before the windows that it stands for. Either may be older than the other: the work
 // since then is repeated. The count and the left windows go first, because nothing behind a stored cursor is counted again.
 Task<Status> Rollups::store() {
   stored_at_ = node_.env().clock.now();
-  co_await store_losses();
+  CO_TRY_STATUS(co_await store_losses());
   std::map<TableId, RollupCursors> done;
   RollupRecords records;
   for (const TableRef& target : targets())

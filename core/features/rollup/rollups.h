@@ -97,7 +97,9 @@ class Rollups final : public RetentionHold {
   // After the last part of a recomputation on any node. `has_kept`: it kept a window as it was.
   void note_recomputed(const RecomputeWish& wish, bool has_kept);
   void follow_schema() { task_.wake(); }  // without it, a roll-up that others define begins within a minute
-  void hurry(const TableId& target);      // its next pass begins now
+  // Waits a few seconds until that roll-up, and those that feed it, have read all changes so far. Errc::busy: one has not.
+  Task<Status> catch_up(TableRef target);
+  void hurry(const TableId& target);  // its next pass begins now
 
   Timestamp needed_from(const TableId& table) const override;
   bool reads_change_logs() const override { return true; }
@@ -201,7 +203,7 @@ class Rollups final : public RetentionHold {
 
   std::vector<TableRef> targets() const;
   TableRef source_of(const Table& target) const;  // null: there is none
-  Task<Status> define(std::string keyspace, std::string target, RollupDefinition definition);
+  Task<Status> define(std::string keyspace, std::string target, RollupDefinition definition, bool is_new_table = false);
   Task<void> load();
   Work& work_for(const Table& target);
   Task<void> run();
@@ -211,9 +213,8 @@ class Rollups final : public RetentionHold {
   Task<Status> read_stream(const Rollup& rollup, Work& work, Cells range);  // the markers of select_changes
   void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
-  // `times` are those of the readings that may be missing.
+  // `times` are those of the readings that may be missing. Unread changes may have been of any earlier time.
   void count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission);
-  Task<void> store_losses();
   Task<Status> store();
 
   // rollups_windows.cc
@@ -246,6 +247,8 @@ class Rollups final : public RetentionHold {
   Task<Result<Judgement>> judge(const Rollup& rollup, Work& work, const Pending& pending, const Cells& key,
                                 Remains remains, bool may_wait);
   Task<Status> review_left(const Rollup& rollup, Work& work);
+
+  Task<Status> store_losses();  // rollups_claims.cc
 
   // rollups_statements.cc
   Task<Status> write(const Write& one);
@@ -283,7 +286,7 @@ class Rollups final : public RetentionHold {
   std::map<TableId, RollupCursors> stored_;
   RollupRecords stored_records_;
   LeftWindowsByTarget left_, stored_left_;
-  RollupLosses unstored_losses_;
+  RollupLosses unstored_losses_, kept_losses_;  // not in the catalog yet, and those of them that metadata.db has
   Instant stored_at_{}, next_count_store_{};
   Timestamp listed_at_ = kNoTimestamp;  // when every roll-up last had its Work
   bool has_loaded_ = false;             // stored_ and stored_records_

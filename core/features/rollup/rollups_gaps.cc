@@ -102,12 +102,12 @@ void Rollups::advance_cursors(const Rollup& rollup, Work& work, Instant written_
   const Clock& clock = node_.env().clock;
   if (const Timestamp from = std::exchange(work.dropped_from, kNothingNeeded);
       from < answerable_horizon(*rollup.source))
-    count_omission(work, number_bytes(from.raw),
-                   TimeSpan{from.raw / 1000, answerable_horizon(*rollup.source).raw / 1000}, kRemovedUnread);
+    count_omission(work, number_bytes(from.raw), TimeSpan{0, answerable_horizon(*rollup.source).raw / 1000},
+                   kRemovedUnread);
   if (work.unwatched_expiry_us && *work.unwatched_expiry_us <= clock.wall().raw)
     count_omission(
         work, "ttl" + number_bytes(*std::exchange(work.unwatched_expiry_us, std::nullopt)),
-        TimeSpan{work.record.accounted_at.raw / 1000, clock.wall().raw / 1000},
+        TimeSpan{0, clock.wall().raw / 1000},
         "windows may be incomplete: values with a TTL may have expired before they were counted, because the "
         "change log dropped them unread or the roll-up lacked their columns. Raise the TTL or the log's limits");
   if (work.waits_until_us) return;  // after a restart, only the log has the deletions that wait

@@ -13,8 +13,11 @@
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/data/original_names.h"
+#include "core/data/time_text.h"
 #include "core/env/event.h"
 #include "core/features/origins/origin_watch.h"
+#include "core/features/rollup/rollup_end.h"
+#include "core/features/rollup/rollups.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/query/processor.h"
 #include "core/query/removed_rows.h"
@@ -68,12 +71,6 @@ Consistency report_level(const std::string& name) {
   for (const Consistency level : {Consistency::one, Consistency::local_quorum, Consistency::all})
     if (equal_ignoring_case(name, to_string(level))) return level;
   return Consistency::quorum;
-}
-
-// Retention or the default TTL removes what was written before this time. 0: neither removes anything.
-series::Time report_kept_from(const Table& table, Timestamp horizon, series::Time now) {
-  const series::Time ttl_ms = int64_t{1000} * table.options.default_time_to_live;
-  return std::max<series::Time>({0, horizon == kNoTimestamp ? 0 : horizon.raw / 1000, ttl_ms > 0 ? now - ttl_ms : 0});
 }
 
 void append_report_value(std::string& out, double value) {
@@ -156,14 +153,18 @@ class ReportRun {
   // Without that proof, one that still has far older readings is history that was written later, and is whole.
   Task<Status> check_retention(const ReportPlan& plan, const ReportPeriod& period) {
     const Timestamp horizon = node_.shards()[ShardId{0}].horizons.current->of(table_->id);
-    const series::Time kept_from = report_kept_from(*table_, horizon, context_.clock.wall().raw / 1000);
+    const series::Time kept_from = kept_from_ms(*table_, horizon, context_.clock.wall().raw / 1000);
     const TimeSpan times = period.times_left();
     if (kept_from == 0 || times.first >= kept_from) co_return Status{};
     const ReportBlock history{{times.first}, std::min(times.last + 1, kept_from - kHistoryAgeMillis)};
     CO_TRY(const bool is_history, co_await has_readings(plan, history, period.rule()));
     if (is_history && (co_await removed_rows_in(node_.processor(ShardId{0})).warning(table_, times)).empty())
       co_return Status{};
-    const std::string reason = removal_reason(*table_, kept_from);
+    const std::string reason = kept_from != rollup_start_ms(*table_)
+                                   ? removal_reason(*table_, kept_from)
+                                   : "the roll-up " + table_->keyspace + '.' + table_->name +
+                                         " was added when its source no longer kept the rows from before " +
+                                         timestamp_text(kept_from).substr(0, 19) + " UTC. Select a later period";
     if (requires_complete()) co_return fail(Errc::busy, kReportUnproven + reason);
     const std::string warning = kMayBeIncomplete + reason;
     warnings_.add({&warning, 1});
@@ -191,10 +192,16 @@ class ReportRun {
     CO_TRY(ReportPlan plan, ReportPlan::make(table_, text("column"), text("aggregate"), report_selection(body_)));
     auto* const watch = node_.find_service<OriginWatch>();
     OriginsRef origins = watch != nullptr ? watch->current() : nullptr;
-    if (watch != nullptr && requires_complete()) origins = co_await watch->refresh();
+    Status caught_up;
+    if (watch != nullptr && requires_complete()) {
+      origins = co_await watch->refresh();
+      caught_up = co_await node_.service<Rollups>().catch_up(table_);
+      if (rollup_seconds(*table_) != 0) origins = co_await watch->refresh();
+    }
     const TakeRow list = [&plan](ReportPlan::Row row, const ResultMetadata&) { return plan.add_listed(row); };
     CO_TRY_STATUS(co_await read(plan.listing(), list));
     CO_TRY_STATUS(check_origins(origins ? origins->of(table_->id) : nullptr, plan, period.times_left()));
+    if (!caught_up) co_return fail(Errc::busy, kReportUnproven + caught_up.error().detail);
     if (plan.all_series().empty())
       co_return fail(Errc::not_found, member_of(body_, "series").empty()
                                           ? "the table has no readings to report"

@@ -8,7 +8,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from files_test import CQL, fresh_keyspace
+from answers import until
+from files_test import CQL, cql, fresh_keyspace
 from suite import BINARY, HOST, HTTP_PORT, Folder, Node, Outcome, done, refused, ringlet, test
 
 ADMIN = ["--host", HOST, "--http-port", HTTP_PORT]
@@ -125,6 +126,22 @@ def report_beyond_retention() -> None:
         refused(bill(name, 45, "--require-complete"), "no longer keeps rows that were written before")
         assert "WARNING" not in done(bill(name, 20, "--require-complete")).out, name
     assert "WARNING" not in done(bill("imported", 45, "--require-complete")).out
+
+    # A roll-up cannot bring those rows back. It has each late one as soon as a bill asks.
+    def rolled_up(days: int) -> Outcome:
+        begin, end = (time.strftime("%Y-%m-%d", time.gmtime(now - ago * 86400)) for ago in (days, 2))
+        return ringlet("report", "cli_report.live_3600s", "--column", "v_sum", "--from", begin, "--to", end, "--aggregate", "sum",
+                       "--require-complete", *ADMIN)
+
+    def total() -> float:
+        return sum(float(line.split(",")[1] or 0) for line in done(rolled_up(20)).out.splitlines()[1:])
+
+    done(ringlet("rollup", "add", "cli_report.live", "--every", "1h", "--keep", "sum", *ADMIN))
+    until("the roll-up is filled", lambda: rolled_up(20).code == 0)
+    refused(rolled_up(45), "was added when its source no longer kept the rows from before")
+    for late in (1, 2):
+        done(cql(f"INSERT INTO cli_report.live (s, at, v) VALUES (1, {(now - 10 * 86400) * 1000 + late}, 1)"))
+        assert total() == 1 + late
 
 
 for each in (report_aggregates, report_layouts, report_names, report_look_back, report_fails_halfway, report_beyond_retention):

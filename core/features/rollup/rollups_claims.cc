@@ -1,0 +1,64 @@
+// The part of Rollups on which answers rely: the times of incomplete windows, and a pass on request.
+#include <ranges>
+
+#include "core/catalog/catalog_retry.h"
+#include "core/features/rollup/rollup_progress.h"
+#include "core/features/rollup/rollups.h"
+#include "core/node/node.h"
+
+namespace ringlet {
+
+RollupLosses Rollups::losses() const {
+  const SchemaRef schema = node_.catalog().schema();
+  RollupLosses all = rollup_losses_in(*node_.catalog().entries(), *schema);
+  for (const auto& [target, span] : unstored_losses_)
+    if (schema->table(target)) add_rollup_loss(all, target, span);
+  return all;
+}
+
+void Rollups::hurry(const TableId& target) {
+  if (const auto work = work_.find(target); work != work_.end()) work->second.next_pass = {};
+  task().wake();
+}
+
+// Late readings reach a window with the next pass, which may be a minute away.
+Task<Status> Rollups::catch_up(TableRef target) {
+  constexpr size_t kChainMax = 8;
+  const Clock& clock = node_.env().clock;
+  const Instant deadline = clock.now() + seconds(10);
+  const auto& progress = node_.service<RollupProgress>().rollups;
+  std::vector<TableRef> chain;
+  for (; target && rollup_seconds(*target) != 0 && chain.size() < kChainMax; target = source_of(*target))
+    chain.push_back(target);
+  for (const TableRef& one : std::views::reverse(chain))
+    for (const Instant asked = clock.now();; co_await Executor::current()->sleep_until(clock.now() + millis(10))) {
+      const auto found = progress.find(one->id);
+      const bool is_known = found != progress.end() && found->second.finished.through_ms != kUnknownThrough;
+      if (is_known && found->second.finished.began > asked) break;
+      if (!is_known || found->second.is_failing || clock.now() > deadline || task().is_stopping())
+        co_return fail(Errc::busy, "the roll-up " + one->keyspace + '.' + one->name +
+                                       " has not read the latest changes of its source. Check `ringlet rollup list`");
+      hurry(one->id);
+    }
+  co_return Status{};
+}
+
+// Until the catalog has them, only this node's answers warn. It has no place for them before format version 4.
+Task<Status> Rollups::store_losses() {
+  Catalog& catalog = node_.catalog();
+  if (!unstored_losses_.empty() && catalog.format() >= FormatVersion{4} && !task().is_stopping()) {
+    const RollupLosses losses = unstored_losses_;
+    CommandPlan plan = [&](const Schema& schema) { return plan_rollup_losses(*catalog.entries(), schema, losses); };
+    if (co_await propose_with_retry(catalog, std::move(plan)) && unstored_losses_ == losses) unstored_losses_.clear();
+  }
+  const RollupLosses left = unstored_losses_;
+  if (left == kept_losses_) co_return Status{};
+  for (const auto& [target, span] : kept_losses_)
+    if (!left.contains(target)) CO_TRY_STATUS(co_await node_.local().set_setting(rollup_loss_setting(target), {}));
+  for (const auto& [target, span] : left)
+    CO_TRY_STATUS(co_await node_.local().set_setting(rollup_loss_setting(target), encode_rollup_loss(target, span)));
+  kept_losses_ = left;
+  co_return Status{};
+}
+
+}  // namespace ringlet
