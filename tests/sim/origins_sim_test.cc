@@ -295,6 +295,18 @@ Task<void> origin_hubs(OriginScene& s) {
   require_ok(co_await on_node(leaf.node.node(), OriginScene::subscribe(leaf.node.node())));
   auto& watch = s.scene.node().service<OriginWatch>();
   const auto live_ms = [&] { return watch.current()->of(s.table()->id)->completeness().through_ms; };
+  co_await s.wait(15);
+  co_await s.write(leaf);
+  co_await s.wait(12);
+  leaf.is_cut_off = true;
+  const int64_t held = s.now();
+  co_await s.write(leaf);
+  require_ok(co_await region.report());
+  co_await s.wait(3);
+  require_ok(co_await region.report());
+  co_await s.wait(1);
+  CHECK_LE(live_ms(), held);  // for a rule that is added now
+  leaf.is_cut_off = false;
   watch.set_waits({{"k", 15'000, 1000}});
   co_await s.wait(60);
   s.publish(1);

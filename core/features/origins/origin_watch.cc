@@ -94,6 +94,14 @@ void add_site_holds(const AlertHolds& holds, bool is_awaited, int64_t steady_ms,
   }
 }
 
+// A hub without a waiting rule may get one at any moment, which then trusts the last progress. So that covers the sites that are sending.
+bool is_site_awaited(const Origin& site, int64_t last_write_ms, int64_t round_ms, const ProgressRequest& hub,
+                     int64_t now_ms) {
+  if (site.state == Origin::State::unknown) return false;
+  if (hub.wait_seconds == 0) return now_ms <= last_write_ms + (2 * (round_ms + kSteadySiteLagMillis));
+  return site.live_ms <= last_write_ms + (int64_t{1000} * hub.wait_seconds);
+}
+
 AlertHold hold_of_origin(const Origin& origin, uint32_t scope) {
   if (!origin.is_behind()) return {.live_ms = origin.live_ms};
   return {.sites = origin.sites,
@@ -255,7 +263,7 @@ void OriginWatch::add_rollups(const Schema& schema, const RollupLosses& losses, 
 void OriginWatch::pass_on(const Schema& schema) {
   const auto& records = node_.service<DeliveryRecords>();
   const bool is_settling = published_at_ < started_at_ + kOriginsSettleWithin;
-  const int64_t steady_ms = (node_.env().clock.wall().raw / 1000) - kSteadySiteLagMillis;
+  const int64_t now_ms = node_.env().clock.wall().raw / 1000, steady_ms = now_ms - kSteadySiteLagMillis;
   std::map<std::string, AlertHolds> site_holds;
   node_.service<Uplinks>().pass_on([&](const UplinkSettings& settings, const ProgressRequest& hub) {
     Upstream upstream{.is_known = sites_ == 0 || records.has_refreshed()};
@@ -278,14 +286,11 @@ void OriginWatch::pass_on(const Schema& schema) {
           holds = &site_holds[origin.sites.front()];
           if (holds->empty()) *holds = records.holds_of(origin);
         }
-        // The hub may get its first rule between two rounds of a site.
-        const int64_t wait_ms =
-            int64_t{1000} *
-            (hub.wait_seconds == 0 && holds != nullptr ? holds->front().round_seconds : hub.wait_seconds);
-        const bool is_awaited = is_local ? origin.kind == Origin::Kind::source
-                                         : wait_ms > 0 && origin.state != Origin::State::unknown &&
-                                               origin.live_ms <= records.last_write_ms(origin.sites.front()) + wait_ms;
-        // Nor does a first scan, which has no time at which to hold them.
+        const int64_t round_ms = holds != nullptr ? int64_t{1000} * holds->front().round_seconds : 0;
+        const bool is_awaited =
+            is_local ? origin.kind == Origin::Kind::source
+                     : is_site_awaited(origin, records.last_write_ms(origin.sites.front()), round_ms, hub, now_ms);
+        // A first scan has no time at which to hold the alerts.
         const bool is_filling = origin.kind == Origin::Kind::rollup && origin.live_ms == kUnknownThrough;
         const bool has_ended = origin.kind == Origin::Kind::removed_rollup;
         const bool holds_alerts = !is_copy && !is_filling && !has_ended && (is_awaited || origin.is_behind());
