@@ -147,14 +147,14 @@ struct SeriesScene : StatementScene, TraceSink {
   void add_test(Scan& scan) {
     if (below(2) == 0 && std::ranges::count(scan.fields, id("i"), &ScanField::column) == 0)
       scan.fields.push_back({id("i")});
-    const auto field = static_cast<uint32_t>(below(std::ssize(scan.fields)));
+    const auto field = static_cast<uint32_t>(below(static_cast<int>(scan.fields.size())));
     if (scan.fields[field].column == id("x")) return;
     std::vector<int64_t> values{0};
     for (const auto& [prefix, one] : model)
       for (const ModelRow& row : one.rows)
         if (row.values.contains(scan.fields[field].column)) values.push_back(row.values.at(scan.fields[field].column));
     const auto drawn_rank = [&] {
-      return rank_of(scan.fields[field], values[static_cast<size_t>(below(std::ssize(values)))]);
+      return rank_of(scan.fields[field], values[static_cast<size_t>(below(static_cast<int>(values.size())))]);
     };
     const uint64_t one = drawn_rank(), other = below(4) == 0 ? one : drawn_rank();
     scan.tests.push_back({field, {std::min(one, other), std::max(one, other)}});
