@@ -11,6 +11,7 @@
 #include <set>
 
 #include "core/features/health/health_monitor.h"
+#include "core/features/spec/reminders.h"
 #include "core/features/uplink/uplinks.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
@@ -42,8 +43,8 @@ constexpr Scale kYear{365, 8, 24}, kSeason{54, 1, 12}, kCalmQuarter{91, 0, 24}, 
 // The warnings that the calendar gives cause for.
 bool is_expected(std::string_view code) {
   constexpr std::string_view kCodes[] = {
-      "uplinks_stuck",      "uplink_losses",    "rollups_stopped", "rollups_incomplete", "nodes_silent",
-      "majority_lost",      "data_unavailable", "clock_behind",    "clocks_differ",      "data_from_future",
+      "uplinks_stuck",      "uplink_losses",    "rollups_stopped", "rollup_incomplete", "nodes_silent",
+      "majority_lost",      "data_unavailable", "clock_behind",    "clocks_differ",     "data_from_future",
       "requests_timed_out", "requests_refused", "clock_untrusted", "clock_overruled"};
   return std::ranges::count(kCodes, code) > 0;
 }
@@ -395,6 +396,9 @@ class Year {
     CHECK_EQ(totals.missing > 0, !is_calm());
     CHECK_EQ(stalled_rounds_ > 0, !is_calm());
 
+    const bool warns_of_windows = (co_await warnings()).contains(kRollupIncomplete);
+    CHECK((warns_of_windows ? site_.incomplete_windows() > 0 : short_windows_ == 0));
+    require_ok(co_await remove_reminders(cluster_.node(0).node().catalog(), kRollupIncomplete));
     CHECK_EQ(co_await warnings(), is_calm() ? "" : "uplink_losses");
     require_ok(co_await uplinks.forget_losses("cloud"));
     CHECK_EQ(co_await warnings(), "");
