@@ -315,7 +315,7 @@ class Fleet:
             self.counts.update(long=len(long), confirmed=len(long & confirmed), short=len(short), doubted=len(doubted))
         for change in self.fired("top", "low"):
             site = self.plant.sites[change["tags"]["site::tag"]]
-            at = round(datetime.datetime.fromisoformat(change["time"]).timestamp() * 1000)
+            at = change.get("time_ms") or round(datetime.datetime.fromisoformat(change["time"]).timestamp() * 1000)
             used = site.used(at, at + WINDOW_MS)
             assert change.get("unconfirmed") or used == change["value"] or not site.is_clean_edge(at + WINDOW_MS), (
                 f"{change}, but the window has {used}, in the run that began at {self.begin}")
