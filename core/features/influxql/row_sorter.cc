@@ -10,15 +10,17 @@ namespace ringlet::influxql {
 namespace {
 
 constexpr size_t kSortCopies = 3;  // a vector may be half empty, and sorting copies it
+constexpr size_t kSparingSortBytes = 2U << 20;
 
 uint64_t time_flip(const Plan& plan) { return plan.is_descending ? uint64_t{INT64_MAX} : uint64_t{1} << 63; }
 
 }  // namespace
 
-RowSorter::RowSorter(Execution& execution, const Plan& plan, size_t bytes_max)
+RowSorter::RowSorter(Execution& execution, const Plan& plan, size_t bytes_max, bool spares_cache)
     : execution_(execution),
       plan_(plan),
       bytes_max_(bytes_max),
+      rows_bytes_max_(spares_cache ? std::min(bytes_max, kSparingSortBytes) : bytes_max),
       rows_max_(plan.calls.empty() ? plan.rows.end() : UINT64_MAX),
       memory_(execution) {}
 
@@ -32,7 +34,7 @@ Task<Result<bool>> RowSorter::take(Values more) {
     }
     rows_.append(more.subspan(at, width));
     if (rows_.values.size() / width / 2 >= rows_max_) trim();
-    if (kSortCopies * rows_.bytes() > bytes_max_)
+    if (kSortCopies * rows_.bytes() > rows_bytes_max_)
       CO_TRY_STATUS(co_await begin_spilling());
     else
       CO_TRY_STATUS(memory_.set(kSortCopies * rows_.bytes()));
@@ -53,9 +55,8 @@ Task<Status> RowSorter::begin_spilling() {
   const size_t records_bytes = std::min(bytes_max_ / 2, execution_.buffer_bytes());
   records_.emplace(execution_.node.env(), records_bytes);
   const Rows rows = std::exchange(rows_, {});
-  CO_TRY_STATUS(memory_.set(records_bytes + rows.bytes()));
-  CO_TRY_STATUS(co_await spill(rows.values));
-  co_return memory_.set(records_bytes);
+  CO_TRY_STATUS(memory_.set(std::min(records_bytes, kSparingSortBytes) + rows.bytes()));
+  co_return co_await spill(rows.values);
 }
 
 Task<Status> RowSorter::spill(Values rows) {
@@ -75,7 +76,7 @@ Task<Status> RowSorter::spill(Values rows) {
     records_->add(record);
     if (records_->is_full()) CO_TRY_STATUS(note_spill(co_await records_->spill()));
   }
-  co_return Status{};
+  co_return memory_.set(records_ ? records_->bytes() : 0);
 }
 
 Status RowSorter::note_spill(Status spilled) {

@@ -14,7 +14,8 @@ namespace ringlet::influxql {
 
 class RowSorter final : public RowConsumer {
  public:
-  RowSorter(Execution& execution, const Plan& plan, size_t bytes_max);
+  // `spares_cache`: it spills early, because a statement that holds much memory shrinks the block cache for minutes.
+  RowSorter(Execution& execution, const Plan& plan, size_t bytes_max, bool spares_cache);
 
   Task<Result<bool>> take(Values more) override;
   Task<Status> finish();
@@ -30,7 +31,7 @@ class RowSorter final : public RowConsumer {
 
   Execution& execution_;
   const Plan& plan_;
-  const size_t bytes_max_;
+  const size_t bytes_max_, rows_bytes_max_;
   const uint64_t rows_max_;
   std::optional<Time> last_;  // enough rows up to this time are there
   Rows rows_;

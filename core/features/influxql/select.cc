@@ -314,7 +314,7 @@ Task<Status> Selection::read(std::span<const Member> members, Window times) {
     // The other statements of a nest need their memory while this one sorts.
     const bool is_alone = is_outermost_ && plan_.subqueries.empty();
     const size_t bytes_max = is_alone ? bytes_left / 4 * 3 : std::min(bytes_left / 2, execution_.buffer_bytes());
-    RowSorter sorter(execution_, plan_, bytes_max);
+    RowSorter sorter(execution_, plan_, bytes_max, !must_sort);
     Status sorted = co_await read_members(members, read, sorter);
     if (sorted) sorted = co_await sorter.finish();
     if (sorted) co_return co_await sorter.drain(*this);
