@@ -13,7 +13,7 @@ namespace {
 constexpr int64_t kClientLagMillis = 60'000;  // since a client computed the start of "the last 30 days"
 constexpr Duration kFindRemovalsEvery = seconds(10);
 
-// The counts begin anew at a restart, but rows that reach down to the horizon show that it has met some.
+// A restart resets the counts, but rows that reach down to the horizon show that retention has removed some.
 bool shows_removal(const TableCounts& counts, const Table& table, Timestamp horizon) {
   constexpr uint64_t kNearSecondsMax = 3600;
   const uint64_t near_seconds = std::min(retention_limits(table.options).max_age_seconds / 16, kNearSecondsMax);

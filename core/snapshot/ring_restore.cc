@@ -230,7 +230,7 @@ Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request, std::o
     (void)co_await news_.wait_until(now + kBetweenQuestions);
   }
   RestoredRing restored = told(*led);
-  // They are judged again, because a node that restarted after the decision has read its files anew.
+  // They are judged again, because a node that restarted after the decision has read its files again.
   if (const CorruptParts corrupt = corrupt_parts(*led);
       co_await check_covered(*this, parts_.catalog, led->request, corrupt))
     note_covered(corrupt, restored.report);
