@@ -32,7 +32,7 @@ ringlet_folder(core/cql LINKS core/data core/series thirdparty::mbedtls)
 ringlet_folder(core/time LINKS core/env core/data)
 
 ringlet_folder(core/storage/metadata LINKS core/env core/data thirdparty::sqlite)
-ringlet_folder(core/storage WITHOUT metadata shard LINKS core/compression core/time core/storage/metadata thirdparty::lz4)
+ringlet_folder(core/storage WITHOUT metadata shard LINKS core/compression core/series core/time core/storage/metadata thirdparty::lz4)
 ringlet_folder(core/storage/shard LINKS core/storage)
 ringlet_folder(core/formats/cassandra LINKS core/cql core/storage thirdparty::lz4)
 ringlet_folder(core/formats/parquet LINKS core/env core/data core/compression thirdparty::lz4)

@@ -54,10 +54,13 @@ Result<PartitionPrefix> read_partition_prefix(BytesView key) {
   PartitionPrefix prefix{.bytes = partition_prefix_bytes(key)};
   if (prefix.bytes == 0) return fail(Errc::corrupt, "key: no end of the partition key in " + to_hex(key.substr(0, 32)));
   prefix.token = token_of_prefix(key);
-  for (size_t at = kTokenBytes; at < prefix.bytes - 2; ++at) {
-    prefix.partition_key.push_back(key[at]);
-    if (key[at] == '\0') ++at;  // its 0xFF
+  BytesView rest = key.substr(kTokenBytes, prefix.bytes - kEscapedEnd.size() - kTokenBytes);
+  prefix.partition_key.reserve(rest.size());
+  for (size_t zero = rest.find('\0'); zero != BytesView::npos; zero = rest.find('\0')) {
+    prefix.partition_key += rest.substr(0, zero + 1);
+    rest.remove_prefix(std::min(zero + 2, rest.size()));  // with its 0xFF
   }
+  prefix.partition_key += rest;
   return prefix;
 }
 

@@ -1,6 +1,8 @@
 // Where reads go on: pages of clients' SELECTs, and of what replicas send.
 #include "core/data/read_range.h"
 
+#include "core/base/must.h"
+
 #include <algorithm>
 
 namespace ringlet {
@@ -24,6 +26,25 @@ bool has_all_bits(BytesView filter, BytesView wanted) {
   for (size_t i = 0; i < both; ++i)
     if ((filter[i] & wanted[i]) != wanted[i]) return false;
   return wanted.find_first_not_of('\0', both) == wanted.npos;
+}
+
+ReadRange one_partition_of(const ReadRange& range, BytesView prefix) {
+  ReadRange one = range;
+  if (range.slices_of_first && prefix == range.first_prefix) one.slices = *range.slices_of_first;
+  one.slices_of_first.reset();
+  one.first_prefix = prefix;
+  one.one_partition = true;
+  return one;
+}
+
+bool narrow(ReadRange& range, BytesView first, BytesView last) {
+  MUST(!range.one_partition);
+  if (first > range.first_prefix) {
+    range.first_prefix = first;
+    range.slices_of_first.reset();
+  }
+  if (!last.empty() && (range.last_prefix.empty() || last < range.last_prefix)) range.last_prefix = last;
+  return range.last_prefix.empty() || range.first_prefix < range.last_prefix;
 }
 
 bool resume_after(ReadRange& range, const ReadPosition& at) {

@@ -60,4 +60,8 @@ struct ReadPosition {
 // one other partition stays as it is.
 bool resume_after(ReadRange& range, const ReadPosition& at);
 
+ReadRange one_partition_of(const ReadRange& range, BytesView prefix);
+// Leaves only the partitions in [first, last), where an empty `last` is the end of the ring. False: none is left.
+bool narrow(ReadRange& range, BytesView first, BytesView last);
+
 }  // namespace ringlet

@@ -19,6 +19,7 @@
 #include "core/node/upkeep/usable_space.h"
 #include "core/query/groups/kept_scans.h"
 #include "core/snapshot/snapshot_folder.h"
+#include "core/storage/series_index/series_index.h"
 
 namespace ringlet {
 namespace {
@@ -209,8 +210,10 @@ Task<Result<ManifestState>> load_manifest(NodeParts& node) {
   std::set<TableId> known = table_ids(*with_system_keyspaces(schema));
   known.insert(paxos_table()->id);
   for (const auto& [name, keyspace] : schema->keyspaces)
-    for (const auto& [table_name, table] : keyspace->tables)
+    for (const auto& [table_name, table] : keyspace->tables) {
       if (!table->indexes.empty()) known.insert(entries_of(table->id));
+      known.insert(series_index_of(table->id));
+    }
   std::set<TableId> gone;
   for (const ManifestFile& file : manifest.live)
     if (!known.contains(file.table)) gone.insert(file.table);

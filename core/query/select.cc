@@ -13,6 +13,7 @@
 #include "core/query/paging_state.h"
 #include "core/query/read_limits.h"
 #include "core/query/select_runs.h"
+#include "core/query/tagged_ranges.h"
 #include "core/replication/series/table_watch.h"
 
 namespace ringlet {
@@ -91,7 +92,17 @@ class SelectRun {
       range.reversed = reversed_;
       if (resumed_ && !resume_after(range, resumed_->at())) continue;
       if (context_.trace != nullptr) range.counts = &counts_.sources;
-      CO_TRY_STATUS(co_await run_range(range));
+      const bool may_have_tags = !range.one_partition && !bound.where.filter.empty();
+      CO_TRY_STATUS(co_await (may_have_tags ? run_tagged(std::move(range)) : run_range(range)));
+    }
+    co_return Status{};
+  }
+
+  Task<Status> run_tagged(ReadRange whole) {
+    for (TaggedRanges ranges(request_, std::move(whole), context_); !done();) {
+      const std::optional<ReadRange> range = co_await ranges.next();
+      if (!range) break;
+      CO_TRY_STATUS(co_await run_range(*range));
     }
     co_return Status{};
   }
@@ -504,10 +515,19 @@ bool is_being_replaced(Shards& shards, const TableId& id) {
   return current && !TableWatch(shards, current).check();
 }
 
+Task<Status> await_replacement(const SeriesSource& series, const RequestContext& context) {
+  while (is_being_replaced(series.coordinator->shards(), series.table->id)) {
+    CO_TRY_STATUS(context.check());
+    co_await Executor::current()->sleep_until(context.clock.now() + millis(10));
+  }
+  co_return Status{};
+}
+
 }  // namespace
 
-Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& source, const RequestContext& context,
+Task<Result<RowsResult>> run_select(const SelectRequest& asked, ReadSource& source, const RequestContext& context,
                                     std::vector<std::string>& warnings, ReadSize& size) {
+  SelectRequest request = asked;
   const auto report = [&](Result<RowsResult> result, auto& reader) -> Result<RowsResult> {
     const SelectCounts& counts = reader.counts();
     if (context.trace != nullptr) [[unlikely]]
@@ -526,22 +546,26 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
     const auto reader =
         (has_group_plan ? make_grouped_select : make_scanned_select)(request, source, context, scan ? &*scan : nullptr);
     std::optional<TableWatch> watch;  // a page may take several scans
-    if (scan) watch.emplace(request.series.coordinator->shards(), request.series.table);
+    if (scan || !tag_filter_of(request).empty())
+      watch.emplace(request.series.coordinator->shards(), request.series.table);
     auto result = co_await reader->run();
     if (watch && (!watch->check() || (!result && result.error().code == Errc::schema_conflict))) {
-      while (is_being_replaced(request.series.coordinator->shards(), request.series.table->id)) {
-        CO_TRY_STATUS(context.check());
-        co_await Executor::current()->sleep_until(context.clock.now() + millis(10));
-      }
+      request.looks_up_tags = false;
+      CO_TRY_STATUS(co_await await_replacement(request.series, context));
       continue;
     }
     if (reader->needs_rows()) continue;
     warnings.insert(warnings.end(), reader->warnings().begin(), reader->warnings().end());
     co_return report(std::move(result), *reader);
   }
-  SelectRun run(request, source, context);
-  auto result = co_await run.run();
-  co_return report(std::move(result), run);
+  for (;; request.looks_up_tags = false) {
+    std::optional<TableWatch> watch;  // the listed partitions are read one by one
+    if (!tag_filter_of(request).empty()) watch.emplace(request.series.coordinator->shards(), request.series.table);
+    SelectRun run(request, source, context);
+    auto result = co_await run.run();
+    if (!watch || watch->check()) co_return report(std::move(result), run);
+    CO_TRY_STATUS(co_await await_replacement(request.series, context));
+  }
 }
 
 }  // namespace ringlet

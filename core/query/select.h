@@ -42,6 +42,7 @@ struct SelectRequest {
   std::string_view text = {};  // of the statement, for what is said about tombstones
   SeriesSource series = {};
   KeptScans* kept_scans = nullptr;  // null: groups are never sorted on disk
+  bool looks_up_tags = true;        // in the index of series
 };
 
 struct ReadSize {

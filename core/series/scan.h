@@ -13,6 +13,7 @@
 #include "core/data/read_range.h"
 #include "core/data/schema.h"
 #include "core/series/summary.h"
+#include "core/series/tag_filter.h"
 
 namespace ringlet::series {
 
@@ -57,7 +58,11 @@ struct Scan {
   bool checks_rows = true;  // false: Wants::partitions is content with a live static row, and `has_rows` is false then
   bool skips_nan = false;   // a cell that holds NaN counts as missing. From format version 4 on
   // Rows that fail one are left out, like those of other times. Before format version 5, peers are asked for their rows instead.
+  // A partition without a passing row may have no piece at all.
   std::vector<ScanTest> tests = {};
+  // Partitions that fail it may be left out of ranges of several partitions. Their pieces then have the static row.
+  TagFilter tags = {};
+  bool may_round = false;  // a sum of doubles may differ in its last bits, depending on how the rows are stored
 };
 
 Kind kind_of(const Type& type);
@@ -79,8 +84,9 @@ struct Piece {
   bool begins_partition = false;
   Bytes
       static_row;  // in a partition's first piece, if the range asks for it: encoded, and its cells may be dead at `now`
-  bool has_rows = false;    // for Wants::partitions: a live row is in the slices and times
-  bool is_inexact = false;  // an empty time or number (blobAsInt(0x)) was taken for a missing one
+  bool has_rows = false;     // for Wants::partitions: a live row is in the slices and times
+  bool is_by_index = false;  // Scan::tags led to the partition, and the partitions around it were not read
+  bool is_inexact = false;   // an empty time or number (blobAsInt(0x)) was taken for a missing one
 
   std::vector<SummaryWindow> windows;
   std::vector<Summary> summaries;  // for each window, one for each field

@@ -9,22 +9,42 @@
 
 namespace ringlet::series {
 
-TagList parse_tag_set(std::string_view text) {
-  if (text == "-") return {};
-  TagList tags(1);
+void parse_tag_set(std::string_view text, TagList& tags) {
+  if (text == "-") return tags.clear();
+  size_t count = 0;
+  const auto begin_tag = [&] {
+    if (count == tags.size()) tags.emplace_back();
+    tags[count].first.clear();
+    tags[count].second.clear();
+    return &tags[count++];
+  };
+  auto* tag = begin_tag();
   bool is_value = false;
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == ',') {
       if (!std::exchange(is_value, false)) break;
-      tags.emplace_back();
+      tag = begin_tag();
     } else if (text[i] == '=' && !is_value) {
       is_value = true;
     } else {
       if (text[i] == '\\' && i + 1 < text.size() && std::string_view(",= ").contains(text[i + 1])) ++i;
-      (is_value ? tags.back().second : tags.back().first) += text[i];
+      (is_value ? tag->second : tag->first) += text[i];
     }
   }
-  return is_value ? tags : TagList{{kTagSetColumn, std::string(text)}};
+  tags.resize(count);
+  if (!is_value) tags = {{kTagSetColumn, std::string(text)}};
+}
+
+TagList parse_tag_set(std::string_view text) {
+  TagList tags;
+  parse_tag_set(text, tags);
+  return tags;
+}
+
+std::string_view name_in_tag_set(const Column& column) {
+  std::string_view name = column.name;
+  if (name.ends_with(kTagSuffix)) name.remove_suffix(kTagSuffix.size());
+  return name;
 }
 
 std::optional<Bytes> tag_value(const Description& description, const Column& column,
@@ -41,8 +61,7 @@ std::optional<Bytes> tag_value(const Description& description, const Column& col
   const Column* tag_set = description.tag_set;
   if (tag_set == nullptr || tag_set->kind != ColumnKind::partition_key || column.type->kind != TypeKind::text)
     return std::nullopt;
-  std::string_view name = column.name;
-  if (name.ends_with(kTagSuffix)) name.remove_suffix(kTagSuffix.size());
+  const std::string_view name = name_in_tag_set(column);
   for (auto& [tag, value] : parse_tag_set(partition_key[tag_set->position]))
     if (tag == name) return std::move(value);
   return std::nullopt;

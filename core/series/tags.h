@@ -22,6 +22,8 @@ using TagList = std::vector<std::pair<std::string, std::string>>;
 
 // "-" is the empty set, and a text that is no list of tags is the value of the tag `series`.
 TagList parse_tag_set(std::string_view text);
+void parse_tag_set(std::string_view text, TagList& tags);  // uses the list's memory again
+std::string_view name_in_tag_set(const Column& column);
 
 // The value of a static or partition key column. `partition_key` has the key's parts, and `static_row` may be empty.
 std::optional<Bytes> tag_value(const Description& description, const Column& column,

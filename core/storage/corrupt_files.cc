@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/error_payload.h"
+#include "core/storage/series_index/series_indexer.h"
 #include "core/storage/shard_store.h"
 
 namespace ringlet {
@@ -13,6 +14,7 @@ Task<void> report_corrupt_file(Engine& engine, TableId table, FileId file, Error
   if (!lock) co_return;
   TableStore& store = *lock->store();
   if (store.has_file(file)) lock->shard().mark_damaged(store, file, error);
+  if (store.series.has_file(file)) discard_series_index(lock->shard(), store, error);
   const auto is_corrupt = [file](const auto& index_file) { return index_file->file->id() == file; };
   const auto uses_it = [&](const auto& entry) { return std::ranges::any_of(entry.second, is_corrupt); };
   if (std::erase_if(store.index_files.by_data_file, uses_it) > 0)

@@ -13,6 +13,7 @@
 #include "core/storage/index/index_lookup.h"
 #include "core/storage/log/reading_codec.h"
 #include "core/storage/retention/cutter.h"
+#include "core/storage/series_index/series_indexer.h"
 #include "core/storage/truncation.h"
 
 namespace ringlet {
@@ -25,6 +26,7 @@ Engine::Engine(Env& env, ShardId shard, uint16_t shard_count, LocalStore& local,
       flusher_(std::make_unique<Flusher>(*shard_, *files_, *throttle_)),
       compactor_(std::make_unique<Compactor>(*shard_, *files_, *jobs_, *throttle_)),
       index_builder_(std::make_unique<IndexBuilder>(*shard_, *files_, *jobs_)),
+      series_indexer_(std::make_unique<SeriesIndexer>(*shard_, *files_)),
       maintenance_(std::make_unique<FileMaintenance>(*shard_, *files_, *jobs_, *throttle_, *compactor_)),
       reclaimer_(std::make_unique<SpaceReclaimer>(*shard_, *flusher_, *compactor_)),
       cutter_(std::make_unique<Cutter>(*shard_, *files_, *jobs_, *throttle_, *flusher_, *compactor_)),
@@ -99,10 +101,13 @@ Task<Status> Engine::drop_table(TableId table) {
   std::vector<FileId> index_files = std::exchange(store->index_files.unused, {});
   for (const auto& one : store->index_files.open) index_files.push_back(one->file->id());
   if (const auto& written = store->flush.written.index_file) index_files.push_back(written->id());
+  store->series.discard();
+  const std::vector<FileId> series_files = std::exchange(store->series.unused, {});
   ManifestEdit edit;
   edit.dropped_tables.push_back(table);
   edit.removed = data_files;
   edit.removed.insert(edit.removed.end(), index_files.begin(), index_files.end());
+  edit.removed.insert(edit.removed.end(), series_files.begin(), series_files.end());
   const Status committed = co_await shard_->local.edit_manifest(std::move(edit));
   // The catalog has dropped the table already: no start replays its records, nor counts its files.
   flusher_->freeze(*store);
@@ -110,9 +115,11 @@ Task<Status> Engine::drop_table(TableId table) {
   if (committed) {
     files_->unlink_in_background(table, data_files);
     files_->unlink_in_background(entries_of(table), index_files);
+    files_->unlink_in_background(series_index_of(table), series_files);
   } else {
     for (const FileId id : data_files) files_->add_uncommitted(table, id);
     for (const FileId id : index_files) files_->add_uncommitted(entries_of(table), id);
+    for (const FileId id : series_files) files_->add_uncommitted(series_index_of(table), id);
   }
   co_return committed;
 }

@@ -15,6 +15,7 @@
 
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -47,6 +48,8 @@ class FileStore;
 class Flusher;
 class IndexBuilder;
 class JobList;
+class SeriesIndexer;
+class SeriesLookup;
 class SpaceReclaimer;
 class TableLock;
 class Truncation;
@@ -176,6 +179,12 @@ class Engine {
   Result<std::unique_ptr<EngineRead>> read(TableId table, const ReadRange& range);
   void expect_reads(const TableId& table, std::span<const Token> tokens) const;  // prefetches these partitions
 
+  // The table's index of series, for these tags (series_index/series_lookup.h). Null: the table must be scanned.
+  Task<Result<std::unique_ptr<SeriesLookup>>> look_up_series(TableId table, std::vector<ColumnId> tags,
+                                                             const RequestContext& context);
+  // A slice with all rows of the memtables and files whose bounds pass the test. It is empty if none does.
+  Slice positions_where(const TableId& table, const std::function<bool(const ColumnBounds&)>& passes) const;
+
   // Reserves the memory of read_in_turn() for a read of one partition that is under way. False: there is none now.
   bool try_admit(EngineRead& read, const TableId& table, const ReadRange& range);
   // Like read(), but first waits until there is memory for the read (read_admission.h). Errc::overloaded: there was none in
@@ -243,6 +252,7 @@ class Engine {
   const std::unique_ptr<Flusher> flusher_;
   const std::unique_ptr<Compactor> compactor_;
   const std::unique_ptr<IndexBuilder> index_builder_;
+  const std::unique_ptr<SeriesIndexer> series_indexer_;
   const std::unique_ptr<FileMaintenance> maintenance_;
   const std::unique_ptr<SpaceReclaimer> reclaimer_;
   const std::unique_ptr<Cutter> cutter_;

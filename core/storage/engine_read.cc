@@ -12,6 +12,7 @@
 #include "core/storage/index/index_lookup.h"
 #include "core/storage/read_admission.h"
 #include "core/storage/retention/cut_stream.h"
+#include "core/storage/series_index/series_lookup.h"
 #include "core/storage/shard_store.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_stream.h"
@@ -42,6 +43,7 @@ class OnlyMine final : public FragmentStream {
   void skip_partition() override { inner_->skip_partition(); }
   bool set_aside() override { return inner_->set_aside(); }
   Timestamp newest_timestamp() const override { return inner_->newest_timestamp(); }
+  void offer_runs() override { inner_->offer_runs(); }
   bool take_run(const RunRequest& request, RowRun& run) override { return inner_->take_run(request, run); }
 
  private:
@@ -55,6 +57,23 @@ bool overlaps(const SstableStatistics& file, const ReadRange& range) {
   if (file.partitions == 0 || file.last_prefix < range.first_prefix) return false;
   if (range.one_partition) return file.first_prefix <= range.first_prefix;
   return range.last_prefix.empty() || file.first_prefix < range.last_prefix;
+}
+
+// A file that cannot be read has no positions.
+bool has_only_other_rows(const SstableStatistics& file, const ReadRange& range) {
+  if (file.last_position.empty() || file.partition_deletions > 0 || (range.static_row && file.static_rows > 0))
+    return false;
+  const auto meets = [&file](const Slice& slice) {
+    return slice.start <= file.last_position && slice.end > file.first_position;
+  };
+  return std::ranges::none_of(range.slices, meets) &&
+         (!range.slices_of_first || std::ranges::none_of(*range.slices_of_first, meets));
+}
+
+// An index of series leads to such a range, which costs no more than one partition.
+bool is_few_tokens(const ReadRange& range) {
+  return !range.last_prefix.empty() &&
+         series_index::short_token_of(range.last_prefix) - series_index::short_token_of(range.first_prefix) <= 1;
 }
 
 bool may_skip_older_sources(const TableStore& store, const ReadRange& range) {
@@ -115,6 +134,28 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   return read;
 }
 
+Task<Result<std::unique_ptr<SeriesLookup>>> Engine::look_up_series(TableId table, std::vector<ColumnId> tags,
+                                                                   const RequestContext& context) {
+  shard_->must_be_home();
+  return SeriesLookup::open(*shard_, shard_->find(table), std::move(tags), context);
+}
+
+// A memtable does not know where its rows are, and neither does a file that cannot be read.
+Slice Engine::positions_where(const TableId& table, const std::function<bool(const ColumnBounds&)>& passes) const {
+  const StoreRef store = shard_->find(table);
+  const auto has_some = [&](const auto& memtable) { return !memtable->empty() && passes(memtable->bounds()); };
+  if (!store || store->gap || has_some(store->active) || std::ranges::any_of(store->frozen, has_some)) return {};
+  Slice hull{Slice{}.end, {}};
+  for (const auto& file : *store->files) {
+    const SstableStatistics& statistics = file->statistics();
+    if (!passes(statistics.bounds)) continue;
+    if (statistics.last_position.empty()) return {};
+    hull.start = std::min(hull.start, statistics.first_position);
+    hull.end = std::max(hull.end, statistics.last_position + kPositionEnd);
+  }
+  return hull;
+}
+
 void Engine::expect_reads(const TableId& table, std::span<const Token> tokens) const {
   const StoreRef store = shard_->find(table);
   if (!store) return;
@@ -146,7 +187,7 @@ void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& r
   if (sources_.size() > 1 && memtables <= 1 && may_skip_older_sources(store, range) &&
       read_newest_row_first(sources_, *store.table, range))
     opened = 1;
-  if (!range.one_partition && opened > 1) opened = 1 + ((opened - 1) * kStreamsPerScannedFile);
+  if (!range.one_partition && opened > 1 && !is_few_tokens(range)) opened = 1 + ((opened - 1) * kStreamsPerScannedFile);
   if (in_range > 1 && store.compaction.read_credits.add(in_range, opened)) request_plan_for_reads(*shard_, store);
 }
 
@@ -198,7 +239,7 @@ uint32_t Engine::scan_files(const Files& files, const ReadRange& range) {
   uint32_t in_range = 0;
   const size_t ahead_bytes = ahead_bytes_of(files.size());
   for (const auto& file : files) {
-    if (!overlaps(file->statistics(), range)) continue;
+    if (!overlaps(file->statistics(), range) || has_only_other_rows(file->statistics(), range)) continue;
     ++in_range;
     auto stream = file->stream(range, ahead_bytes);
     const bool mine = file->shard_count() == shard_->shard_count;
@@ -216,7 +257,10 @@ Engine::ReadCost Engine::cost_of(const TableId& table, const ReadRange& range) {
   const StoreRef store = shard_->find(table);
   size_t files = 0;
   if (store) files = range.one_partition ? store->by_token.near(range.first_prefix).size() : store->files->size();
-  const size_t row_bytes = store ? std::min(store->row_bytes, kLargeRowBytes) : 0;
+  constexpr size_t kDecodedRows = 64;  // of a wide column block, which a reader of rows holds at a time
+  size_t row_bytes = store ? store->row_bytes : 0;
+  if (store && store->table->regulars.size() > 64 && store->table->has_clustering()) row_bytes *= kDecodedRows / 2;
+  row_bytes = std::min(row_bytes, kLargeRowBytes);
   size_t bytes = range.one_partition ? kPartitionBytes + files * kPartitionFileBytes
                                      : files * (kScanFileBytes + ahead_bytes_of(files));
   // A row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that is alone always goes.

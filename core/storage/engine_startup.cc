@@ -13,6 +13,7 @@
 #include "core/storage/log/flushed_positions.h"
 #include "core/storage/many_tables.h"
 #include "core/storage/retention/cutter.h"
+#include "core/storage/series_index/series_indexer.h"
 #include "core/storage/sstable/sstable_unreadable.h"
 
 namespace ringlet {
@@ -86,6 +87,7 @@ Status Engine::open_table(TableRef table, const ManifestState& manifest) {
   }
   store->replace_files({}, files);
   index_builder_->open_files(*store, manifest);
+  series_indexer_->open_files(*store, manifest);
   throttle_->files_changed(*store, FileChange::imported);
   ManifestState of_table;
   for (const FlushedThrough& flushed : manifest.flushed)
@@ -148,6 +150,7 @@ void Engine::run(CommitLog& log, Uuid manifest) {
   background.spawn(flusher_->run());
   background.spawn(pin_loop(*shard_));
   background.spawn(index_builder_->run());
+  background.spawn(series_indexer_->run());
   background.spawn(reclaimer_->run());
   background.spawn(cutter_->run());
   if (!shard_->options.compaction) return;

@@ -17,6 +17,7 @@ TableStore::TableStore(TableRef definition, BlockCache& blocks)
 void TableStore::configure() {
   rows->configure(rows_cached(table->options), !table->statics.empty());
   index = ValueIndex::of(*table);
+  series.configure(*table);
   hidden = table->dropped.empty() ? nullptr : std::make_shared<const std::vector<HiddenColumn>>(hidden_columns(*table));
 }
 
@@ -43,6 +44,7 @@ void TableStore::replace_files(const std::vector<FileId>& removed, const Files& 
     index_files.by_data_file.erase(id);
     compaction.purged_at.erase(id);
   }
+  series.forget(removed);
   retention.files_replaced(removed, added);
   set_files(std::move(all));
 }
@@ -112,7 +114,7 @@ void TableStore::count_ages(TableCounts& into, Timestamp now, Duration uptime) c
       recent_writes(all, {static_cast<double>(uptime.nanos) / 1e9, grown_bytes, at_start.newest}, now);
   into.recent_bytes = recent.bytes;
   into.recent_seconds = recent.seconds;
-  into.index_bytes = 0;
+  into.index_bytes = series.bytes();
   for (const auto& entries : index_files.open) into.index_bytes += entries->file->statistics().file_bytes;
 }
 

@@ -20,6 +20,7 @@
 #include "core/storage/recent_writes.h"
 #include "core/storage/retention/table_retention.h"
 #include "core/storage/row_cache.h"
+#include "core/storage/series_index/series_index.h"
 #include "core/storage/sstable/files_by_token.h"
 #include "core/storage/stream/hidden_columns.h"
 #include "core/storage/table_lock.h"
@@ -120,6 +121,7 @@ struct TableStore {
   FlushState flush;
   CompactionState compaction;
   IndexFiles index_files;
+  SeriesIndex series;
   TableRetention retention;
   std::set<FileId> damaged;      // unreadable files, excluded from compactions until a scrub or a successful verify
   std::optional<TokenSpan> gap;  // see gap.h

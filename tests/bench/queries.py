@@ -178,6 +178,8 @@ def run_scenario(title: str, scenario: Scenario, queries: list[Query], options: 
                 results[title, key, name] = [total / rows]
         for key, label in INGEST.items():
             print_row(f"{label} a row{', µs' if key == 'cpu' else ''}", [results[title, key, name][0] for name in names])
+        series = sum(len(table.series) for table in scenario.tables)
+        print_row("index bytes a series", [nodes[name].index_bytes() / series if name in nodes else None for name in names])
     print()
     return failed
 

@@ -193,7 +193,8 @@ class Ringlet(ServerStore):
         self.server.run("cql", f"{HOST}:{self.server.cql_port}", "-e", statement)
 
     def sstables(self) -> int:
-        return len(list(self.server.folder.glob("data/sstables/*/*.sst")))
+        """Those of an index are in a folder whose ID has another variant than a table's."""
+        return len(list(self.server.folder.glob("data/sstables/*-*-*-[89ab]*-*/*.sst")))
 
     def ask(self, query: Query) -> str:
         return self.run("report", *query.report) if query.report else super().ask(query)
@@ -212,7 +213,11 @@ class Ringlet(ServerStore):
     def finish(self) -> int:
         self.run("compact", "bench")
         self.settle()
-        return bytes_of(self.server.folder.glob("data/sstables/**/*"))
+        return bytes_of(self.server.folder.glob("data/sstables/**/*")) - self.index_bytes()
+
+    def index_bytes(self) -> int:
+        lines = self.post("/metrics", method="GET").splitlines()
+        return sum(int(line.rpartition(" ")[2]) for line in lines if line.startswith("ringlet_table_index_bytes{"))
 
 
 class InfluxDbServer(servers.InfluxDb):

@@ -60,8 +60,8 @@ Task<void> upgrade(sim::SimWorld& world) {
     if (release == kNewestFormat) {
       REQUIRE((co_await node->version_gate().finalize()).has_value());
       co_await write_readings(scene, 0);
-      CHECK(co_await versions_of_files(scene, false) == Versions{3, 5});
-      CHECK(co_await versions_of_files(scene, true) == Versions{5});
+      CHECK(co_await versions_of_files(scene, false) == Versions{3, 7});
+      CHECK(co_await versions_of_files(scene, true) == Versions{7});
       CHECK_EQ((co_await scene.rows("SELECT sum(v) FROM test.t")).front().front(), "1350.0");
     }
     REQUIRE((co_await node->stop(world.clock.now() + seconds(60))).has_value());

@@ -49,11 +49,12 @@ void encode_again(const std::vector<Bytes>& rows) {
   for (size_t i = 0; i < rows.size(); ++i) plain.push_back({tails[i], rows[i]});
   Bytes block;
   const size_t count =
-      encode_block(*kTable, KeyTail(*kTable), testing::prefix_of_series("k") + '\x02', plain, 1, block);
+      encode_block(*kTable, KeyTail(*kTable), testing::prefix_of_series("k") + '\x02', plain, 1, block, kSecondVersion);
   MUST(count > 0);
   if (block.size() > kBlockBytesMax) return;
   const Prepared prepared(block);
-  MUST(is_column_block(prepared.view()));
+  RowColumns scratch;
+  MUST(is_column_block(prepared.view()) && has_true_summaries(prepared.view(), scratch));
   ColumnCursor cursor;
   cursor.open(prepared.view());
   for (uint32_t i = 0; i < count; ++i) MUST(cursor.row(i) == rows[i] && cursor.position(i) == tails[i]);
@@ -63,6 +64,7 @@ void compare_with_columns(BytesView prepared) {
   ColumnCursor cursor;
   cursor.open(prepared);
   RowColumns decoded;
+  (void)has_true_summaries(prepared, decoded);
   if (!decode_columns(prepared, 0, cursor.rows(), decoded)) return;
   Bytes row;
   for (uint32_t i = 0; i < std::min(cursor.rows(), kRowsRead); ++i) {

@@ -73,6 +73,12 @@ void check_page(BytesView bytes) {
   const Table table;
   Scan scan;
   Piece piece;
+  if (const auto listed = decode_value_page(bytes); listed && listed->has_index) {
+    Bytes values;
+    for (const ValuePage::Value& value : listed->values) append_tag_value(value, values);
+    const Bytes again = encode_value_page(listed->shards, listed->series, listed->place, values);
+    MUST(decode_value_page(again).value().values.size() == listed->values.size());
+  }
   const FoldPage page = decode_fold_page(bytes, kFoldRangesMax).value_or(FoldPage{});
   for (const FoldEntry& entry : page.entries)
     for (const Scan::Wants wants : {Scan::Wants::partitions, Scan::Wants::summaries, Scan::Wants::points})

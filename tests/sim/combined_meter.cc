@@ -1,6 +1,7 @@
 // A meter beside k.t, in a keyspace of its own. Its measurement has a name that CQL cannot hold, and its field begins as an integer.
 // Whole numbers, fractions and booleans then overwrite each other, and each request has a bad line. The keyspace may have retention, which must
 // remove an ancient row of the meter's table, and neither its readings nor such a row of another table.
+// Submeters in a second table are looked up by a tag.
 #include "core/data/original_names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "tests/sim/combined_features.h"
@@ -31,6 +32,7 @@ class MeterFeature final : public Feature {
       co_await scene_.execute(std::string("ALTER TABLE meter.\"") + kMeterTable +
                               "\" WITH series = {'meter.v': 'net', 'max_rate': '1000/s'}");
     if (is_limited()) co_await change_limits(round);
+    if (round % 3 == 0) co_await add_submeters();
   }
 
   Task<void> audit(bool) override {
@@ -39,6 +41,7 @@ class MeterFeature final : public Feature {
       scene_.violate("a keyspace's retention leaves other tables alone", "meter.notes is empty");
     if (is_limited())
       co_await scene_.insist("the ancient row goes", [](Node& node) { return check_ancient_row(node); });
+    co_await check_submeters();
     std::map<int64_t, double> found;
     const Records records = co_await scene_.select({std::string("SELECT * FROM meter.\"") + kMeterTable + '"'});
     for (const auto& row : records)
@@ -57,6 +60,32 @@ class MeterFeature final : public Feature {
 
  private:
   bool is_limited() const { return scene_.plan["meter"] != "yes"; }
+
+  // Enough series for an index on disk. Ten of them are on each floor.
+  Task<void> add_submeters() {
+    std::string text;
+    for (const int end = submeters_ + 150; submeters_ < end; ++submeters_)
+      text += "sub,floor=" + std::to_string(submeters_ / 10) + ",id=" + std::to_string(submeters_) + " v=1 1\n";
+    co_await scene_.insist("the submeters write", [&text](Node& node) -> Task<Status> {
+      auto& service = node.service<ingest::Ingest>();
+      ingest::LineSource lines("meter", 1'000'000'000, service.arrival_ns());
+      lines.feed(text, true);
+      const ingest::Writer writer{.level = Consistency::quorum};
+      CO_TRY_STATUS(co_await service.store(lines, writer));
+      const TableRef table = node.catalog().schema()->table("meter", "sub");
+      const auto flush = [&table](Shard& shard) { return shard.engine.flush(table->id); };
+      co_return table ? co_await node.shards().run_on(ShardId{0}, flush) : fail(Errc::unavailable, "no table yet");
+    });
+  }
+
+  Task<void> check_submeters() {
+    for (const int floor : {0, (submeters_ / 10) - 1}) {
+      const std::string text = "SELECT id FROM meter.sub WHERE floor = '" + std::to_string(floor) + "' ALLOW FILTERING";
+      const Records rows = co_await scene_.select({text});
+      if (rows.size() != 10 && !scene_.may_have_lost_unsynced)
+        scene_.violate("a tag leads to all of its series", std::to_string(rows.size()) + " rows for " + text);
+    }
+  }
 
   Task<void> check_held_value(double last) {
     const Records rows =
@@ -113,6 +142,7 @@ class MeterFeature final : public Feature {
 
   Scene& scene_;
   std::string last_line_;
+  int submeters_ = 0;
   std::map<int64_t, double> readings_;  // by their milliseconds
 };
 

@@ -24,6 +24,8 @@ class SourceFeature final : public Feature {
     broker_.newest_version = scene_.plan["broker"] == "MQTT 5" ? 5 : 4;
     broker_.window = broker_.newest_version == 5 ? 1024 : 20;
     broker_.serve(scene_.cluster);
+    scene_.before_node_ends.emplace_back(
+        [this](Node& /*node*/) { has_ended_in_doubt_ |= scene_.now() <= doubt_until_; });
     co_return;
   }
 
@@ -39,7 +41,11 @@ class SourceFeature final : public Feature {
       broker_.publish("broker/stale/a", "-8");
     }
     if (round == 8) co_await scene_.insist("mqtt add", [](Node& node) { return add_rule(node, kOverlapping); });
-    if (round == 16) co_await scene_.insist("mqtt remove", remove_rule);
+    if (round == 16) {
+      doubt_until_ = INT64_MAX;
+      co_await scene_.insist("mqtt remove", remove_rule);
+      doubt_until_ = scene_.now() + kLastPingMicros;
+    }
     publish(scene_.below(30));
     co_await scene_.sleep(millis(static_cast<int64_t>(scene_.below(10))));
     if (scene_.chance(20)) broker_.cut_connections();
@@ -53,7 +59,8 @@ class SourceFeature final : public Feature {
     if (rows > sent_ || (rows < sent_ && !scene_.may_have_lost_unsynced))
       scene_.violate("each message of a broker is one row",
                      std::to_string(rows) + " rows for " + std::to_string(sent_) + " messages");
-    co_await scene_.insist("a session that the broker kept is not reported as lost", check_session);
+    co_await scene_.insist("a session that the broker kept is not reported as lost",
+                           [this](Node& node) { return check_session(node); });
     if (is_last) add_figure("combined: rows from a broker", rows);
   }
 
@@ -95,6 +102,7 @@ class SourceFeature final : public Feature {
  private:
   static constexpr const char* kOverlapping = "broker/other/{sensor}";
   static constexpr int kDoorOpen = 100;
+  static constexpr int64_t kLastPingMicros = 1'000'000;
 
   int64_t publish_door(int value) {
     const int64_t time_ms = scene_.now() / 1000;
@@ -111,7 +119,8 @@ class SourceFeature final : public Feature {
       scene_.restart(m);
       co_await scene_.heal();
     }
-    co_await scene_.insist("a session that the broker kept is not reported as lost", check_session);
+    co_await scene_.insist("a session that the broker kept is not reported as lost",
+                           [this](Node& node) { return check_session(node); });
     co_await scene_.insist("a loss is dismissed", [](Node& node) -> Task<Status> {
       if (node.service<ingest::MqttSources>().lost_sessions().empty()) co_return Status{};
       co_return co_await remove_reminders(node.catalog(), ingest::kSessionLost);
@@ -202,10 +211,13 @@ class SourceFeature final : public Feature {
     });
   }
 
-  // A source that is disconnected cannot know that nothing was queued for the rule that goes.
-  static Task<Status> check_session(Node& node) {
+  // A source that is disconnected cannot know that nothing was queued for the rule that goes. Neither can a node that ends before its
+  // broker has answered that question.
+  Task<Status> check_session(Node& node) const {
     auto losses = node.service<ingest::MqttSources>().lost_sessions();
-    std::erase_if(losses, [](const Reminder& loss) { return loss.text.contains("lost a rule"); });
+    std::erase_if(losses, [this](const Reminder& loss) {
+      return loss.text.contains("lost a rule") || (has_ended_in_doubt_ && loss.text.contains("when its node stopped"));
+    });
     co_return losses.empty() ? Status{} : fail(Errc::invalid, losses.front().text);
   }
 
@@ -213,6 +225,8 @@ class SourceFeature final : public Feature {
   SimBroker broker_;
   SeededRng dice_;  // of the epilogue
   AlertReceiver receiver_;
+  int64_t doubt_until_ = 0;
+  bool has_ended_in_doubt_ = false;
   size_t sent_ = 0, stale_rows_ = 0, door_readings_ = 0;
 };
 

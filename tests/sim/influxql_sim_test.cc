@@ -284,6 +284,29 @@ TEST_SUITE("influxql") {
     });
   }
 
+  TEST_CASE(
+      "sim: InfluxQL returns the raw rows of more series than its memory can list, with equal times in the same "
+      "order") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      InfluxqlNode node(world);
+      std::string lines;
+      for (int i = 0; i < 6000; ++i)
+        lines += "m,id=" + std::to_string(i % 3000) + std::string(300, 'x') + ",site=" + std::to_string(i % 5) +
+                 " v=" + std::to_string(i * 37 % 101) + "i " + std::to_string(i % 7) + "\n";
+      co_await node.start({}, lines);
+      for (const char* text : {"SELECT * FROM m", "SELECT site, v, id FROM m WHERE v > 9 ORDER BY time DESC",
+                               "SELECT * FROM m LIMIT 2000 OFFSET 900", "SELECT * FROM m LIMIT 20",
+                               "SELECT * FROM m ORDER BY time DESC LIMIT 20 OFFSET 20"}) {
+        node.memory_bytes = 256 << 20;
+        const std::string whole = co_await node.ask(text);
+        CHECK(whole.size() > 6000);
+        node.memory_bytes = 1 << 20;
+        co_await node.expect({{text, whole.c_str()}});
+      }
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: a comparison that the scan makes selects the same points as one of an expression") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       InfluxqlNode node(world);

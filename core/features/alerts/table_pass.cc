@@ -96,6 +96,7 @@ class Reader {
     if (auto* const late = pass.node.find_service<ingest::LateReadings>())
       from_mqtt_ = late->of(table_->keyspace + '.' + table_->name);
     for (Evaluation* evaluation : pass.evaluations) add_watcher(*evaluation);
+    plan_tags();
   }
 
   Task<Status> read() {
@@ -144,6 +145,29 @@ class Reader {
     if (rule.column.empty()) return;
     for (const Column* column : watched_columns(description_, rule))
       watcher.columns.push_back({column, index_in(fields_, column)});
+  }
+
+  // A series matters if it has all tags of any one rule. So it has one of the rules' first tags, one of their second ones, and so on.
+  void plan_tags() {
+    std::vector<series::TagClause> of_rules;
+    size_t clauses = 0;
+    for (const Watcher& watcher : watchers_) {
+      series::TagClause& choices = of_rules.emplace_back();
+      for (const auto& [index, texts] : watcher.tags) {
+        series::TagChoice choice{tags_[index]->id, {}};
+        for (const std::string& text : texts)
+          if (auto value = series::tag_of_text(*tags_[index], text)) choice.values.push_back(*std::move(value));
+        if (choice.values.size() == texts.size() && series::is_indexed_tag(*table_, *tags_[index]))
+          choices.push_back(std::move(choice));
+      }
+      if (choices.empty()) return;
+      clauses = std::max(clauses, choices.size());
+    }
+    for (size_t i = 0; i < clauses; ++i) {
+      series::TagClause clause;
+      for (const series::TagClause& choices : of_rules) clause.push_back(choices[i % choices.size()]);
+      series::add_clause(std::move(clause), scan_.tags);
+    }
   }
 
   Task<Status> run_scan() {
@@ -228,6 +252,7 @@ class Reader {
     }
     batch_end_ = order_.begin();
     scan_.wants = series::Scan::Wants::points;
+    scan_.tags.clear();
     scan_.fields.clear();
     for (const Column* field : fields_) scan_.fields.push_back({field->id});
   }

@@ -44,6 +44,8 @@ class Charge {
 class RowConsumer {
  public:
   virtual Task<Result<bool>> take(Values rows) = 0;  // false: the rest of this series or merged input is not needed
+  // Until the next call, series come in any order, and these slots have the tags by which they are otherwise sorted.
+  virtual void expect_unsorted_series(std::vector<size_t> /*tag_slots*/) {}
 
  protected:
   ~RowConsumer() = default;

@@ -1,4 +1,5 @@
-// A record is the time in the plan's order, the row's number, and for each further value its type and then its word or its sized text.
+// A record is the time in the plan's order and the row's number. Rows of unsorted series share a number, which their tags and their own
+// number follow. Then comes, for each further value, its type and its word or its sized text, and last the size of that part.
 #include "core/features/influxql/row_sorter.h"
 
 #include <algorithm>
@@ -24,8 +25,19 @@ RowSorter::RowSorter(Execution& execution, const Plan& plan, size_t bytes_max, b
       rows_max_(plan.calls.empty() ? plan.rows.end() : UINT64_MAX),
       memory_(execution) {}
 
+void RowSorter::expect_unsorted_series(std::vector<size_t> tag_slots) {
+  tie_slots_ = std::move(tag_slots);
+  tie_number_.reset();
+}
+
 Task<Result<bool>> RowSorter::take(Values more) {
   const size_t width = plan_.input_width();
+  if (!tie_slots_.empty() && !tie_number_) {
+    const std::vector<size_t> slots = std::exchange(tie_slots_, {});
+    if (!records_) CO_TRY_STATUS(co_await begin_spilling());
+    tie_slots_ = slots;
+    tie_number_ = spilled_rows_;
+  }
   for (size_t at = 0; at < more.size(); at += width) {
     if (last_ && !is_before(more[at].integer(), *last_, plan_.is_descending)) co_return false;
     if (records_) {
@@ -65,7 +77,17 @@ Task<Status> RowSorter::spill(Values rows) {
     record.clear();
     ByteWriter out(record);
     out.big(rows[0].word ^ time_flip(plan_));
-    out.big(spilled_rows_++);
+    out.big(tie_number_.value_or(spilled_rows_));
+    const size_t ties_at = record.size();
+    for (const size_t slot : tie_slots_) {
+      append_escaped(rows[slot].is_null() ? BytesView() : rows[slot].text(), record);
+      record += kEscapedEnd;
+    }
+    for (size_t at = ties_at; plan_.is_descending && at < record.size(); ++at)
+      record[at] = static_cast<char>(~record[at]);
+    if (tie_number_) out.big(spilled_rows_);
+    ++spilled_rows_;
+    const size_t values_at = record.size();
     for (const Value& value : rows.subspan(1, width - 1)) {
       out.u8(static_cast<uint8_t>(value.type));
       if (value.type == ValueType::text)
@@ -73,10 +95,38 @@ Task<Status> RowSorter::spill(Values rows) {
       else if (!value.is_null())
         out.little(value.word);
     }
+    out.big(static_cast<uint32_t>(record.size() - values_at));
+    if (tie_number_ && keeps_best_) {
+      keep_if_early(record);
+      if (best_bytes_ > bytes_max_ / 4) CO_TRY_STATUS(co_await spill_best());
+      continue;
+    }
     records_->add(record);
     if (records_->is_full()) CO_TRY_STATUS(note_spill(co_await records_->spill()));
   }
-  co_return memory_.set(records_ ? records_->bytes() : 0);
+  co_return memory_.set(best_bytes_ + (records_ ? records_->bytes() : 0));
+}
+
+// A small LIMIT needs no scratch file. Rows at the time of the last one that is kept may still precede it.
+void RowSorter::keep_if_early(const Bytes& record) {
+  constexpr size_t kNodeBytes = 96;
+  best_bytes_ += kNodeBytes + best_.insert(record).first->size();
+  if (best_.size() <= rows_max_) return;
+  best_bytes_ -= kNodeBytes + best_.rbegin()->size();
+  best_.erase(std::prev(best_.end()));
+  if (best_.empty()) return;
+  const Time time = series::integer_of(load_big<uint64_t>(best_.rbegin()->data()) ^ time_flip(plan_));
+  if (time != INT64_MIN && time != INT64_MAX) last_ = time + (plan_.is_descending ? -1 : 1);
+}
+
+Task<Status> RowSorter::spill_best() {
+  keeps_best_ = false;
+  best_bytes_ = 0;
+  for (; records_ && !best_.empty(); best_.erase(best_.begin())) {
+    records_->add(*best_.begin());
+    if (records_->is_full()) CO_TRY_STATUS(note_spill(co_await records_->spill()));
+  }
+  co_return Status{};
 }
 
 Status RowSorter::note_spill(Status spilled) {
@@ -87,15 +137,17 @@ Status RowSorter::note_spill(Status spilled) {
 }
 
 Task<Status> RowSorter::finish() {
+  CO_TRY_STATUS(co_await spill_best());
   if (records_) co_return note_spill(co_await records_->finish());
   rows_.sort_by_time(plan_.input_width(), plan_.is_descending);
   co_return Status{};
 }
 
 void RowSorter::read_record(BytesView record) {
-  ByteReader in(record);
-  rows_.values.push_back(Value::of_time(series::integer_of(in.big<uint64_t>() ^ time_flip(plan_))));
-  std::ignore = in.big<uint64_t>();
+  rows_.values.push_back(Value::of_time(series::integer_of(load_big<uint64_t>(record.data()) ^ time_flip(plan_))));
+  const size_t end = record.size() - sizeof(uint32_t);
+  const size_t bytes = load_big<uint32_t>(&record[end]);
+  ByteReader in(record.substr(end - bytes, bytes));
   for (size_t slot = 1; slot < plan_.input_width(); ++slot) {
     const auto type = static_cast<ValueType>(in.u8());
     rows_.values.push_back(type == ValueType::text   ? rows_.keep_text(in.sized_bytes())

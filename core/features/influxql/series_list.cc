@@ -1,4 +1,5 @@
-// If the condition names every tag of the partition key, only those partitions are read. Otherwise all keys and static rows are.
+// If the condition names every tag of the partition key, only those partitions are read. Otherwise the index of series narrows
+// the scan of keys and static rows as far as it can.
 #include "core/features/influxql/series_list.h"
 
 #include "core/base/murmur3.h"
@@ -6,6 +7,7 @@
 #include "core/data/row.h"
 #include "core/data/text_value.h"
 #include "core/features/influxql/sorted_series.h"
+#include "core/features/influxql/tag_conditions.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/influxql/operators/evaluate.h"
 #include "core/series/tags.h"
@@ -109,10 +111,30 @@ bool SeriesList::precedes_time(const Column& column) const {
          (time.kind != ColumnKind::clustering || column.position < time.position);
 }
 
+std::vector<size_t> SeriesList::slots_of_labels() const {
+  std::vector<size_t> slots;
+  for (size_t slot = 1; slot < row.size(); ++slot)
+    if (label_of_slot_[slot] != 0) slots.push_back(slot);
+  std::ranges::sort(slots, {}, [this](size_t slot) { return label_of_slot_[slot]; });
+  return slots;
+}
+
 size_t SeriesList::label_of(const Column& column) {
   const auto index = static_cast<size_t>(std::ranges::find(labels, &column) - labels.begin());
   if (index == labels.size()) labels.push_back(&column);
   return index;
+}
+
+void SeriesList::require_rows(const series::Scan& tested) {
+  MUST(!splits_partitions);
+  series::Scan& scan = table_.scan;
+  scan.fields.clear();
+  scan.tests = tested.tests;
+  for (series::ScanTest& test : scan.tests) {
+    const series::ScanField& field =
+        tested.fields[std::exchange(test.field, static_cast<uint32_t>(scan.fields.size()))];
+    scan.fields.push_back({field.column, field.fallback});
+  }
 }
 
 Expr SeriesList::enter(const Series& series) {
@@ -187,7 +209,8 @@ void SeriesList::sort(std::vector<Series>& found) const {
   if (plan_.is_descending) std::ranges::reverse(found);
 }
 
-// Leaves the last groups to the next part. A group that fills the part alone is folded, unless its series have to be merged.
+// Leaves the last groups to the next part. A group that fills the part alone is folded. If its rows need an order, they are then
+// sorted, so the listing first tries whether the series that have rows are few enough to be merged.
 Status SeriesList::shorten(std::vector<Series>& found) {
   if (should_sort(found.size())) {
     restart_ = Restart::sorted;
@@ -201,13 +224,13 @@ Status SeriesList::shorten(std::vector<Series>& found) {
   const bool is_one_group = end == 0;
   while (is_one_group && end < found.size() && std::ranges::equal(group(end), group(0))) ++end;
   if (end < found.size()) part_->last.assign(group(end - 1).begin(), group(end - 1).end());
-  if (is_one_group && (!needs_order(plan_) || (plan_.calls.empty() && plan_.rows.end() < end))) {
+  const bool may_list_fewer = is_sorted() || (!table_.scan.checks_rows && !splits_partitions);
+  if (is_one_group && (!needs_order(plan_) || !may_list_fewer || (plan_.calls.empty() && plan_.rows.end() < end))) {
     folded_.emplace_back(group(0).begin(), group(0).end());
     found[0].is_folded = true;
     end = 1;
   } else if (is_one_group) {
-    bytes_max_ += bytes_max_ / 4;
-    if (is_sorted() || (!table_.scan.checks_rows && !splits_partitions)) restart_ = Restart::with_rows;
+    restart_ = Restart::with_rows;
   }
   size_t freed = 0;
   for (; found.size() > end; found.pop_back()) freed += series_bytes(found.back());
@@ -276,6 +299,16 @@ Task<Status> SeriesList::scan_ranges(bool needs_rows, std::vector<Series>& found
   }
 }
 
+Task<Status> SeriesList::plan_tags() {
+  std::vector<const Column*> columns(row.size());
+  for (size_t slot = 1; slot < row.size(); ++slot) {
+    const Column* const column = labels[label_of_slot_[slot]];
+    if (column != nullptr && series::is_indexed_tag(*measurement_.table, *column)) columns[slot] = column;
+  }
+  CO_TRY(table_.scan.tags, co_await plan_tag_filter(condition, columns, table_));
+  co_return Status{};
+}
+
 Task<Status> SeriesList::scan_table(std::vector<Series>& found) {
   series::Scan& scan = table_.scan;
   has_match_ = false;
@@ -285,7 +318,8 @@ Task<Status> SeriesList::scan_table(std::vector<Series>& found) {
   // CQL may have filled a table of the standard layout with other keys than the sorted tags.
   if (status && (scan.ranges.empty() || (!has_match_ && measurement_.description.is_standard))) {
     scan.ranges = {ReadRange{.first_prefix = std::exchange(part_->next_prefix, {})}};
-    status = co_await scan_ranges(scan.checks_rows, found);
+    if (!condition.is_true() && scan.tags.empty()) status = co_await plan_tags();
+    if (status) status = co_await scan_ranges(scan.checks_rows, found);
   }
   co_await table_.close();
   scan.ranges = {};
@@ -350,7 +384,7 @@ Task<Status> SeriesList::find(Window times, bool needs_rows, ListPart& part, std
   series::Scan& scan = table_.scan;
   scan.wants = splits_partitions ? series::Scan::Wants::points : series::Scan::Wants::partitions;
   scan.times = times;
-  scan.checks_rows = needs_rows;
+  scan.checks_rows = needs_rows || !scan.tests.empty();
   const Status status = co_await (is_sorted() ? read_sorted(found) : scan_table(found));
   if (const Restart restart = std::exchange(restart_, Restart::none); status && restart != Restart::none) {
     folded_.clear();

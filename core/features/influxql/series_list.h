@@ -14,8 +14,11 @@ class SeriesList {
 
   // With `needs_rows`, a partition counts only if it has a row in the times. Otherwise its tags may be enough.
   Task<Status> find(Window times, bool needs_rows, ListPart& part, std::vector<Series>& found);
+  void require_rows(
+      const series::Scan& tested);   // from now on, a series counts only if it has a row that passes that scan's tests
   Expr enter(const Series& series);  // puts its tags into `row`, and returns what they leave of the condition
 
+  std::vector<size_t> slots_of_labels() const;  // in the order of Series::key
   const Key* key_for(std::string_view name, bool is_tag) const;
   bool precedes_time(const Column& column) const;  // in the clustering key
   static bool is_in_rows(const Column* column) {
@@ -40,6 +43,7 @@ class SeriesList {
   Status shorten(std::vector<Series>& found);
   GroupKey group_of(const Series& series) const { return GroupKey(series.key).first(plan_.tags.size() + 1); }
   Task<Status> scan_ranges(bool needs_rows, std::vector<Series>& found);
+  Task<Status> plan_tags();
   Task<Status> scan_table(std::vector<Series>& found);
   bool is_sorted() const;
   bool should_sort(size_t listed) const;

@@ -2,6 +2,7 @@
 #include "core/features/influxql/show.h"
 
 #include "core/features/influxql/databases.h"
+#include "core/features/influxql/live_tag_values.h"
 #include "core/features/influxql/measurements.h"
 #include "core/features/influxql/table_source.h"
 #include "core/features/ingest/schema/names.h"
@@ -35,6 +36,10 @@ class Listing final : RowConsumer {
     tags_.assign(sorted.begin(), sorted.end());
     if (!reads) co_return add_series(std::vector(tags_.size() + 1, measurement.name));
     if (plan_.times.first > plan_.times.last || (query_.kind == tag_values && tags_.empty())) co_return Status{};
+    if (query_.kind == tag_values && plan_.condition.is_true()) {
+      CO_TRY(const bool is_done, co_await add_by_index(measurement));
+      if (is_done) co_return Status{};
+    }
     if (std::ranges::count(plan_.inputs, kListedValueTag, &Input::name) == 0 || query_.kind != tag_values)
       co_return co_await add_matches(plan_, measurement);
     for (const std::string& tag : sorted) {
@@ -76,6 +81,17 @@ class Listing final : RowConsumer {
 
  private:
   using Line = std::pair<std::string, std::string>;
+
+  // False: the series must be scanned for some tag, which then finds the values of the others again.
+  Task<Result<bool>> add_by_index(const Measurement& measurement) {
+    for (const std::string& tag : tags_) {
+      const auto take = [&](const std::string& value) { return value.empty() ? Status{} : add_line(tag, value); };
+      const Column& column = *measurement.find(tag, true)->column;
+      CO_TRY(const bool is_done, co_await list_live_values(execution_, measurement, column, plan_.times, take));
+      if (!is_done) co_return false;
+    }
+    co_return true;
+  }
 
   // A series counts only while it has a point.
   Task<Status> add_matches(const Plan& plan, const Measurement& measurement) {

@@ -19,6 +19,7 @@ TableScan::TableScan(Execution& execution, const Measurement& measurement)
                  .first->second) {
   scan.axis = measurement.axis;
   scan.now = execution.expiry_time;
+  scan.may_round = true;
   constexpr FormatVersion kSkipsNanFormat{4};
   scan.skips_nan = execution.node.catalog().format() >= kSkipsNanFormat;
 }
@@ -31,16 +32,24 @@ size_t TableScan::add_field(const Column& column, std::optional<ColumnId> fallba
   return index;
 }
 
+SeriesReadOptions TableScan::read_options() const {
+  return {replication_factor(execution_.schema->keyspace(measurement_.table->keyspace)->replication),
+          execution_.options.level, execution_.node.info().tombstones.fail, true};
+}
+
+Task<Result<bool>> TableScan::list_values(const Column& tag, std::function<bool(const ListedTagValue&)> take) {
+  SeriesReadOptions options = read_options();
+  if (execution_.options.fallback != nullptr) options.level = execution_.options.fallback->level;
+  return list_tag_values(execution_.node.coordinator(execution_.options.shard), measurement_.table, tag.id, options,
+                         execution_.context, std::move(take));
+}
+
 Task<Result<series::Piece*>> TableScan::next() {
   co_await Executor::current()->yield_if_due();
   CO_TRY_STATUS(execution_.context.check());
   if (!read_) {
-    const Node& node = execution_.node;
-    const TableRef& table = measurement_.table;
-    const SeriesReadOptions options{replication_factor(execution_.schema->keyspace(table->keyspace)->replication),
-                                    execution_.options.level, node.info().tombstones.fail, true};
-    CO_TRY(read_, co_await read_series(node.coordinator(execution_.options.shard), table, scan, options,
-                                       execution_.options.fallback, execution_.context));
+    CO_TRY(read_, co_await read_series(execution_.node.coordinator(execution_.options.shard), measurement_.table, scan,
+                                       read_options(), execution_.options.fallback, execution_.context));
   }
   auto piece = co_await read_->next();
   CO_TRY_STATUS(watch_.check());

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/features/influxql/execution.h"
-#include "core/replication/series/series_read.h"
+#include "core/replication/series/tag_values.h"
 
 namespace ringlet::influxql {
 
@@ -14,10 +14,14 @@ class TableScan {
   Task<Result<series::Piece*>> next();  // the first call starts `scan`. Null at the end, which closes it
   void skip_partition() { read_->skip_partition(); }
   Task<void> close();
+  // See list_tag_values().
+  Task<Result<bool>> list_values(const Column& tag, std::function<bool(const ListedTagValue&)> take);
 
   series::Scan scan;
 
  private:
+  SeriesReadOptions read_options() const;
+
   Execution& execution_;
   const Measurement& measurement_;
   TableWatch& watch_;

@@ -34,6 +34,7 @@ class TableSource final : public Source {
     if (!needs_rows)  // SHOW asks whether the tags alone meet the whole condition
       list_.condition =
           take_field_tests(plan.condition, [this](uint32_t slot) { return testable(slot); }, table_.scan.tests);
+    if (plan.series.is_all() && !list_.splits_partitions) list_.require_rows(table_.scan);
     for (size_t i = 1; i < list_.labels.size(); ++i)
       if (const Column* label = list_.labels[i]; SeriesList::is_in_rows(label) && !list_.precedes_time(*label))
         row_labels_.emplace_back(i, table_.add_field(*label));
@@ -208,6 +209,7 @@ class TableSource final : public Source {
                   .sorted = sorted_.lock()};
     SourceRead all = read_;
     all.begin = 0;
+    consumer.expect_unsorted_series(list_.slots_of_labels());
     Status status;
     do {
       const auto source = table_source(execution_, plan_, measurement_, plan_.tags, false);
@@ -216,6 +218,7 @@ class TableSource final : public Source {
       if (status && all.end != 0) status = co_await source->read(all, consumer);
       co_await source->close();
     } while (status && !part.next_prefix.empty());
+    consumer.expect_unsorted_series({});
     co_return status;
   }
 

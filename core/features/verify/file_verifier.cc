@@ -14,6 +14,7 @@
 #include "core/storage/corrupt_files.h"
 #include "core/storage/metadata/sqlite_file.h"
 #include "core/storage/metadata/sqlite_vfs.h"
+#include "core/storage/series_index/series_index.h"
 #include "core/storage/sstable/checksum_walk.h"
 
 namespace ringlet {
@@ -55,7 +56,7 @@ Task<Status> check_metadata_pages(Disk& disk) {
 TableId owner_of_files(const Schema& schema, const TableId& id) {
   for (const auto& [keyspace_name, keyspace] : schema.keyspaces)
     for (const auto& [name, table] : keyspace->tables)
-      if (entries_of(table->id) == id) return table->id;
+      if (entries_of(table->id) == id || series_index_of(table->id) == id) return table->id;
   return id;
 }
 

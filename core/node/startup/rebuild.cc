@@ -14,6 +14,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/log/log_segments.h"
 #include "core/storage/metadata/schema_log.h"
+#include "core/storage/series_index/series_index.h"
 #include "core/storage/sstable/sstable_folders.h"
 
 namespace ringlet {
@@ -73,7 +74,8 @@ class Rebuild {
   Status look_at(const TableId& table, FileId id) {
     there_.insert(id);
     newest_ = std::max(newest_, id.raw);
-    if (schema_->table(entries_of(table))) {  // an index, which is made anew
+    if (schema_->table(entries_of(table)) ||
+        schema_->table(series_index_of(table))) {  // an index, which is built again
       edit_.removed.push_back(id);
       return {};
     }

@@ -9,6 +9,7 @@
 #include "core/data/reconcile.h"
 #include "core/data/row_position.h"
 #include "core/query/read_limits.h"
+#include "core/query/tagged_ranges.h"
 
 namespace ringlet {
 namespace {
@@ -74,10 +75,11 @@ Task<Status> SelectReader::read(std::vector<ReadRange> ranges) {
   if (scan_ != nullptr && (!scan_->tests_tags || plan_.distinct())) {
     series::Scan scan = scan_->scan;
     scan.ranges = std::move(ranges);
+    scan.tags = tag_filter_of(request_);
     co_return co_await read_pieces(scan, nullptr);
   }
   for (size_t i = 0; i < ranges.size() && !stops_; ++i) {
-    Task<Status> reading = scan_ != nullptr ? read_matching(ranges[i]) : read_rows(ranges[i]);
+    Task<Status> reading = scan_ != nullptr ? read_matching(ranges[i]) : read_tagged(ranges[i]);
     CO_TRY_STATUS(co_await std::move(reading));
   }
   co_return Status{};
@@ -113,6 +115,7 @@ series::Scan SelectReader::listing() const {
   series::Scan scan;
   scan.now = scan_->scan.now;
   scan.checks_rows = false;
+  scan.tags = tag_filter_of(request_);
   return scan;
 }
 
@@ -154,13 +157,7 @@ Task<Status> SelectReader::read_matching(ReadRange range) {
     if (matching.empty()) co_return Status{};
     const bool has_more = std::exchange(stops_, false);
     scan.ranges.clear();
-    for (const Bytes& prefix : matching) {
-      ReadRange& one = scan.ranges.emplace_back(range);
-      if (range.slices_of_first && prefix == range.first_prefix) one.slices = *range.slices_of_first;
-      one.slices_of_first.reset();
-      one.first_prefix = prefix;
-      one.one_partition = true;
-    }
+    for (const Bytes& prefix : matching) scan.ranges.push_back(one_partition_of(range, prefix));
     CO_TRY_STATUS(co_await read_pieces(scan, nullptr));
     if (stops_ || !has_more || !resume_after(range, {matching.back(), {}})) co_return Status{};
   }
@@ -235,6 +232,15 @@ Status SelectReader::end_partition() {
   if (!std::exchange(is_open_, false) || stops_ || skips_partition_ || had_row_ || !plan_.static_only_rows()) return {};
   if (static_row_.empty() || !row_is_live(static_row_, tags_time_)) return {};
   return request_.bound.where.filter.tests_only_tags() ? take_row({}) : Status{};
+}
+
+Task<Status> SelectReader::read_tagged(ReadRange whole) {
+  for (TaggedRanges ranges(request_, std::move(whole), context_); !stops_;) {
+    const std::optional<ReadRange> range = co_await ranges.next();
+    if (!range) break;
+    CO_TRY_STATUS(co_await read_rows(*range));
+  }
+  co_return Status{};
 }
 
 Task<Status> SelectReader::read_rows(const ReadRange& range) {

@@ -66,6 +66,7 @@ class SelectReader {
   series::Scan listing() const;
   Task<Status> read_matching(ReadRange range);
   Task<Status> read_pieces(const series::Scan& scan, std::vector<Bytes>* matching);
+  Task<Status> read_tagged(ReadRange whole);
   Task<Status> read_rows(const ReadRange& range);
   Status take(const series::Piece& piece, std::vector<Bytes>* matching);
   Status take(const LiveItem& item, LiveRows& rows);

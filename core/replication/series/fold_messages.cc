@@ -11,8 +11,8 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little);  // words are copied as they are
 constexpr uint32_t kResults = 1, kDigests = 2, kHeadsOnly = 4, kCountsRows = 8, kNanoseconds = 16, kChecksRows = 32,
-                   kSkipsNan = 64, kHasTests = 128;
-constexpr uint8_t kHasDigest = 1, kIsDeleted = 2;
+                   kSkipsNan = 64, kHasTests = 128, kHasTags = 256, kMayRound = 512, kListsValues = 1024;
+constexpr uint8_t kHasDigest = 1, kIsDeleted = 2, kIsByIndex = 4;
 constexpr size_t kFieldsMax = 4096, kShardsMax = 1024, kSummaryWordsMax = 13;
 
 std::unexpected<Error> malformed() { return fail(Errc::corrupt, "malformed peer message: invalid scan of series"); }
@@ -29,6 +29,34 @@ uint32_t read_up_to(ByteReader& in, uint64_t most) {
   if (number <= most) return static_cast<uint32_t>(number);
   (void)in.bytes(SIZE_MAX);  // makes the reader bad
   return 0;
+}
+
+void write_tags(const TagFilter& filter, ByteWriter& out) {
+  out.unsigned_vint(filter.size());
+  for (const TagClause& clause : filter) {
+    out.unsigned_vint(clause.size());
+    for (const TagChoice& choice : clause) {
+      write_column(choice.column, out);
+      out.unsigned_vint(choice.values.size());
+      for (const Bytes& value : choice.values) out.sized_bytes(value);
+    }
+  }
+}
+
+Status read_tags(ByteReader& in, TagFilter& filter) {
+  filter.resize(read_up_to(in, kTagClausesMax));
+  size_t values_left = kTagValuesMax;
+  for (TagClause& clause : filter) {
+    clause.resize(read_up_to(in, kTagChoicesMax));
+    for (TagChoice& choice : clause) {
+      choice.column = read_column(in).value_or(ColumnId{});
+      choice.values.resize(read_up_to(in, values_left));
+      values_left -= choice.values.size();
+      for (Bytes& value : choice.values) value = in.sized_bytes();
+      if (!std::ranges::is_sorted(choice.values)) return malformed();
+    }
+  }
+  return {};
 }
 
 void visit_words(const FoldPlan::Field& field, auto& summary, const auto& visit) {
@@ -104,7 +132,8 @@ Bytes encode_fold_command(const FoldCommand& command) {
                          (command.heads_only ? kHeadsOnly : 0) | (scan.counts_rows ? kCountsRows : 0) |
                          (scan.windows.tick == Tick::nanosecond ? kNanoseconds : 0) |
                          (scan.checks_rows ? kChecksRows : 0) | (scan.skips_nan ? kSkipsNan : 0) |
-                         (scan.tests.empty() ? 0 : kHasTests);
+                         (scan.tests.empty() ? 0 : kHasTests) | (scan.tags.empty() ? 0 : kHasTags) |
+                         (scan.may_round ? kMayRound : 0) | (command.listing ? kListsValues : 0);
   for (const uint32_t number :
        {uint32_t{command.shard}, uint32_t{command.shards}, flags, static_cast<uint32_t>(scan.wants), command.items_max,
         command.page_bytes, command.page_rows, command.tombstones_max})
@@ -124,6 +153,11 @@ Bytes encode_fold_command(const FoldCommand& command) {
   if (!scan.tests.empty()) out.unsigned_vint(scan.tests.size());
   for (const ScanTest& test : scan.tests)
     for (const uint64_t number : {uint64_t{test.field}, test.ranks.low, test.ranks.high}) out.unsigned_vint(number);
+  if (!scan.tags.empty()) write_tags(scan.tags, out);
+  if (command.listing) {
+    write_column(command.listing->tag, out);
+    out.sized_bytes(command.listing->place);
+  }
   out.unsigned_vint(scan.ranges.size());
   for (const ReadRange& range : scan.ranges) write_range(range, false, out);
   return bytes;
@@ -137,7 +171,8 @@ Result<FoldCommand> decode_fold_command(BytesView bytes) {
   Scan& scan = command.scan;
   command.shard = static_cast<uint16_t>(read_up_to(in, kShardsMax));
   command.shards = static_cast<uint16_t>(read_up_to(in, kShardsMax));
-  const uint32_t flags = read_up_to(in, 2 * kHasTests - 1);
+  const uint32_t flags = read_up_to(in, 2 * kListsValues - 1);
+  scan.may_round = (flags & kMayRound) != 0;
   scan.skips_nan = (flags & kSkipsNan) != 0;
   scan.checks_rows = (flags & kChecksRows) != 0;
   command.wants_results = (flags & kResults) != 0;
@@ -161,6 +196,8 @@ Result<FoldCommand> decode_fold_command(BytesView bytes) {
   for (ScanField& field : scan.fields) field = {read_column(in).value_or(ColumnId{}), read_column(in), in.u8()};
   if ((flags & kHasTests) != 0) scan.tests.resize(read_up_to(in, kScanTestsMax));
   for (ScanTest& test : scan.tests) test = {read_up_to(in, kFieldsMax), {in.unsigned_vint(), in.unsigned_vint()}};
+  if ((flags & kHasTags) != 0) TRY_STATUS(read_tags(in, scan.tags));
+  if ((flags & kListsValues) != 0) command.listing = {read_column(in).value_or(ColumnId{}), Bytes(in.sized_bytes())};
   scan.ranges.resize(read_up_to(in, kFoldRangesMax));
   for (ReadRange& range : scan.ranges) {
     TRY(const bool is_marked, read_range(in, range));
@@ -183,7 +220,8 @@ void append_entry(const FoldEntry& entry, Bytes& page) {
   out.unsigned_vint(entry.range);
   out.sized_bytes(entry.prefix);
   out.sized_bytes(entry.next_position);
-  out.u8((entry.digest != 0 ? kHasDigest : 0) | (entry.is_deleted ? kIsDeleted : 0));
+  out.u8((entry.digest != 0 ? kHasDigest : 0) | (entry.is_deleted ? kIsDeleted : 0) |
+         (entry.is_by_index ? kIsByIndex : 0));
   if (entry.digest != 0) out.little(entry.digest);
   for (const uint64_t count : {entry.rows, entry.rows_from_columns, entry.tombstones}) out.unsigned_vint(count);
   out.sized_bytes(entry.piece);
@@ -197,7 +235,8 @@ Result<FoldPage> decode_fold_page(BytesView bytes, size_t ranges) {
     entry.range = read_up_to(in, kFoldRangesMax);
     entry.prefix = in.sized_bytes();
     entry.next_position = in.sized_bytes();
-    const uint32_t flags = read_up_to(in, kHasDigest | kIsDeleted);
+    const uint32_t flags = read_up_to(in, kHasDigest | kIsDeleted | kIsByIndex);
+    entry.is_by_index = (flags & kIsByIndex) != 0;
     entry.is_deleted = (flags & kIsDeleted) != 0;
     entry.digest = (flags & kHasDigest) != 0 ? in.little<uint64_t>() : 0;
     for (uint64_t* count : {&entry.rows, &entry.rows_from_columns, &entry.tombstones}) *count = in.unsigned_vint();
@@ -207,6 +246,35 @@ Result<FoldPage> decode_fold_page(BytesView bytes, size_t ranges) {
       return malformed();
   }
   if (in.bad() || page.shards == 0 || (!page.is_complete && page.entries.empty())) return malformed();
+  return page;
+}
+
+void append_tag_value(const ValuePage::Value& value, Bytes& values) {
+  ByteWriter out(values);
+  out.sized_bytes(value.bytes);
+  out.big(value.short_token);
+}
+
+Bytes encode_value_page(uint16_t shards, uint64_t series, BytesView place, BytesView values) {
+  Bytes page = begin_fold_page(shards);
+  ByteWriter out(page);
+  out.unsigned_vint(series);
+  out.sized_bytes(place);
+  out.bytes(values);
+  return page;
+}
+
+Result<ValuePage> decode_value_page(BytesView bytes) {
+  ByteReader in(bytes);
+  const bool has_head = in.u8() == 1;
+  ValuePage page{static_cast<uint16_t>(read_up_to(in, kShardsMax))};
+  page.has_index = !in.done();
+  if (page.has_index) {
+    page.series = in.unsigned_vint();
+    page.place = in.sized_bytes();
+  }
+  while (!in.done() && !in.bad()) page.values.push_back({in.sized_bytes(), in.big<uint32_t>()});
+  if (!has_head || in.bad() || page.shards == 0 || (!page.place.empty() && page.values.empty())) return malformed();
   return page;
 }
 

@@ -38,7 +38,7 @@ bool has_type(const FoldPlan::Source& source, TypeKind kind) {
 }
 bool is_first_key(const FoldPlan::Source& source) { return source.is_key() && source.column->position == 0; }
 
-void clip(std::vector<Slice>& slices, const Slice& bounds) {
+void clip_slices(std::vector<Slice>& slices, const Slice& bounds) {
   for (Slice& slice : slices) {
     if (slice.start < bounds.start) slice.start = bounds.start;
     if (slice.end > bounds.end) slice.end = bounds.end;
@@ -68,12 +68,27 @@ void plan_order(FoldPlan& plan) {
   plan.stops_early = scan.wants == Scan::Wants::summaries && !scan.counts_rows && scan.windows.is_whole() &&
                      (all_need(kNeedsFirst) || all_need(kNeedsLast)) && (!scan.axis || is_first_key(plan.time));
   if (!scan.axis) return;
+  plan.is_time_first = is_first_key(plan.time);
   const bool is_timestamp = has_type(plan.time, TypeKind::timestamp), descends = plan.time.column->descending;
   if (const Column* const nanos = plan.nanos.column)
     plan.is_in_time_order =
         is_timestamp && !descends && plan.nanos.is_key() && nanos->position == 1 && !nanos->descending;
   else
     plan.is_in_time_order = !descends || (is_timestamp && plan.table.clustering.size() == 1);
+}
+
+void plan_columns(FoldPlan& plan) {
+  const auto add = [&plan](const FoldPlan::Source& source) {
+    if (source.column != nullptr && !source.is_key()) plan.columns.push_back(source.column->id);
+  };
+  add(plan.time);
+  add(plan.nanos);
+  for (const FoldPlan::Field& field : plan.fields) {
+    add(field.value);
+    add(field.fallback);
+  }
+  std::ranges::sort(plan.columns);
+  plan.columns.erase(std::ranges::unique(plan.columns).begin(), plan.columns.end());
 }
 
 }  // namespace
@@ -112,10 +127,12 @@ Result<FoldPlan> FoldPlan::make(const Table& table, const Scan& scan) {
   if (std::ranges::all_of(table.clustering, [](const Column& column) { return width_of(*column.type) != 0; }))
     for (const Column& column : table.clustering) plan.position_bytes += 1 + width_of(*column.type);
   plan_order(plan);
+  plan_columns(plan);
   return plan;
 }
 
 void FoldPlan::adapt(ReadRange& range) const {
+  range.static_row |= !scan.tags.empty() && !range.one_partition;
   const bool descends = time.is_key() && time.column->descending;
   if (stops_early && !fields.empty())
     range.reversed = (std::ranges::count(fields, kNeedsLast, &Field::needs) != 0) != descends;
@@ -129,8 +146,12 @@ void FoldPlan::adapt(ReadRange& range) const {
   };
   limit(scan.times.first, 0, descends ? bounds.end : bounds.start);
   limit(scan.times.last, 1, descends ? bounds.start : bounds.end);
-  clip(range.slices, bounds);
-  if (range.slices_of_first) clip(*range.slices_of_first, bounds);
+  clip(range, bounds);
+}
+
+void clip(ReadRange& range, const Slice& bounds) {
+  clip_slices(range.slices, bounds);
+  if (range.slices_of_first) clip_slices(*range.slices_of_first, bounds);
 }
 
 bool resume_at(ReadRange& range, const ResumePoint& point) {
@@ -141,8 +162,8 @@ bool resume_at(ReadRange& range, const ResumePoint& point) {
   if (!range.one_partition && (range.first_prefix != point.prefix || !range.slices_of_first))
     range.slices_of_first = range.slices;
   range.first_prefix = point.prefix;
-  clip(range.slices_of_first ? *range.slices_of_first : range.slices,
-       range.reversed ? Slice{{}, point.position + kPositionEnd} : Slice{point.position});
+  clip_slices(range.slices_of_first ? *range.slices_of_first : range.slices,
+              range.reversed ? Slice{{}, point.position + kPositionEnd} : Slice{point.position});
   return true;
 }
 

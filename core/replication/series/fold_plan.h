@@ -28,12 +28,16 @@ struct FoldPlan {
   const Scan& scan;
   Source time{}, nanos{};
   std::vector<Field> fields{};
-  size_t position_bytes = 0;  // if no clustering value is empty; 0: their widths vary
+  std::vector<ColumnId> columns{};  // the regular ones that it reads, ascending
+  size_t position_bytes = 0;        // if no clustering value is empty; 0: their widths vary
   bool reads_keys = false;
   bool counts_expired = true;  // as tombstones
   bool stops_early = false;
+  bool is_time_first = false;    // in the clustering key
   bool is_in_time_order = true;  // false: rows within a millisecond may come in any order
 };
+
+void clip(ReadRange& range, const Slice& bounds);
 
 // Where a scan of one range continues.
 struct ResumePoint {

@@ -1,214 +1,125 @@
-// PageFolder applies deletions itself, because its digests cover them.
+// A shard first narrows each range to where the bounds of its files allow a passing row, and to the partitions that its index names.
 #include "core/replication/series/page_fold.h"
 
-#include <numeric>
-
-#include "core/base/checksum.h"
 #include "core/base/numbers.h"
-#include "core/replication/series/piece_folder.h"
+#include "core/replication/series/page_folder.h"
+#include "core/replication/series/summary_use.h"
 #include "core/replication/series/table_watch.h"
-#include "core/series/expired_readings.h"
-#include "core/storage/columns/column_run.h"
+#include "core/storage/series_index/series_lookup.h"
 
 namespace ringlet::series {
 namespace {
 
 constexpr size_t kShardPageBytesMax = 8 * size_t{kFoldPageBytes};
-constexpr uint32_t kStepsPerTurn = 64, kRowsBetweenRunTries = 8;
 
-class PageFolder {
+// Seeking a partition in every file costs about as much as scanning eight.
+bool is_scan_faster(const SeriesLookup::Tokens& tokens, uint64_t from, uint64_t series) {
+  constexpr size_t kTokensMin = 16;
+  constexpr double kScannedPerSeek = 8;
+  const double share = static_cast<double>(tokens.until - from) / static_cast<double>(series_index::kShortTokensEnd);
+  return tokens.found.size() >= kTokensMin &&
+         kScannedPerSeek * static_cast<double>(tokens.found.size()) > share * static_cast<double>(series);
+}
+
+class ShardFold {
  public:
-  static Result<std::unique_ptr<PageFolder>> make(const Table& table, const FoldCommand& command) {
-    TRY(FoldPlan plan, FoldPlan::make(table, command.scan));
-    TRY(Windows windows, Windows::make(command.scan.windows));
-    return std::make_unique<PageFolder>(std::move(plan), command, std::move(windows));
-  }
-  PageFolder(FoldPlan plan, const FoldCommand& command, Windows windows)
-      : plan_(std::move(plan)),
-        command_(command),
-        batch_(plan_, command.wants_digests),
-        piece_(plan_, command, std::move(windows)),
-        page_(begin_fold_page(command.shards)) {}
+  ShardFold(Engine& engine, const FoldCommand& command, PageFolder& folder, const RequestContext& context)
+      : engine_(engine), command_(command), folder_(folder), context_(context) {}
 
-  const ReadRange* next_range() const {
-    return is_full_ || range_ == command_.scan.ranges.size() ? nullptr : &command_.scan.ranges[range_];
-  }
-  uint32_t rows_hint() const {
-    if (plan_.stops_early || command_.scan.wants == Scan::Wants::partitions) return 2;
-    return command_.scan.wants == Scan::Wants::points ? command_.items_max + 1 : kPieceItemsMax;
-  }
-  Bytes take_page() { return std::move(page_); }
-
-  Task<Status> fold_range(FragmentStream& stream, const RequestContext& context) {
-    reversed_ = command_.scan.ranges[range_].reversed;
-    for (Step step = Step::fragment; step != Step::end;) {
-      CO_TRY(step, take_turn(stream));
-      if (step == Step::blocked) CO_TRY_STATUS(co_await stream.load(context));
-      if (steps_ < kStepsPerTurn) continue;
-      steps_ = 0;
-      CO_TRY_STATUS(context.check());
-      co_await Executor::current()->yield_if_due();
+  Task<Status> run() {
+    const std::optional<Slice> passing = passing_positions();
+    for (; folder_.range() != nullptr; folder_.end_range()) {
+      const ReadRange* range = folder_.range();
+      if (passing) {
+        clip(clipped_ = *range, *passing);
+        range = &clipped_;
+        if (range->slices.empty() && (!range->slices_of_first || range->slices_of_first->empty())) continue;
+      }
+      const bool has_tags = !range->one_partition && !command_.scan.tags.empty();
+      CO_TRY_STATUS(co_await (has_tags ? fold_by_index(*range) : fold(*range, false)));
     }
-    end_entry();
-    ++range_;
     co_return Status{};
   }
 
  private:
-  Result<Step> take_turn(FragmentStream& stream) {
-    for (Fragment fragment; !is_full_ && steps_++ < kStepsPerTurn;) {
-      TRY(const Step step, stream.next(fragment));
-      if (step != Step::fragment) return step;
-      if (fragment.kind == Fragment::Kind::partition) {
-        end_entry();
-        if (!is_full_) begin_entry(fragment);
-        continue;
+  // A row's cells may come from different files, so each test has its own. Other replicas' digests cover the failing rows too.
+  std::optional<Slice> passing_positions() const {
+    if (command_.scan.tests.empty() || command_.wants_digests) return std::nullopt;
+    Slice all;
+    for (const ScanTest& test : command_.scan.tests) {
+      const Slice one = engine_.positions_where(
+          command_.table, [&](const ColumnBounds& bounds) { return may_pass(folder_.plan(), test, bounds); });
+      all = {std::max(all.start, one.start), std::min(all.end, one.end)};
+    }
+    return all.start.empty() && all.end == kPositionEnd ? std::nullopt : std::optional(all);
+  }
+
+  Task<Status> fold(const ReadRange& range, bool is_by_index) {
+    CO_TRY(const auto read, co_await engine_.read_in_turn(command_.table, range, context_));
+    co_return co_await folder_.fold(read->stream(), is_by_index, context_);
+  }
+
+  Task<Status> open_lookup() {
+    std::vector<ColumnId> tags;
+    for (const TagClause& clause : command_.scan.tags)
+      for (const TagChoice& choice : clause)
+        if (std::ranges::count(tags, choice.column) == 0) tags.push_back(choice.column);
+    CO_TRY(lookup_, co_await engine_.look_up_series(command_.table, std::move(tags), context_));
+    co_return Status{};
+  }
+
+  // Whatever the index does not answer is scanned.
+  Task<Status> fold_by_index(const ReadRange& range) {
+    using series_index::first_prefix_of;
+    if (!std::exchange(has_opened_lookup_, true)) CO_TRY_STATUS(co_await open_lookup());
+    uint64_t from = series_index::short_token_of(range.first_prefix);
+    ReadRange rest = range;
+    while (lookup_) {
+      CO_TRY(const auto tokens, co_await lookup_->find(command_.scan.tags, command_.wants_digests, from));
+      if (!tokens || is_scan_faster(*tokens, from, lookup_->series())) break;
+      for (const uint64_t token : tokens->found) {
+        ReadRange part = rest;
+        if (!narrow(part, first_prefix_of(token), first_prefix_of(token + 1))) co_return Status{};
+        CO_TRY_STATUS(co_await fold(part, true));
+        if (folder_.is_full()) co_return Status{};
       }
-      TRY_STATUS(take(fragment, stream));
-      if (piece_.state() == PieceFolder::State::open && entry_.tombstones <= command_.tombstones_max) continue;
-      end_entry();
-      if (command_.scan.ranges[range_].one_partition) return Step::end;
-      stream.skip_partition();
+      from = tokens->until;
+      if (from == series_index::kShortTokensEnd || !narrow(rest, first_prefix_of(from), {})) co_return Status{};
     }
-    return is_full_ ? Step::end : Step::fragment;
+    co_return co_await fold(rest, false);
   }
 
-  void begin_entry(const Fragment& partition) {
-    prefix_ = partition.prefix;
-    deletion_ = covering_ = partition.deletion;
-    entry_ = {
-        .range = range_, .prefix = prefix_, .is_deleted = !deletion_.none(), .digest = batch_.hash_of({}, deletion_)};
-    open_hash_ = 0;
-    rows_until_try_ = 0;
-    static_row_.clear();
-    next_position_.clear();
-    piece_.begin(reversed_);
-  }
-
-  void end_entry() {
-    if (entry_.prefix.empty()) return;
-    entry_.piece = piece_.finish(static_row_, std::exchange(batch_.has_met_empty, false));
-    entry_.next_position = next_position_;
-    const bool gave_up = entry_.tombstones > command_.tombstones_max, continues = !next_position_.empty();
-    if (command_.wants_digests && (gave_up || continues)) entry_.digest = hash64(next_position_, entry_.digest);
-    if (!entry_.piece.empty() || entry_.digest != 0 || entry_.tombstones + entry_.rows + expired_rows_ != 0 ||
-        entry_.is_deleted) {
-      append_entry(entry_, page_);
-      rows_ += entry_.rows + entry_.tombstones + std::exchange(expired_rows_, 0);
-      is_full_ = gave_up || (continues && !command_.heads_only) || page_.size() >= command_.page_bytes ||
-                 rows_ >= command_.page_rows;
-      if (is_full_) mark_incomplete(page_);
-    }
-    entry_.prefix = {};
-  }
-
-  Status take(const Fragment& fragment, FragmentStream& stream) {
-    if (fragment.kind == Fragment::Kind::marker) {
-      take_marker(fragment.position, reversed_ ? fragment.before : fragment.after);
-      return {};
-    }
-    BytesView row = fragment.row;
-    if (row.size() >= kLargeRowBytes) steps_ = kStepsPerTurn;
-    if (!covering_.none()) {
-      kept_.clear();
-      apply_deletion(row, covering_, kept_);
-      row = kept_;
-    }
-    if (row.empty()) return {};
-    if (fragment.kind == Fragment::Kind::static_row) {
-      entry_.digest += batch_.hash_of_static(row);
-      if (row_is_live(row, command_.scan.now))
-        static_row_ = row;
-      else if (plan_.counts_expired || deletions_in_reading(row, command_.scan.now) != 0)
-        ++entry_.tombstones;
-      if (!static_row_.empty() && command_.scan.wants == Scan::Wants::partitions && !command_.scan.checks_rows)
-        piece_.satisfy();
-      return {};
-    }
-    TRY_STATUS(take_row(fragment.position, row));
-    if (piece_.state() != PieceFolder::State::open || rows_until_try_-- != 0) return {};
-    RowRun run;
-    const bool has_run = stream.take_run({.now = command_.scan.now, .covered = covering_.at}, run);
-    rows_until_try_ = has_run ? 0 : kRowsBetweenRunTries;
-    return has_run ? take_run(run) : Status{};
-  }
-
-  void take_marker(BytesView position, const Deletion& opened) {
-    ++entry_.tombstones;
-    covering_ = newer(deletion_, opened);
-    const uint64_t hash = deletion_.covers(opened.at) ? 0 : batch_.hash_of({}, opened);
-    if (std::exchange(open_hash_, hash) != hash) entry_.digest += hash64(position, hash);
-  }
-
-  uint32_t take_batch() {
-    const uint32_t used = piece_.add(batch_);
-    entry_.rows += used;
-    if (command_.wants_digests)
-      entry_.digest = std::accumulate(batch_.hashes.begin(), batch_.hashes.begin() + used, entry_.digest);
-    return used;
-  }
-
-  Status take_row(BytesView position, BytesView row) {
-    TRY_STATUS(batch_.read_row(position, row));
-    if (batch_.rows == 0) entry_.digest += batch_.hashes[0];
-    if (batch_.rows + batch_.tombstones == 0) ++expired_rows_;
-    take_batch();
-    if (piece_.state() == PieceFolder::State::full)
-      next_position_ = position;
-    else
-      entry_.tombstones += batch_.tombstones;
-    return {};
-  }
-
-  Status take_run(RowRun run) {
-    const bool reads_groups = batch_.open_block(run.block);
-    const uint32_t group = reads_groups ? columns::kGroupRows : 1;
-    const uint64_t rows_before = entry_.rows;
-    cursor_.open(run.block);
-    for (; run.begin < run.end && piece_.state() == PieceFolder::State::open; steps_ += 2) {
-      const uint32_t begin = reversed_ ? std::max(run.begin, (run.end - 1) & ~(group - 1)) : run.begin;
-      const uint32_t end = reversed_ ? run.end : std::min(run.end, (run.begin | (group - 1)) + 1);
-      (reversed_ ? run.end : run.begin) = reversed_ ? begin : end;
-      if (reads_groups) {
-        TRY_STATUS(batch_.read_group(begin, end, reversed_));
-        const uint32_t used = take_batch();
-        if (piece_.state() == PieceFolder::State::full)
-          next_position_ = cursor_.position(reversed_ ? end - 1 - used : begin + used);
-      } else if (const BytesView row = cursor_.row(begin); !row.empty()) {
-        TRY_STATUS(take_row(cursor_.position(begin), row));
-      }
-    }
-    entry_.rows_from_columns += entry_.rows - rows_before;
-    return cursor_.bad() ? Status(columns::corrupt_columns()) : Status{};
-  }
-
-  const FoldPlan plan_;
+  Engine& engine_;
   const FoldCommand& command_;
-  RowBatch batch_;
-  PieceFolder piece_;
-  columns::ColumnCursor cursor_;
-  Bytes page_;
-  uint64_t rows_ = 0;
-  uint64_t expired_rows_ = 0;  // of this partition. They fill a page too, which bounds its time
-  uint32_t range_ = 0, steps_ = 0;
-  bool is_full_ = false, reversed_ = false;
-
-  FoldEntry entry_;  // without a prefix between partitions
-  Bytes prefix_, static_row_, next_position_, kept_;
-  Deletion deletion_, covering_;  // of the partition, and of the next row
-  uint64_t open_hash_ = 0;        // of the range tombstone that is open
-  uint32_t rows_until_try_ = 0;
+  PageFolder& folder_;
+  const RequestContext& context_;
+  ReadRange clipped_{.slices = {}};
+  std::unique_ptr<SeriesLookup> lookup_;
+  bool has_opened_lookup_ = false;
 };
 
 Task<Result<Bytes>> fold_here(Shard& shard, const Table& table, const FoldCommand& command,
                               const RequestContext& context) {
   CO_TRY(const auto folder, PageFolder::make(table, command));
-  while (const ReadRange* const range = folder->next_range()) {
-    CO_TRY(const auto read, co_await shard.engine.read_in_turn(command.table, *range, context));
-    CO_TRY_STATUS(co_await folder->fold_range(read->stream(), context));
-  }
+  ShardFold fold(shard.engine, command, *folder, context);
+  CO_TRY_STATUS(co_await fold.run());
   CO_TRY_STATUS(check_no_column_dropped(table, *shard.schema));  // the coordinator may not know yet
   co_return folder->take_page();
+}
+
+Task<Result<Bytes>> list_here(Shard& shard, const FoldCommand& command, const RequestContext& context) {
+  const ColumnId tag = command.listing->tag;
+  CO_TRY(const auto lookup, co_await shard.engine.look_up_series(command.table, std::vector{tag}, context));
+  if (!lookup) co_return begin_fold_page(command.shards);
+  Bytes place = command.listing->place;
+  Bytes values;
+  const SeriesLookup::TakeValue take = [&](BytesView value, uint32_t short_token) {
+    append_tag_value({value, short_token}, values);
+    return values.size() < command.page_bytes;
+  };
+  CO_TRY(const bool has_answer, co_await lookup->list(tag, place, take));
+  co_return has_answer ? encode_value_page(command.shards, lookup->series(), place, values)
+                       : begin_fold_page(command.shards);
 }
 
 }  // namespace
@@ -219,7 +130,9 @@ Task<Result<Bytes>> fold_on_shard(Shards& shards, const Table& table, FoldComman
   ReadCounts counts;  // unless the caller counts
   for (ReadRange& range : command.scan.ranges)
     if (context.trace != nullptr && range.counts == nullptr) range.counts = &counts;
-  auto fold = [&](Shard& shard) { return fold_here(shard, table, command, context); };
+  auto fold = [&](Shard& shard) {
+    return command.listing ? list_here(shard, command, context) : fold_here(shard, table, command, context);
+  };
   auto page = co_await shards.run_on(ShardId{command.shard}, fold);
   if (counts.memtables + counts.sstables != 0)
     context.trace->event((command.wants_results ? "Computed partial results from " : "Computed a digest from ") +
@@ -232,10 +145,10 @@ Task<Result<Bytes>> fold_on_shard(Shards& shards, const Table& table, FoldComman
 Task<Result<Bytes>> fold_rows(Coordinator& coordinator, const Table& table, const FoldCommand& command,
                               SeriesReadOptions options, const RequestContext& context) {
   CO_TRY(const auto folder, PageFolder::make(table, command));
-  while (const ReadRange* const range = folder->next_range()) {
+  for (; const ReadRange* const range = folder->range(); folder->end_range()) {
     CO_TRY(const auto read, co_await coordinator.read(table, *range, options.replication_factor, options.level,
                                                       folder->rows_hint(), context));
-    const Status folded = co_await folder->fold_range(read->stream(), context);
+    const Status folded = co_await folder->fold(read->stream(), false, context);
     co_await read->close();
     CO_TRY_STATUS(folded);
   }

@@ -11,7 +11,7 @@
 
 namespace ringlet::series {
 
-// Runs on the command's shard. Errc::would_block: the values are so large that they must be read as rows.
+// Runs on the command's shard, which may also be asked for the values of a tag. Errc::would_block: the values are so large that they must be read as rows.
 Task<Result<Bytes>> fold_on_shard(Shards& shards, const Table& table, FoldCommand command,
                                   const RequestContext& context);
 

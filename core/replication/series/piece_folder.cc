@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/replication/series/summary_use.h"
+
 namespace ringlet::series {
 namespace {
 
@@ -95,15 +97,44 @@ uint32_t PieceFolder::add_points(const RowBatch& batch, uint32_t begin) {
   return end;
 }
 
+// Usually the next window follows, which saves the divisions.
+Window PieceFolder::window_at(Time time) {
+  const WindowRule& rule = windows_.rule();
+  const bool follows = rule.zone.empty() && time > window_.last && window_.last <= INT64_MAX - rule.length &&
+                       time <= window_.last + rule.length;
+  return follows ? Window{window_.last + 1, window_.last + rule.length} : windows_.at(time);
+}
+
+// A summary does not say when its extremes occurred. Where that is needed, the block is read unless the window has better ones.
+bool PieceFolder::add_block(BytesView block, Window times) {
+  const bool continues = window_rows_ != 0 && window_.contains(times.first);
+  const Window window = continues ? window_ : window_at(times.first);
+  if (!window.contains(times.last) || !times_.contains(times.first) || !times_.contains(times.last)) return false;
+  if (!continues && (items_ + (window_rows_ != 0 ? 1 : 0) >= command_.items_max || value_bytes_ != 0)) return false;
+  of_block_.resize(fields_.size());
+  for (size_t i = 0; i < fields_.size(); ++i) {
+    const FoldPlan::Field& field = plan_.fields[i];
+    if (!summarize_block(plan_, field, block, of_block_[i])) return false;
+    if ((field.needs & kNeedsExtremeTimes) == 0 || of_block_[i].count == 0) continue;
+    const Summary& known = fields_[i].summary;
+    if (!continues || known.count == 0 ||
+        ((field.needs & kNeedsMin) != 0 && !is_less(field.kind, known.min.value, of_block_[i].min.value)) ||
+        ((field.needs & kNeedsMax) != 0 && !is_less(field.kind, of_block_[i].max.value, known.max.value)))
+      return false;
+  }
+  if (!continues) close_window();
+  window_ = window;
+  window_rows_ += columns::head_of(block).rows;
+  for (size_t i = 0; i < fields_.size(); ++i)
+    fields_[i].summary.merge(plan_.fields[i].kind, plan_.fields[i].needs, of_block_[i]);
+  return true;
+}
+
 uint32_t PieceFolder::add_to_window(const RowBatch& batch, uint32_t begin) {
   if (const Time time = batch.times[begin]; window_rows_ == 0 || !window_.contains(time)) {
     close_window();
     if (!has_room()) return begin;
-    // Usually the next window follows, which saves the divisions.
-    const WindowRule& rule = windows_.rule();
-    const bool follows = rule.zone.empty() && time > window_.last && window_.last <= INT64_MAX - rule.length &&
-                         time <= window_.last + rule.length;
-    window_ = follows ? Window{window_.last + 1, window_.last + rule.length} : windows_.at(time);
+    window_ = window_at(time);
   }
   uint32_t end = end_within({std::max(window_.first, times_.first), std::min(window_.last, times_.last)}, batch, begin);
   if (plan_.stops_early) end = end_of_search(batch, begin, end);

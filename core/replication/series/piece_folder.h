@@ -15,6 +15,8 @@ class PieceFolder {
   PieceFolder(const FoldPlan& plan, const FoldCommand& command, Windows windows);
   void begin(bool reversed);
   uint32_t add(RowBatch& batch);  // returns the rows used. If the piece is full, at least one is left
+  // Adds all rows of a column block from its summaries. They pass the tests, and have these times. False: they must be read.
+  bool add_block(BytesView block, Window times);
   void satisfy() { state_ = State::satisfied; }
   State state() const { return state_; }
   BytesView finish(BytesView static_row, bool is_inexact);  // empty if there is nothing to send
@@ -23,6 +25,7 @@ class PieceFolder {
   uint32_t add_passing(RowBatch& batch);
   uint32_t add_points(const RowBatch& batch, uint32_t begin);
   uint32_t add_to_window(const RowBatch& batch, uint32_t begin);
+  Window window_at(Time time);
   uint32_t end_of_search(const RowBatch& batch, uint32_t begin, uint32_t end);
   void add_values(const RowBatch& batch, size_t field, uint32_t begin, uint32_t end);
   void keep_ends(size_t field, std::span<const Time> times, std::span<const Word> words, BytesView bytes);
@@ -35,6 +38,7 @@ class PieceFolder {
   Window times_, window_;
   PieceWriter writer_;
   std::vector<FieldSummary> fields_;
+  std::vector<Summary> of_block_;  // scratch
   State state_ = State::open;
   bool reversed_ = false;
   uint32_t items_ = 0;

@@ -16,6 +16,7 @@ namespace {
 
 using columns::CellState;
 using columns::head_of;
+using columns::is_in_all_rows;
 using columns::kGroupRows;
 
 constexpr uint64_t kSign = uint64_t{1} << 63, kUuidTicksMask = (uint64_t{1} << 60) - 1;
@@ -67,10 +68,6 @@ Word from_value(TypeKind type, BytesView value) {
 
 const columns::ParsedSequence& parsed(BytesView block, columns::SequenceId id) {
   return reinterpret_cast<const columns::ParsedSequence*>(&block[head_of(block).sequences_at])[id];
-}
-bool is_constant(const columns::ParsedSequence& sequence) { return sequence.factor == 0 && sequence.step == 0; }
-bool is_in_all_rows(BytesView block, const columns::Slot& slot) {
-  return is_constant(parsed(block, slot.state)) && has_value(parsed(block, slot.state).base);
 }
 
 }  // namespace
@@ -175,7 +172,10 @@ Status RowBatch::read_row(BytesView position, BytesView row) {
   uint32_t dead = 0;
   tombstones = 0;
   cells_.clear();
-  for (CellView cell; reader.next(cell);) {
+  // The later cells of a live row matter only to its hash.
+  const bool reads_all = wants_hashes_ || !has_marker;
+  const ColumnId last = plan_.columns.empty() ? ColumnId{} : plan_.columns.back();
+  for (CellView cell; reader.next(cell) && (reads_all || cell.column <= last);) {
     if (!cell.live_at(purge_.now)) {
       ++dead;
       if (cell.kind == CellKind::expiring && !plan_.counts_expired) continue;
@@ -245,9 +245,7 @@ uint32_t RowBatch::keep_passing(std::array<uint8_t, kGroupRows>& from) {
 // --- column blocks ---
 
 const columns::Slot* RowBatch::slot_of(const Source& source) const {
-  for (const columns::Slot& slot : columns::slots_of(block_).subspan(1))
-    if (slot.column == source.column->id.raw) return &slot;
-  return nullptr;
+  return columns::find_slot(block_, source.column->id);
 }
 
 bool RowBatch::can_decode(const Source& source, bool is_only_counted) const {
@@ -386,6 +384,23 @@ void RowBatch::read_field(size_t field, bool reversed) {
   std::reverse(out.has.begin(), out.has.begin() + rows);
 }
 
+void RowBatch::read_keys() {
+  for (size_t f = 0; f < key_fields_.size(); ++f) sequence(static_cast<columns::SequenceId>(1 + f), key_fields_[f]);
+  if (!plan_.scan.axis) return;
+  Words raw, nanos;
+  key_column(plan_.time, raw);
+  if (plan_.nanos.is_key()) key_column(plan_.nanos, nanos);
+  convert_times(raw.data(), plan_.nanos.is_key() ? nanos.data() : nullptr);
+}
+
+Result<Time> RowBatch::time_at(uint32_t row) {
+  begin_ = row;
+  rows = 1;
+  read_keys();
+  if (is_corrupt_) return columns::corrupt_columns();
+  return times[0];
+}
+
 // The tested fields come first, so that a group without a passing row costs nothing more. A digest needs all fields in any case.
 Status RowBatch::read_group(uint32_t begin, uint32_t end, bool reversed) {
   begin_ = begin;
@@ -403,14 +418,8 @@ Status RowBatch::read_group(uint32_t begin, uint32_t end, bool reversed) {
     passing_ = find_passing();
     if (passing_ == 0) return is_corrupt_ ? Status(columns::corrupt_columns()) : Status{};
   }
-  for (size_t f = 0; f < key_fields_.size(); ++f) sequence(static_cast<columns::SequenceId>(1 + f), key_fields_[f]);
+  read_keys();
   if (wants_hashes_) hash_keys();
-  if (plan_.scan.axis) {
-    Words raw, nanos;
-    key_column(plan_.time, raw);
-    if (plan_.nanos.is_key()) key_column(plan_.nanos, nanos);
-    convert_times(raw.data(), plan_.nanos.is_key() ? nanos.data() : nullptr);
-  }
   for (size_t f = 0; f < fields.size(); ++f)
     if (!tests_first || !plan_.fields[f].is_tested) read_field(f, reversed);
   if (!tests_first) passing_ = find_passing();

@@ -28,6 +28,7 @@ class RowBatch {
   Status read_row(BytesView position, BytesView row);
   bool open_block(BytesView block);                                // false: its rows must be read one by one
   Status read_group(uint32_t begin, uint32_t end, bool reversed);  // REQUIRES: live rows of one group of that block
+  Result<Time> time_at(uint32_t row);                              // of that block. REQUIRES: the scan has an axis
 
   uint64_t hash_of_static(BytesView row) const;
   uint64_t hash_of(BytesView position, const Deletion& deletion) const;  // 0 if it does not count
@@ -56,6 +57,7 @@ class RowBatch {
   void key_column(const Source& source, Words& out);
   void read_column(const Source& source, Values& out);
   void read_words(const columns::Slot& slot, Words& out);
+  void read_keys();
   void hash_keys();
   void read_field(size_t field, bool reversed);
   uint64_t find_passing() const;

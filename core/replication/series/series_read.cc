@@ -11,6 +11,7 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/replication/replica_trace.h"
+#include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/series/detour.h"
 #include "core/replication/series/lane.h"
 #include "core/replication/series/level_fallback.h"
@@ -80,7 +81,9 @@ class MergedLanes final : public SeriesRead {
                          scan.now,
                          scan.checks_rows,
                          scan.skips_nan,
-                         scan.tests}};
+                         scan.tests,
+                         scan.tags,
+                         scan.may_round}};
   }
 
   bool take_memory() { return memory_.grow_to(kBytesAtStart); }
@@ -130,6 +133,10 @@ class MergedLanes final : public SeriesRead {
     placement_ = coordinator_.placement_of(table_->id);
     std::optional<ScanRoute> route;
     if (placement_) route.emplace(replicas(), *placement_, plan_, options_.level, failed_, slow_);
+    if (placement_ && !all_test_fields(replicas().context())) {
+      command_.scan.tags.clear();
+      command_.scan.may_round = false;
+    }
     std::vector<Segment>& segments = passes_.front().segments;
     size_t origin = origin_;
     for (; origin < plan_.scan.ranges.size() && segments.size() < kSegmentsAtOnce; ++origin) {
@@ -267,6 +274,7 @@ class MergedLanes final : public SeriesRead {
   Status take(const FoldEntry& entry) {
     piece_.begins_partition = resume_.prefix != entry.prefix;
     piece_.prefix = resume_.prefix = entry.prefix;
+    piece_.is_by_index = entry.is_by_index;
     resume_.position = entry.next_position;
     has_cut_head_ = command_.heads_only;
     counts_.partitions += piece_.begins_partition ? 1 : 0;
@@ -297,10 +305,7 @@ class MergedLanes final : public SeriesRead {
     segment.digest.reset();
     ReadRange& range = segment.range;
     if (segment.origin == origin_ && resume_.prefix == prefix) resume_at(range, resume_);
-    if (range.slices_of_first && range.first_prefix == prefix) range.slices = *range.slices_of_first;
-    range.slices_of_first.reset();
-    range.first_prefix = prefix;
-    range.one_partition = true;
+    range = one_partition_of(range, prefix);
     return segment;
   }
 

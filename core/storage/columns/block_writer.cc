@@ -96,9 +96,9 @@ int64_t clock_factor(const Words& field, std::span<const int64_t> timestamps) {
 
 }  // namespace
 
-BlockWriter::BlockWriter(const Table& table, const Keys& keys, std::span<const int64_t> timestamps, int64_t oldest,
-                         int64_t live_until)
-    : table_(table), rows_(timestamps.size()), scratch_(rows_) {
+BlockWriter::BlockWriter(const Table& table, const BlockVersion& newest, const Keys& keys,
+                         std::span<const int64_t> timestamps, int64_t oldest, int64_t live_until)
+    : table_(table), newest_(newest), rows_(timestamps.size()), scratch_(rows_) {
   first_key_.append(keys.head).append(keys.first_tail, keys.tail.bytes()).push_back('\x01');
   bits_.number(rows_);
   bits_.signed_number(static_cast<uint64_t>(oldest));
@@ -155,7 +155,7 @@ void BlockWriter::constant(uint64_t word) {
 }
 
 void BlockWriter::begin_slots(size_t columns) {
-  bits_.number(columns);
+  bits_.number(columns_ = columns);
   if (columns > kNarrowColumnsMax) serial_penalty_ = kWideSerialPenalty;
 }
 
@@ -205,6 +205,7 @@ void BlockWriter::write_numbers(Absent absent, const ValueCoding& coding, const 
   BitWriter plain, indexed;
   plain.number(0);
   write_words(coding, spread(absent, words), plain);
+  write_summary(coding);
   const bool has_dictionary =
       plain.size() > rows_ && !has_dense_digits() && write_dictionary(absent, coding, words, indexed);
   bits_.append(has_dictionary && indexed.size() < plain.size() ? indexed : plain);
@@ -216,6 +217,21 @@ void BlockWriter::write_words(const ValueCoding& coding, const Words& words, Bit
   split_words(coding, words, digits_.data(), corrections_.data());
   write_optional(digits_, out);
   write_optional(corrections_, out);
+}
+
+// Of the last words.
+void BlockWriter::write_summary(const ValueCoding& coding) {
+  if (newest_.number == 1) return;
+  const auto [least, greatest] = bounds_of({reinterpret_cast<const int64_t*>(digits_.data()), digits_.size()});
+  const bool has_summary = coding.kind != ValueKind::decimal && are_zeros(corrections_) &&
+                           least >= -kSummaryDigitsMax && greatest <= kSummaryDigitsMax;
+  summaries_.flag(has_summary);
+  if (!has_summary) return;
+  uint64_t above = 0;
+  for (const uint64_t digits : digits_) above += digits - static_cast<uint64_t>(least);
+  summaries_.signed_number(static_cast<uint64_t>(least));
+  summaries_.number(static_cast<uint64_t>(greatest - least));
+  summaries_.number(above);
 }
 
 // Whether the last words are mostly distinct, or use most of the digits in their range, as a drifting reading does. A dictionary would
@@ -257,14 +273,24 @@ void BlockWriter::write_strings(Absent absent, std::span<const BytesView> values
     if (!is_new) continue;
     lengths.push_back(value.size());
     strings_ += value;
+    has_long_value_ |= value.size() > kFirstVersion.value_bytes_max;
   }
+  summaries_.flag(false);
   bits_.number(lengths.size());
   encode_sequence(lengths, 0, bits_);
   write_optional(spread(absent, indexes), bits_);
 }
 
-void BlockWriter::finish(Bytes& out) const {
-  frame_block(first_key_, strings_, out);
+// Summaries are left out of a block that they would enlarge by more than a twentieth, because such a block is quickly decoded.
+void BlockWriter::finish(Bytes& out) {
+  constexpr size_t kBitsPerSummaryBit = 20;
+  const bool has_summaries = summaries_.size() > columns_ && kBitsPerSummaryBit * summaries_.size() <= bits_.size();
+  const bool is_second =
+      newest_.number > 1 && (has_summaries || has_long_value_ || strings_.size() >= kPackedStringBytesMin ||
+                             columns_ > kFirstVersion.columns_max || columns_ * rows_ > kFirstVersion.cells_max);
+  if (is_second && has_summaries) bits_.append(summaries_);
+  for (size_t i = 0; is_second && !has_summaries && i < columns_; ++i) bits_.flag(false);
+  frame_block(is_second ? 2 : 1, first_key_, strings_, out);
   bits_.finish(out);
 }
 

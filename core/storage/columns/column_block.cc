@@ -2,6 +2,9 @@
 // they are decoded.
 #include "core/storage/columns/column_block.h"
 
+#include <lz4.h>
+
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -17,11 +20,13 @@ void append_struct(const T& value, Bytes& out) {
 
 class Parser {
  public:
-  Parser(BytesView key, BytesView strings, BytesView bits)
-      : key_(key),
+  Parser(const BlockVersion& version, BytesView key, BytesView strings, BytesView bits)
+      : version_(version),
+        key_(key),
         strings_(strings),
         bits_(padded(bits)),
         in_(bits_.data(), 0, static_cast<uint32_t>(8 * bits.size())) {
+    head_.version = version.number;
     sequences_.reserve(8 * sizeof(ParsedSequence));
     add_sequence({});
   }
@@ -38,12 +43,14 @@ class Parser {
     head_.ttl = optional_sequence();
     head_.skew = optional_sequence();
     head_.boot = optional_sequence();
-    const uint32_t columns = in_.number_up_to(kBlockColumnsMax);
-    if (columns * head_.rows > kBlockCellsMax) return false;
+    const uint32_t columns = in_.number_up_to(version_.columns_max);
+    if (columns * head_.rows > version_.cells_max) return false;
     head_.slots = static_cast<uint16_t>(1 + columns);
     slots_.reserve(head_.slots * sizeof(Slot));
     for (uint32_t i = 0; i <= columns; ++i)
       if (!parse_slot(i != 0)) return false;
+    for (uint32_t i = 1; version_.number > 1 && i <= columns; ++i)
+      if (in_.flag() && !parse_summary(reinterpret_cast<Slot*>(slots_.data())[i])) return false;
     const bool is_all_read =
         (in_.position() + 7) / 8 == bits_.size() - kBitPaddingBytes && strings_used_ == strings_.size();
     return !in_.bad() && is_all_read;
@@ -135,6 +142,20 @@ class Parser {
     return true;
   }
 
+  bool parse_summary(Slot& slot) {
+    const auto least = static_cast<int64_t>(in_.signed_number());
+    const uint64_t spread = in_.number(), above = in_.number();
+    const ValueKind kind = slot.coding.kind;
+    if ((kind != ValueKind::integer && kind != ValueKind::floating) || least < -kSummaryDigitsMax ||
+        least > kSummaryDigitsMax || spread > 2 * uint64_t{kSummaryDigitsMax} || above > spread * head_.rows)
+      return false;
+    append_struct(
+        DigitSummary{least, least + static_cast<int64_t>(spread), least * head_.rows + static_cast<int64_t>(above)},
+        dictionaries_);
+    slot.summary_end = static_cast<uint32_t>(dictionaries_.size());
+    return true;
+  }
+
   // Decodes a whole sequence, and replaces each entry of the newest dictionary by update(entry, value).
   template <class Update>
   bool update_entries(uint32_t entries, bool is_stored, Update update) {
@@ -166,12 +187,13 @@ class Parser {
     dictionaries_.append(size_t{8} * entries, '\0');
     bool fits = true;
     const auto place = [&](uint64_t, uint64_t length) {
-      fits = fits && length <= kValueBytesMax && length <= strings_.size() - strings_used_;
-      return fits ? std::exchange(strings_used_, strings_used_ + length) << 8 | length : 0;
+      fits = fits && length <= version_.value_bytes_max && length <= strings_.size() - strings_used_;
+      return fits ? string_word(std::exchange(strings_used_, strings_used_ + length), length) : 0;
     };
     return update_entries(entries, true, place) && fits;
   }
 
+  const BlockVersion& version_;
   const BytesView key_, strings_;
   const Bytes bits_;
   BitReader in_;
@@ -184,23 +206,49 @@ class Parser {
 
 bool prepare_block(BytesView stored, Bytes& out) {
   ByteReader in(stored);
-  const BytesView key = in.sized_bytes(), strings = in.sized_bytes();
-  if (in.bad() || stored.size() > kBlockBytesMax) return false;
-  Parser parser(key, strings, in.rest());
+  const bool is_second = is_of_second_version(stored);
+  if (is_second) in.u8();
+  const BytesView key = in.sized_bytes();
+  const uint64_t unpacked_bytes = is_second ? in.unsigned_vint() : 0;
+  BytesView strings = in.sized_bytes();
+  if (in.bad() || stored.size() > kBlockBytesMax || unpacked_bytes > kBlockBytesMax) return false;
+  Bytes unpacked(static_cast<size_t>(unpacked_bytes), '\0');
+  if (const auto size = static_cast<int>(unpacked_bytes); size != 0) {
+    if (LZ4_decompress_safe(strings.data(), unpacked.data(), static_cast<int>(strings.size()), size) != size)
+      return false;
+    strings = unpacked;
+  }
+  Parser parser(is_second ? kSecondVersion : kFirstVersion, key, strings, in.rest());
   if (!parser.parse()) return false;
   parser.write(out);
   return true;
 }
 
-void frame_block(BytesView first_key, BytesView strings, Bytes& out) {
-  out.clear();
-  ByteWriter(out).sized_bytes(first_key);
-  ByteWriter(out).sized_bytes(strings);
+const Slot* find_slot(BytesView prepared, ColumnId column) {
+  const std::span<const Slot> slots = slots_of(prepared).subspan(1);
+  const auto found =
+      std::ranges::partition_point(slots, [column](const Slot& slot) { return slot.column < column.raw; });
+  return found != slots.end() && found->column == column.raw ? &*found : nullptr;
+}
+
+// Strings are compressed if that saves an eighth.
+void frame_block(uint8_t version, BytesView first_key, BytesView strings, Bytes& out) {
+  out.assign(version > 1 ? 1 : 0, '\0');
+  ByteWriter writer(out);
+  writer.sized_bytes(first_key);
+  Bytes packed;
+  if (version > 1 && strings.size() >= kPackedStringBytesMin && strings.size() <= kBlockBytesMax) {
+    packed.resize(strings.size() - strings.size() / 8);
+    packed.resize(static_cast<size_t>(LZ4_compress_default(
+        strings.data(), packed.data(), static_cast<int>(strings.size()), static_cast<int>(packed.size()))));
+  }
+  if (version > 1) writer.unsigned_vint(packed.empty() ? 0 : strings.size());
+  writer.sized_bytes(packed.empty() ? strings : packed);
 }
 
 void stored_form(BytesView prepared, Bytes& out) {
   const Head& head = head_of(prepared);
-  frame_block(prepared.substr(head.key_at, head.key_bytes),
+  frame_block(head.version, prepared.substr(head.key_at, head.key_bytes),
               prepared.substr(head.strings_at, head.bits_at - head.strings_at), out);
   out += prepared.substr(head.bits_at, prepared.size() - head.bits_at - kBitPaddingBytes);
 }

@@ -143,7 +143,7 @@ BytesView ColumnCursor::stored_value(const Slot& slot, uint32_t row) {
   const uint64_t digits = at(slot.digits, row);
   const uint64_t word = slot.entries != 0 ? entry(slot, digits) : coding.predict(digits) + at(slot.corrections, row);
   if (coding.kind != ValueKind::bytes) return coding.bytes_of(word, number_);
-  return {block_.data() + head_->strings_at + (word >> 8), static_cast<size_t>(word & 0xFF)};
+  return {block_.data() + head_->strings_at + offset_of_string(word), bytes_of_string(word)};
 }
 
 // Everything but the column and the value. Returns false if the row has no such cell.
@@ -181,11 +181,17 @@ void ColumnCursor::build_row(uint32_t row, uint64_t timestamp) {
     bad_ |= marker.kind == CellKind::tombstone;
     builder.liveness({marker.at, marker.ttl, marker.local, marker.boot});
   }
-  for (const Slot& slot : slots.subspan(1)) {
+  const auto add_cell = [&](const Slot& slot) {
     CellView cell{.column = ColumnId{slot.column}};
-    if (!read_cell(slot, row, clock, cell)) continue;
+    if (!read_cell(slot, row, clock, cell)) return;
     if (cell.kind != CellKind::tombstone) cell.value = stored_value(slot, row);
     builder.cell(cell);
+  };
+  if (only_ && !builder.empty()) {
+    for (const ColumnId column : *only_)
+      if (const Slot* const found = slot(column)) add_cell(*found);
+  } else {
+    std::ranges::for_each(slots.subspan(1), add_cell);
   }
   builder.finish();
   bad_ |= row_.empty();
@@ -208,7 +214,7 @@ bool ColumnCursor::has_one_shape() const {
 // Finds the places in row_ that overwrite_row() changes.
 void ColumnCursor::note_shape(uint64_t timestamp) {
   timestamp_bytes_ = 0;
-  is_shape_varying_ = bad_ || !has_one_shape();
+  is_shape_varying_ = bad_ || only_ || !has_one_shape();
   if (is_shape_varying_) return;
   value_offsets_.clear();
   RowReader reader(row_);
@@ -244,12 +250,6 @@ bool ColumnCursor::overwrite_row(uint32_t row, uint64_t timestamp) {
 }
 
 // --- columns ---
-
-const Slot* ColumnCursor::slot(ColumnId column) const {
-  for (const Slot& slot : slots_of(block_).subspan(1))
-    if (slot.column == column.raw) return &slot;
-  return nullptr;
-}
 
 bool ColumnCursor::is_uniform(const Slot& slot) const {
   return sequences_[slot.state].factor == 0 && sequences_[slot.state].step == 0;

@@ -18,6 +18,8 @@ namespace ringlet::columns {
 class ColumnCursor : public Pooled {
  public:
   void open(BytesView prepared);  // which must outlive the cursor's use
+  // From now on, a row with a liveness has only the cells of these columns. They ascend, and must outlive the cursor.
+  void restrict_rows(std::span<const ColumnId> columns) { only_ = columns; }
   BytesView block() const { return block_; }
   uint32_t rows() const { return head_->rows; }
   bool bad() const { return bad_; }
@@ -35,8 +37,8 @@ class ColumnCursor : public Pooled {
   BytesView row(uint32_t row);  // encoded; empty if bad()
 
   // --- single columns, whether their cells have expired or not ---
-  const Slot* slot(ColumnId column) const;  // null: no row has a cell of it
-  bool is_uniform(const Slot& slot) const;  // the cells of all rows have one state
+  const Slot* slot(ColumnId column) const { return find_slot(block_, column); }  // null: no row has a cell of it
+  bool is_uniform(const Slot& slot) const;                                       // the cells of all rows have one state
   // Writes the words (value_coding.h) of those rows that have a value, and returns their number. The rows lie in one group.
   // REQUIRES: the slot's kind is not `bytes`.
   uint32_t words(const Slot& slot, uint32_t begin, uint32_t end, uint64_t* out);
@@ -67,6 +69,7 @@ class ColumnCursor : public Pooled {
   const Head* head_ = nullptr;
   const ParsedSequence* sequences_ = nullptr;
   SequenceReader reader_;
+  std::optional<std::span<const ColumnId>> only_;
   bool bad_ = false, reads_groups_ = false, has_read_row_ = false;
   uint8_t first_field_group_ = kNoGroup;
   Bytes row_;

@@ -14,7 +14,28 @@ class BlockDecoder {
   BlockDecoder(BytesView block, uint32_t begin, uint32_t end, RowColumns& out)
       : block_(block), head_(head_of(block)), begin_(begin), rows_(end - begin), out_(out) {}
 
+  bool has_true_summaries() {
+    for (const Slot& slot : slots_of(block_)) {
+      const DigitSummary* const stored = summary_of(block_, slot);
+      if (stored == nullptr) continue;
+      const ValueCoding coding = slot.coding;
+      out_.columns.resize(1);
+      read_values(slot, out_.columns.front());
+      DigitSummary found{INT64_MAX, INT64_MIN, 0};
+      for (const uint64_t word : out_.columns.front().words) {
+        const auto digits = static_cast<int64_t>(digits_of(coding, word, 0));
+        if (digits < stored->least || digits > stored->greatest ||
+            coding.predict(static_cast<uint64_t>(digits)) != word)
+          return false;
+        found = {std::min(int64_t{found.least}, digits), std::max(int64_t{found.greatest}, digits), found.sum + digits};
+      }
+      is_good_ &= found.least == stored->least && found.greatest == stored->greatest && found.sum == stored->sum;
+    }
+    return is_good_;
+  }
+
   bool decode() {
+    if (has_long_strings()) return false;
     const std::span<const Slot> slots = slots_of(block_);
     const auto follows_row = [](const Slot& slot) { return (slot.timestamp | slot.ttl | slot.local) == 0; };
     if (!std::ranges::all_of(slots, follows_row)) return false;
@@ -37,6 +58,14 @@ class BlockDecoder {
  private:
   const ParsedSequence& sequence(SequenceId id) const {
     return reinterpret_cast<const ParsedSequence*>(block_.data() + head_.sequences_at)[id];
+  }
+  bool has_long_strings() const {
+    for (const Slot& slot : slots_of(block_)) {
+      const char* const entries = block_.data() + head_.dictionaries_at + slot.dictionary_at;
+      for (size_t i = 0; head_.version > 1 && slot.coding.kind == ValueKind::bytes && i < slot.entries; ++i)
+        if (bytes_of_string(load_little<uint64_t>(entries + 8 * i)) > kFirstVersion.value_bytes_max) return true;
+    }
+    return false;
   }
   bool is_constant(SequenceId id) const { return sequence(id).factor == 0 && sequence(id).step == 0; }
   uint64_t constant(SequenceId id) {
@@ -116,6 +145,8 @@ class BlockDecoder {
     } else {
       is_good_ = false;
     }
+    for (size_t row = 0; coding.kind == ValueKind::bytes && row < rows_; ++row)
+      words[row] = uint64_t{offset_of_string(words[row])} << 8 | bytes_of_string(words[row]);
     if (coding.kind != ValueKind::decimal) return;
     char buffer[kNumberBytesMax];
     for (uint64_t& word : words) word = out_.add_string(coding.bytes_of(word, buffer));
@@ -130,6 +161,11 @@ class BlockDecoder {
 };
 
 }  // namespace
+
+bool has_true_summaries(BytesView prepared, RowColumns& scratch) {
+  return head_of(prepared).version == 1 ||
+         BlockDecoder(prepared, 0, head_of(prepared).rows, scratch).has_true_summaries();
+}
 
 bool decode_columns(BytesView prepared, uint32_t begin, uint32_t end, RowColumns& out) {
   return BlockDecoder(prepared, begin, end, out).decode();

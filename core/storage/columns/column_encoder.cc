@@ -14,8 +14,6 @@
 namespace ringlet::columns {
 namespace {
 
-constexpr size_t kRowBytesMax = 2u << 10;
-
 // The widths of a type's ordered form (core/data/value_ordered.cc), last first; empty if it has no fixed width.
 BytesView widths_of(TypeKind type) {
   switch (type) {
@@ -47,7 +45,7 @@ struct Cell {
   uint64_t timestamp = 0, local = 0;
   const char* value = nullptr;
   uint32_t ttl = 0;
-  uint8_t value_bytes = 0;
+  uint16_t value_bytes = 0;
   CellState state = CellState::absent;
 
   bool is_present() const { return state != CellState::absent; }
@@ -74,14 +72,14 @@ void write_zeros(int sequences, BlockWriter& block) {
 
 class Encoder {
  public:
-  Encoder(const Table& table, std::span<const PlainRow> rows)
-      : table_(table), rows_(rows.first(std::min<size_t>(rows.size(), kBlockRowsMax))) {
+  Encoder(const Table& table, const BlockVersion& newest, std::span<const PlainRow> rows)
+      : table_(table), newest_(newest), rows_(rows.first(std::min<size_t>(rows.size(), kBlockRowsMax))) {
     slots_.emplace_back();
     clocks_.reserve(rows_.size());
     size_t bytes = 0;
     for (const PlainRow& row : rows_) {
       bytes += row.tail.size() + row.row.size();
-      if (bytes > kBlockBytesMax / 2) break;
+      if (bytes > newest.rows_bytes_max) break;
       if (!add_like_last(row.row) && (!parse(row.row) || !add_parsed())) break;
     }
     rows_ = rows_.first(clocks_.size());
@@ -97,7 +95,7 @@ class Encoder {
       rows_[row].tail.copy(&tails[row * tail.bytes()], tail.bytes());
       timestamps[row] = static_cast<int64_t>(clocks_[row].timestamp);
     }
-    BlockWriter block(table_, {tail, key_head, tails.data(), tail.bytes()}, timestamps, oldest_, live_until_);
+    BlockWriter block(table_, newest_, {tail, key_head, tails.data(), tail.bytes()}, timestamps, oldest_, live_until_);
     block.optional(of_rows([this](size_t row) { return clocks_[row].ttl; }));
     block.optional(of_rows([this](size_t row) { return clocks_[row].skew; }));
     block.optional(of_rows([this](size_t row) { return clocks_[row].boot; }));
@@ -115,7 +113,7 @@ class Encoder {
   // The rows of one write often differ only in their values. Such a row needs no parsing: it has the cells of the row before it.
   bool add_like_last(BytesView row) {
     const size_t index = clocks_.size();
-    if (index == 0 || (slots_.size() - 1) * (index + 1) > kBlockCellsMax) return false;
+    if (index == 0 || (slots_.size() - 1) * (index + 1) > newest_.cells_max) return false;
     const BytesView last = rows_[index - 1].row;
     if (row.size() != last.size()) return false;
     size_t compared = 0;
@@ -151,7 +149,8 @@ class Encoder {
                        .boot = liveness.boot});
     for (CellView cell; reader.next(cell);) {
       const bool is_in_order = parsed_.size() == 1 || cell.column > parsed_.back().column;
-      if (cell.has_path || cell.kind == CellKind::counter || cell.value.size() > kValueBytesMax || !is_in_order)
+      if (cell.has_path || cell.kind == CellKind::counter || cell.value.size() > newest_.value_bytes_max ||
+          !is_in_order)
         return false;
       builder.cell(cell);
       parsed_.push_back(cell);
@@ -181,7 +180,7 @@ class Encoder {
             .local = static_cast<uint64_t>(cell.local.raw),
             .value = cell.value.data(),
             .ttl = cell.ttl,
-            .value_bytes = static_cast<uint8_t>(cell.value.size()),
+            .value_bytes = static_cast<uint16_t>(cell.value.size()),
             .state = kStates[static_cast<size_t>(cell.kind)]};
   }
 
@@ -196,7 +195,7 @@ class Encoder {
     size_t columns = slots_.size() - 1;
     for (size_t i = 1, slot = 1; i < parsed_.size(); ++i) columns += find_slot(parsed_[i].column, slot) ? 0 : 1;
     const auto clock = clock_of_parsed();
-    if (!clock || columns > kBlockColumnsMax || columns * (row + 1) > kBlockCellsMax) return false;
+    if (!clock || columns > newest_.columns_max || columns * (row + 1) > newest_.cells_max) return false;
     clocks_.push_back(*clock);
     if (parsed_[0].at != kNoTimestamp) add_cell(slots_[0], row, parsed_[0], false);
     for (size_t i = 1, slot = 1; i < parsed_.size(); ++i) {
@@ -209,7 +208,7 @@ class Encoder {
 
   void add_cell(ColumnCells& slot, size_t row, const CellView& cell, bool is_stripped) {
     if (slot.cells.empty())
-      slot.cells.resize(std::min(rows_.size(), kBlockCellsMax / std::max<size_t>(slots_.size() - 1, 1)));
+      slot.cells.resize(std::min(rows_.size(), newest_.cells_max / std::max<size_t>(slots_.size() - 1, 1)));
     slot.cells[row] = cell_of(cell);
     oldest_ = std::min(oldest_, cell.at.raw);
     if (cell.kind == CellKind::tombstone || is_stripped)
@@ -264,6 +263,7 @@ class Encoder {
   }
 
   const Table& table_;
+  const BlockVersion& newest_;
   std::span<const PlainRow> rows_;
   std::vector<ColumnCells> slots_;  // the liveness, then the columns by ID
   std::vector<RowClock> clocks_;
@@ -316,29 +316,30 @@ KeyTail::KeyTail(const Table& table) {
   }
 }
 
-bool may_be_encoded(const KeyTail& tail, size_t prefix_bytes, size_t key_bytes, size_t row_bytes) {
+bool may_be_encoded(const KeyTail& tail, size_t prefix_bytes, size_t key_bytes, size_t row_bytes,
+                    const BlockVersion& newest) {
   return tail.bytes() != 0 && key_bytes >= prefix_bytes + tail.bytes() + 2 && key_bytes <= kKeyBytesMax &&
-         row_bytes <= kRowBytesMax;
+         row_bytes <= newest.row_bytes_max;
 }
 
 size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, std::span<const PlainRow> rows,
-                    size_t rows_min, Bytes& out) {
+                    size_t rows_min, Bytes& out, const BlockVersion& newest) {
   MUST(rows_min > 0 && partition_prefix_bytes(key_head) != 0);
-  Encoder encoder(table, rows);
+  Encoder encoder(table, newest, rows);
   if (encoder.rows() >= rows_min) encoder.encode(tail, key_head, out);
   return encoder.rows();
 }
 
 size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, const RowColumns& rows, RowRange range,
-                    Bytes& out) {
-  MUST(range.count > 0 && rows.columns.size() <= kBlockColumnsMax && rows.position_bytes >= tail.bytes());
+                    Bytes& out, const BlockVersion& newest) {
+  MUST(range.count > 0 && rows.columns.size() <= newest.columns_max && rows.position_bytes >= tail.bytes());
   range.count =
-      std::min<size_t>({range.count, kBlockRowsMax, kBlockCellsMax / std::max<size_t>(rows.columns.size(), 1)});
+      std::min<size_t>({range.count, kBlockRowsMax, newest.cells_max / std::max<size_t>(rows.columns.size(), 1)});
   const std::span<const int64_t> timestamps = range.of(rows.timestamps);
   const int64_t live_until = rows.ttl != 0 && rows.boot == 0 ? bounds_of(range.of(rows.expiries)).first : INT64_MAX;
   const char* const first_tail = rows.positions.data() + (range.first + 1) * rows.position_bytes - tail.bytes();
-  BlockWriter block(table, {tail, key_head, first_tail, rows.position_bytes}, timestamps, bounds_of(timestamps).first,
-                    live_until);
+  BlockWriter block(table, newest, {tail, key_head, first_tail, rows.position_bytes}, timestamps,
+                    bounds_of(timestamps).first, live_until);
   Words words(rows.ttl == 0 ? 1 : range.count);
   for (size_t i = 0; rows.ttl != 0 && i < range.count; ++i)
     words[i] = static_cast<uint64_t>(rows.expiries[range.first + i]) - rows.ttl -

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/data/schema.h"
+#include "core/storage/columns/column_block.h"
 #include "core/storage/columns/row_columns.h"
 
 namespace ringlet::columns {
@@ -27,15 +28,16 @@ struct PlainRow {
 };
 
 // Whether rows with this key and size may be offered to encode_block(). `prefix_bytes`: of the key's partition prefix.
-bool may_be_encoded(const KeyTail& tail, size_t prefix_bytes, size_t key_bytes, size_t row_bytes);
+bool may_be_encoded(const KeyTail& tail, size_t prefix_bytes, size_t key_bytes, size_t row_bytes,
+                    const BlockVersion& newest);
 
 // The number of rows that one block can hold, from the first on. It ends before a row with a row tombstone, a collection that is not
 // frozen, a counter or a long value, and at the format's limits. If there are at least `rows_min` (1 or more), `out` becomes their block.
 // Each row's key is `key_head`, its tail and the kind of a row.
 size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, std::span<const PlainRow> rows,
-                    size_t rows_min, Bytes& out);
-// The same for at most kBlockColumnsMax columns. There is always a block, but it may exceed kBlockBytesMax.
+                    size_t rows_min, Bytes& out, const BlockVersion& newest = kFirstVersion);
+// The same for no more columns than the version allows. There is always a block, but it may exceed kBlockBytesMax.
 size_t encode_block(const Table& table, const KeyTail& tail, BytesView key_head, const RowColumns& rows, RowRange range,
-                    Bytes& out);
+                    Bytes& out, const BlockVersion& newest = kFirstVersion);
 
 }  // namespace ringlet::columns

@@ -14,7 +14,11 @@ bool meets_request(BytesView prepared, const RunRequest& request) {
 }
 
 bool limit_run(ColumnCursor& cursor, const RunRequest& request, bool reversed, RowRun& run) {
-  if (request.limit && reversed) run.begin = std::max(run.begin, cursor.find_position(*request.limit) + 1);
+  if (request.limit && reversed) {
+    const uint32_t first = cursor.find_position(*request.limit);
+    const bool is_at_limit = first < cursor.rows() && cursor.position(first) == *request.limit;
+    run.begin = std::max(run.begin, first + (is_at_limit ? 1 : 0));
+  }
   if (request.limit && !reversed) run.end = std::min(run.end, cursor.find_position(*request.limit));
   return run.begin < run.end;
 }

@@ -62,7 +62,8 @@ bool has_plain_head(const RowReader& row) {
 
 bool is_plain_cell(const CellView& cell, const Liveness& liveness) {
   return cell.kind == (liveness.ttl == 0 ? CellKind::live : CellKind::expiring) && !cell.has_path &&
-         cell.value.size() <= columns::kValueBytesMax && Liveness{cell.at, cell.ttl, cell.local, cell.boot} == liveness;
+         cell.value.size() <= columns::kFirstVersion.value_bytes_max &&
+         Liveness{cell.at, cell.ttl, cell.local, cell.boot} == liveness;
 }
 
 [[gnu::noinline]] std::pair<int64_t, int64_t> bounds_of(std::span<const int64_t> times) {

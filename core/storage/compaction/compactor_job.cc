@@ -142,6 +142,7 @@ Task<Status> Compactor::commit(StoreRef store, std::vector<FileId> removed, Tabl
   }
   store->kept_through = std::max(store->kept_through, through);
   store->index_files.inherit(removed, outputs);
+  store->series.inherit(removed, added);
   store->replace_files(removed, added);
   throttle_.files_changed(*store, FileChange::compacted);
   files_.unlink_in_background(table, removed);

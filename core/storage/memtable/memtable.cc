@@ -7,6 +7,8 @@
 #include "core/base/must.h"
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
+#include "core/series/tag_filter.h"
+#include "core/storage/memtable/packed_rows.h"
 #include "core/storage/memtable/partition.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/stream/entry_bounds.h"
@@ -35,12 +37,31 @@ struct EntriesOfWrite {
   }
 };
 
+// Whether `row` has a cell with a value that `known` lacks.
+bool has_new_value(BytesView row, BytesView known) {
+  RowReader own(row), other(known);
+  CellView rival;
+  bool has_rival = other.next(rival);
+  for (CellView cell; own.next(cell);) {
+    if (cell.has_path || cell.kind == CellKind::tombstone) continue;
+    while (has_rival && rival.column < cell.column) has_rival = other.next(rival);
+    if (!has_rival || rival.column != cell.column || rival.kind == CellKind::tombstone || rival.value != cell.value)
+      return true;
+  }
+  return false;
+}
+
 size_t bytes_of(const RangeWrite& range) { return sizeof(NumberedRange) + range.start.size() + range.end.size(); }
 
 }  // namespace
 
 Memtable::Memtable(TableRef table, Tokens tokens)
-    : table_(std::move(table)), tokens_(tokens), partitions_(arena_), value_index_(ValueIndex::of(*table_)) {
+    : table_(std::move(table)),
+      tokens_(tokens),
+      partitions_(arena_),
+      keeps_heads_(series::has_indexed_tags(*table_)),
+      bounds_(*table_),
+      value_index_(ValueIndex::of(*table_)) {
   if (value_index_) values_ = std::make_unique<Memtable>(value_index_->entries(), Tokens::ordered);
 }
 
@@ -65,7 +86,6 @@ Memtable::Version* Memtable::make_version(BytesView row, Sequence at, Version* o
 }
 
 void Memtable::write_version(Version*& newest, BytesView row, Sequence at, Sequence newest_pin) {
-  note_timestamps(row);
   if (newest == nullptr || newest->at <= newest_pin) {  // first, or somebody may be reading what is there
     newest = make_version(row, at, newest);
     return;
@@ -93,17 +113,44 @@ void Memtable::note_timestamp(Timestamp at) {
   max_timestamp_ = std::max(max_timestamp_, at);
 }
 
-void Memtable::note_timestamps(BytesView row) {
+void Memtable::note_cells(BytesView row, bool is_static) {
   RowReader reader(row);
   note_timestamp(reader.liveness().at);
   note_timestamp(reader.deletion().at);
   for (const ComplexDeletion& c : reader.complex_deletions()) note_timestamp(c.deletion.at);
-  for (CellView cell; reader.next(cell);) note_timestamp(cell.at);
+  const bool has_bounds = !is_static && bounds_.is_known();
+  for (CellView cell; reader.next(cell);) {
+    note_timestamp(cell.at);
+    if (has_bounds) bounds_.add(*table_, cell);
+  }
+}
+
+// No reader can have seen a head that the present write has added.
+bool Memtable::needs_head(const Partition& partition) const {
+  return keeps_heads_ && (heads_.size() == earlier_heads_ || &heads_.back()->payload != &partition);
+}
+
+void Memtable::write_static(Partition& partition, BytesView prefix, BytesView row, Sequence at, Sequence newest_pin) {
+  if (needs_head(partition) && (partition.static_row == nullptr || has_new_value(row, partition.static_row->view())))
+    heads_.push_back(find(prefix));
+  note_cells(row, true);
+  write_version(partition.static_row, row, at, newest_pin);
+}
+
+BytesView Memtable::read_head(size_t index, std::vector<series::StaticCell>& cells) const {
+  const Partition& partition = heads_[index]->payload;
+  cells.clear();
+  for (const Version* version = partition.static_row; version != nullptr; version = version->older)
+    series::append_static_cells(version->view(), cells);
+  for (ByteReader in(partition.packed != nullptr ? partition.packed->tags() : BytesView()); !in.done();)
+    cells.push_back({ColumnId{static_cast<uint32_t>(in.unsigned_vint())}, in.sized_bytes()});
+  return heads_[index]->key();
 }
 
 void Memtable::begin_write(Sequence at) {
   MUST(newest_ < at);
   newest_ = at;
+  earlier_heads_ = heads_.size();
   if (oldest_ == Sequence{0}) oldest_ = at;
 }
 
@@ -112,7 +159,7 @@ void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Se
   Partition& partition = partition_of(prefix);
   if (!mutation.partition_deletion.none()) delete_partition(partition, mutation.partition_deletion, at, newest_pin);
   for (const RangeWrite& range : mutation.ranges) delete_range(partition, range, at, newest_pin);
-  if (!mutation.static_row.empty()) write_version(partition.static_row, mutation.static_row, at, newest_pin);
+  if (!mutation.static_row.empty()) write_static(partition, prefix, mutation.static_row, at, newest_pin);
   for (const RowWrite& write : mutation.rows) write_row(partition, write.position, write.row, at, newest_pin);
   if (values_) index(mutation, prefix, at);
 }
@@ -128,7 +175,7 @@ void Memtable::apply(MutationReader& mutation, BytesView prefix, Sequence at, Se
   Partition& partition = partition_of(prefix);
   if (!mutation.partition_deletion.none()) delete_partition(partition, mutation.partition_deletion, at, newest_pin);
   for (RangeWrite range; mutation.next_range(range);) delete_range(partition, range, at, newest_pin);
-  if (!mutation.static_row.empty()) write_version(partition.static_row, mutation.static_row, at, newest_pin);
+  if (!mutation.static_row.empty()) write_static(partition, prefix, mutation.static_row, at, newest_pin);
   std::optional<EntriesOfWrite> entries;
   if (values_) entries.emplace(*values_, *value_index_, values_->found_values_, prefix, at);
   if (entries) entries->put(KeyTag::static_row, {}, mutation.static_row);
@@ -183,6 +230,7 @@ Memtable::Partition& Memtable::partition_of(BytesView prefix) {
     node = partitions_.insert(prefix, made, directory_.below(load_big<uint64_t>(prefix.data())));
     index_.add(node);
     directory_.add(node);
+    if (keeps_heads_) heads_.push_back(node);
   }
   return node->payload;
 }
@@ -223,6 +271,7 @@ void Memtable::delete_range(Partition& partition, const RangeWrite& range, Seque
 }
 
 void Memtable::write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin) {
+  note_cells(row, false);
   if (position.empty()) {
     rows_ += partition.bare_row == nullptr ? 1 : 0;
     return write_version(partition.bare_row, row, at, newest_pin);

@@ -19,12 +19,16 @@
 #include "core/storage/memtable/partition_index.h"
 #include "core/storage/memtable/skip_list.h"
 #include "core/storage/memtable/token_directory.h"
+#include "core/storage/stream/column_bounds.h"
 #include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 
 struct ReadingBlock;
 class RowPacker;
+namespace series {
+struct StaticCell;
+}
 
 class Memtable {
  public:
@@ -67,14 +71,21 @@ class Memtable {
   };
   const std::vector<WrittenFilter>& filters() const { return filters_; }
 
+  // For the index of series: a partition gets a head when it is first written, and another whenever a static cell gets a new value.
+  bool has_all_heads() const { return keeps_heads_ || empty(); }  // false: the table had no such tag when this was made
+  size_t heads() const { return heads_.size(); }
+  // Returns its prefix. `cells` become all versions of its static cells, and are valid until the next write.
+  BytesView read_head(size_t index, std::vector<series::StaticCell>& cells) const;
+  const ColumnBounds& bounds() const { return bounds_; }
+
   bool empty() const { return partitions_.size() == 0; }
   size_t partitions() const { return partitions_.size(); }
   // Frees a part of its memory; false: hardly any is left. REQUIRES: the caller is the last owner, and reads nothing
   // from it any more.
   bool free_some() { return arena_.free_chunk() || (values_ && values_->free_some()); }
   size_t bytes() const {
-    return arena_.bytes() + index_.bytes() + directory_.bytes() + other_bytes_ +
-           filters_.capacity() * sizeof(WrittenFilter) + (values_ ? values_->bytes() : 0);
+    return arena_.bytes() + index_.bytes() + directory_.bytes() + other_bytes_ + heads_.capacity() * sizeof(void*) +
+           bounds_.bytes() + filters_.capacity() * sizeof(WrittenFilter) + (values_ ? values_->bytes() : 0);
   }
   const Memtable* values() const { return values_.get(); }  // null: the table had no index when this was made
   size_t largest_row_bytes() const {
@@ -105,10 +116,12 @@ class Memtable {
   void delete_partition(Partition& partition, const Deletion& deletion, Sequence at, Sequence newest_pin);
   void delete_range(Partition& partition, const RangeWrite& range, Sequence at, Sequence newest_pin);
   void write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin);
+  void write_static(Partition& partition, BytesView prefix, BytesView row, Sequence at, Sequence newest_pin);
+  bool needs_head(const Partition& partition) const;
   void write_version(Version*& newest, BytesView row, Sequence at, Sequence newest_pin);
   Version* make_version(BytesView row, Sequence at, Version* older);
   void note_timestamp(Timestamp at);
-  void note_timestamps(BytesView row);
+  void note_cells(BytesView row, bool is_static);
 
   TableRef table_;
   const Tokens tokens_;
@@ -117,6 +130,10 @@ class Memtable {
   PartitionIndex<Partitions::Node> index_;
   TokenDirectory<Partitions::Node> directory_;
   std::vector<std::unique_ptr<Tombstones>> tombstones_;
+  const bool keeps_heads_;
+  std::vector<const Partitions::Node*> heads_;
+  size_t earlier_heads_ = 0;  // that were there before the present write
+  ColumnBounds bounds_;
   RowPacker* packer_ = nullptr;  // in the arena, from the first block on
   size_t other_bytes_ = 0, largest_row_bytes_ = 0;
   uint64_t rows_ = 0;

@@ -85,14 +85,16 @@ class Memtable::BlockWriter {
     const BytesView tags = block_.statics(series);
     const Liveness liveness = block_.static_liveness(index);
     if (block_.row_at.empty() || !tags.empty()) note(liveness.at);
-    if (partition.packed == nullptr)
+    if (partition.packed == nullptr) {
       partition.packed = PackedRows::make(memtable_.arena_, tags, memtable_.packer_->descends());
+      if (memtable_.needs_head(partition)) memtable_.heads_.push_back(memtable_.find(prefix_of(series)));
+    }
     if (!tags.empty() && tags == partition.packed->tags()) {
       partition.packed->stamp_tags(memtable_.arena_, liveness, at_, newest_pin_);
     } else if (!tags.empty()) {
       row_.clear();
       block_.append_static_row(index, row_);
-      memtable_.write_version(partition.static_row, row_, at_, newest_pin_);
+      memtable_.write_static(partition, prefix_of(series), row_, at_, newest_pin_);
     }
     declined_.clear();
     memtable_.packer_->add(index, *partition.packed, declined_);
@@ -119,6 +121,8 @@ void Memtable::apply(const ReadingBlock& block, Sequence at, Sequence newest_pin
   if (block.empty()) return;
   if (packer_ == nullptr) packer_ = new (arena_.allocate(sizeof(RowPacker))) RowPacker(arena_, *table_);
   packer_->begin(block, at);
+  for (const ReadingBlock::Field& field : block.fields)
+    bounds_.add(*table_, field.column, field.width, field.words, field.absent);
   BlockWriter(*this, block, at, newest_pin).write();
   // The disk reserve and retention expect a file that is no larger than its memtable. Without compression, the file has whole rows.
   if (!table_compresses(*table_)) other_bytes_ += block.mutation_bytes();

@@ -21,6 +21,7 @@ class MemtableStream final : public FragmentStream {
   }
 
   Result<Step> next(Fragment& out) override {
+    out.is_offer = false;
     if (large_ && large_->is_due) [[unlikely]]
       return yield_large(out);
     if (merged_.capacity() >= kLargeRowBytes) [[unlikely]]
@@ -64,6 +65,7 @@ class MemtableStream final : public FragmentStream {
     large_.reset();
     if (node_ != nullptr && state_ != State::partition) next_partition();
   }
+  void offer_runs() override { offers_runs_ = true; }
   bool take_run(const RunRequest& request, RowRun& run) override {
     if (state_ != State::rows || since_.raw != 0 || (large_ && large_->is_due)) return false;
     if (std::exchange(is_packed_used_, false)) packed_.advance();
@@ -71,7 +73,9 @@ class MemtableStream final : public FragmentStream {
     RunRequest narrowed = request;
     narrowed.limit = limit_of_packed(request.limit);
     if (!run_) run_ = std::make_unique<PackedRun>();
-    return run_->take(table_, node_->key(), narrowed, packed_, run);
+    const bool has_run = run_->take(table_, node_->key(), narrowed, packed_, run);
+    is_offer_due_ = has_run && offers_runs_;
+    return has_run;
   }
   bool take_columns(RowColumns& out) override {
     if (state_ == State::partition || node_->payload.packed == nullptr) return false;
@@ -166,6 +170,7 @@ class MemtableStream final : public FragmentStream {
     in_slice_ = &slice;
     bound_row();
     is_packed_used_ = false;
+    is_offer_due_ = offers_runs_;
     packed_.close();
     // An old packed row is still needed if it has a new ordinary version.
     if (const PackedRows* packed = node_->payload.packed)
@@ -206,6 +211,10 @@ class MemtableStream final : public FragmentStream {
         return true;
       }
       if (position.empty()) return false;
+      if (order < 0 && std::exchange(is_offer_due_, false)) {
+        out = {.kind = Fragment::Kind::row, .is_offer = true, .prefix = node_->key(), .position = position};
+        return true;
+      }
       const Memtable::Version* version = order >= 0 ? row_->payload : nullptr;
       if (order >= 0) advance_row();
       is_packed_used_ = order <= 0;
@@ -292,6 +301,7 @@ class MemtableStream final : public FragmentStream {
   Bytes merged_;
   std::unique_ptr<PackedRun> run_;
   bool is_packed_used_ = false;  // the cursor stays at a yielded row, because it holds that row's position
+  bool offers_runs_ = false, is_offer_due_ = false;
   PackedCursor packed_;
   RowScratch unpacked_;
 };

@@ -206,6 +206,11 @@ bool PackedCursor::take_records(const RunRequest& request, size_t room, std::vec
   out.reserve(room);
   for (bool goes_on = true; goes_on;) {
     uint32_t count = 0;
+    if (const uint32_t next = goes_back_ ? index_ - 1 : index_ + 1; next < segments_) {
+      const PackedSegment& ahead = rows_->segment(next);  // elsewhere in the arena, and enter() reads both its ends
+      __builtin_prefetch(ahead.records);
+      __builtin_prefetch(ahead.record(ahead.rows - 1u));
+    }
     for (const uint32_t most = rows_until(boundary, room - out.size()); count < most; ++count) {
       const PackedRecord record{segment_.format, segment_.record(goes_back_ ? row_ - count : row_ + count)};
       if (record.number(PackedFormat::sequence) > last_.raw ||
@@ -214,7 +219,9 @@ bool PackedCursor::take_records(const RunRequest& request, size_t room, std::vec
         break;
       out.push_back(record);
     }
-    if (out.size() < kRunRecordsMin) return false;
+    // A series begins with short segments, so a few rows will do if they are the rest of theirs.
+    const uint32_t rest = goes_back_ ? row_ + 1 : segment_.rows - row_;
+    if (out.size() == count && count < std::min<size_t>(rest, kRunRecordsMin)) return false;
     goes_on = count != 0 && pass(count);
   }
   if (reversed_) std::ranges::reverse(out);

@@ -9,7 +9,7 @@ namespace ringlet {
 namespace {
 
 // A read of one partition has little memory.
-constexpr size_t kPackedRunRowsMax = 512, kPackedRunValueBytesMax = 16u << 10;
+constexpr size_t kPackedRunRowsMin = 8, kPackedRunRowsMax = 512, kPackedRunValueBytesMax = 16u << 10;
 
 BytesView raw_bytes_of(const auto& value) { return {reinterpret_cast<const char*>(&value), sizeof value}; }
 
@@ -21,17 +21,22 @@ bool PackedRun::take(const Table& table, BytesView prefix, const RunRequest& req
   shape_ = cursor.segment().format->shape;
   const BytesView position_head = short_string(cursor.segment().head);
   RunRequest narrowed = request;
+  const auto is_wanted = [&request](const PackedShape::Field& field) {
+    return !request.columns || std::ranges::binary_search(*request.columns, field.column);
+  };
   size_t value_bytes = 1;
   for (const PackedShape::Field& field : shape_->fields) {
-    value_bytes += field.width == 0 ? kReadingValueBytesMax : 8;
+    if (is_wanted(field)) value_bytes += field.width == 0 ? kReadingValueBytesMax : 8;
     for (const HiddenColumn& hidden : request.hidden)
       if (hidden.id == field.column) narrowed.covered = std::max(narrowed.covered, hidden.through);
   }
-  if (!cursor.take_records(narrowed, std::min(rows_max_, kPackedRunValueBytesMax / value_bytes), records_))
+  if (!cursor.take_records(narrowed, std::clamp(kPackedRunValueBytesMax / value_bytes, kPackedRunRowsMin, rows_max_),
+                           records_))
     return false;
   rows_max_ = kPackedRunRowsMax;
 
-  head_ = {.rows = static_cast<uint16_t>(records_.size()), .slots = static_cast<uint16_t>(1 + shape_->fields.size())};
+  head_ = {.rows = static_cast<uint16_t>(records_.size()),
+           .slots = static_cast<uint16_t>(1 + std::ranges::count_if(shape_->fields, is_wanted))};
   head_.bits_at = static_cast<uint32_t>(sizeof head_ + head_.slots * sizeof(columns::Slot));
   block_.resize(head_.bits_at);
   words_.resize(records_.size());
@@ -43,7 +48,7 @@ bool PackedRun::take(const Table& table, BytesView prefix, const RunRequest& req
   ever_absent_ = 0;
   for (const uint64_t absent : words_) ever_absent_ |= absent;
   for (size_t i = 0, offset = 0; i < shape_->fields.size(); offset += shape_->fields[i++].bytes())
-    write_column(table, i, offset);
+    if (is_wanted(shape_->fields[i])) write_column(table, i, offset);
 
   const auto place = [this](BytesView part) { return static_cast<uint32_t>(block_.append(part).size() - part.size()); };
   static_assert(sizeof(columns::ParsedSequence) >= columns::kBitPaddingBytes);
@@ -70,7 +75,7 @@ columns::SequenceId PackedRun::add_sequence(const columns::ParsedSequence& seque
 
 columns::SequenceId PackedRun::add_words() {
   static_assert(std::endian::native == std::endian::little);
-  const uint64_t step = words_[1] - words_[0];
+  const uint64_t step = words_.size() > 1 ? words_[1] - words_[0] : 0;
   if (std::ranges::adjacent_find(words_, [step](uint64_t a, uint64_t b) { return b - a != step; }) == words_.end())
     return add_sequence({.base = words_[0], .step = step});
   const auto first_group = static_cast<uint32_t>(groups_.size() / sizeof(columns::ParsedGroup));
@@ -140,7 +145,7 @@ void PackedRun::write_column(const Table& table, size_t field, size_t offset) {
     slot.digits = add_sequence({.step = 1});
     for (const PackedRecord& record : records_) {
       const BytesView text = record.has(field) ? packed_text(record.values() + offset) : BytesView{};
-      dictionaries_ += raw_bytes_of(uint64_t{strings_.size()} << 8 | text.size());
+      dictionaries_ += raw_bytes_of(columns::string_word(strings_.size(), text.size()));
       strings_ += text;
     }
   } else {

@@ -103,6 +103,12 @@ class CutStream final : public FragmentStream {
         TRY(const Step step, source_->next(current_));
         if (step != Step::fragment) return step;
         if (current_.kind == Fragment::Kind::partition) prefix_ = current_.prefix;
+        if (current_.is_offer && (!is_announced_ || holds_static_ || holds_marker_))
+          continue;  // only a row releases them
+        if (current_.is_offer) {
+          out = current_;
+          return step;
+        }
         has_current_ = true;
       }
       if (witnesses_) {
@@ -124,6 +130,7 @@ class CutStream final : public FragmentStream {
     source_->skip_partition();
   }
   Timestamp newest_timestamp() const override { return source_->newest_timestamp(); }
+  void offer_runs() override { source_->offer_runs(); }
   // Rows at or above the horizon pass unchanged, and the row before them has released what was held back.
   bool take_run(const RunRequest& request, RowRun& run) override {
     if (rule_.kept.last != Timestamp{INT64_MAX} || taken_ != queued_) return false;

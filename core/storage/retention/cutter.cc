@@ -210,6 +210,7 @@ RetainedUsage Cutter::usage(const TableId& table) const {
     usage.is_cutting |= shard_.is_foreign(*file);  // it cannot be cut until it has been split
   }
   for (const auto& index : store->index_files.open) usage.bytes_on_disk += index->file->statistics().file_bytes;
+  usage.bytes_on_disk += store->series.bytes();
   return usage;
 }
 
@@ -264,6 +265,7 @@ uint64_t Cutter::files_fingerprint() const {
   for (const auto& [id, store] : shard_.tables) {
     if (store->retention.limits.max_bytes == 0) continue;
     for (const auto& [file, state] : store->retention.files) mix(2 * file.raw + (state.is_compared ? 1 : 0));
+    mix(store->series.bytes());
     mix(2 * store->index_files.open.size() + (is_cutting(*store) ? 1 : 0));
   }
   return sum;

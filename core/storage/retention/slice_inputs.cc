@@ -59,12 +59,16 @@ SliceContext slice_context(const ShardStore& shard, const TableStore& store) {
 
 SliceFiles slice_files(const ShardStore& shard, const TableStore& store, Timestamp now) {
   const double index_share = store.index ? index_bytes_per_data_byte(store) : 0;
+  uint64_t heads = 1;
+  for (const auto& file : *store.files) heads += file->statistics().partitions;
+  const double series_bytes_each = static_cast<double>(store.series.bytes()) / static_cast<double>(heads);
   SliceFiles slices;
   for (const auto& file : *store.files) {
     const SstableStatistics& s = file->statistics();
     const RetainedFile& state = store.retention.files.at(file->id());
     const auto estimate = static_cast<uint64_t>(static_cast<double>(s.file_bytes) * index_share);
-    const uint64_t bytes = s.file_bytes + own_index_bytes(store, file->id()).value_or(estimate);
+    const uint64_t bytes = s.file_bytes + own_index_bytes(store, file->id()).value_or(estimate) +
+                           static_cast<uint64_t>(series_bytes_each * static_cast<double>(s.partitions));
     const bool is_foreign = shard.is_foreign(*file);  // every shard lists such a file
     slices.push_back(
         {.id = file->id(),

@@ -6,7 +6,9 @@
 #include "core/base/must.h"
 #include "core/base/planted.h"
 #include "core/data/keys.h"
+#include "core/series/scan.h"
 #include "core/storage/columns/column_block.h"
+#include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
 namespace {
@@ -14,7 +16,8 @@ namespace {
 constexpr size_t kRunRowsMin = 16, kRunRowsMax = 1024;
 constexpr size_t kRunRowsSpare =
     128;  // a partition's last block may have this many more, instead of leaving a short one
-constexpr size_t kWaitingBytesMax = 60u << 10;
+constexpr size_t kWaitingBytesUsual = 60u << 10;
+constexpr size_t kWideRowsWaiting = 96, kWideBlockBytes = 48u << 10;
 constexpr size_t kColumnBlockBytes =
     4u << 10;  // the goal, because a read that misses the cache loads all of it; at most twice that
 constexpr size_t kIndexEntryBytes = 24;  // about
@@ -28,13 +31,23 @@ bool are_ascending(const RowColumns& rows) {
 
 }  // namespace
 
+const columns::BlockVersion& newest_block_version(const Table& table, uint32_t format) {
+  const Column* const time = series::time_column(table);
+  const auto is_number = [](const Column& column) {
+    return series::kind_of(*column.type) != series::Kind::bytes && column.type->kind != TypeKind::timestamp;
+  };
+  const bool has_measurements =
+      time != nullptr && time->kind == ColumnKind::clustering && std::ranges::any_of(table.regulars, is_number);
+  return format >= kSummariesFormat && has_measurements ? columns::kSecondVersion : columns::kFirstVersion;
+}
+
 bool is_worth_copying(BytesView prepared) {
   const columns::Head& head = columns::head_of(prepared);
   return head.rows >= kRunRowsMax * 3 / 4 || prepared.size() - head.key_at >= kColumnBlockBytes / 2;
 }
 
 Status ColumnChooser::add(size_t prefix_bytes, BytesView key, BytesView row) {
-  if (!columns::may_be_encoded(tail_, prefix_bytes, key.size(), row.size())) {
+  if (!columns::may_be_encoded(tail_, prefix_bytes, key.size(), row.size(), newest_)) {
     TRY_STATUS(flush());
     return sink_.put_row(key, row);
   }
@@ -53,16 +66,16 @@ Status ColumnChooser::add(BytesView prefix, const RowColumns& rows) {
   MUST(are_ascending(rows));
   const size_t count = rows.rows(), row_bytes = rows.row_bytes({0, count}) / count;
   const BytesView common = rows.position(0).substr(0, rows.position_bytes - tail_.bytes());
-  if (!columns::may_be_encoded(tail_, prefix.size(), prefix.size() + rows.position_bytes + 2, row_bytes) ||
+  if (!columns::may_be_encoded(tail_, prefix.size(), prefix.size() + rows.position_bytes + 2, row_bytes, newest_) ||
       !rows.position(count - 1).starts_with(common))
     return add_as_rows(prefix, rows, {0, count});
   TRY_STATUS(begin_run(Bytes(prefix).append(1, static_cast<char>(KeyTag::rows)).append(common),
                        rows.position(0).substr(common.size())));
   const size_t bytes_each = tail_.bytes() + row_bytes;
   for (RowRange part; part.first < count; part.first += part.count) {
-    const size_t room = kWaitingBytesMax - std::min(kWaitingBytesMax, waiting_.size() + column_bytes_);
+    const size_t most = waiting_bytes_max(bytes_each), room = most - std::min(most, waiting_.size() + column_bytes_);
     part.count = std::min({count - part.first, kRunRowsMax + kRunRowsSpare - waiting_rows(), room / bytes_each + 1});
-    if (convert_to_columns() && columns_.append(rows, part, columns::kBlockColumnsMax)) {
+    if (convert_to_columns() && columns_.append(rows, part, newest_.columns_max)) {
       column_bytes_ += part.count * bytes_each;
       TRY_STATUS(emit_if_full());
     } else {
@@ -97,7 +110,7 @@ Status ColumnChooser::add_as_rows(BytesView prefix, const RowColumns& rows, RowR
 bool ColumnChooser::append_to_columns(BytesView key, BytesView row) {
   key.remove_prefix(partition_prefix_bytes(key) + 1);
   key.remove_suffix(1);
-  if (!spare_.assign_row(key, row) || !columns_.append(spare_, {0, 1}, columns::kBlockColumnsMax)) return false;
+  if (!spare_.assign_row(key, row) || !columns_.append(spare_, {0, 1}, newest_.columns_max)) return false;
   column_bytes_ += tail_.bytes() + row.size();
   return true;
 }
@@ -151,9 +164,22 @@ BytesView ColumnChooser::row_of(size_t row) {
 
 size_t ColumnChooser::waiting_bytes() const { return (waiting_.size() + column_bytes_) * percent_on_disk_ / 100; }
 
+size_t ColumnChooser::waiting_bytes_max(size_t row_bytes) const {
+  return std::clamp<size_t>(kWideRowsWaiting * row_bytes, kWaitingBytesUsual, newest_.rows_bytes_max);
+}
+
+// Each column has a header in each block, so wide rows get a whole group of them where that keeps the block's size moderate.
+size_t ColumnChooser::rows_per_block(RowRange range) const {
+  size_t rows = range.count * kColumnBlockBytes / encoded_.size();
+  if (newest_.number > 1)
+    rows = std::max(rows, std::min<size_t>(columns::kGroupRows, range.count * kWideBlockBytes / encoded_.size()));
+  return std::max(kRunRowsMin, rows > columns::kGroupRows ? rows - rows % columns::kGroupRows : rows);
+}
+
 Status ColumnChooser::emit_if_full() {
-  const bool is_full =
-      waiting_rows() >= kRunRowsMax + kRunRowsSpare || waiting_.size() + column_bytes_ >= kWaitingBytesMax;
+  const size_t bytes = waiting_.size() + column_bytes_;
+  const bool is_full = waiting_rows() >= kRunRowsMax + kRunRowsSpare ||
+                       (bytes >= kWaitingBytesUsual && bytes >= waiting_bytes_max(bytes / waiting_rows()));
   return is_full ? emit(std::min(kRunRowsSpare, waiting_rows() / 2)) : Status{};
 }
 
@@ -174,7 +200,7 @@ Status ColumnChooser::emit(size_t rows_kept) {
     column_bytes_ = bytes_of(left);
     std::swap(columns_, spare_);
     columns_.clear();
-    columns_.append(spare_, left, columns::kBlockColumnsMax);
+    columns_.append(spare_, left, newest_.columns_max);
     return {};
   }
   const uint32_t bytes_done = ends_[left.first - 1];
@@ -185,9 +211,9 @@ Status ColumnChooser::emit(size_t rows_kept) {
 }
 
 size_t ColumnChooser::encode(RowRange range) {
-  if (ends_.empty()) return columns::encode_block(table_, tail_, head_, columns_, range, encoded_);
+  if (ends_.empty()) return columns::encode_block(table_, tail_, head_, columns_, range, encoded_, newest_);
   for (size_t i = rows_.size(); i < range.first + range.count; ++i) rows_.push_back({tail_of(i), row_of(i)});
-  return columns::encode_block(table_, tail_, head_, range.of(rows_), kRunRowsMin, encoded_);
+  return columns::encode_block(table_, tail_, head_, range.of(rows_), kRunRowsMin, encoded_, newest_);
 }
 
 // Returns how many of the rows it passed on: at least one.
@@ -199,8 +225,7 @@ Result<size_t> ColumnChooser::emit_some(RowRange range) {
       percent_on_disk_ = 100;
       break;
     }
-    rows_per_block_ = std::max(kRunRowsMin, count * kColumnBlockBytes / encoded_.size());
-    if (rows_per_block_ > columns::kGroupRows) rows_per_block_ -= rows_per_block_ % columns::kGroupRows;
+    rows_per_block_ = rows_per_block(range);
     if (encoded_.size() > 2 * kColumnBlockBytes && rows_per_block_ < count) {
       range.count = rows_per_block_;
       continue;

@@ -4,7 +4,7 @@
 //   - rows reach the sink in the order in which they were added
 //   - a column block is written only if it saves at least an eighth of what its rows would take compressed, the cost of one more block
 //     included. After a clear result, the next few blocks are compared with that measurement
-//   - the rows that wait take at most about 64 KiB when encoded. They wait either all as rows or all as columns
+//   - the rows that wait take about 64 KiB when encoded, and wide ones up to 512 KiB. They wait either all as rows or all as columns
 #pragma once
 
 #include <vector>
@@ -17,6 +17,9 @@ namespace ringlet {
 
 // Whether a prepared column block is so full that encoding its rows again, together with their neighbors, would save little.
 bool is_worth_copying(BytesView prepared);
+
+// Version 2 is for tables of measurements. A table of messages or documents is read row by row, which its larger blocks would slow down.
+const columns::BlockVersion& newest_block_version(const Table& table, uint32_t format);
 
 class ColumnChooser {
  public:
@@ -37,8 +40,8 @@ class ColumnChooser {
     ~Sink() = default;
   };
 
-  ColumnChooser(const Table& table, size_t block_bytes, Sink& sink)
-      : table_(table), tail_(table), block_bytes_(block_bytes), sink_(sink) {}
+  ColumnChooser(const Table& table, size_t block_bytes, const columns::BlockVersion& newest, Sink& sink)
+      : table_(table), newest_(newest), tail_(table), block_bytes_(block_bytes), sink_(sink) {}
   bool is_useful() const { return tail_.bytes() != 0; }           // for this table
   Status add(size_t prefix_bytes, BytesView key, BytesView row);  // `key` must not change until this returns
   Status add(BytesView prefix, const RowColumns& rows);
@@ -52,6 +55,8 @@ class ColumnChooser {
   bool append_to_columns(BytesView key, BytesView row);
   bool convert_to_columns();
   void convert_to_rows();
+  size_t waiting_bytes_max(size_t row_bytes) const;
+  size_t rows_per_block(RowRange range) const;  // like those that were just encoded
   Status emit_if_full();
   Status emit(size_t rows_kept);
   Result<size_t> emit_some(RowRange range);
@@ -67,6 +72,7 @@ class ColumnChooser {
   BytesView row_of(size_t row);
 
   const Table& table_;
+  const columns::BlockVersion& newest_;
   const columns::KeyTail tail_;
   const size_t block_bytes_;
   Sink& sink_;

@@ -33,9 +33,9 @@ class DataCursor {
   BytesView key() const { return has_columns_ ? key_ : rows_.key(); }
   BytesView value() const { return has_columns_ ? columns_->row(row_) : rows_.value(); }
 
-  // The rows that follow the current one in this block, up to the end of the slice in the direction of reading. The cursor moves to the
+  // The rows that follow the current one in this block, or that begin with it, up to the end of the slice in the direction of reading. The cursor moves to the
   // last of them. REQUIRES: has_columns(), and the cursor is on a row.
-  bool take_run(const RunRequest& request, BytesView slice_edge, bool reversed, RowRun& run);
+  bool take_run(const RunRequest& request, BytesView slice_edge, bool reversed, bool with_current, RowRun& run);
 
  private:
   bool open_columns(BytesView prepared);

@@ -25,8 +25,8 @@ class KeyCursor {
   BytesView key() const { return block_.key(); }
   BytesView value() const { return block_.value(); }
   bool in_columns() const { return block_.has_columns(); }  // such a block has only rows, of one partition
-  bool take_run(const RunRequest& request, BytesView slice_edge, RowRun& run) {
-    return settled() && in_columns() && block_.take_run(request, slice_edge, backwards_, run);
+  bool take_run(const RunRequest& request, BytesView slice_edge, bool with_current, RowRun& run) {
+    return settled() && in_columns() && block_.take_run(request, slice_edge, backwards_, with_current, run);
   }
   const IndexEntry& block_entry() const { return index_.entry(); }  // of the block stood in
   bool block_begins_with(BytesView prefix);                         // its first key does

@@ -18,6 +18,7 @@
 
 #include "core/base/uuid.h"
 #include "core/env/env.h"
+#include "core/storage/stream/column_bounds.h"
 #include "core/storage/stream/fragment.h"
 
 namespace ringlet {
@@ -38,6 +39,7 @@ struct SstableStatistics {
   Seconds last_made{INT64_MIN};
   bool all_expire = false;  // nothing in the file lives past max_expiry
   uint32_t level = 0;
+  ColumnBounds bounds;  // known from version 7 on
   bool operator==(const SstableStatistics&) const = default;
 };
 
@@ -47,8 +49,8 @@ struct PartitionWatch {
   std::function<void(BytesView prefix, BytesView row)> row;  // static ones too, but none that come as columns
 };
 
-// The format versions (core/catalog/format_version.h) that allow sstables of versions 5 and 6.
-inline constexpr uint32_t kColumnBlocksFormat = 2, kSeriesBlocksFormat = 3;
+// The format versions (core/catalog/format_version.h) that allow sstables of versions 5, 6 and 7.
+inline constexpr uint32_t kColumnBlocksFormat = 2, kSeriesBlocksFormat = 3, kSummariesFormat = 5;
 
 struct SstableOptions {
   FileId id;

@@ -90,10 +90,10 @@ Result<Footer> decode_footer(BytesView bytes, const std::string& path) {
     return fail(Errc::corrupt, path + ": the footer fails its checksum");
   }
   const auto version = load_little<uint32_t>(bytes.data() + kVersionAt);
-  if (version < kSstableVersion || version > kSstableVersionOfSeriesBlocks) {
+  if (version < kSstableVersion || version > kSstableVersionOfSummaries) {
     return fail(Errc::invalid, path + ": sstable format version " + std::to_string(version) +
                                    ", this ringlet reads versions " + std::to_string(kSstableVersion) + " to " +
-                                   std::to_string(kSstableVersionOfSeriesBlocks) +
+                                   std::to_string(kSstableVersionOfSummaries) +
                                    "; start the ringlet that wrote it, or a newer one");
   }
   ByteReader in(bytes);
@@ -131,7 +131,8 @@ void encode_properties(const Properties& p, ByteWriter& out) {
   out.unsigned_vint(p.compacted_from.size());
   for (const FileId id : p.compacted_from) out.unsigned_vint(id.raw);
   out.u8(static_cast<uint8_t>(p.filter_probes));
-  if (s.largest_block_bytes != 0) out.unsigned_vint(s.largest_block_bytes);
+  if (s.largest_block_bytes != 0 || s.bounds.is_known()) out.unsigned_vint(s.largest_block_bytes);
+  if (s.bounds.is_known()) s.bounds.encode(out);
 }
 
 Result<Properties> decode_properties(BytesView bytes, const std::string& path) {
@@ -156,7 +157,9 @@ Result<Properties> decode_properties(BytesView bytes, const std::string& path) {
   for (uint64_t i = 0; i < sources; ++i) p.compacted_from.push_back(FileId{in.unsigned_vint()});
   p.filter_probes = in.u8();
   if (in.left() != 0) s.largest_block_bytes = in.unsigned_vint();
-  if (in.bad() || !in.done() || p.shard_count == 0 || p.filter_probes > kBloomProbesMax)
+  const std::optional<ColumnBounds> bounds = in.left() != 0 ? ColumnBounds::decode(in) : ColumnBounds();
+  s.bounds = bounds.value_or(ColumnBounds());
+  if (!bounds || in.bad() || !in.done() || p.shard_count == 0 || p.filter_probes > kBloomProbesMax)
     return fail(Errc::corrupt, path + ": its properties are corrupt");
   return p;
 }

@@ -1,4 +1,5 @@
-// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2 or 3; 6 with codec 4.
+// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2 or 3; 6 with codec 4;
+// 7 with the bounds of its columns, or with column blocks of version 2.
 // Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
 //
 // File            blocks | footer
@@ -21,7 +22,8 @@
 //   bit 2         that partition's deletion follows: signed vint at, signed vint local
 //   bit 3         the range deletion open at the block's start follows: the same form
 // Filter          a tree of the same kind over filter blocks (bloom.h), key = a separator of partition prefixes
-// Properties      statistics and origin, in the order of encode_properties(); last, from version 4 on, the size of the largest block if it is large
+// Properties      statistics and origin, in the order of encode_properties(); then, from version 4 on, the size of the largest block if it is
+//                 large or more follows; last, from version 7 on, the bounds of the columns (stream/column_bounds.h)
 // Dictionary      encode_table() of the table as it was at writing
 // Footer          the last 128 bytes
 //   offset  size  field
@@ -51,8 +53,9 @@
 namespace ringlet {
 
 inline constexpr uint32_t kSstableVersion = 3, kSstableVersionOfLargeBlocks = 4, kSstableVersionOfNewCodecs = 5,
-                          kSstableVersionOfSeriesBlocks = 6;
+                          kSstableVersionOfSeriesBlocks = 6, kSstableVersionOfSummaries = 7;
 constexpr uint32_t newest_sstable_version(uint32_t format) {
+  if (format >= kSummariesFormat) return kSstableVersionOfSummaries;
   if (format >= kSeriesBlocksFormat) return kSstableVersionOfSeriesBlocks;
   return format >= kColumnBlocksFormat ? kSstableVersionOfNewCodecs : kSstableVersionOfLargeBlocks;
 }

@@ -125,10 +125,16 @@ Result<Step> IndexCursor::settle() {
   while (depth_ < height_) {
     if (!levels_[depth_]) levels_[depth_] = std::make_unique<Level>();
     Level& level = *levels_[depth_];
-    level.place = entry_.place;
     BytesView bytes;
-    TRY(const bool here, get(BlockKind::index, level.block, bytes));
-    if (!here) return Step::blocked;
+    if (level.has_block && level.place.offset == entry_.place.offset) {  // a background reader has no cache
+      bytes = level.block.bytes();
+    } else {
+      level.place = entry_.place;
+      level.has_block = false;
+      TRY(const bool here, get(BlockKind::index, level.block, bytes));
+      if (!here) return Step::blocked;
+      level.has_block = top_ == nullptr;
+    }
     if (!level.cursor.open(bytes) || !position(level.cursor)) {
       return source_.corrupt(level.place, "an index block is corrupt");
     }

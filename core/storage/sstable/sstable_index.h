@@ -73,6 +73,7 @@ class IndexCursor {
     BlockCache::Handle block;
     BlockCursor cursor;
     BlockPlace place;
+    bool has_block = false;  // `block` is that of `place`
   };
   Result<bool> get(BlockKind kind, BlockCache::Handle& block, BytesView& bytes);
   Status begin_step(bool forward);

@@ -9,6 +9,11 @@
 
 namespace ringlet {
 
+void StatisticsBuilder::keep_bounds(const Table& table) {
+  table_ = &table;
+  statistics_.bounds = ColumnBounds(table);
+}
+
 void StatisticsBuilder::partition(BytesView prefix) {
   if (statistics_.partitions++ == 0) statistics_.first_prefix = prefix;
   statistics_.last_prefix = prefix;
@@ -28,13 +33,13 @@ void StatisticsBuilder::marker(BytesView position, const Deletion& before, const
 
 void StatisticsBuilder::static_row(BytesView row) {
   ++statistics_.static_rows;
-  content(row);
+  content(row, true);
 }
 
 void StatisticsBuilder::row(BytesView position, BytesView row) {
   ++statistics_.rows;
   place(position);
-  content(row);
+  content(row, false);
 }
 
 void StatisticsBuilder::rows(const RowColumns& rows) {
@@ -45,7 +50,10 @@ void StatisticsBuilder::rows(const RowColumns& rows) {
   written(Timestamp{oldest});
   written(Timestamp{newest});
   uint64_t cells = 0;
-  for (const RowColumns::Column& column : rows.columns) cells += column.cells({0, rows.rows()});
+  for (const RowColumns::Column& column : rows.columns) {
+    cells += column.cells({0, rows.rows()});
+    if (table_ != nullptr) statistics_.bounds.add(*table_, column.id, column.width, column.words, column.absent);
+  }
   statistics_.cells += cells;
   if (rows.ttl != 0) statistics_.expiring_cells += cells;
   if (rows.ttl == 0 || rows.boot != 0) return lives();
@@ -79,7 +87,7 @@ void StatisticsBuilder::place(BytesView position) {
   any_position_ = true;
 }
 
-void StatisticsBuilder::content(BytesView row) {
+void StatisticsBuilder::content(BytesView row, bool is_static) {
   RowReader reader(row);
   if (const Liveness& liveness = reader.liveness(); !liveness.none()) {
     written(liveness.at);
@@ -90,7 +98,11 @@ void StatisticsBuilder::content(BytesView row) {
   }
   if (!reader.deletion().none()) deletion(reader.deletion());
   for (const ComplexDeletion& complex : reader.complex_deletions()) deletion(complex.deletion);
-  for (CellView c; reader.next(c);) cell(c);
+  const bool has_bounds = !is_static && statistics_.bounds.is_known();
+  for (CellView c; reader.next(c);) {
+    cell(c);
+    if (has_bounds) statistics_.bounds.add(*table_, c);
+  }
   MUST(!reader.bad());  // rows were checked where they came in
 }
 

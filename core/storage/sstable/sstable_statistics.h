@@ -7,6 +7,7 @@ namespace ringlet {
 
 class StatisticsBuilder {
  public:
+  void keep_bounds(const Table& table);  // before any row. The table must outlive the builder
   void partition(BytesView prefix);
   void partition_deletion(const Deletion& deletion);
   void marker(BytesView position, const Deletion& before, const Deletion& after);
@@ -23,9 +24,10 @@ class StatisticsBuilder {
   void expires(Seconds when, Seconds made);
   void lives();
   void place(BytesView position);
-  void content(BytesView row);
+  void content(BytesView row, bool is_static);
   void cell(const CellView& cell);
 
+  const Table* table_ = nullptr;  // null: it keeps no bounds
   SstableStatistics statistics_;
   bool any_position_ = false, any_lives_ = false;
 };

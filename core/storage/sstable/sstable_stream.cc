@@ -79,6 +79,7 @@ class SstableStream final : public FragmentStream {
         phase_(known == FilterAnswer::perhaps ? Phase::enter : Phase::start) {}
 
   Result<Step> next(Fragment& out) override {
+    is_offering_ = false;
     if (step_due_) {
       step_due_ = false;
       source_.moved_on();
@@ -108,9 +109,16 @@ class SstableStream final : public FragmentStream {
 
   Timestamp newest_timestamp() const override { return statistics_.max_timestamp; }
 
+  void offer_runs() override { offers_runs_ = true; }
+
   bool take_run(const RunRequest& request, RowRun& run) override {
-    return phase_ == Phase::rows && step_due_ &&
-           cursor_.take_run(request, range_.reversed ? slice().start : slice().end, run);
+    if (phase_ != Phase::rows || !(step_due_ || is_offering_) ||
+        !cursor_.take_run(request, range_.reversed ? slice().start : slice().end, is_offering_, run))
+      return false;
+    step_due_ = true;
+    is_offering_ = false;
+    offered_block_ = UINT64_MAX;
+    return true;
   }
 
   void defer_rows() { defers_rows_ = true; }
@@ -356,6 +364,7 @@ class SstableStream final : public FragmentStream {
 
   Result<Turn> next_slice(Fragment& out) {
     open_ = {};
+    offered_block_ = UINT64_MAX;
     if (slice_ == slices_->size()) return to(Phase::leave);
     if (!sought_ && is_outside(slice())) {
       ++slice_;
@@ -412,6 +421,12 @@ class SstableStream final : public FragmentStream {
     if (rest.empty() || static_cast<uint8_t>(rest.back()) > 1) return cursor_.corrupt("a key is corrupt");
     const BytesView position = rest.substr(0, rest.size() - 1);
     if (range_.reversed ? position < slice().start : position >= slice().end) return to(Phase::close_slice);
+    if (const uint64_t block = cursor_.block_entry().place.offset;
+        offers_runs_ && cursor_.in_columns() && std::exchange(offered_block_, block) != block) {
+      is_offering_ = true;
+      out = Fragment{.kind = Fragment::Kind::row, .is_offer = true, .prefix = prefix_.view(), .position = position};
+      return Turn::yield;
+    }
     step_due_ = true;
     if (rest.back() == kMarkerKind) return yield_marker(position, out);
     out = Fragment{.kind = Fragment::Kind::row, .prefix = prefix_.view(), .position = position, .row = cursor_.value()};
@@ -485,6 +500,8 @@ class SstableStream final : public FragmentStream {
   bool step_due_ = false;  // the fragment under the cursor was yielded
   bool is_away_ = false;   // the partition was begun without the cursor
   bool defers_rows_ = false, has_deferred_ = false;
+  bool offers_runs_ = false, is_offering_ = false;
+  uint64_t offered_block_ = UINT64_MAX;  // after an offer that was not taken, the block's other rows get none
   Bytes edge_;
   PartitionHead head_;
   std::unique_ptr<PartitionHeads> heads_;

@@ -101,6 +101,8 @@ class Verifier final : public SstableCheck {
     TRY_STATUS(source_.get(BlockKind::data, entry.place, block));
     if (!cursor_.open(block.bytes()) || !cursor_.first()) return bad(entry.place, "a data block is corrupt");
     if (!leads_to(entry, cursor_.key())) return bad(entry.place, "the index does not match the first key of a block");
+    if (cursor_.has_columns() && !columns::has_true_summaries(block.bytes(), decoded_))
+      return bad(entry.place, "the summary of a column does not match its values");
     TRY_STATUS(found_.takes_columns() && cursor_.has_columns() ? check_columns(entry.place, block.bytes())
                                                                : check_entries(entry.place));
     ++blocks_;

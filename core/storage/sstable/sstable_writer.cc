@@ -36,11 +36,13 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
       : file_(file), table_(table), options_(options) {
     if (options_.filter_fp_chance < 1.0) bloom_.emplace(bloom_shape(options_.filter_fp_chance));
     if (options_.compress && options_.format >= kColumnBlocksFormat)
-      columns_.emplace(table_, options_.block_bytes, static_cast<Sink&>(*this));
+      columns_.emplace(table_, options_.block_bytes, newest_block_version(table_, options_.format),
+                       static_cast<Sink&>(*this));
     if (columns_ && !columns_->is_useful()) columns_.reset();
     if (options_.compress && options_.format >= kColumnBlocksFormat && options_.zstd_level != 0)
       zstd_.emplace(options_.zstd_level);
     may_pack_series_ = columns_ && !zstd_ && options_.format >= kSeriesBlocksFormat;
+    if (columns_ && options_.format >= kSummariesFormat) counts_.keep_bounds(table_);
     given_.digest = ContentDigest(columns_.has_value());
   }
 
@@ -85,7 +87,9 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     MUST(!prefix_.empty() && run.begin < run.end);
     const bool is_plain = columns::decode_columns(run.block, run.begin, run.end, decoded_);
     const bool is_copied = columns_ && run.end - run.begin == columns::head_of(run.block).rows &&
-                           is_worth_copying(run.block) && data_blocks_ < GivenContent::kCopiedBlocksMax;
+                           is_worth_copying(run.block) &&
+                           (columns::head_of(run.block).version == 1 || options_.format >= kSummariesFormat) &&
+                           data_blocks_ < GivenContent::kCopiedBlocksMax;
     if (is_plain && !is_copied) return add_columns(decoded_);
     if (!run_cursor_) run_cursor_ = std::make_unique_for_overwrite<columns::ColumnCursor>();
     columns::ColumnCursor& cursor = *run_cursor_;
@@ -119,6 +123,7 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     TRY_STATUS(flush_filter());
     Footer footer{.id = options_.id, .manifest = options_.manifest, .seed = seed_};
     if (counts_.result().largest_block_bytes != 0) footer.version = kSstableVersionOfLargeBlocks;
+    if (counts_.result().bounds.is_known()) footer.version = kSstableVersionOfSummaries;
     footer.version = std::max(footer.version, version_of_codecs_);
     TRY(footer.index, index_.finish());
     TRY(footer.filter, filter_index_.finish());
@@ -220,6 +225,7 @@ class Encoder final : BlockSink, ColumnChooser::Sink {
     last_key_ = columns.last_key;
     partition_bytes_ += columns.rows * (columns.first_key.size() - prefix_.size()) + columns.row_bytes;
     counts_.data_block(columns.rows * kEntryBytes + columns.row_bytes);
+    if (columns::is_of_second_version(columns.block)) version_of_codecs_ = kSstableVersionOfSummaries;
     TRY(block_entry_.place, write_encoded(BlockCodec::columns, columns.block));
     return index_.add(separator_, block_entry_);
   }

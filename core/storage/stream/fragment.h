@@ -34,6 +34,7 @@ struct Fragment {
   enum class Kind : uint8_t { partition, static_row, row, marker };
   Kind kind = Kind::partition;
   bool pins_large_row = false;  // the stream holds one in memory for this fragment: see set_aside()
+  bool is_offer = false;        // a row without its bytes: see offer_runs()
   BytesView prefix;             // the partition's, see core/data/keys.h
   Deletion deletion;            // partition: the partition's deletion
   BytesView position;           // row, marker
@@ -61,6 +62,9 @@ class FragmentStream : public Pooled {
   // This stream holds no newer write of the current partition: a deletion of this time or later hides all that the
   // stream has of it.
   virtual Timestamp newest_timestamp() const { return Timestamp{INT64_MAX}; }
+  // Lets the stream announce a row that may begin a run with an offer, which has only its position. The reader then either takes a run,
+  // which includes that row, or calls next() and gets the row. A stream may ignore this call.
+  virtual void offer_runs() {}
   // Directly after next() has yielded a row: hands over the rows that follow it, if they form a run (row_run.h). next() continues after
   // them. A stream may always decline.
   virtual bool take_run(const RunRequest&, RowRun&) { return false; }

@@ -15,7 +15,7 @@ class WithoutHidden final : public FragmentStream {
     for (;;) {
       TRY(const Step step, source_->next(out));
       const bool is_row = out.kind == Fragment::Kind::row || out.kind == Fragment::Kind::static_row;
-      if (step != Step::fragment || !is_row) return step;
+      if (step != Step::fragment || !is_row || out.is_offer) return step;
       kept_.clear();
       if (!hide_columns(out.row, *hidden_, kept_)) return step;
       out.row = kept_;
@@ -25,6 +25,7 @@ class WithoutHidden final : public FragmentStream {
   Task<Status> load(const RequestContext& context) override { return source_->load(context); }
   void skip_partition() override { source_->skip_partition(); }
   Timestamp newest_timestamp() const override { return source_->newest_timestamp(); }
+  void offer_runs() override { source_->offer_runs(); }
   bool take_run(const RunRequest& request, RowRun& run) override {
     RunRequest narrowed = request;
     narrowed.hidden = *hidden_;

@@ -98,6 +98,11 @@ class MergeStream final : public FragmentStream {
     inside_.clear();
   }
 
+  void offer_runs() override {
+    for (Source& source : sources_)
+      if (source.stream) source.stream->offer_runs();
+  }
+
   // The run comes from the source of the last row, and ends before the head of every other source.
   bool take_run(const RunRequest& request, RowRun& run) override {
     if (at_least_.size() != 1 || has_yielded_large_) return false;
@@ -254,9 +259,19 @@ class MergeStream final : public FragmentStream {
       if (order < 0) at_least_.clear();
       at_least_.push_back(source);
     }
+    if (std::ranges::any_of(at_least_, [](const Source* source) { return source->head.is_offer; }))
+      return pass_offer(out);
     const bool yields = at_least_.front()->head.kind == Fragment::Kind::marker ? join_markers(out) : join_rows(out);
     for (Source* source : at_least_) use(*source);
     return yields;
+  }
+
+  // A row that several sources have must be merged, so they are asked for it.
+  bool pass_offer(Fragment& out) {
+    out = at_least_.front()->head;
+    for (Source* source : at_least_)
+      if (source->head.is_offer) use(*source);
+    return at_least_.size() == 1;
   }
 
   bool join_markers(Fragment& out) {

@@ -11,10 +11,11 @@
 namespace ringlet {
 
 struct RunRequest {
-  Seconds now;                           // nothing in the run is expired then, or a tombstone
-  Timestamp covered = kNoTimestamp;      // everything in it was written later
-  std::optional<BytesView> limit;        // its rows come before this position, in the direction of reading
-  std::span<const HiddenColumn> hidden;  // it has no cell that these hide
+  Seconds now;                                       // nothing in the run is expired then, or a tombstone
+  Timestamp covered = kNoTimestamp;                  // everything in it was written later
+  std::optional<BytesView> limit;                    // its rows come before this position, in the direction of reading
+  std::span<const HiddenColumn> hidden;              // it has no cell that these hide
+  std::optional<std::span<const ColumnId>> columns;  // ascending. The run may lack the cells of all others
 };
 
 struct RowRun {

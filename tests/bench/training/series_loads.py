@@ -23,6 +23,14 @@ INFLUXQL = (
     "SELECT median(flow) FROM pumps WHERE pump = 'p3' AND time > now() - 1d GROUP BY time(3h)",
     "SELECT flow, litres FROM pumps WHERE pump = 'p7' AND time > now() - 20h",
     "SHOW TAG VALUES FROM pumps WITH KEY = pump",
+    "SELECT * FROM pumps WHERE flow > 48 AND time > now() - 1d",
+    "SELECT mean(flow), mean(bar) FROM pumps WHERE litres > 900 GROUP BY field",
+    "SELECT max(ratio) FROM (SELECT flow / bar AS ratio FROM pumps WHERE time > now() - 10h GROUP BY pump) GROUP BY field",
+)
+OF_MANY_SERIES = (
+    "SELECT flow FROM meters WHERE pump = 'p911'",
+    "SELECT min(flow) FROM meters WHERE (pump = 'p5' OR pump = 'p2024') AND field = 'f5' GROUP BY time(2m)",
+    "SHOW TAG VALUES FROM meters WITH KEY = field",
 )
 CQL = (
     "SELECT series, avg(flow), max(litres) FROM farm.pumps GROUP BY series",
@@ -85,6 +93,20 @@ def many_series() -> None:
         done(node.ask("flush"))
         post(node, "/query?db=farm", [urllib.parse.urlencode({"q": "SELECT max(flow) FROM meters GROUP BY pump"})])
         done(node.ask("cql", "-e", "SELECT max(flow) FROM farm.meters GROUP BY pump, floor(time, 1h) ALLOW FILTERING"))
+        post(node, "/query?db=farm", [urllib.parse.urlencode({"q": text}) for text in OF_MANY_SERIES] * 400)
+        post(node, "/query?db=farm", [urllib.parse.urlencode({"q": "SELECT last(flow) FROM meters WHERE pump =~ /^p404/"})] * 10)
+
+
+def fleet_queries() -> None:
+    """Queries of all series of a table whose files were not merged."""
+    with Ring(1) as ring:
+        node, points = create(ring), lines("pumps", 1500, 280, is_wide=True)
+        for _ in range(3):
+            write(node, itertools.islice(points, 120_000), 3000)
+            done(node.ask("flush"))
+        write(node, points, 1500)
+        latest = "SELECT * FROM pumps GROUP BY pump ORDER BY time DESC LIMIT 1"
+        post(node, "/query?db=farm", [urllib.parse.urlencode({"q": text}) for text in (*INFLUXQL, latest)] * 3)
 
 
 def queries() -> None:
@@ -137,4 +159,4 @@ def count(node: Member, *login: object) -> int:
     return int(outcome.rows()[0]["count"]) if outcome.code == 0 else 0
 
 
-LOADS = (few_series, many_series, queries, uplinks, hub)
+LOADS = (few_series, many_series, queries, fleet_queries, uplinks, hub)

@@ -52,6 +52,27 @@ TEST_CASE("a scan with tests of fields has golden bytes") {
   CHECK(decode_fold_command(bytes).value().scan.tests.at(0).ranks == command.scan.tests[0].ranks);
 }
 
+TEST_CASE("a scan with tags, a listing of a tag's values and its reply have golden bytes") {
+  FoldCommand command = example_command();
+  command.scan.tags = {{{ColumnId{4}, {"a", "b"}}, {ColumnId{5}, {"c"}}}};
+  command.scan.may_round = true;
+  command.listing = {ColumnId{4}, "p"};
+  const Bytes bytes = encode_fold_command(command);
+  CHECK(to_hex(bytes).substr(32) ==
+        "0102872301096432f0ffffffff1400000a780e035554430200010300ff01020502016101620601016305017001020000010001ff00");
+  CHECK(encode_fold_command(decode_fold_command(bytes).value()) == bytes);
+  command.scan.tags[0][0].values = {"b", "a"};
+  CHECK(!decode_fold_command(encode_fold_command(command)));
+
+  Bytes values;
+  append_tag_value({"a", 0x01020304}, values);
+  const Bytes page = encode_value_page(2, 9, "p", values);
+  CHECK(to_hex(page) == "0102090170016101020304");
+  CHECK(decode_value_page(page).value().values.at(0).short_token == 0x01020304);
+  CHECK(!decode_value_page(begin_fold_page(2)).value().has_index);
+  for (size_t size = 3; size < page.size(); ++size) CHECK(!decode_value_page(page.substr(0, size)));
+}
+
 TEST_CASE("partial results and their digest have golden bytes, and no part of a piece decodes") {
   Table table;
   table.clustering = {{ColumnId{1}, "t", native_type(TypeKind::timestamp), ColumnKind::clustering}};

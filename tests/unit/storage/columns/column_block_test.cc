@@ -24,21 +24,26 @@ struct Encoded {
   Bytes block;
 };
 
-Encoded encode(const Table& table, const Rows& rows) {
+Encoded encode(const Table& table, const Rows& rows, const BlockVersion& newest = kFirstVersion) {
   const KeyTail tail(table);
   std::vector<PlainRow> plain;
   for (const auto& [position, row] : rows)
     plain.push_back({BytesView(position).substr(position.size() - tail.bytes()), row});
   const Bytes& first = rows.begin()->first;
   Encoded encoded;
-  encoded.rows =
-      encode_block(table, tail, kKeyBegin + first.substr(0, first.size() - tail.bytes()), plain, 1, encoded.block);
+  encoded.rows = encode_block(table, tail, kKeyBegin + first.substr(0, first.size() - tail.bytes()), plain, 1,
+                              encoded.block, newest);
   return encoded;
 }
 
 Rows decode(BytesView block) {
   Bytes prepared;
   REQUIRE(prepare_block(block, prepared));
+  RowColumns scratch;
+  REQUIRE(has_true_summaries(prepared, scratch));
+  Bytes stored;
+  stored_form(prepared, stored);
+  REQUIRE(stored == block);
   ColumnCursor cursor;
   cursor.open(prepared);
   Rows rows;
@@ -142,6 +147,7 @@ TEST_SUITE("column blocks") {
       const Encoded encoded = encode(*table, rows);
       REQUIRE_EQ(encoded.rows, rows.size());
       REQUIRE(decode(encoded.block) == rows);
+      REQUIRE(decode(encode(*table, rows, kSecondVersion).block) == rows);
       Bytes prepared;
       REQUIRE(prepare_block(encoded.block, prepared));
       ColumnCursor cursor;
@@ -185,7 +191,7 @@ TEST_SUITE("column blocks") {
       bool is_plain = true;
       for (auto& [position, row] : rows) {
         if (seed % 3 == 0) row = with_fewer_cells(rng, row);
-        is_plain = is_plain && part.assign_row(position, row) && all.append(part, {0, 1}, kBlockColumnsMax);
+        is_plain = is_plain && part.assign_row(position, row) && all.append(part, {0, 1}, kFirstVersion.columns_max);
       }
       const Bytes block = encode(*table, rows).block;
       const auto end = static_cast<uint32_t>(1 + rng() % rows.size()), begin = static_cast<uint32_t>(rng() % end);
@@ -224,7 +230,7 @@ TEST_SUITE("column blocks") {
 
   TEST_CASE("a block ends before a row that it cannot hold") {
     const TableRef table = series_table({TypeKind::timestamp}, {TypeKind::text});
-    const Bytes long_value(kValueBytesMax + 1, 'x');
+    const Bytes long_value(kFirstVersion.value_bytes_max + 1, 'x');
     const std::function<void(RowBuilder&)> others[] = {
         [](RowBuilder& row) { row.deletion({Timestamp{9}, Seconds{1}}); },
         [](RowBuilder& row) { row.complex_deletion(ColumnId{1}, {Timestamp{9}, Seconds{1}}); },
@@ -245,7 +251,7 @@ TEST_SUITE("column blocks") {
                     .boot = 2});
         },
         [](RowBuilder& row) {
-          for (uint32_t column = 1; column <= kBlockColumnsMax + 1; ++column)
+          for (uint32_t column = 1; column <= kFirstVersion.columns_max + 1; ++column)
             row.cell({.column = ColumnId{column}, .at = Timestamp{9}});
         }};
     for (const auto& build : others) {
@@ -312,6 +318,55 @@ TEST_SUITE("column blocks") {
     REQUIRE(from_hex(kGolden, golden));
     CHECK_EQ(to_hex(encode(*table, rows).block), to_hex(golden));
     CHECK(decode(golden) == rows);
+  }
+
+  TEST_CASE("a block of version 2 holds a thousand columns, and long texts in little space") {
+    const TableRef wide = series_table({TypeKind::timestamp}, std::vector(1000, TypeKind::double_));
+    const TableRef noted = series_table({TypeKind::timestamp}, {TypeKind::text, TypeKind::int_});
+    Rows numbers, texts;
+    for (int32_t i = 0; i < 40; ++i) {
+      std::vector<Bytes> values;
+      for (int32_t column = 0; column < 1000; ++column) values.push_back(double_value((column + i * i % 9) / 10.0));
+      numbers[position_at(*wide, i)] = inserted_row(5, values);
+      texts[position_at(*noted, i)] = inserted_row(5, {std::to_string(i) + Bytes(2000, 'x'), big_endian(i)});
+    }
+    CHECK((decode(encode(*wide, numbers, kSecondVersion).block) == numbers));
+    const Bytes block = encode(*noted, texts, kSecondVersion).block;
+    CHECK((decode(block) == texts));
+    CHECK_LT(block.size(), 2000);
+  }
+
+  TEST_CASE("the bytes of a block stay as they are: version 2, whose summaries are checked") {
+    using enum TypeKind;
+    const TableRef table = series_table({timestamp}, {double_, text, int_});
+    Rows rows;
+    for (int32_t i = 0; i < 128; ++i)
+      rows[position_at(*table, i)] = inserted_row(5, {double_value((i * i * i % 1009 - 500) / 10.0),
+                                                      i == 3 ? Bytes(300, 'n') : "ok", big_endian(i * i * i % 127)});
+    const Bytes block = encode(*table, rows, kSecondVersion).block;
+    constexpr std::string_view kGolden =
+        "001d89e04c0ae430a158626f696c65722d3100010202800000000000000001812e0e3f6f6b6e0100ff14506e6e6e6e6e0420b23d954003"
+        "2c14929ecf8022000480c00640f481cd5500668bbe50cfce622d573cb43d71c9a9d3e2e20ec3aa771a80fbb6e2af84e0b9297c7cf22c23"
+        "58c7b1d5f45ac9aced845de26376d9377665a9c8c3e0328878178a4a14cf0cced54a6c49e43678d9a2e6ba12de2093568860db496c6a86"
+        "ea6a9a2a26e75960ca45e9763e4bdb8925c3e6ec5fc26fda5085b4c2af3c515c5a14779c1999d505404c1dedfe525866d438ae9df450b9"
+        "ea7f56800c401d4a25934140244300201008c864e0104000b101f6b35982f7dd6b9a9a49d0b51ef0d7d7663641d667179849c1bec77cad"
+        "118afbf555f00a6d40f30bf49b84de05f30645218398ef81ccbe9bf5959cd143bc6ce0179af9257b213d1485a8df29d09990d0b7cdf413"
+        "41733fc9501401bf02f5b5c9b2322124b43799043ff2dd0f909ea7e82196e9c67d2ce801";
+    CHECK_EQ(to_hex(block), kGolden);
+    CHECK((decode(block) == rows));
+    Bytes prepared;
+    REQUIRE(prepare_block(block, prepared));
+    const DigitSummary* const summary = summary_of(prepared, *find_slot(prepared, table->regulars[2].id));
+    REQUIRE(summary != nullptr);
+    int64_t sum = 0;
+    for (int32_t i = 0; i < 128; ++i) sum += i * i * i % 127;
+    CHECK((summary->least == 0 && summary->greatest == 126 && summary->sum == sum));
+    Bytes altered = block;
+    altered[altered.size() - 2] ^= 0x40;  // in the last sum
+    RowColumns scratch;
+    CHECK_FALSE((prepare_block(altered, prepared) && has_true_summaries(prepared, scratch)));
+    if (std::getenv("RINGLET_WRITE_FUZZ_SEEDS") != nullptr)
+      std::ofstream("tests/fuzz/corpus/columns_fuzz/block_of_version_2", std::ios::binary) << block;
   }
 
   // RINGLET_WRITE_FUZZ_SEEDS=1 writes the first of these blocks as seeds, from the repository's root.

@@ -426,7 +426,7 @@ TEST_SUITE("sstable") {
     CHECK_EQ(refused.code, Errc::invalid);
     CHECK_EQ(
         refused.detail,
-        "f.sst: sstable format version 9, this ringlet reads versions 3 to 6; start the ringlet that wrote it, or a "
+        "f.sst: sstable format version 9, this ringlet reads versions 3 to 7; start the ringlet that wrote it, or a "
         "newer one");
   }
 
