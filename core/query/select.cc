@@ -10,10 +10,10 @@
 #include "core/data/row_position.h"
 #include "core/query/groups/select_reader.h"
 #include "core/query/live_rows.h"
+#include "core/query/matching_ranges.h"
 #include "core/query/paging_state.h"
 #include "core/query/read_limits.h"
 #include "core/query/select_runs.h"
-#include "core/query/tagged_ranges.h"
 #include "core/replication/series/table_watch.h"
 
 namespace ringlet {
@@ -92,14 +92,13 @@ class SelectRun {
       range.reversed = reversed_;
       if (resumed_ && !resume_after(range, resumed_->at())) continue;
       if (context_.trace != nullptr) range.counts = &counts_.sources;
-      const bool may_have_tags = !range.one_partition && !bound.where.filter.empty();
-      CO_TRY_STATUS(co_await (may_have_tags ? run_tagged(std::move(range)) : run_range(range)));
+      CO_TRY_STATUS(co_await (bound.where.filter.empty() ? run_range(range) : run_matching(std::move(range))));
     }
     co_return Status{};
   }
 
-  Task<Status> run_tagged(ReadRange whole) {
-    for (TaggedRanges ranges(request_, std::move(whole), context_); !done();) {
+  Task<Status> run_matching(ReadRange whole) {
+    for (MatchingRanges ranges(request_, std::move(whole), context_); !done();) {
       const std::optional<ReadRange> range = co_await ranges.next();
       if (!range) break;
       CO_TRY_STATUS(co_await run_range(*range));
@@ -546,11 +545,10 @@ Task<Result<RowsResult>> run_select(const SelectRequest& asked, ReadSource& sour
     const auto reader =
         (has_group_plan ? make_grouped_select : make_scanned_select)(request, source, context, scan ? &*scan : nullptr);
     std::optional<TableWatch> watch;  // a page may take several scans
-    if (scan || !tag_filter_of(request).empty())
-      watch.emplace(request.series.coordinator->shards(), request.series.table);
+    if (scan || may_list_matches(request)) watch.emplace(request.series.coordinator->shards(), request.series.table);
     auto result = co_await reader->run();
     if (watch && (!watch->check() || (!result && result.error().code == Errc::schema_conflict))) {
-      request.looks_up_tags = false;
+      request.lists_matches = false;
       CO_TRY_STATUS(co_await await_replacement(request.series, context));
       continue;
     }
@@ -558,9 +556,9 @@ Task<Result<RowsResult>> run_select(const SelectRequest& asked, ReadSource& sour
     warnings.insert(warnings.end(), reader->warnings().begin(), reader->warnings().end());
     co_return report(std::move(result), *reader);
   }
-  for (;; request.looks_up_tags = false) {
+  for (;; request.lists_matches = false) {
     std::optional<TableWatch> watch;  // the listed partitions are read one by one
-    if (!tag_filter_of(request).empty()) watch.emplace(request.series.coordinator->shards(), request.series.table);
+    if (may_list_matches(request)) watch.emplace(request.series.coordinator->shards(), request.series.table);
     SelectRun run(request, source, context);
     auto result = co_await run.run();
     if (!watch || watch->check()) co_return report(std::move(result), run);

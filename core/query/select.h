@@ -42,7 +42,7 @@ struct SelectRequest {
   std::string_view text = {};  // of the statement, for what is said about tombstones
   SeriesSource series = {};
   KeptScans* kept_scans = nullptr;  // null: groups are never sorted on disk
-  bool looks_up_tags = true;        // in the index of series
+  bool lists_matches = true;        // false: every range is read whole (matching_ranges.h)
 };
 
 struct ReadSize {

@@ -194,6 +194,29 @@ Task<void> check_aggregate(FleetOfSeries& fleet, int64_t end) {
   FleetOfSeries::compare(co_await fleet.cql(machine, text, columns, level), lines_of(whole), text);
 }
 
+// Few rows pass, or very many.
+Task<void> check_passing_rows(FleetOfSeries& fleet, int64_t end) {
+  const int64_t limit = fleet.below(4) == 0 ? fleet.below(3000) : 2999 - fleet.below(200);
+  const int only = fleet.below(2) == 0 ? fleet.below(3) : -1;
+  const int64_t from = fleet.below(static_cast<int>(end / 2));
+  const bool descends = only >= 0 && fleet.below(2) == 0;
+  FleetLines wanted;
+  for (const auto& [number, device] : fleet.devices)
+    for (const auto& [second, reading] : device.readings)
+      if ((only < 0 || only == number) && second >= from && reading.quarters > limit)
+        wanted.push_back(device.tags.at("device") + "," + to_string(second) + "," + to_string(reading.quarters) + ",");
+  const std::string text = "SELECT * FROM k.m" + (only < 0 ? " WHERE " : FleetOfSeries::where(only) + " AND ") +
+                           "time >= " + to_string(1000 * from) + " AND v > " +
+                           to_string(static_cast<double>(limit) / 4) + (descends ? " ORDER BY time DESC" : "") +
+                           " ALLOW FILTERING";
+  const std::vector<std::pair<std::string, char>> columns{{"device", 't'}, {"time", 's'}, {"v", 'd'}};
+  FleetLines found =
+      co_await fleet.cql(fleet.any_machine(), text, columns, kFleetLevels[static_cast<size_t>(fleet.below(2))]);
+  if (descends) std::ranges::reverse(found);
+  if (only >= 0) CHECK_MESSAGE(found == wanted, text);  // in their order
+  FleetOfSeries::compare(found, wanted, text);
+}
+
 Task<void> play_aggregates(FleetOfSeries& fleet) {
   constexpr int kDevices = 3, kSecondsAtOnce = 1500;
   if (fleet.below(2) == 0) co_await write_passing_rows(fleet, 0, kDevices);
@@ -211,7 +234,10 @@ Task<void> play_aggregates(FleetOfSeries& fleet) {
     if (fleet.below(2) == 0) co_await fleet.flush(machine);
     if (fleet.below(4) == 0) co_await fleet.compact(machine);
     if (fleet.below(4) == 0) co_await fleet.restart(machine, 1);
-    for (int i = 0; i < 5; ++i) co_await check_aggregate(fleet, end);
+    for (int i = 0; i < 5; ++i) {
+      co_await check_aggregate(fleet, end);
+      co_await check_passing_rows(fleet, end);
+    }
   }
 }
 
@@ -294,6 +320,7 @@ TEST_CASE("sim: one device, a tag's values and a threshold that no row meets cos
       CHECK_LT(co_await blocks_for(fleet, cql("SELECT * FROM k.m WHERE device = 'd77' ALLOW FILTERING"), 2), 15);
       CHECK_LT(co_await blocks_for(fleet, cql("SELECT max(i) FROM k.m WHERE device = 'd77' ALLOW FILTERING"), 1), 15);
       CHECK_EQ(co_await blocks_for(fleet, influxql("SELECT * FROM m WHERE i > 100"), 0), 0);
+      CHECK_EQ(co_await blocks_for(fleet, cql("SELECT * FROM k.m WHERE i > 100 ALLOW FILTERING"), 0), 0);
       const std::vector<std::string> files = fleet.index_files(0);
       co_await fleet.restart(0, 1);
       co_await fleet.pass(seconds(2));

@@ -202,6 +202,24 @@ std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState
   return out;
 }
 
+std::optional<series::Scan> plan_test_scan(const BoundSelect& bound) {
+  const Table& table = *bound.plan->table();
+  if (table.is_virtual || table.is_compact || table.clustering.empty() || !begins_with_timestamp(table) ||
+      bound.where.full_rows || !bound.where.values.empty())
+    return std::nullopt;
+  series::Scan scan;
+  for (const ColumnTest& test : bound.where.filter.tests) {
+    const std::optional<RankRange> ranks = passing_ranks(test);
+    if (!ranks || scan.tests.size() == series::kScanTestsMax) continue;
+    scan.tests.push_back({static_cast<uint32_t>(scan.fields.size()), *ranks});
+    scan.fields.push_back({test.column->id});
+  }
+  scan.wants = Wants::points;
+  scan.axis = series::TimeAxis{table.clustering[0].id};
+  scan.windows.tick = series::Tick::millisecond;
+  return scan.tests.empty() ? std::nullopt : std::optional(std::move(scan));
+}
+
 Bytes position_of_time(const Table& table, series::Time time) {
   char value[8];
   store_big(value, time);

@@ -34,6 +34,9 @@ struct ScanPlan {
 
 std::optional<ScanPlan> plan_scan(const BoundSelect& bound, const SelectionState& state);
 
+// A scan for the times of the rows that pass the statement's comparisons with numbers. None: it has no such comparison.
+std::optional<series::Scan> plan_test_scan(const BoundSelect& bound);
+
 // The position of the rows at this time, where the first clustering column is a timestamp.
 Bytes position_of_time(const Table& table, series::Time time);
 

@@ -228,7 +228,7 @@ Task<Status> read_edges(EdgeSearch& search, std::vector<ReadRange> selected, Byt
                         .now = asked.now,
                         .series = asked.series};
   request.tombstones.fail = request.series.options.tombstones_max = UINT32_MAX;
-  request.looks_up_tags = asked.looks_up_tags;
+  request.lists_matches = asked.lists_matches;
   std::optional<cql::ScanPlan> scan;
   if (search.scan != nullptr && any_time.filter.tests_only_tags()) {
     scan = *search.scan;

@@ -8,8 +8,8 @@
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
 #include "core/data/row_position.h"
+#include "core/query/matching_ranges.h"
 #include "core/query/read_limits.h"
-#include "core/query/tagged_ranges.h"
 
 namespace ringlet {
 namespace {
@@ -235,7 +235,7 @@ Status SelectReader::end_partition() {
 }
 
 Task<Status> SelectReader::read_tagged(ReadRange whole) {
-  for (TaggedRanges ranges(request_, std::move(whole), context_); !stops_;) {
+  for (MatchingRanges ranges(request_, std::move(whole), context_); !stops_;) {
     const std::optional<ReadRange> range = co_await ranges.next();
     if (!range) break;
     CO_TRY_STATUS(co_await read_rows(*range));
