@@ -81,7 +81,12 @@ target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_cr
                                                     LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
 ringlet_folder(net/peer LINKS core/peer net/transport)
 ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client LINKS core/os core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::mbedtls thirdparty::lz4)
+ringlet_folder(net/client/io LINKS core/os thirdparty::cares)
+ringlet_folder(net/client WITHOUT io LINKS net/client/io core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp
+                                           thirdparty::mbedtls thirdparty::lz4)
+foreach(library ringlet_net_client_io ringlet_net_client)
+  target_compile_definitions(${library} PRIVATE ASIO_NO_EXCEPTIONS)
+endforeach()
 ringlet_folder(net/http LINKS net/transport thirdparty::llhttp)
 ringlet_folder(net/mqtt LINKS core/features/ingest net/transport)
 ringlet_folder(net/admin LINKS core/features net/client net/http)
@@ -117,20 +122,20 @@ ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINK
 # Those of unit_tests that have real threads: all that the thread sanitizer can tell something about. They need little of core/storage.
 set(needs_simulator ${CMAKE_SOURCE_DIR}/tests/unit/os/overlay_disk_test.cc)
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
-                                        tests/unit/net_peer/*.cc
+                                        tests/unit/net_peer/*.cc tests/unit/net_client/io/*.cc
                                         tests/unit/storage/metadata/*.cc tests/unit/storage/log/*log*.cc tests/unit/storage/memory_disk.cc
                                         tests/unit/storage/compaction/compaction_pause_test.cc
                                         core/storage/log/*.cc core/storage/compaction/compaction_pause.cc
-                   WITHOUT ${needs_simulator} LINKS core/storage/metadata core/os net/transport net/peer thirdparty::lz4)
+                   WITHOUT ${needs_simulator} LINKS core/storage/metadata core/os net/client/io net/transport net/peer thirdparty::lz4)
 # And those that another architecture can fail: the width of words, alignment, vector instructions, system calls.
 ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/*.cc tests/unit/compression/*.cc tests/unit/os/*.cc
-                                          tests/unit/loop/*.cc tests/unit/storage/metadata/*.cc
+                                          tests/unit/loop/*.cc tests/unit/net_client/io/*.cc tests/unit/storage/metadata/*.cc
                                           tests/unit/transport/aes_gcm_test.cc tests/unit/transport/tls_channel_test.cc tests/unit/transport/tcp_test.cc
                                           tests/unit/data/golden_test.cc tests/unit/data/keys_test.cc tests/unit/data/text_value_test.cc
                                           tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
                                           tests/unit/storage/columns/*.cc tests/unit/storage/log/reading_codec_test.cc tests/unit/storage/sstable/sstable_zstd_test.cc
                                           tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
-                   WITHOUT ${needs_simulator} LINKS core/compression core/storage core/os net/transport)
+                   WITHOUT ${needs_simulator} LINKS core/compression core/storage core/os net/client/io net/transport)
 # The combined simulation reads its nodes' settings as `ringlet serve` does.
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc cli/serve/serve_config.cc cli/serve/serve_settings.cc
                                      cli/serve/member_settings.cc cli/commands/password_file.cc cli/sizes.cc

@@ -93,6 +93,8 @@ make_sysroot() {
   make_links_relative "$target.new"
   # Debian's strip leaves this section of llhttp with stale symbol numbers, on which lld's --icf=safe warns, and crashes for armhf.
   llvm-objcopy-19 --remove-section=.llvm_addrsig "$target.new"/usr/lib/*-linux-*/libllhttp.a
+  # Debian 13's headers give strtoul() the name of its C23 version, which also reads 0b numbers. Debian 12's C library has only the first.
+  llvm-objcopy-19 --redefine-sym __isoc23_strtoul=strtoul "$target.new"/usr/lib/*-linux-*/libcares.a
   (cd "$target.new" && rm -rf usr/bin usr/sbin sbin etc)
   find "$target.new/usr/share" -mindepth 1 -maxdepth 1 ! -name zoneinfo ! -name ca-certificates -exec rm -rf {} +
   # Packages keep their own dates, by which an existing build would count as newer than an updated library.

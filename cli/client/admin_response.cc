@@ -2,6 +2,7 @@
 #include "cli/client/admin_response.h"
 
 #include "cli/client/login_advice.h"
+#include "cli/client/node_connection.h"
 #include "core/base/json.h"
 #include "core/base/must.h"
 #include "net/client/http_client.h"
@@ -16,12 +17,12 @@ std::string error_of(const std::string& body) {
   return body.substr(0, body.find('\n'));
 }
 
-Result<ClientSocket> connect(const AdminAddress& address, const std::string& host, uint16_t port) {
-  if (!address.is_unverified) return ClientSocket::connect(host, port, address.tls, address.timeout_s);
+Result<client::Connection> connect(const AdminAddress& address, const std::string& host, uint16_t port) {
+  if (!address.is_unverified) return connect_to_node(host, port, address.tls, address.timeout_s);
   MUST(address.user.empty());
-  TRY(ClientSocket socket, ClientSocket::dial(host, port, address.timeout_s));
+  TRY(client::Connection socket, connect_to_node(host, port, {}, address.timeout_s));
   TRY(const auto context, TlsContext::make(TlsContext::Client{}));
-  TRY_STATUS(socket.secure(host, context, "check --host and --http-port"));
+  TRY_STATUS(socket.loop()->run(socket.secure(host, context, "check --host and --http-port", {address.timeout_s})));
   return socket;
 }
 
@@ -37,7 +38,7 @@ Result<AdminResponse> AdminResponse::open(const AdminAddress& address, const std
                                           const std::string& path, const std::string& body) {
   TRY(const HostPort named, parse_host_port(address.host));
   const uint16_t port = named.port.value_or(address.port);
-  TRY(ClientSocket socket, connect(address, named.host, port));
+  TRY(client::Connection socket, connect(address, named.host, port));
   const std::string where = join_host_port(named.host, port);
   bool is_sent = false;
   client::HttpRequest request{
@@ -46,7 +47,8 @@ Result<AdminResponse> AdminResponse::open(const AdminAddress& address, const std
   request.headers.emplace_back("Prefer", "handling=strict");
   request.body = [&]() -> Result<Bytes> { return std::exchange(is_sent, true) ? Bytes() : body; };
   if (!address.user.empty()) request.authorization = client::basic_authorization(address.user, address.password);
-  auto response = client::HttpResponse::exchange(std::move(socket), request, {address.timeout_s});
+  const auto loop = socket.loop();
+  auto response = loop->run(client::HttpResponse::exchange(std::move(socket), request, {address.timeout_s}));
   if (!response && response.error().code == Errc::protocol)
     return fail(Errc::protocol, "the server at " + where + " is not a node's HTTP port; check --host and --http-port");
   AdminResponse opened;

@@ -13,8 +13,8 @@ class AdminResponse {
   // The errors are those of ask_admin().
   static Result<AdminResponse> open(const AdminAddress& address, const std::string& method, const std::string& path,
                                     const std::string& body);
-  Result<Bytes> read() { return explained(response_->read()); }  // empty at the end
-  Result<Bytes> read_all() { return explained(response_->read_all(kAnswerBytesMax)); }
+  Result<Bytes> read() { return explained(response_->loop().run(response_->read())); }  // empty at the end
+  Result<Bytes> read_all() { return explained(response_->loop().run(response_->read_all(kAnswerBytesMax))); }
 
  private:
   Result<Bytes> explained(Result<Bytes> read) const;

@@ -4,12 +4,15 @@
 
 #include <cstdio>
 #include "cli/client/login_advice.h"
+#include "cli/client/node_connection.h"
 
 namespace ringlet::cli {
 
-Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds_max, ClockOf clock) {
+Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds_max, ClockOf clock,
+                                     std::shared_ptr<AsioLoop> loop) {
   CqlClient client;
-  TRY(client.socket_, ClientSocket::connect(target.host, target.port, target.tls, silent_seconds_max));
+  TRY(client.socket_, connect_to_node(target.host, target.port, target.tls, silent_seconds_max, std::move(loop)));
+  client.waits_.silent_seconds_max = silent_seconds_max;
   Bytes startup, response;
   append_startup(0, startup, Packing::none, clock);
   auto greeted = client.ask(startup);
@@ -32,7 +35,7 @@ Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds
 }
 
 Result<CqlAnswer> CqlClient::ask(const Bytes& request) {
-  TRY_STATUS(socket_.send_all(request));
+  TRY_STATUS(socket_.loop()->run(socket_.send_all(request, waits_)));
   received_.erase(0, taken_);
   taken_ = 0;
   while (true) {
@@ -43,7 +46,7 @@ Result<CqlAnswer> CqlClient::ask(const Bytes& request) {
     }
     const size_t before = received_.size();
     resize_for_overwrite(received_, before + (64u << 10));
-    const Result<size_t> got = socket_.receive({received_.data() + before, 64u << 10});
+    const Result<size_t> got = socket_.loop()->run(socket_.receive({received_.data() + before, 64u << 10}, waits_));
     received_.resize(before + got.value_or(0));
     if (!got) return fail(got.error());
     if (*got == 0) return fail(Errc::io, "the node closed the connection");

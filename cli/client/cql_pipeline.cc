@@ -2,11 +2,11 @@
 // the caller's. A connection that is lost, or a table that was changed meanwhile, ends all.
 #include "cli/client/cql_pipeline.h"
 
-#include <poll.h>
-
 #include <algorithm>
+#include <thread>
 
 #include "core/base/must.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {
@@ -32,11 +32,11 @@ size_t value_bytes_of(const CqlPipeline::Row& row) {
 Result<std::unique_ptr<CqlPipeline>> CqlPipeline::open(const CqlTarget& target, size_t connections, size_t window,
                                                        Done done) {
   std::unique_ptr<CqlPipeline> pipeline(new CqlPipeline(window, std::move(done)));
+  TRY(const auto loop, AsioLoop::open(is_interrupting));
   for (size_t i = 0; i < connections; ++i) {
-    TRY(CqlClient client, CqlClient::connect(target, 0, ClockOf::node));
+    TRY(CqlClient client, CqlClient::connect(target, 0, ClockOf::node, loop));
     Connection connection;
     connection.socket = client.take_socket();
-    connection.socket.set_nonblocking();
     for (size_t stream = window; stream-- > 0;) connection.free_streams.push_back(static_cast<int16_t>(stream));
     pipeline->connections_.push_back(std::move(connection));
   }
@@ -71,18 +71,19 @@ Status CqlPipeline::turn(int wait_ms) {
   for (Connection& connection : connections_) TRY_STATUS(flush(connection));
   wait(again_.empty() ? wait_ms : std::min(wait_ms, kPauseMs));
   for (Connection& connection : connections_) TRY_STATUS(receive(connection));
-  if (!again_.empty() && again_.size() == in_flight_) ::poll(nullptr, 0, kPauseMs);  // all the node said was "later"
+  if (!again_.empty() && again_.size() == in_flight_)  // all the node said was "later"
+    std::this_thread::sleep_for(std::chrono::milliseconds(kPauseMs));
   for (std::deque<Row> rows = std::exchange(again_, {}); !rows.empty(); rows.pop_front()) send(std::move(rows.front()));
   return {};
 }
 
 void CqlPipeline::wait(int wait_ms) {
-  std::vector<pollfd> polled;
-  for (const Connection& connection : connections_) {
-    const bool unsent = connection.sent < connection.out.size();
-    polled.push_back({connection.socket.fd(), static_cast<short>(POLLIN | (unsent ? POLLOUT : 0)), 0});
-  }
-  ::poll(polled.data(), polled.size(), wait_ms);
+  if (wait_ms == 0) return;
+  std::vector<client::Connection::Interest> interests;
+  for (Connection& connection : connections_)
+    interests.push_back({&connection.socket, connection.sent < connection.out.size()});
+  const SteadyTime deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(wait_ms);
+  connections_.front().socket.loop()->run(client::Connection::wait_for_any(interests, deadline));
 }
 
 Status CqlPipeline::flush(Connection& connection) {

@@ -44,7 +44,7 @@ class CqlPipeline {
 
  private:
   struct Connection {
-    ClientSocket socket;
+    client::Connection socket;
     Bytes out, in;
     size_t sent = 0, taken = 0;
     size_t in_flight = 0;  // rows that wait to be sent again among them

@@ -16,7 +16,7 @@
 
 #include "cli/gateway/time_answer.h"
 #include "cli/version.h"
-#include "core/os/resolver.h"
+#include "net/client/io/resolver.h"
 #include "net/client/node_address.h"
 
 namespace ringlet::cli {

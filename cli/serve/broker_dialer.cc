@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "core/env/task_group.h"
-#include "core/os/resolver.h"
 #include "net/client/address_rule.h"
 #include "net/client/client_tls.h"
+#include "net/client/io/resolver.h"
 #include "net/client/proxy_tunnel.h"
 #include "net/mqtt/broker_client.h"
 #include "net/transport/tcp.h"

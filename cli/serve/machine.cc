@@ -5,7 +5,7 @@
 #include "core/os/crash_report.h"
 #include "core/os/io_ring.h"
 #include "core/os/overlay_disk.h"
-#include "core/os/resolver.h"
+#include "net/client/io/resolver.h"
 
 namespace ringlet::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "cli/serve/machine.h"
 #include "cli/serve/member_settings.h"
 #include "core/node/offline/listed_address.h"
-#include "core/os/resolver.h"
 #include "core/os/run_and_wait.h"
+#include "net/client/io/resolver.h"
 #include "net/client/node_address.h"
 #include "net/transport/tcp.h"
 

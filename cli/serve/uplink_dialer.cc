@@ -2,10 +2,10 @@
 #include "cli/serve/uplink_dialer.h"
 
 #include "core/features/uplink/url/url_target.h"
-#include "core/os/resolver.h"
 #include "core/replication/rules/node_info.h"
 #include "net/client/client_tls.h"
 #include "net/client/cql_uplink.h"
+#include "net/client/io/resolver.h"
 #include "net/client/url_poster.h"
 #include "net/transport/tls_session.h"
 

@@ -3,10 +3,10 @@
 
 #include <map>
 
+#include "core/env/executor.h"
 #include "core/features/alerts/confirmation.h"
 #include "core/features/spec/response_body.h"
 #include "core/os/os_host_probe.h"
-#include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
 #include "net/client/http_client.h"
 #include "net/client/node_address.h"
@@ -15,17 +15,17 @@
 namespace ringlet::client {
 namespace {
 
-constexpr size_t kSenderThreadsMax = 2 * alerts::kDestinationsMax;  // a delivery and a test for each
+constexpr size_t kRunningRequestsMax = 2 * alerts::kDestinationsMax;  // a delivery and a test for each
 
 // It never fails, because the status has arrived, and a body without a length ends only with the connection.
-std::string start_of_body(HttpResponse& response) {
+Task<std::string> start_of_body(HttpResponse& response) {
   std::string body;
   while (body.size() < kResponseBodyBytesMax) {
-    const Result<Bytes> piece = response.read();
+    const Result<Bytes> piece = co_await response.read();
     if (!piece || piece->empty()) break;
     body += *piece;
   }
-  return body;
+  co_return body;
 }
 
 class AlertSender final : public alerts::Sender {
@@ -34,22 +34,22 @@ class AlertSender final : public alerts::Sender {
 
   Task<Result<alerts::Reply>> send(alerts::Request request, Instant deadline) override {
     if (stopped_) co_return fail(Errc::cancelled, "the node is stopping");
-    if (running_ == kSenderThreadsMax) co_return fail(Errc::overloaded, "too many messages are being sent: try again");
-    if (idle_.empty()) idle_.push_back(std::make_unique<WorkerExecutor>(clock_, "alerts"));
-    std::unique_ptr<WorkerExecutor> worker = std::move(idle_.back());
-    idle_.pop_back();
+    if (running_ == kRunningRequestsMax)
+      co_return fail(Errc::overloaded, "too many messages are being sent: try again");
+    if (!thread_) {
+      CO_TRY(thread_, AsioThread::of_caller());
+    }
     ++running_;
     Executor& home = *Executor::current();
     const bool keeps = request.to.format == alerts::Format::heartbeat;
     const uint64_t generation = generation_;
     std::unique_ptr<HttpClient> client = keeps ? std::move(kept_[request.to.name]) : nullptr;
-    co_await worker->hop();
-    Result<alerts::Reply> reply = send_now(request, deadline, client);
+    co_await thread_->hop();
+    Result<alerts::Reply> reply = co_await send_now(request, deadline, client);
     if (!keeps) client.reset();
     co_await home.hop();
     if (keeps && generation == generation_) kept_[request.to.name] = std::move(client);
     --running_;
-    idle_.push_back(std::move(worker));
     co_return reply;
   }
 
@@ -63,17 +63,17 @@ class AlertSender final : public alerts::Sender {
   std::string host_name() const override { return host_name_; }
 
  private:
-  Result<alerts::Reply> send_now(const alerts::Request& message, Instant deadline,
-                                 std::unique_ptr<HttpClient>& client) const {
+  Task<Result<alerts::Reply>> send_now(const alerts::Request& message, Instant deadline,
+                                       std::unique_ptr<HttpClient>& client) const {
     const auto until = std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos);
     HttpClient::Options options{
         message.to.ca_pem, "--ca", {.cancelled = &stopped_, .deadline = until}, proxy_, check_destination_address};
-    if (message.to.format == alerts::Format::email) return send_mail(message, options);
+    if (message.to.format == alerts::Format::email) co_return co_await send_mail(thread_->loop(), message, options);
     options.keeps_connection = message.to.format == alerts::Format::heartbeat;
-    if (!client) client = std::make_unique<HttpClient>(options);
+    if (!client) client = std::make_unique<HttpClient>(thread_->loop(), options);
     client->set_deadline(until);
     HttpRequest request{.headers = {{"User-Agent", "ringlet"}}, .authorization = message.to.authorization};
-    TRY(request.url, parse_url(message.to.url));
+    CO_TRY(request.url, parse_url(message.to.url));
     if (!message.key.empty()) request.headers.emplace_back("Idempotency-Key", message.key);
     if (!message.content_type.empty()) {
       request.method = "POST";
@@ -81,7 +81,7 @@ class AlertSender final : public alerts::Sender {
       request.body_bytes = message.body.size();
       request.body = [&message]() -> Result<Bytes> { return message.body; };
     }
-    TRY(const auto response, client->send(request));
+    CO_TRY(const auto response, co_await client->send(request));
     const HttpHead& head = response->head();
     const alerts::Reply reply{
         static_cast<uint32_t>(head.status),
@@ -91,15 +91,16 @@ class AlertSender final : public alerts::Sender {
     const bool has_end =
         head.status == 204 || !head.header("content-length").empty() || !head.header("transfer-encoding").empty();
     const bool is_judged = head.status / 100 == 2 && !message.to.accepts_any_2xx;
-    const std::string body = is_judged || (options.keeps_connection && has_end) ? start_of_body(*response) : "";
-    return alerts::confirm_delivery(message.to, reply, head.header("content-type"), body);
+    std::string body;
+    if (is_judged || (options.keeps_connection && has_end)) body = co_await start_of_body(*response);
+    co_return alerts::confirm_delivery(message.to, reply, head.header("content-type"), body);
   }
 
   const Clock& clock_;
   const Proxy proxy_;
   std::atomic<bool> stopped_ = false;
   size_t running_ = 0;
-  std::vector<std::unique_ptr<WorkerExecutor>> idle_;
+  std::shared_ptr<AsioThread> thread_;
   const std::string host_name_ = OsHostProbe().host_name();
   std::map<std::string, std::unique_ptr<HttpClient>> kept_;  // by destination; null while it is in use
   uint64_t generation_ = 0;                                  // of the heartbeats' settings

@@ -3,7 +3,7 @@
 // Always holds
 //   - only addresses that address_rule.h permits are dialled, no redirect is followed, and only a response's status and times are used
 //   - errors name at most the host and port of a URL
-//   - each running request has its own thread, and a node that has sent nothing has none
+//   - all requests share one thread, on which none waits for another. A node that has sent nothing has no such thread
 #pragma once
 
 #include "core/features/alerts/sender.h"

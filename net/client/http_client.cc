@@ -5,7 +5,8 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
-#include "core/os/resolver.h"
+#include "net/client/client_tls.h"
+#include "net/client/io/resolver.h"
 #include "net/client/node_address.h"
 #include "net/client/proxy_tunnel.h"
 #include "net/transport/tls_session.h"
@@ -40,75 +41,75 @@ std::unexpected<Error> network_failure(const Error& error) {
               error.detail);
 }
 
-Result<std::vector<std::string>> look_up(const std::string& host, const cli::SocketWaits& waits,
-                                         int millis_max = NameSources().wait_ms_max) {
+Task<Result<std::vector<std::string>>> look_up(AsioLoop& loop, const std::string& host, const SocketWaits& waits,
+                                               int millis_max = NameSources().wait_ms_max) {
   const auto left =
       std::chrono::duration_cast<std::chrono::milliseconds>(waits.deadline - std::chrono::steady_clock::now());
-  return resolve_host(host, {.wait_ms_max = static_cast<int>(std::min<int64_t>(left.count(), millis_max)),
-                             .cancelled = waits.cancelled});
+  return resolve_host(
+      loop, host,
+      {.wait_ms_max = static_cast<int>(std::min<int64_t>(left.count(), millis_max)), .cancelled = waits.cancelled});
 }
 
 bool is_redirect(int status) { return (status >= 301 && status <= 303) || status == 307 || status == 308; }
 
 }  // namespace
 
-Status HttpResponse::receive() {
+Task<Status> HttpResponse::receive() {
   Bytes piece;
   resize_for_overwrite(piece, kReceiveBytes);
-  const auto bytes = socket_.receive(piece, waits_);
-  if (!bytes) return network_failure(bytes.error());
+  const auto bytes = co_await connection_.receive(piece, waits_);
+  if (!bytes) co_return network_failure(bytes.error());
   if (*bytes > 0) {
-    TRY_STATUS(parser_.feed(BytesView(piece).substr(0, *bytes)));
-    if (kept_ && parser_.allows_reuse()) {
-      *kept_ = std::exchange(socket_, {});
-      socket_.set_peer(kept_->peer());
-    }
-    return {};
+    CO_TRY_STATUS(parser_.feed(BytesView(piece).substr(0, *bytes)));
+    if (kept_ && parser_.allows_reuse()) *kept_ = std::exchange(connection_, {});
+    co_return Status{};
   }
-  if (parser_.end_of_input()) return {};
-  return fail(Errc::unavailable, socket_.peer() + " closed the connection " +
-                                     (parser_.head() == nullptr ? "without responding" : "before the end of the file"));
+  if (parser_.end_of_input()) co_return Status{};
+  co_return fail(Errc::unavailable,
+                 peer_ + " closed the connection " +
+                     (parser_.head() == nullptr ? "without responding" : "before the end of the file"));
 }
 
-Result<std::unique_ptr<HttpResponse>> HttpResponse::exchange(cli::ClientSocket socket, const HttpRequest& request,
-                                                             cli::SocketWaits waits, KeptSocket kept) {
-  TRY(std::string head, head_of(request, kept != nullptr));
-  socket.set_nonblocking();
-  std::unique_ptr<HttpResponse> response(new HttpResponse(std::move(socket), waits));
+Task<Result<std::unique_ptr<HttpResponse>>> HttpResponse::exchange(Connection connection, const HttpRequest& request,
+                                                                   SocketWaits waits, KeptConnection kept) {
+  CO_TRY(std::string head, head_of(request, kept != nullptr));
+  std::unique_ptr<HttpResponse> response(new HttpResponse(std::move(connection), waits));
   uint64_t left = request.body_bytes.value_or(0);
   Status sent;
-  if (left == 0 || left > kJoinedBodyBytesMax) sent = response->socket_.send_all(std::exchange(head, {}), waits);
+  const bool is_joined = left > 0 && left <= kJoinedBodyBytesMax;
+  if (!is_joined) sent = co_await response->connection_.send_all(head, waits);
   while (sent && left > 0) {
-    TRY(Bytes piece, request.body());
-    if (piece.empty() || piece.size() > left) return fail(Errc::io, "the file changed size while it was being sent");
+    CO_TRY(Bytes piece, request.body());
+    if (piece.empty() || piece.size() > left) co_return fail(Errc::io, "the file changed size while it was being sent");
     left -= piece.size();
-    sent = response->socket_.send_all(piece.insert(0, std::exchange(head, {})), waits);
+    if (is_joined) piece.insert(0, std::exchange(head, {}));
+    sent = co_await response->connection_.send_all(piece, waits);
   }
   if (sent) response->kept_ = std::move(kept);
   // A server that rejects an upload may respond and close before the body has been sent.
-  if (!sent && sent.error().code != Errc::io) return fail(sent.error());
+  if (!sent && sent.error().code != Errc::io) co_return fail(sent.error());
   Status received;
-  while (received && response->parser_.head() == nullptr) received = response->receive();
-  if (!sent && (!received || response->head().status < 300)) return fail(Errc::unavailable, sent.error().detail);
-  TRY_STATUS(received);
-  return response;
+  while (received && response->parser_.head() == nullptr) received = co_await response->receive();
+  if (!sent && (!received || response->head().status < 300)) co_return fail(Errc::unavailable, sent.error().detail);
+  CO_TRY_STATUS(received);
+  co_return response;
 }
 
-Result<Bytes> HttpResponse::read() {
+Task<Result<Bytes>> HttpResponse::read() {
   while (true) {
     Bytes piece = parser_.take_body();
-    if (!piece.empty() || parser_.is_complete()) return piece;
-    TRY_STATUS(receive());
+    if (!piece.empty() || parser_.is_complete()) co_return piece;
+    CO_TRY_STATUS(co_await receive());
   }
 }
 
-Result<Bytes> HttpResponse::read_all(size_t bytes_max) {
+Task<Result<Bytes>> HttpResponse::read_all(size_t bytes_max) {
   Bytes body;
   while (true) {
-    TRY(const Bytes piece, read());
-    if (piece.empty()) return body;
+    CO_TRY(const Bytes piece, co_await read());
+    if (piece.empty()) co_return body;
     if (body.size() + piece.size() > bytes_max)
-      return fail(Errc::protocol, "the response of " + socket_.peer() + " is larger than " + byte_size(bytes_max));
+      co_return fail(Errc::protocol, "the response of " + peer_ + " is larger than " + byte_size(bytes_max));
     body += piece;
   }
 }
@@ -122,30 +123,31 @@ Result<std::vector<std::string>> HttpClient::permitted(std::vector<std::string> 
   return addresses;
 }
 
-Result<cli::ClientSocket> HttpClient::dial(const Url& url) const {
+Task<Result<Connection>> HttpClient::dial(const Url& url) const {
   const Proxy& proxy = options_.proxy;
-  cli::SocketWaits waits = options_.waits;
+  SocketWaits waits = options_.waits;
   waits.silent_seconds_max = kConnectSecondsMax;
   if (!proxy.is_used_for(url.host)) {
-    TRY(auto found, look_up(url.host, waits));
-    TRY(const auto addresses, permitted(std::move(found)));
-    auto socket = cli::ClientSocket::dial_any(url.host, addresses, url.port, waits);
-    if (!socket)
-      socket.error().detail =
-          "cannot reach " + cli::join_host_port(url.host, url.port) + " (" + socket.error().detail + ")";
-    return socket;
+    CO_TRY(auto found, co_await look_up(*loop_, url.host, waits));
+    CO_TRY(const auto addresses, permitted(std::move(found)));
+    auto connection = co_await Connection::dial(loop_, url.host, addresses, url.port, waits);
+    if (!connection)
+      connection.error().detail =
+          "cannot reach " + cli::join_host_port(url.host, url.port) + " (" + connection.error().detail + ")";
+    co_return connection;
   }
-  if (options_.address_rule != nullptr)
-    for (const std::string& address :
-         look_up(url.host, waits, kLookupBesideProxyMillis).value_or(std::vector{url.host}))
-      TRY_STATUS(options_.address_rule(address));
-  const auto addresses = look_up(proxy.host, waits);
-  auto socket =
-      addresses ? cli::ClientSocket::dial_any(proxy.host, *addresses, proxy.port, waits) : fail(addresses.error());
-  if (!socket) return proxy.failed(socket.error());
-  TRY_STATUS(open_tunnel(*socket, proxy, url.host, url.port, options_.waits));
-  socket->set_peer(cli::join_host_port(url.host, url.port));
-  return socket;
+  if (options_.address_rule != nullptr) {
+    const auto known = co_await look_up(*loop_, url.host, waits, kLookupBesideProxyMillis);
+    for (const std::string& address : known.value_or(std::vector{url.host}))
+      CO_TRY_STATUS(options_.address_rule(address));
+  }
+  const auto addresses = co_await look_up(*loop_, proxy.host, waits);
+  if (!addresses) co_return proxy.failed(addresses.error());
+  auto connection = co_await Connection::dial(loop_, proxy.host, *addresses, proxy.port, waits);
+  if (!connection) co_return proxy.failed(connection.error());
+  CO_TRY_STATUS(co_await open_tunnel(*connection, proxy, url.host, url.port, options_.waits));
+  connection->set_peer(cli::join_host_port(url.host, url.port));
+  co_return connection;
 }
 
 Status HttpClient::load_trust() {
@@ -158,61 +160,61 @@ Status HttpClient::load_trust() {
   return {};
 }
 
-Result<cli::ClientSocket> HttpClient::connect(const Url& url) {
-  if (url.tls) TRY_STATUS(load_trust());
-  auto socket = dial(url);
-  if (!socket) return network_failure(socket.error());
-  socket->count_at_close(closed_bytes_);
-  if (options_.resets_connection) socket->reset_at_close();
-  if (url.tls) TRY_STATUS(secure(*socket, url.host));
-  return socket;
+Task<Result<Connection>> HttpClient::connect(const Url& url) {
+  if (url.tls) CO_TRY_STATUS(load_trust());
+  auto connection = co_await dial(url);
+  if (!connection) co_return network_failure(connection.error());
+  connection->count_at_close(closed_bytes_);
+  if (options_.resets_connection) connection->reset_at_close();
+  if (url.tls) CO_TRY_STATUS(co_await secure(*connection, url.host));
+  co_return connection;
 }
 
-Status HttpClient::secure(cli::ClientSocket& socket, const std::string& host) {
-  TRY_STATUS(load_trust());
+Task<Status> HttpClient::secure(Connection& connection, const std::string& host) {
+  CO_TRY_STATUS(load_trust());
   const Status secured =
-      socket.secure(host, tls_, (options_.ca_flag + " specifies the CA to trust").c_str(), &options_.waits);
-  if (!secured) return network_failure(secured.error());
-  return {};
+      co_await connection.secure(host, tls_, options_.ca_flag + " specifies the CA to trust", options_.waits);
+  if (!secured) co_return network_failure(secured.error());
+  co_return Status{};
 }
 
-Result<std::unique_ptr<HttpResponse>> HttpClient::send_and_keep(HttpRequest request) {
+Task<Result<std::unique_ptr<HttpResponse>>> HttpClient::send_and_keep(HttpRequest request) {
   Bytes body;
   while (body.size() < request.body_bytes.value_or(0)) {
-    TRY(const Bytes piece, request.body());
+    CO_TRY(const Bytes piece, request.body());
     MUST(!piece.empty());
     body += piece;
   }
   request.body = [&body]() -> Result<Bytes> { return body; };
 
-  const KeptSocket former = std::exchange(kept_, std::make_shared<cli::ClientSocket>());
+  const KeptConnection former = std::exchange(kept_, std::make_shared<Connection>());
   if (std::exchange(kept_origin_, request.url).has_origin_of(request.url) && former && !former->has_ended()) {
     former->limit_unacknowledged(kKeptSilenceSecondsMax);
-    auto response = HttpResponse::exchange(std::move(*former), request, options_.waits, kept_);
-    if (response || response.error().code != Errc::unavailable) return response;
+    auto response = co_await HttpResponse::exchange(std::move(*former), request, options_.waits, kept_);
+    if (response || response.error().code != Errc::unavailable) co_return response;
   }
-  TRY(cli::ClientSocket socket, connect(request.url));
-  return HttpResponse::exchange(std::move(socket), request, options_.waits, kept_);
+  CO_TRY(Connection connection, co_await connect(request.url));
+  co_return co_await HttpResponse::exchange(std::move(connection), request, options_.waits, kept_);
 }
 
-Result<std::unique_ptr<HttpResponse>> HttpClient::send(const HttpRequest& request) {
-  if (options_.keeps_connection) return send_and_keep(request);
-  TRY(cli::ClientSocket socket, connect(request.url));
-  return HttpResponse::exchange(std::move(socket), request, options_.waits);
+Task<Result<std::unique_ptr<HttpResponse>>> HttpClient::send(const HttpRequest& request) {
+  if (options_.keeps_connection) co_return co_await send_and_keep(request);
+  CO_TRY(Connection connection, co_await connect(request.url));
+  co_return co_await HttpResponse::exchange(std::move(connection), request, options_.waits);
 }
 
-Result<std::unique_ptr<HttpResponse>> HttpClient::send_and_follow(HttpRequest request) {
+Task<Result<std::unique_ptr<HttpResponse>>> HttpClient::send_and_follow(HttpRequest request) {
   MUST(!request.body_bytes);
   for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
-    TRY(auto response, send(request));
+    CO_TRY(auto response, co_await send(request));
     const std::string_view location = response->head().header("location");
-    if (!is_redirect(response->head().status) || location.empty()) return response;
+    if (!is_redirect(response->head().status) || location.empty()) co_return response;
     auto next = redirected_url(request.url, location);
-    if (!next) return fail(Errc::io, "the server's redirect cannot be followed: " + next.error().detail);
+    if (!next) co_return fail(Errc::io, "the server's redirect cannot be followed: " + next.error().detail);
     if (!next->has_origin_of(request.url)) request.authorization.clear();
     request.url = *std::move(next);
   }
-  return fail(Errc::io, "the server redirected more than " + std::to_string(kRedirectsMax) + " times");
+  co_return fail(Errc::io, "the server redirected more than " + std::to_string(kRedirectsMax) + " times");
 }
 
 }  // namespace ringlet::client

@@ -7,7 +7,7 @@
 namespace ringlet::cli {
 namespace {
 
-volatile sig_atomic_t interrupted = 0;
+volatile sig_atomic_t interrupted = 0, is_watching = 0;
 
 void wake_every(long ms) {
   const timeval pause{0, ms * 1000};
@@ -33,16 +33,19 @@ void handle(int signal_number, struct sigaction& before) {
 
 InterruptWatch::InterruptWatch() {
   interrupted = 0;
+  is_watching = 1;
   handle(SIGALRM, before_alarm);
   handle(SIGINT, before_interrupt);
 }
 
 InterruptWatch::~InterruptWatch() {
+  is_watching = 0;
   wake_every(0);
   sigaction(SIGINT, &before_interrupt, nullptr);
   sigaction(SIGALRM, &before_alarm, nullptr);
 }
 
 bool was_interrupted() { return interrupted != 0; }
+bool is_interrupting() { return is_watching != 0 && interrupted != 0; }
 
 }  // namespace ringlet::cli

@@ -12,5 +12,6 @@ class InterruptWatch {
 };
 
 bool was_interrupted();  // since the last InterruptWatch began
+bool is_interrupting();  // the same, but only while that watch lives
 
 }  // namespace ringlet::cli

@@ -24,18 +24,18 @@ Task<Status> open_tunnel(Stream& to_proxy, const Proxy& proxy, const std::string
   co_return is_open ? Status{} : proxy.failed(is_open.error());
 }
 
-Status open_tunnel(cli::ClientSocket& to_proxy, const Proxy& proxy, const std::string& host, uint16_t port,
-                   const cli::SocketWaits& waits) {
-  TRY(const std::string request, connect_request(proxy, host, port));
+Task<Status> open_tunnel(Connection& to_proxy, const Proxy& proxy, const std::string& host, uint16_t port,
+                         const SocketWaits& waits) {
+  CO_TRY(const std::string request, connect_request(proxy, host, port));
   Result<bool> is_open = false;
-  if (const Status sent = to_proxy.send_all(request, waits); !sent) is_open = fail(sent.error());
+  if (const Status sent = co_await to_proxy.send_all(request, waits); !sent) is_open = fail(sent.error());
   HttpResponseParser parser;
   // Byte by byte, because the greeting of a mail server may follow at once.
   for (std::array<char, 1> piece{}; is_open && !*is_open;) {
-    const Result<size_t> bytes = to_proxy.receive(piece, waits);
+    const Result<size_t> bytes = co_await to_proxy.receive(piece, waits);
     is_open = bytes ? read_connect_response(parser, {piece.data(), *bytes}) : fail(bytes.error());
   }
-  return is_open ? Status{} : proxy.failed(is_open.error());
+  co_return is_open ? Status{} : proxy.failed(is_open.error());
 }
 
 }  // namespace ringlet::client

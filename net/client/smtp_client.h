@@ -1,4 +1,4 @@
-// Submits one e-mail to a mail server. It blocks its thread.
+// Submits one e-mail to a mail server.
 //
 // Always holds
 //   - neither the login nor the message leaves this machine without TLS and a verified certificate
@@ -16,6 +16,7 @@ namespace ringlet::client {
 Result<SecretUrl> parse_mail_url(std::string_view text);  // `tls` means smtps://. REQUIRES: alerts::is_mail_url()
 
 // A failure before the message itself is an error. The options say how to connect.
-Result<alerts::Reply> send_mail(const alerts::Request& request, const HttpClient::Options& options);
+Task<Result<alerts::Reply>> send_mail(std::shared_ptr<AsioLoop> loop, const alerts::Request& request,
+                                      const HttpClient::Options& options);
 
 }  // namespace ringlet::client

@@ -14,6 +14,7 @@
 #include "core/os/os_disk.h"
 #include "core/os/os_error.h"
 #include "net/client/gateway_store.h"
+#include "net/client/interrupt.h"
 #include "net/client/s3_protocol.h"
 #include "net/client/store_retries.h"
 
@@ -33,7 +34,7 @@ std::unexpected<Error> at(const std::string& where, const Error& error) {
 // The error for a response whose status is not 2xx.
 std::unexpected<Error> rejection(const std::string& where, HttpResponse& response) {
   const int status = response.head().status;
-  const Bytes body = response.read_all(kErrorBodyBytesMax).value_or("");
+  const Bytes body = response.loop().run(response.read_all(kErrorBodyBytesMax)).value_or("");
   const std::string code = xml_text(body, "Code");
   if (status == 404 && code != "NoSuchBucket") return fail(Errc::not_found, where + " was not found");
   std::string text = where + ": the server responded with HTTP status " + std::to_string(status);
@@ -50,13 +51,13 @@ std::unexpected<Error> rejection(const std::string& where, HttpResponse& respons
   return fail(passes ? Errc::unavailable : Errc::io, text);
 }
 
-// What web servers and S3 have in common. Every request runs under StoreRetries.
+// What web servers and S3 have in common. Every request runs under StoreRetries, and the caller's thread runs the store's loop.
 class HttpStore : public ObjectStore {
  public:
-  HttpStore(StoreAddress address, const StoreUse& use, const Proxy& proxy)
+  HttpStore(std::shared_ptr<AsioLoop> loop, StoreAddress address, const StoreUse& use, const Proxy& proxy)
       : address_(std::move(address)),
         use_(use),
-        http_({address_.ca, "--store-ca", {use.silent_seconds_max, use.cancelled}, proxy}) {}
+        http_(std::move(loop), {address_.ca, "--store-ca", {use.silent_seconds_max, use.cancelled}, proxy}) {}
 
   Result<std::unique_ptr<ObjectReader>> get(const std::string& name, uint64_t offset) final {
     auto download = std::make_unique<Download>(*this, name, offset);
@@ -123,7 +124,7 @@ class HttpStore : public ObjectStore {
     Result<Bytes> read_once() {
       if (!response_) TRY_STATUS(request());
       while (true) {
-        auto piece = response_->read();
+        auto piece = response_->loop().run(response_->read());
         if (!piece) {
           response_.reset();
           return at(store_.where(name_), piece.error());
@@ -145,8 +146,9 @@ class HttpStore : public ObjectStore {
 
 class WebStore final : public HttpStore {
  public:
-  WebStore(const StoreAddress& address, const StoreUse& use, const Proxy& proxy, Url folder)
-      : HttpStore(address, use, proxy), folder_(std::move(folder)) {}
+  WebStore(std::shared_ptr<AsioLoop> loop, const StoreAddress& address, const StoreUse& use, const Proxy& proxy,
+           Url folder)
+      : HttpStore(std::move(loop), address, use, proxy), folder_(std::move(folder)) {}
 
   Status list(const std::string&, const Visitor&) override { return unsupported(); }
   Status remove(const std::string&) override { return unsupported(); }
@@ -166,7 +168,7 @@ class WebStore final : public HttpStore {
     HttpRequest request = plain;
     if (!address_.user.empty()) request.authorization = basic_authorization(address_.user, address_.password);
     if (!address_.token.empty()) request.authorization = "Bearer " + address_.token;
-    return request.body_bytes ? http_.send(request) : http_.send_and_follow(std::move(request));
+    return http_.loop().run(request.body_bytes ? http_.send(request) : http_.send_and_follow(request));
   }
 
   const Url folder_;
@@ -174,8 +176,9 @@ class WebStore final : public HttpStore {
 
 class S3Store final : public HttpStore {
  public:
-  S3Store(const StoreAddress& address, const StoreUse& use, const Proxy& proxy, S3Bucket bucket)
-      : HttpStore(address, use, proxy), bucket_(std::move(bucket)) {}
+  S3Store(std::shared_ptr<AsioLoop> loop, const StoreAddress& address, const StoreUse& use, const Proxy& proxy,
+          S3Bucket bucket)
+      : HttpStore(std::move(loop), address, use, proxy), bucket_(std::move(bucket)) {}
 
   Status list(const std::string& folder, const Visitor& visit) override {
     const std::string prefix = bucket_.prefix + folder + "/";
@@ -209,7 +212,7 @@ class S3Store final : public HttpStore {
                                 ": the server has no such bucket; check its name and --s3-endpoint, which needs "
                                 "{bucket} where a host name contains the bucket");
     if (!response) return fail(response.error());
-    const auto xml = (*response)->read_all(kListingBytesMax);
+    const auto xml = http_.loop().run((*response)->read_all(kListingBytesMax));
     const auto listing = xml ? parse_s3_listing(*xml) : fail(xml.error());
     return listing ? listing : at(where(folder), listing.error());
   }
@@ -230,7 +233,7 @@ class S3Store final : public HttpStore {
   Result<Response> send(const HttpRequest& plain) override {
     HttpRequest request = plain;
     if (!address_.user.empty()) sign_s3_request(request, address_, bucket_.region, std::time(nullptr) + skew_seconds_);
-    TRY(Response response, http_.send(request));
+    TRY(Response response, http_.loop().run(http_.send(request)));
     const int64_t now = std::time(nullptr);
     const auto date = parse_http_date(response->head().header("date"));
     if (!date || std::abs(*date - now - skew_seconds_) < kClockSkewSecondsMax) return response;
@@ -266,15 +269,16 @@ Result<std::unique_ptr<ObjectStore>> open_on_gateway(const std::string& path, co
 Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use, const Proxy& proxy) {
   if (address.is_directory())
     return host_kind() == HostKind::gateway ? open_on_gateway(address.url, use) : open_directory(address.url, use);
+  TRY(auto loop, AsioLoop::open(cli::is_interrupting));
   if (address.is_s3()) {
     TRY(S3Bucket bucket, s3_bucket_of(address));
-    return std::make_unique<S3Store>(address, use, proxy, std::move(bucket));
+    return std::make_unique<S3Store>(std::move(loop), address, use, proxy, std::move(bucket));
   }
   if (!address.url.starts_with("http"))
     return fail(Errc::config, "'" + address.url +
                                   "' is neither a directory nor a URL such as s3://BUCKET/PREFIX or https://HOST/PATH");
   TRY(Url folder, parse_url(address.url + (address.query.empty() ? "" : "?" + address.query)));
-  return std::make_unique<WebStore>(address, use, proxy, std::move(folder));
+  return std::make_unique<WebStore>(std::move(loop), address, use, proxy, std::move(folder));
 }
 
 }  // namespace ringlet::client

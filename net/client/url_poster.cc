@@ -7,10 +7,9 @@
 #include <utility>
 
 #include "core/compression/deflate.h"
-#include "core/env/run_on.h"
+#include "core/env/executor.h"
 #include "core/features/spec/remote_url.h"
 #include "core/features/spec/response_body.h"
-#include "core/os/worker_executor.h"
 #include "net/client/address_rule.h"
 #include "net/client/http_client.h"
 
@@ -26,22 +25,27 @@ class HttpUrlPoster final : public UrlPoster {
                            ? settings.authorization
                            : basic_authorization(settings.user, settings.password)),
         is_json_(settings.format == UplinkFormat::json),
-        client_({.ca_pem = settings.authority,
-                 .ca_flag = "--to-ca",
-                 .waits = {.cancelled = &stopped_},
-                 .proxy = proxy,
-                 .address_rule = check_destination_address,
-                 .keeps_connection = true,
-                 .resets_connection = true,
-                 .certificate_pem = settings.certificate,
-                 .key_pem = settings.key}) {}
+        options_({.ca_pem = settings.authority,
+                  .ca_flag = "--to-ca",
+                  .waits = {.cancelled = &stopped_},
+                  .proxy = proxy,
+                  .address_rule = check_destination_address,
+                  .keeps_connection = true,
+                  .resets_connection = true,
+                  .certificate_pem = settings.certificate,
+                  .key_pem = settings.key}) {}
 
   Task<Result<UrlResponse>> post(std::string body, Instant deadline) override {
     if (stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
-    if (!worker_) worker_.emplace(clock_, "uplink");
-    const auto exchange = [&] { return post_now(body, deadline); };
-    Result<UrlResponse> response = co_await run_on(*worker_, exchange);
-    wire_bytes_ = std::max(wire_bytes_, client_.wire_bytes());
+    if (!thread_) {
+      CO_TRY(thread_, AsioThread::of_caller());
+      client_.emplace(thread_->loop(), options_);
+    }
+    Executor& home = *Executor::current();
+    co_await thread_->hop();
+    Result<UrlResponse> response = co_await post_now(body, deadline);
+    co_await home.hop();
+    wire_bytes_ = std::max(wire_bytes_, client_->wire_bytes());
     co_return response;
   }
 
@@ -49,8 +53,8 @@ class HttpUrlPoster final : public UrlPoster {
   void stop() override { stopped_ = true; }
 
  private:
-  Result<UrlResponse> post_now(const std::string& body, Instant deadline) {
-    TRY(SecretUrl parsed, parse_secret_url(url_));
+  Task<Result<UrlResponse>> post_now(const std::string& body, Instant deadline) {
+    CO_TRY(SecretUrl parsed, parse_secret_url(url_));
     // Otherwise VictoriaMetrics guesses the unit, and misdates the readings of a clock that began in 1970.
     if (std::string& query = parsed.url.query; !is_json_ && !('&' + query).contains("&precision="))
       query += query.empty() ? "precision=ns" : "&precision=ns";
@@ -63,8 +67,8 @@ class HttpUrlPoster final : public UrlPoster {
         .authorization = authorization_,
         .body_bytes = packed.size(),
         .body = [&packed]() -> Result<Bytes> { return std::exchange(packed, {}); }};
-    client_.set_deadline(std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos));
-    TRY(const auto response, client_.send(request));
+    client_->set_deadline(std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos));
+    CO_TRY(const auto response, co_await client_->send(request));
     const HttpHead& head = response->head();
     UrlResponse answer{.status = head.status,
                        .retry_after = seconds(retry_after_seconds(head.header("retry-after"), head.header("date"),
@@ -73,20 +77,21 @@ class HttpUrlPoster final : public UrlPoster {
                        .server = std::string(head.header("server")),
                        .names_host = !head.header("x-server-hostname").empty()};
     while (answer.body.size() < kResponseBodyBytesMax) {
-      TRY(const Bytes piece, response->read());
+      CO_TRY(const Bytes piece, co_await response->read());
       if (piece.empty()) break;
       answer.body += piece;
     }
-    return answer;
+    co_return answer;
   }
 
   const Clock& clock_;
   const std::string url_, authorization_;
   const bool is_json_;
   std::atomic<bool> stopped_ = false;
-  HttpClient client_;
+  const HttpClient::Options options_;
+  std::shared_ptr<AsioThread> thread_;  // from the first request on
+  std::optional<HttpClient> client_;
   uint64_t wire_bytes_ = 0;
-  std::optional<WorkerExecutor> worker_;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The UrlPoster of a serving node: HTTP/1.1 with gzip on one kept connection, from a thread of its own.
+// The UrlPoster of a serving node: HTTP/1.1 with gzip on one kept connection, on the AsioThread of its shard.
 //
 // Always holds
 //   - it follows no redirect, and dials no address that address_rule.h rejects

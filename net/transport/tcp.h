@@ -54,7 +54,7 @@ Status can_listen(const std::string& host, uint16_t port);
 std::unique_ptr<Stream> make_tcp_stream(LoopExecutor& loop, Socket socket);  // on the loop's thread
 bool is_numeric_address(const std::string& host);
 
-// `host` is a numeric address; core/os/resolver.h resolves names. `silence_max`: for so long a peer may leave what was sent to it unanswered, or the connection is broken; 0: what the
+// `host` is a numeric address; net/client/io/resolver.h resolves names. `silence_max`: for so long a peer may leave what was sent to it unanswered, or the connection is broken; 0: what the
 // system has.
 Task<Result<std::unique_ptr<Stream>>> tcp_connect(LoopExecutor& loop, std::string host, uint16_t port,
                                                   Duration silence_max = {});

@@ -1,5 +1,5 @@
 // What a name server sends is anybody's bytes.
-#include "core/os/dns_message.h"
+#include "net/client/io/dns_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const ringlet::BytesView bytes(reinterpret_cast<const char*>(data), size);

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 import delivery_cases  # noqa: F401 (it registers its tests)
+import name_cases  # noqa: F401 (likewise)
 import rule_cases  # noqa: F401 (likewise)
 from answers import until
 from members import CAN_CUT, Member, Ring, replicated, rule

@@ -20,7 +20,7 @@ FILES_MAX = 48  # in one run
 FUZZ_ENTRY = "LLVMFuzzerTestOneInput"
 STANDARD_HEADERS = "algorithm atomic cmath coroutine deque expected functional list map memory optional ranges set span string variant vector"
 COMMAND = ["clang-tidy-22", "--quiet", f"--config-file={CONFIGURATION}"]
-FLAGS = ["--target=x86_64-linux-gnu", "--sysroot=build/sysroot/amd64", "-std=c++23", "-I.", "-Ibuild/release/generated"]
+FLAGS = ["--target=x86_64-linux-gnu", "--sysroot=build/sysroot/amd64", "-std=c++23", "-DASIO_NO_EXCEPTIONS", "-I.", "-Ibuild/release/generated"]
 FLAGS += ["-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS", "-fno-caret-diagnostics"]
 
 

@@ -11,14 +11,17 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 # Headers of linked libraries: the target that a folder must link to include them.
 LINKED = {"sqlite3.h": "thirdparty::sqlite", "lz4": "thirdparty::lz4", "liburing": "thirdparty::uring",
           "snappy": "thirdparty::snappy", "zlib.h": "thirdparty::zlib", "zstd": "thirdparty::zstd",
-          "mbedtls/": "thirdparty::mbedtls", "psa/": "thirdparty::mbedtls", "sodium": "thirdparty::sodium", "llhttp.h": "thirdparty::llhttp"}
+          "mbedtls/": "thirdparty::mbedtls", "psa/": "thirdparty::mbedtls", "sodium": "thirdparty::sodium", "llhttp.h": "thirdparty::llhttp",
+          "ares.h": "thirdparty::cares"}
 
 # Header-only libraries: the folders whose work they are. cli/ and tests/ assemble and may include all of them. JSON's is included by way
 # of a header of ours, which is then as heavy.
 JSON = "core/base/json.h"
 TOML = "net/admin/setup/toml.h"
+ASIO = "net/client/io/asio.h"
 HEADER_ONLY = {"xxhash.h": ("core/base",), "nlohmann/json_fwd.hpp": ("net/admin",), "nlohmann/": (JSON,),
-               JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (TOML,), "doctest/": ()}
+               JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (TOML,), "doctest/": (),
+               "asio/": ("net/client/",), ASIO: ("net/client/",)}
 
 ASSEMBLERS = ("cli/", "tests/")
 
@@ -117,7 +120,7 @@ def check_libraries(tree):
 def check_heavy_headers(tree):
     heavy = (*LINKED, *HEADER_ONLY)
     return [f"{path}:{line}: <{name}> is heavy: include it in a .cc file only"
-            for path in tree.paths(".h") if not path.startswith(("tests/", "toolchains/")) and path not in (JSON, TOML)
+            for path in tree.paths(".h") if not path.startswith(("tests/", "toolchains/")) and path not in (JSON, TOML, ASIO)
             for line, _, name in includes(tree, path)
             if name.startswith((*heavy, TOML)) and name != "nlohmann/json_fwd.hpp"]  # which only declares
 
@@ -156,7 +159,7 @@ RULES = [
     Rule("a library is included only where it belongs", check_libraries,
          [{"core/cql/planted.cc": "#include <sqlite3.h>\n"}, {"net/http/planted.cc": "#include <nlohmann/json.hpp>\n"},
           {"core/storage/planted.cc": '#include "core/base/json.h"\n'}, {"core/env/planted.cc": "#include <toml++/toml.h>\n"},
-          {"net/cql/planted.cc": "#include <doctest/doctest.h>\n"}],
+          {"net/cql/planted.cc": "#include <doctest/doctest.h>\n"}, {"core/os/planted.cc": "#include <asio/io_context.hpp>\n"}],
          {"net/cql/planted.cc": "#include <lz4.h>\n"}),
     Rule("heavy headers stay in .cc files", check_heavy_headers,
          [{"net/cql/planted.h": "// x\n#include <lz4.h>\n"}, {"core/storage/metadata/planted.h": "// x\n#include <sqlite3.h>\n"},

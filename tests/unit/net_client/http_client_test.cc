@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "cli/client/store_credentials.h"
+#include "net/client/client_tls.h"
 #include "net/client/s3_protocol.h"
 
 namespace ringlet::client {

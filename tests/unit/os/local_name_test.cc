@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/os/dns_message.h"
+#include "net/client/io/dns_message.h"
 
 namespace ringlet {
 namespace {

@@ -1,5 +1,5 @@
 // Names of hosts: a file, a name server on loopback, and what either may get wrong.
-#include "core/os/resolver.h"
+#include "net/client/io/resolver.h"
 
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "core/os/dns_message.h"
+#include "net/client/io/dns_message.h"
 
 namespace ringlet {
 namespace {
@@ -40,20 +40,18 @@ TEST_SUITE("resolver") {
     CHECK_EQ(addresses_in_hosts(hosts, "gw"), std::vector<std::string>{"10.0.0.2", "::2"});
     CHECK(addresses_in_hosts(hosts, "comment").empty());
   }
-  TEST_CASE("name servers and the ends of short names come from resolv.conf") {
-    const NameServers servers =
-        name_servers_in("# x\nnameserver 10.0.0.1\nnameserver ::1\nsearch lan example.org\noptions x\n");
-    CHECK_EQ(servers.addresses, std::vector<std::string>{"10.0.0.1", "::1"});
-    CHECK_EQ(servers.search, std::vector<std::string>{"lan", "example.org"});
+  TEST_CASE("the ends of short names come from resolv.conf") {
+    const SearchList servers =
+        search_list_in("# x\nnameserver 10.0.0.1\nnameserver ::1\nsearch lan example.org\noptions x\n");
+    CHECK_EQ(servers.domains, std::vector<std::string>{"lan", "example.org"});
   }
   TEST_CASE("the search list applies to names with dots too, before or after the name itself as ndots says") {
     using Names = std::vector<std::string>;
-    const NameServers pod = name_servers_in("search ns.svc.cluster.local\noptions ndots:5 timeout:99 attempts:3\n");
+    const SearchList pod = search_list_in("search ns.svc.cluster.local\noptions ndots:5 timeout:99 attempts:3\n");
     CHECK_EQ(names_to_query("ringlet-0.ringlet", pod),
              Names{"ringlet-0.ringlet.ns.svc.cluster.local", "ringlet-0.ringlet"});
     CHECK_EQ(names_to_query("db.example.com.", pod), Names{"db.example.com"});
-    CHECK((pod.timeout_s == 30 && pod.attempts == 3));
-    const NameServers site = name_servers_in("search lan\n");
+    const SearchList site = search_list_in("search lan\n");
     CHECK_EQ(names_to_query("gw.plant", site), Names{"gw.plant", "gw.plant.lan"});
     CHECK_EQ(names_to_query("gw", site), Names{"gw.lan", "gw"});
     CHECK(is_multicast_name("gateway-7.LOCAL"));
