@@ -52,6 +52,7 @@ export function formatFields(known, url) {
     ),
     user = textField("User", { value: known.mail_user }),
     password = secretField("Password"),
+    withoutTls = checkField("Send without TLS, to a relay that needs no login", known.mail_tls === "off"),
     chat = textField(
       "Chat ID",
       { required: true, value: known.chat_id },
@@ -62,13 +63,14 @@ export function formatFields(known, url) {
   /** @type {Record<string, [HTMLElement[], () => object]>} the fields of a format, and their members of the request */
   const extras = {
     email: [
-      [server.element, to.element, from.element, sideBySide(user, password)],
+      [server.element, to.element, from.element, sideBySide(user, password), withoutTls.element],
       () => ({
         url: server.value(),
         mail_from: from.value(),
         mail_to: wordsOf(to),
         mail_user: user.value() || undefined,
         password: password.value() || undefined,
+        mail_tls: withoutTls.control.checked ? "off" : undefined,
       }),
     ],
     telegram: [[url.element, chat.element], () => ({ chat_id: chat.value() })],

@@ -122,6 +122,7 @@ export interface Destination {
   mail_from?: string;
   mail_to?: string[];
   mail_user?: string;
+  mail_tls?: string;
   chat_id?: string;
   hold_seconds?: number;
   accept_any_2xx?: boolean;
@@ -439,6 +440,8 @@ export interface PostMqttSources {
   cert_key?: string;
   client_id?: string;
   protocol?: string;
+  alpn?: string;
+  session?: string;
 }
 
 export interface DeleteMqttSources {
@@ -455,6 +458,8 @@ export interface PostMqttSourcesChange {
   cert_key?: string;
   client_id?: string;
   protocol?: string;
+  alpn?: string;
+  session?: string;
   paused?: boolean;
 }
 
@@ -509,6 +514,7 @@ export interface PostAlertsDestinations {
   mail_to?: string[];
   mail_user?: string;
   password?: string;
+  mail_tls?: string;
   chat_id?: string;
   template?: string;
   hold_seconds?: number;

@@ -18,10 +18,11 @@ constexpr AlertFlag kDestinationFlags[] = {
     {"--mail-from", "ADDRESS", "mail_from", "the sender of e-mail (default: --mail-user, if that is an address)"},
     {"--mail-user", "NAME", "mail_user", "the login at the mail server"},
     {"--mail-password-file", "FILE", "password", "file with the password of --mail-user"},
+    {"--mail-tls", "MODE", "mail_tls", "off allows a relay without TLS, which gets no login (default: required)"},
     {"--chat-id", "ID", "chat_id", "the chat for --format telegram"},
     {"--template-file", "FILE", "template", "file with a JSON body that has placeholders such as {{text}}"},
     {"--hold", "DURATION", "hold_seconds", "the shortest time that Alertmanager sees an alert firing (default: 1m)"},
-    {"--ca", "FILE", "ca", "the CA of the destination's certificate, in PEM (default: the system's CAs)"},
+    {"--ca", "FILE", "ca", "the destination's CA or its own certificate, in PEM (default: the system's CAs)"},
 };
 
 int list_destinations(const AlertWork& work) { return show(work, get(work), alert_destinations_text); }
@@ -82,6 +83,7 @@ void add_destination_flags(Verb& verb, AlertWork& work) {
   verb.find("--format")
       ->one_of({"json", "text", "alertmanager", "email", "template", "slack", "discord", "teams", "google-chat",
                 "telegram"});
+  verb.find("--mail-tls")->one_of({"required", "off"});
   verb.add_option("--mail-to", &work.mail_to, "the recipients of e-mail, separated by commas")->type_name("ADDRESSES");
   verb.add_flag("--accept-any-2xx", work.accepts_any_2xx,
                 "count every 2xx response as a delivery, even a web page or a refusal");
@@ -92,7 +94,8 @@ void add_destination_flags(Verb& verb, AlertWork& work) {
 void add_destination_actions(Verb& verb, const std::shared_ptr<AlertWork>& work) {
   const std::string receiver = "--url --url-file --authorization-file --ca --accept-any-2xx";
   const std::string messages =
-      receiver + " --format --mail-from --mail-to --mail-user --mail-password-file --chat-id --template-file --hold";
+      receiver +
+      " --format --mail-from --mail-to --mail-user --mail-password-file --mail-tls --chat-id --template-file --hold";
   verb.add_actions(
       work, {{"heartbeat", "[NAME " + receiver + " --every --replace]",
               "request a URL regularly while the node is healthy", store_destination},

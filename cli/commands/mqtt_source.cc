@@ -33,8 +33,9 @@ Result<std::string> read_source_file(std::string_view member, const std::string&
 Result<Json> source_body(const SourceFlags& flags) {
   using Member = std::pair<const char*, const std::optional<std::string>*>;
   Json body = Json::object();
-  for (const auto& [name, value] : {Member{"url", &flags.url}, Member{"user", &flags.user},
-                                    Member{"client_id", &flags.client_id}, Member{"protocol", &flags.protocol}})
+  for (const auto& [name, value] :
+       {Member{"url", &flags.url}, Member{"user", &flags.user}, Member{"client_id", &flags.client_id},
+        Member{"protocol", &flags.protocol}, Member{"alpn", &flags.alpn}, Member{"session", &flags.session}})
     if (value->has_value()) body[name] = **value;
   for (const auto& [name, path] : {Member{"password", &flags.password_file}, Member{"ca", &flags.ca_file},
                                    Member{"cert", &flags.cert_file}, Member{"cert_key", &flags.key_file}}) {
@@ -102,6 +103,13 @@ void add_source_flags(Verb& command, SourceFlags& flags) {
   command.add_option("--protocol", &flags.protocol, "the version of MQTT (default: auto)")
       ->type_name("VERSION")
       ->one_of({"auto", "5", "3.1.1"});
+  command.add_option("--alpn", &flags.alpn, "the protocol name that TLS announces, if the broker needs one")
+      ->type_name("NAME");
+  command
+      .add_option("--session", &flags.session,
+                  "optional accepts a broker that keeps no messages during an outage (default: required)")
+      ->type_name("MODE")
+      ->one_of({"required", "optional"});
 }
 
 int run_source_action(const AdminOptions& admin, const std::string& action, const std::string& name,

@@ -10,7 +10,7 @@
 namespace ringlet::cli {
 
 struct SourceFlags {
-  std::optional<std::string> url, user, password_file, ca_file, cert_file, key_file, client_id, protocol;
+  std::optional<std::string> url, user, password_file, ca_file, cert_file, key_file, client_id, protocol, alpn, session;
 };
 
 void add_source_flags(Verb& command, SourceFlags& flags);

@@ -76,8 +76,8 @@ class BrokerDialer {
   Result<std::shared_ptr<const TlsContext>> tls_context() const {
     const Result<std::string> roots = settings_.ca.empty() ? system_roots() : settings_.ca;
     if (!roots) return fail(Errc::config, roots.error().detail + "; or name the broker's CA with --ca");
-    return TlsContext::make(
-        TlsContext::Client{.authority = *roots, .own = {settings_.cert, settings_.cert_key}, .session = session_});
+    return TlsContext::make(TlsContext::Client{
+        .authority = *roots, .own = {settings_.cert, settings_.cert_key}, .session = session_, .alpn = settings_.alpn});
   }
 
   Task<Dialled> open(std::unique_ptr<Stream> stream, std::shared_ptr<const TlsContext> context) {

@@ -19,6 +19,7 @@ void add_format_settings(JsonBody& json, alerts::Format format, const alerts::Ad
   json["mail_from"] = addressing.mail_from;
   json["mail_to"] = addressing.mail_to;
   json["mail_user"] = addressing.mail_user;
+  if (addressing.is_without_tls) json["mail_tls"] = "off";
 }
 
 alerts::Format destination_format(const JsonBody& body, alerts::Format former) {
@@ -103,6 +104,9 @@ Result<alerts::Destination> read_alert_destination(const JsonBody& body, const a
       flag_of(body, "accept_any_2xx").value_or(former.accepts_any_2xx && destination.format != alerts::Format::email);
   if (destination.url.empty()) return invalid("\"url\" must be an HTTP, HTTPS or SMTP URL");
   TRY_STATUS(client::prepare_destination(destination));
+  // The consent was given for one server.
+  addressing.is_without_tls = body.contains("mail_tls") ? string_of(body, "mail_tls") == "off"
+                                                        : addressing.is_without_tls && destination.url == former.url;
   if (addressing.mail_from.empty() && alerts::is_mail_address(addressing.mail_user))
     addressing.mail_from = addressing.mail_user;
   TRY_STATUS(keep_destination_secrets(body, former, destination));

@@ -79,13 +79,15 @@ RouteSpec add_destination_spec() {
       .field("mail_to", field::string.list(), "Up to 20 addresses. Required for `email`.")
       .field("mail_user", field::string, "The login at the mail server.")
       .field("password", field::string, "The password of `mail_user`.")
+      .field("mail_tls", field::string.one_of("required|off"),
+             "`off` consents to a relay without TLS, which takes no login. Default: `required`.")
       .field("chat_id", field::string, "Required for `telegram`.")
       .field("template", field::string, "A JSON body with placeholders such as `{{text}}`.")
       .field("hold_seconds", kDestinationSeconds,
              "The shortest time that Alertmanager sees an alert firing. Default: 60.")
       .field("accept_any_2xx", field::boolean, "Count every 2xx response as a delivery, even a web page or a refusal.")
       .field("authorization", field::string, "The value of the `Authorization` header.")
-      .field("ca", field::string, "The CA to trust, in PEM. Default: the system's.")
+      .field("ca", field::string, "The CA to trust, or the server's own certificate, in PEM. Default: the system's.")
       .field("every_seconds", kDestinationSeconds, "A heartbeat's interval. Default: 60.")
       .field("change", field::boolean, "Change only the given settings of an existing destination.")
       .field("replace", field::boolean, "Replace a destination of this name, and keep its queue.");

@@ -23,6 +23,7 @@ namespace ringlet::http {
 namespace {
 
 constexpr const char *kSourcesPath = "/api/v1/mqtt/sources", *kSourceFeature = "an MQTT source";
+constexpr const char* kSourceOptionsFeature = "an MQTT source with --alpn or --session optional";
 constexpr const char* kMaskedSourceSecret = "********";
 
 // Apart from its scheme and its default port, the URL has the form of one for HTTP.
@@ -53,13 +54,15 @@ Result<ingest::SourceSettings> read_source_settings(const JsonBody& body, const 
   using Text = std::pair<const char*, std::optional<std::string>*>;
   for (const auto& [name, setting] :
        {Text{"user", &change.user}, Text{"password", &change.password}, Text{"ca", &change.ca},
-        Text{"cert", &change.cert}, Text{"cert_key", &change.cert_key}, Text{"client_id", &change.client_id}})
+        Text{"cert", &change.cert}, Text{"cert_key", &change.cert_key}, Text{"client_id", &change.client_id},
+        Text{"alpn", &change.alpn}})
     if (body.contains(name)) *setting = string_of(body, name);
   for (auto* const secret : {&change.password, &change.cert_key})
     if (*secret == kMaskedSourceSecret) secret->reset();
   if (body.contains("url")) TRY_STATUS(read_broker_url(string_of(body, "url"), change));
   const std::string protocol = string_of(body, "protocol");
   if (body.contains("protocol")) change.version = protocol == "5" ? 5 : protocol == "3.1.1" ? 4 : 0;
+  if (body.contains("session")) change.is_session_optional = string_of(body, "session") == "optional";
   TRY(ingest::SourceSettings settings, change.applied_to(before));
   if (!settings.ca.empty() || !settings.cert.empty())
     if (const auto context = TlsContext::make(TlsContext::Client{settings.ca, {settings.cert, settings.cert_key}});
@@ -82,6 +85,8 @@ JsonBody source_json(const ingest::MqttSource& source) {
   json["cert_key"] = settings.cert_key;
   json["client_id"] = settings.client_id;
   json["protocol"] = mqtt_version_name(settings.version);
+  if (!settings.alpn.empty()) json["alpn"] = settings.alpn;
+  if (settings.is_session_optional) json["session"] = "optional";
   return json;
 }
 
@@ -117,13 +122,15 @@ Task<Response> list_sources(Node& node) {
   co_return Response{.body = dump(json)};
 }
 
-Result<SetEntry> plan_source_request(const Call& call, const CatalogEntries& entries, uint64_t random) {
+Result<SetEntry> plan_source_request(const Call& call, const CatalogEntries& entries, uint64_t random,
+                                     FormatVersion format) {
   const std::string name = string_of(call.body, "name");
   if (call.request.method == "DELETE") return ingest::plan_source_removal(entries, name);
   const bool adds = call.request.path == kSourcesPath;
   const auto known = ingest::find_source(entries, name);
   if (!adds && !known) return fail(known.error());
   TRY(const auto settings, read_source_settings(call.body, adds ? ingest::SourceSettings() : known->settings));
+  TRY_STATUS(require_format(format, settings.needed_format(), kSourceOptionsFeature));
   if (adds && known && known->settings != settings)
     return fail(Errc::exists,
                 "the source " + name + " exists with other settings: change it with `ringlet mqtt source set`");
@@ -133,7 +140,7 @@ Result<SetEntry> plan_source_request(const Call& call, const CatalogEntries& ent
 Task<Response> change_sources(const Call& call, Node& node) {
   const uint64_t random = hash64(node.env().rng.secret(sizeof(uint64_t)));
   EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
-    return plan_source_request(call, entries, random);
+    return plan_source_request(call, entries, random, node.catalog().format());
   };
   Status done = require_format(node.catalog().format(), ingest::kSourcesFormat, kSourceFeature);
   if (node.info().is_witness) done = fail(Errc::invalid, "a witness cannot read the sources: ask a data node");
@@ -155,6 +162,9 @@ RouteSpec source_spec(const char* path, const FieldType& url, const char* help) 
       .field("client_id", field::string,
              "Names the session at the broker. Default: a random one, which the ring keeps.")
       .field("protocol", field::string.one_of("auto|5|3.1.1"), "`auto` (the default), `5` or `3.1.1`.")
+      .field("alpn", field::string, "The protocol name that TLS announces. Default: none.")
+      .field("session", field::string.one_of("required|optional"),
+             "`optional` accepts a broker that keeps no session. Default: `required`.")
       .returns("The same as GET.");
 }
 
@@ -211,6 +221,7 @@ SetupKind mqtt_source_kind() {
   };
   kind.put = [](setup::Draft& draft, const JsonBody& body) -> Status {
     TRY(const auto settings, read_source_settings(body, {}));
+    TRY_STATUS(require_format(draft.format(), settings.needed_format(), kSourceOptionsFeature));
     return draft.set(ingest::plan_source(draft.entries(), string_of(body, "name"), settings, draft.new_id()));
   };
   kind.remove = [](setup::Draft& draft, const JsonBody& listed) {

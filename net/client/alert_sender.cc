@@ -1,6 +1,7 @@
 // The TLS context is made for each request, because the system's CAs take most of a MiB once parsed. Only a heartbeat keeps its client.
 #include "net/client/alert_sender.h"
 
+#include <list>
 #include <map>
 
 #include "core/env/executor.h"
@@ -16,6 +17,7 @@ namespace ringlet::client {
 namespace {
 
 constexpr size_t kRunningRequestsMax = 2 * alerts::kDestinationsMax;  // a delivery and a test for each
+constexpr std::chrono::seconds kReasonWait{2};                        // for the body of a refusal
 
 // It never fails, because the status has arrived, and a body without a length ends only with the connection.
 Task<std::string> start_of_body(HttpResponse& response) {
@@ -34,26 +36,35 @@ class AlertSender final : public alerts::Sender {
 
   Task<Result<alerts::Reply>> send(alerts::Request request, Instant deadline) override {
     if (stopped_) co_return fail(Errc::cancelled, "the node is stopping");
-    if (running_ == kRunningRequestsMax)
+    if (running_.size() == kRunningRequestsMax)
       co_return fail(Errc::overloaded, "too many messages are being sent: try again");
     if (!thread_) {
       CO_TRY(thread_, AsioThread::of_caller());
     }
-    ++running_;
+    const auto running = running_.emplace(running_.end(), request.to.name);
     Executor& home = *Executor::current();
     const bool keeps = request.to.format == alerts::Format::heartbeat;
     const uint64_t generation = generation_;
     std::unique_ptr<HttpClient> client = keeps ? std::move(kept_[request.to.name]) : nullptr;
     co_await thread_->hop();
-    Result<alerts::Reply> reply = co_await send_now(request, deadline, client);
+    Result<alerts::Reply> reply =
+        co_await send_now(request, deadline, keeps ? stopped_ : running->is_cancelled, client);
     if (!keeps) client.reset();
     co_await home.hop();
     if (keeps && generation == generation_) kept_[request.to.name] = std::move(client);
-    --running_;
+    running_.erase(running);
     co_return reply;
   }
 
-  void stop() override { stopped_ = true; }
+  void stop() override {
+    stopped_ = true;
+    for (Running& running : running_) running.is_cancelled = true;
+  }
+
+  void abandon(const std::string& destination) override {
+    for (Running& running : running_)
+      if (running.destination == destination) running.is_cancelled = true;
+  }
 
   void close_idle() override {
     kept_.clear();
@@ -63,11 +74,17 @@ class AlertSender final : public alerts::Sender {
   std::string host_name() const override { return host_name_; }
 
  private:
+  struct Running {
+    std::string destination;
+    std::atomic<bool> is_cancelled = false;
+  };
+
   Task<Result<alerts::Reply>> send_now(const alerts::Request& message, Instant deadline,
+                                       const std::atomic<bool>& is_cancelled,
                                        std::unique_ptr<HttpClient>& client) const {
     const auto until = std::chrono::steady_clock::now() + std::chrono::nanoseconds((deadline - clock_.now()).nanos);
     HttpClient::Options options{
-        message.to.ca_pem, "--ca", {.cancelled = &stopped_, .deadline = until}, proxy_, check_destination_address};
+        message.to.ca_pem, "--ca", {.cancelled = &is_cancelled, .deadline = until}, proxy_, check_destination_address};
     if (message.to.format == alerts::Format::email) co_return co_await send_mail(thread_->loop(), message, options);
     options.keeps_connection = message.to.format == alerts::Format::heartbeat;
     if (!client) client = std::make_unique<HttpClient>(thread_->loop(), options);
@@ -91,15 +108,22 @@ class AlertSender final : public alerts::Sender {
     const bool has_end =
         head.status == 204 || !head.header("content-length").empty() || !head.header("transfer-encoding").empty();
     const bool is_judged = head.status / 100 == 2 && !message.to.accepts_any_2xx;
+    const bool is_refusal = head.status >= 400;
+    if (is_refusal) response->end_by(std::chrono::steady_clock::now() + kReasonWait);
     std::string body;
-    if (is_judged || (options.keeps_connection && has_end)) body = co_await start_of_body(*response);
-    co_return alerts::confirm_delivery(message.to, reply, head.header("content-type"), body);
+    if (is_judged || is_refusal || (options.keeps_connection && has_end)) body = co_await start_of_body(*response);
+    const std::string_view type = head.header("content-type");
+    const Result<alerts::Reply> confirmed = alerts::confirm_delivery(message.to, reply, type, body);
+    alerts::Reply outcome = confirmed ? *confirmed : alerts::Reply{.failure = confirmed.error().detail};
+    if (outcome.status == 0 || outcome.status >= 400)
+      outcome.reason = alerts::excerpt_for(message.to).of_body(type, body);
+    co_return outcome;
   }
 
   const Clock& clock_;
   const Proxy proxy_;
   std::atomic<bool> stopped_ = false;
-  size_t running_ = 0;
+  std::list<Running> running_;
   std::shared_ptr<AsioThread> thread_;
   const std::string host_name_ = OsHostProbe().host_name();
   std::map<std::string, std::unique_ptr<HttpClient>> kept_;  // by destination; null while it is in use

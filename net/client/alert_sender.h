@@ -1,7 +1,8 @@
 // The real sender of alerts, over HTTP and SMTP.
 //
 // Always holds
-//   - only addresses that address_rule.h permits are dialled, no redirect is followed, and only a response's status and times are used
+//   - only addresses that address_rule.h permits are dialled, and no redirect is followed
+//   - of a response's text, only an Excerpt of a refusal is passed on
 //   - errors name at most the host and port of a URL
 //   - all requests share one thread, on which none waits for another. A node that has sent nothing has no such thread
 #pragma once

@@ -6,6 +6,7 @@
 //   - errors state their cause, and never contain a query string or a header's value
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 
@@ -40,6 +41,7 @@ class HttpResponse {
   Task<Result<Bytes>> read();  // the next piece of the body, at most 64 KiB; empty at the end
   Task<Result<Bytes>> read_all(size_t bytes_max);
   AsioLoop& loop() const { return *loop_; }
+  void end_by(SteadyTime deadline) { waits_.deadline = std::min(waits_.deadline, deadline); }
 
  private:
   HttpResponse(Connection connection, SocketWaits waits) : connection_(std::move(connection)), waits_(waits) {}

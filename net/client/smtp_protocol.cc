@@ -15,6 +15,11 @@ bool SmtpReply::offers(std::string_view extension, std::string_view parameter) c
   return parameter.empty() || words.find(' ' + std::string(parameter) + ' ', line) < words.find('\n', line + 1);
 }
 
+std::string_view SmtpReply::enhanced_code() const {
+  const std::string_view word = std::string_view(text).substr(0, text.find_first_not_of("0123456789."));
+  return word.size() >= 5 && word.size() <= 9 && word[1] == '.' && std::ranges::count(word, '.') == 2 ? word : "";
+}
+
 Result<std::optional<SmtpReply>> parse_smtp_reply(std::string_view received) {
   if (received.size() > kSmtpReplyBytesMax) return fail(Errc::protocol, "its reply is too long");
   SmtpReply reply;

@@ -15,6 +15,7 @@ struct SmtpReply {
   std::string text{};  // of all lines, each followed by a line feed
 
   bool offers(std::string_view extension, std::string_view parameter = {}) const;  // after EHLO; both in upper case
+  std::string_view enhanced_code() const;  // such as 5.7.139 (RFC 3463); empty if it has none
 };
 
 // Returns nothing while the reply is incomplete. Bytes after a positive one are Errc::protocol, so that none can pass from before STARTTLS to after it.

@@ -43,6 +43,7 @@ struct Properties {
   std::optional<uint32_t> session_expiry_s;
   uint16_t keep_alive_s = 0;
   bool has_authentication_method = false;
+  BytesView reason;
 };
 
 Result<Properties> read_properties(ByteReader& packet, uint8_t version) {
@@ -80,6 +81,9 @@ Result<Properties> read_properties(ByteReader& packet, uint8_t version) {
       case 0x0B:  // subscription identifier
         if (!read_length(in)) return malformed("a property is malformed");
         break;
+      case 0x1F:
+        properties.reason = read_string(in);
+        break;
       case 0x26:  // user property
         read_string(in);
         [[fallthrough]];
@@ -89,7 +93,6 @@ Result<Properties> read_properties(ByteReader& packet, uint8_t version) {
       case 0x16:  // authentication data
       case 0x1A:  // response information
       case 0x1C:  // server reference
-      case 0x1F:  // reason string
       case kAssignedId:
       case kAuthenticationMethod:
         read_string(in);
@@ -335,6 +338,12 @@ Result<SubscriptionAck> decode_subscription_ack(const Packet& packet, uint8_t ve
 
 Reason decode_disconnect(const Packet& packet) {
   return packet.body.empty() ? Reason::success : static_cast<Reason>(packet.body.front());
+}
+
+BytesView decode_reason_string(const Packet& packet, uint8_t version) {
+  ByteReader in(packet.body);
+  in.bytes(packet.type == PacketType::disconnect ? 1 : 2);
+  return read_properties(in, version).value_or(Properties{}).reason;
 }
 
 void encode_connect(const Connect& connect, Bytes& out) {

@@ -135,6 +135,8 @@ void encode_disconnect(uint8_t version, Reason reason, Bytes& out);  // nothing 
 Result<Connack> decode_connack(const Packet& packet, uint8_t version);
 Result<SubscriptionAck> decode_subscription_ack(const Packet& packet, uint8_t version);  // SUBACK or UNSUBACK
 Reason decode_disconnect(const Packet& packet);
+BytesView decode_reason_string(const Packet& packet,
+                               uint8_t version);          // of CONNACK, DISCONNECT or an ack; may be empty
 void encode_connect(const Connect& connect, Bytes& out);  // version 4 or 5, without a will
 // SUBSCRIBE, at QoS 1 and with the retained messages, or UNSUBSCRIBE.
 void encode_subscription(PacketType type, uint8_t version, uint16_t id, BytesView filter, Bytes& out);

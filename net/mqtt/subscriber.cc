@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/numbers.h"
+#include "core/features/spec/excerpt.h"
 #include "net/mqtt/limits.h"
 
 namespace ringlet::mqtt {
@@ -37,8 +38,37 @@ std::string explanation_of(Reason reason) {
     case Reason::shutting_down:
       return "it is busy or shutting down";
     default:
-      return "its reason code is " + std::to_string(static_cast<int>(reason)) + ". Its log may say more";
+      break;
   }
+  constexpr std::pair<uint8_t, const char*> kMeanings[] = {{0x81, "malformed packet"},
+                                                           {0x82, "protocol error"},
+                                                           {0x88, "server unavailable"},
+                                                           {0x8A, "banned"},
+                                                           {0x8C, "bad authentication method"},
+                                                           {0x8D, "keep-alive timeout"},
+                                                           {0x8F, "topic filter invalid"},
+                                                           {0x95, "packet too large"},
+                                                           {0x96, "message rate too high"},
+                                                           {0x97, "quota exceeded"},
+                                                           {0x98, "administrative action"},
+                                                           {0x9C, "use another server"},
+                                                           {0x9D, "server moved"},
+                                                           {0x9E, "shared subscriptions not supported"},
+                                                           {0x9F, "connection rate exceeded"},
+                                                           {0xA0, "maximum connect time"},
+                                                           {0xA2, "wildcard subscriptions not supported"}};
+  const std::string text = "its reason code is " + std::to_string(static_cast<int>(reason));
+  for (const auto& [code, meaning] : kMeanings)
+    if (code == static_cast<uint8_t>(reason)) return text + " (" + meaning + ")";
+  return text;
+}
+
+// To be appended to an error.
+std::string brokers_words(const Packet& packet, uint8_t version, const ingest::SourceSettings& settings) {
+  Excerpt excerpt;
+  excerpt.hide_login(settings.user, settings.password);
+  const std::string words = excerpt.of(decode_reason_string(packet, version));
+  return words.empty() ? "" : ". It said: " + words;
 }
 
 }  // namespace
@@ -120,12 +150,15 @@ Status Subscriber::handle(const Packet& packet) {
       return {};
     case PacketType::disconnect:
       end_.was_closed_by_broker = true;
-      return fail(Errc::unavailable, "the broker closed the connection: " + explanation_of(decode_disconnect(packet)));
+      return fail(Errc::unavailable, "the broker closed the connection: " + explanation_of(decode_disconnect(packet)) +
+                                         brokers_words(packet, version_, held_.source.settings));
     case PacketType::connack:
       TRY_STATUS(open_session(packet));
       break;
     default:
       TRY_STATUS(changes_.take_answer(packet, version_));
+      if (std::string words = brokers_words(packet, version_, held_.source.settings); !words.empty())
+        refusal_words_ = std::move(words);
       if (!changes_.is_waiting()) held_.on_session_change(false);
   }
   request_what_is_due();
@@ -137,7 +170,8 @@ Status Subscriber::open_session(const Packet& packet) {
   TRY(const Connack answer, decode_connack(packet, version_));
   end_.is_version_refused = answer.reason == Reason::unsupported_version;
   if (answer.reason != Reason::success)
-    return fail(Errc::unavailable, "the broker refused the connection: " + explanation_of(answer.reason));
+    return fail(Errc::unavailable, "the broker refused the connection: " + explanation_of(answer.reason) +
+                                       brokers_words(packet, version_, held_.source.settings));
   end_.was_accepted = true;
   session_ = &unreleased_;
   if (!ending_) end_deadline_ = kNever;
@@ -145,12 +179,13 @@ Status Subscriber::open_session(const Packet& packet) {
   const uint16_t keep_alive_s = answer.keep_alive_s == 0 ? kKeepAliveSeconds : answer.keep_alive_s;
   between_pings_ = millis(int64_t{std::min(keep_alive_s, kKeepAliveSeconds)} * 500);
   next_ping_ = now() + between_pings_;
-  if (answer.session_expiry_s.value_or(UINT32_MAX) < kUsefulExpirySeconds)
+  const bool needs_session = !held_.source.settings.is_session_optional;
+  if (needs_session && answer.session_expiry_s.value_or(UINT32_MAX) < kUsefulExpirySeconds)
     expiry_warning_ = "the broker keeps a session for only " + counted(*answer.session_expiry_s, "second") +
                       ", so a longer outage loses messages: raise its session expiry";
 
   ingest::SessionRecord& record = held_.source.session;
-  const bool was_lost = !answer.has_session && record.version != 0 && !record.filters.empty();
+  const bool was_lost = needs_session && !answer.has_session && record.version != 0 && !record.filters.empty();
   if (!answer.has_session) record.filters.clear();
   known_filters_ = resumed_filters_ = record.filters;
   held_.status.version = record.version = version_;
@@ -263,7 +298,7 @@ void Subscriber::update_status() {
   if (last_store() && (has_settled_any_ || is_idle())) status.error.clear();
   status.is_subscribed = true;
   status.warning = changes_.warning();
-  if (status.warning.empty()) status.warning = expiry_warning_;
+  status.warning += status.warning.empty() ? expiry_warning_ : refusal_words_;
   if (now() < contested_until_)
     status.warning =
         "the connection keeps being closed. If the link is sound, another client has the same ID and takes a part of "

@@ -59,6 +59,7 @@ class Subscriber final : public Receiver {
   QueueProbe probe_;
   ConnectionEnd end_;
   std::string expiry_warning_;
+  std::string refusal_words_;  // of the last answer to a subscription that had a reason string
   Duration between_pings_{};
   Instant contested_until_{}, next_ping_{}, next_retry_{};
   bool is_reading_ = true, has_timed_out_ = false, has_settled_any_ = false;

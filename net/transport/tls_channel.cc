@@ -1,6 +1,7 @@
 // The TLS library, fed from memory.
 #include "net/transport/tls_channel.h"
 
+#include <arpa/inet.h>
 #include <mbedtls/ssl.h>
 
 #include <algorithm>
@@ -84,7 +85,13 @@ Result<std::unique_ptr<TlsChannel>> TlsChannel::make(std::shared_ptr<const TlsCo
   std::unique_ptr<TlsChannel> channel(new TlsChannel(std::move(context)));
   mbedtls_ssl_context& ssl = *channel->ssl_;
   int error = mbedtls_ssl_setup(&ssl, &channel->context_->config());
-  if (error == 0 && !peer.empty()) error = mbedtls_ssl_set_hostname(&ssl, peer.c_str());
+  if (error == 0 && !peer.empty()) {
+    // The library sends the name that it verifies, and RFC 6066 allows neither an address nor a final dot there.
+    const std::string name = peer.substr(0, peer.ends_with('.') ? peer.size() - 1 : peer.find('%'));
+    if (in_addr v4{}; name.contains(':') || inet_pton(AF_INET, name.c_str(), &v4) == 1) channel->address_ = name;
+    error = mbedtls_ssl_set_hostname(&ssl, channel->address_.empty() ? name.c_str() : nullptr);
+    mbedtls_ssl_set_verify(&ssl, verify, channel.get());
+  }
   if (error != 0) return fail(Errc::overloaded, "cannot start TLS: " + tls_words(error));
   mbedtls_ssl_set_bio(&ssl, channel.get(), send, receive, nullptr);
   if (TlsSession* session = channel->context_->session()) {
@@ -92,6 +99,26 @@ Result<std::unique_ptr<TlsChannel>> TlsChannel::make(std::shared_ptr<const TlsCo
     session->offer(channel->session_key_, ssl);
   }
   return channel;
+}
+
+// The library calls it for each certificate from the top down, and then joins their flags.
+int TlsChannel::verify(void* self, mbedtls_x509_crt* certificate, int depth, uint32_t* flags) {
+  TlsChannel& channel = *static_cast<TlsChannel*>(self);
+  if (depth > 0) {
+    channel.signer_flags_ |= std::exchange(*flags, 0);
+    return 0;
+  }
+  const uint32_t signer_flags = std::exchange(channel.signer_flags_, 0);
+  if (channel.context_->is_pinned(*certificate)) {
+    *flags &= ~uint32_t{MBEDTLS_X509_BADCERT_NOT_TRUSTED | MBEDTLS_X509_BADCERT_CN_MISMATCH};
+    return 0;
+  }
+  *flags |= signer_flags;
+  if (channel.address_.empty()) return 0;
+  uint32_t by_address = 0;  // without a CA, only its verdict on the address means anything
+  mbedtls_x509_crt_verify(certificate, nullptr, nullptr, channel.address_.c_str(), &by_address, nullptr, nullptr);
+  *flags |= by_address & MBEDTLS_X509_BADCERT_CN_MISMATCH;
+  return 0;
 }
 
 int TlsChannel::receive(void* self, unsigned char* out, size_t bytes) {

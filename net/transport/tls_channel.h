@@ -52,6 +52,7 @@ class TlsChannel {
   explicit TlsChannel(std::shared_ptr<const TlsContext> context);
   static int receive(void* self, unsigned char* out, size_t bytes);
   static int send(void* self, const unsigned char* in, size_t bytes);
+  static int verify(void* self, mbedtls_x509_crt* certificate, int depth, uint32_t* flags);
   std::unexpected<Error> broken(int error);
   void learn_facts();
 
@@ -59,6 +60,8 @@ class TlsChannel {
   std::unique_ptr<mbedtls_ssl_context> ssl_;
   TlsFacts facts_;
   std::string session_key_;
+  std::string address_;        // that the peer's certificate must hold, if it is not known by a name
+  uint32_t signer_flags_ = 0;  // what is wrong with the certificates above the peer's own
   BufferLoan loan_;
   BytesView* in_ = nullptr;  // of the call under way
   Bytes* reply_ = nullptr;

@@ -4,6 +4,10 @@
 #include <mbedtls/ssl.h>
 #include <mbedtls/ssl_ticket.h>
 
+#include <algorithm>
+#include <array>
+#include <span>
+
 #include "core/base/must.h"
 #include "net/transport/aes_gcm.h"
 #include "net/transport/tls_library.h"
@@ -52,6 +56,9 @@ struct TlsContext::Parts {
   TlsObject<mbedtls_ssl_config, mbedtls_ssl_config_init, mbedtls_ssl_config_free> config;  // points to the others
   std::shared_ptr<TlsSession> session;
   size_t authority_hash = 0;
+  bool takes_pins = false;
+  std::string alpn;
+  std::array<const char*, 2> alpn_list{};
 
   Status begin(int side) {
     start_tls_library();
@@ -87,6 +94,12 @@ TlsContext::TlsContext(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) 
 TlsContext::~TlsContext() = default;
 const mbedtls_ssl_config& TlsContext::config() const { return parts_->config; }
 TlsSession* TlsContext::session() const { return parts_->session.get(); }
+bool TlsContext::is_pinned(const mbedtls_x509_crt& certificate) const {
+  const auto bytes_of = [](const mbedtls_x509_crt& one) { return std::span(one.raw.p, one.raw.len); };
+  for (const mbedtls_x509_crt* one = &parts_->authority; parts_->takes_pins && one != nullptr; one = one->next)
+    if (std::ranges::equal(bytes_of(*one), bytes_of(certificate))) return true;
+  return false;
+}
 std::string TlsContext::session_key(const std::string& peer) const {
   return std::to_string(parts_->authority_hash) + " " + peer;
 }
@@ -118,6 +131,13 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Client& client)
   const bool verifies = !client.authority.empty();
   if (verifies) TRY_STATUS(parts->take_authority(client.authority));
   if (!client.own.certificate.empty()) TRY_STATUS(parts->take_own(client.own));
+  parts->takes_pins = verifies && !client.is_checked_by_caller;
+  if (!client.alpn.empty()) {
+    parts->alpn = client.alpn;
+    parts->alpn_list[0] = parts->alpn.c_str();
+    TRY_STATUS(
+        library_says(mbedtls_ssl_conf_alpn_protocols(&parts->config, parts->alpn_list.data()), "cannot use ALPN"));
+  }
   if (client.session && client.own.certificate.empty()) {
     MUST(!client.is_checked_by_caller);
     parts->session = client.session;

@@ -10,6 +10,7 @@
 
 #include "net/transport/certificate.h"
 
+struct mbedtls_x509_crt;
 struct mbedtls_ssl_config;  // the TLS library's
 
 namespace ringlet {
@@ -36,6 +37,7 @@ class TlsContext {
     // Lets connections resume, also those of a later context. It is ignored if this side shows a certificate, because some servers
     // forget that certificate. A resumed connection may have no certificate in its TlsFacts.
     std::shared_ptr<TlsSession> session = nullptr;
+    std::string alpn = {};  // the application protocol to announce; empty: none
   };
   static Result<std::shared_ptr<const TlsContext>> make(const Server& server);
   static Result<std::shared_ptr<const TlsContext>> make(const Client& client);
@@ -43,6 +45,8 @@ class TlsContext {
   TlsContext(const TlsContext&) = delete;
 
   const mbedtls_ssl_config& config() const;
+  // Whether a server's own certificate is among this client's authorities. Its signer and its names then do not matter.
+  bool is_pinned(const mbedtls_x509_crt& certificate) const;
   TlsSession* session() const;  // null: connections do not resume
   std::string session_key(const std::string& peer) const;
 

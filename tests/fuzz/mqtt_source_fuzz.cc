@@ -26,7 +26,7 @@ Status take(const Packet& packet, uint8_t version, SubscriptionChanges& changes,
   } else if (packet.type == PacketType::pubrel) {
     TRY_STATUS(decode_release(packet));
   } else if (packet.type == PacketType::disconnect) {
-    answers += static_cast<char>(decode_disconnect(packet));
+    answers += static_cast<char>(decode_disconnect(packet)) + Bytes(decode_reason_string(packet, 5));
   } else if (packet.type == PacketType::pingresp) {
     changes.retry_refused();
   } else {

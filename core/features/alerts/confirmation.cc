@@ -29,4 +29,13 @@ Result<Reply> confirm_delivery(const Destination& to, Reply reply, std::string_v
   return reply;
 }
 
+Excerpt excerpt_for(const Destination& to) {
+  Excerpt excerpt;
+  excerpt.hide_url(to.url);
+  excerpt.hide_authorization(to.authorization);
+  excerpt.hide_login(to.addressing.mail_user, to.password);
+  excerpt.hide_template(to.body_template);
+  return excerpt;
+}
+
 }  // namespace ringlet::alerts

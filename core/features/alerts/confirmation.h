@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/features/alerts/sender.h"
+#include "core/features/spec/excerpt.h"
 
 namespace ringlet::alerts {
 
@@ -9,5 +10,7 @@ namespace ringlet::alerts {
 // refusal, and a web page, is an error: the message is retried, also through another node, whose proxy may let it pass.
 Result<Reply> confirm_delivery(const Destination& to, Reply reply, std::string_view content_type,
                                std::string_view body);
+
+Excerpt excerpt_for(const Destination& to);  // hides all of its secrets
 
 }  // namespace ringlet::alerts

@@ -257,7 +257,9 @@ void Courier::finish(Attempt attempt, Instant now, const Reply& reply) {
       back_off(now);
     retry_at_ = std::max(retry_at_, now + seconds(reply.retry_after_s));
   }
-  if (is_accepted || failures_ > kFailuresTolerated || reply.retry_after_s > kRetrySecondsMax) problem_ = attempt.error;
+  const bool is_slow = reply.retry_after_s > kRetrySecondsMax || attempt.took_ms > int64_t{kRetrySecondsMax} * 1000;
+  if (is_accepted || failures_ > kFailuresTolerated || is_slow) problem_ = attempt.error;
+  attempt.error = with_reason(std::move(attempt.error), reply);
   attempt.changes = static_cast<uint32_t>(batch_.size());
   add_attempt(std::move(attempt));
   is_sending_ = is_outdated_ = false;

@@ -11,12 +11,12 @@ namespace {
 
 void destination_fields(Fields& f, Destination& d) {
   const uint8_t usual = format_needed_by(d) == kAlertsFormat ? 1 : 2;
-  const uint8_t version = f.version(d.accepts_any_2xx ? 3 : usual, 1, 3);
+  const uint8_t version = f.version(format_needed_by(d) == kAnyResponseFormat ? 3 : usual, 1, 3);
   f.choice(d.format, version == 1 ? Format::heartbeat : Format::telegram);
   f(d.id, d.name, d.url, d.authorization, d.ca_pem, d.every_ms, d.is_paused);
   Addressing& a = d.addressing;
   if (version >= 2) f(a.mail_from, a.mail_user, a.mail_to, a.chat_id, d.password, d.body_template, d.hold_ms);
-  if (version >= 3) f.flags({&d.accepts_any_2xx});
+  if (version >= 3) f.flags({&d.accepts_any_2xx, &a.is_without_tls});
   f.secret(!d.password.empty(), "the password of alert destination ", d.name);
   f.secret(!d.body_template.empty(), "the template of alert destination ", d.name);
   f.secret(true, "the URL of alert destination ", d.name);
@@ -49,6 +49,12 @@ Status check_mail_settings(const Destination& destination) {
   if (is_mail_url(destination.url) != (destination.format == Format::email))
     return invalid(
         "a URL that starts with smtp:// or smtps:// needs the format email, and that format needs such a URL");
+  if (mail.is_without_tls && !destination.url.starts_with("smtp://"))
+    return invalid("--mail-tls off needs a URL that starts with smtp://");
+  if (mail.is_without_tls && !(mail.mail_user + destination.password + destination.ca_pem).empty())
+    return invalid(
+        "--mail-tls off takes neither a login nor a CA, because a password never crosses the network without TLS: "
+        "let the relay accept this machine's address, and add the destination without them");
   if (destination.format != Format::email) {
     if (mail.mail_to.empty() && (mail.mail_from + mail.mail_user + destination.password).empty()) return {};
     return invalid("--mail-from, --mail-to and a mail login need a URL that starts with smtp:// or smtps://");
@@ -99,7 +105,7 @@ Status check(const Destination& destination) {
 }
 
 FormatVersion format_needed_by(const Destination& destination) {
-  if (destination.accepts_any_2xx) return kAnyResponseFormat;
+  if (destination.accepts_any_2xx || destination.addressing.is_without_tls) return kAnyResponseFormat;
   return destination.format > Format::heartbeat || destination.hold_ms != kDefaultHoldMillis ? kDeliveryFormat
                                                                                              : kAlertsFormat;
 }

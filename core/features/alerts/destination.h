@@ -37,7 +37,8 @@ inline constexpr std::array kFormatNames = {"json",  "text",    "alertmanager", 
 struct Addressing {
   std::string mail_from{}, mail_user{};
   std::vector<std::string> mail_to{};
-  std::string chat_id{};  // for Telegram
+  std::string chat_id{};        // for Telegram
+  bool is_without_tls = false;  // the owner consents to a relay without TLS; from kAnyResponseFormat on
 };
 
 struct Destination {

@@ -9,8 +9,9 @@
 namespace ringlet::alerts {
 namespace {
 
-// A mail takes about ten round trips, and some servers delay their greeting on purpose.
-Duration timeout_for(Format format) { return seconds(format == Format::email ? 25 : 10); }
+// The mail client limits each step as RFC 5321 says, so this limits only their sum. Somebody waits for a test.
+Duration timeout_for(Format format) { return seconds(format == Format::email ? 1800 : 10); }
+Duration test_timeout_for(Format format) { return std::min(timeout_for(format), seconds(120)); }
 
 void set_outcome(Attempt& attempt, const Reply& reply, Format format) {
   attempt.status = reply.status;
@@ -30,6 +31,11 @@ void Dispatcher::configure(const std::vector<Destination>& destinations) {
   site_ = site_in(*node_.catalog().entries());
   Bytes heartbeats;
   auto former = std::exchange(couriers_, {});
+  // Otherwise a correction would wait for minutes behind a silent mail server.
+  for (const auto& [name, courier] : former) {
+    const auto kept = std::ranges::find(destinations, name, &Destination::name);
+    if (sender_ && (kept == destinations.end() || kept->url != courier->destination().url)) sender_->abandon(name);
+  }
   for (const Destination& destination : destinations) {
     std::shared_ptr<Route>& courier = couriers_[destination.name] = former[destination.name];
     if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Route>(ledger_);
@@ -68,14 +74,16 @@ std::vector<std::string> Dispatcher::problems() const {
 }
 
 Task<Result<Attempt>> Dispatcher::test(Destination destination) {
-  if (std::exchange(is_testing_, true)) co_return fail(Errc::busy, "another test is running: try again in 10 seconds");
+  if (std::exchange(is_testing_, true))
+    co_return fail(Errc::busy, "another test is running: try again when it has ended");
   requests_.enter();
   Courier tester(ledger_);
   tester.configure(destination);
   Reply reply;
-  Attempt attempt = co_await send(tester.test_request(origin(), now()), reply);
+  Attempt attempt = co_await send(tester.test_request(origin(), now()), test_timeout_for(destination.format), reply);
   if (rejects_content(reply.status, destination.format) && tester.note_date(reply, clock_.now()))
-    attempt = co_await send(tester.test_request(origin(), now()), reply);
+    attempt = co_await send(tester.test_request(origin(), now()), test_timeout_for(destination.format), reply);
+  attempt.error = with_reason(std::move(attempt.error), reply);
   if (couriers_.contains(destination.name)) couriers_[destination.name]->add_attempt(attempt);
   task_.wake();
   is_testing_ = false;
@@ -83,12 +91,12 @@ Task<Result<Attempt>> Dispatcher::test(Destination destination) {
   co_return attempt;
 }
 
-Task<Attempt> Dispatcher::send(Request request, Reply& reply) {
+Task<Attempt> Dispatcher::send(Request request, Duration timeout, Reply& reply) {
   const Now began = now();
   const Format format = request.to.format;
   Attempt attempt{.time_ms = began.ms, .key = request.key};
   Result<Reply> received = fail(Errc::unavailable, "this node cannot send requests");
-  if (sender_) received = co_await sender_->send(std::move(request), began.running + timeout_for(format));
+  if (sender_) received = co_await sender_->send(std::move(request), began.running + timeout);
   attempt.took_ms = (clock_.now() - began.running).nanos / millis(1).nanos;
   reply = received.value_or(Reply{});
   if (!received)
@@ -100,7 +108,8 @@ Task<Attempt> Dispatcher::send(Request request, Reply& reply) {
 
 Task<void> Dispatcher::carry_for_peer(std::shared_ptr<Route> route, Request request) {
   Reply reply;
-  route->relayed.status = (co_await send(std::move(request), reply)).status;
+  const Duration timeout = timeout_for(request.to.format);
+  route->relayed.status = (co_await send(std::move(request), timeout, reply)).status;
   if (node_.catalog().format() >= kDeliveryFormat) route->relayed.reply = reply;
   route->relayed.stage = Relay::Stage::done;
 }
@@ -125,13 +134,20 @@ Task<void> Dispatcher::carry(std::shared_ptr<Route> courier, Request request) {
   Relay relay{0, Relay::Stage::start, 0, request.to.name, request.content_type, request.body, request.key};
   relay.only = request.only;
   const Format format = request.to.format;
+  const std::string url = courier->destination().url;
   Reply reply;
-  Attempt attempt = co_await send(std::move(request), reply);
-  if (attempt.status == 0 && !courier->destination().is_paused) {
+  Attempt attempt = co_await send(std::move(request), timeout_for(format), reply);
+  // A peer would repeat a refused login. After a change of the URL, the next request comes sooner.
+  const bool may_relay = reply.retry_after_s == 0 && courier->destination().url == url;
+  if (attempt.status == 0 && may_relay && !courier->destination().is_paused) {
+    const std::string own_reason = std::move(reply.reason);
     reply =
         co_await peers_.relay(std::move(relay), courier->turn, clock_.now() + timeout_for(format), task_.stop_flag());
     if (reply.status / 100 != 2 && !rejects_content(reply.status, format)) ++courier->turn;
-    if (reply.status != 0) set_outcome(attempt, reply, format);
+    if (reply.status != 0)
+      set_outcome(attempt, reply, format);
+    else
+      reply.reason = own_reason;
   }
   courier->finish(std::move(attempt), clock_.now(), reply);
   on_progress_();

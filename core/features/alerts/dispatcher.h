@@ -48,7 +48,7 @@ class Dispatcher {
 
   Now now() const { return now_on(clock_); }
   Origin origin() const;
-  Task<Attempt> send(Request request, Reply& reply);
+  Task<Attempt> send(Request request, Duration timeout, Reply& reply);
   Task<void> carry(std::shared_ptr<Route> courier, Request request);
   Task<void> carry_for_peer(std::shared_ptr<Route> route, Request request);
 

@@ -55,14 +55,14 @@ bool is_mail_address(std::string_view address) {
 }
 
 std::string mail_message(const Addressing& addressing, std::string_view subject, std::string_view text,
-                         int64_t now_ms) {
+                         std::string_view key, int64_t now_ms) {
   const std::string& from = addressing.mail_from;
   MUST(is_mail_address(from));
   std::string to;
   for (const std::string& address : addressing.mail_to) to.append(to.empty() ? "" : ",\r\n ").append(address);
   std::string date = http_date(now_ms);
   date.replace(date.size() - 3, 3, "+0000");
-  const std::string id = key_of((to + std::to_string(now_ms)).append(text)) + from.substr(from.find('@'));
+  const std::string id = key_of(to + std::string(key)) + from.substr(from.find('@'));
   return "From: " + from + "\r\nTo: " + to + "\r\nSubject: " + encoded_subject(printable(subject)) +
          "\r\nDate: " + date + "\r\nMessage-ID: <" + id +
          ">\r\n"

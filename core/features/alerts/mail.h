@@ -12,6 +12,8 @@
 namespace ringlet::alerts {
 
 bool is_mail_address(std::string_view address);  // ASCII, without a display name or quoting
-std::string mail_message(const Addressing& addressing, std::string_view subject, std::string_view text, int64_t now_ms);
+// `key` identifies the content. It gives the Message-ID, so a retry has the same one, also from another node.
+std::string mail_message(const Addressing& addressing, std::string_view subject, std::string_view text,
+                         std::string_view key, int64_t now_ms);
 
 }  // namespace ringlet::alerts

@@ -142,7 +142,8 @@ std::string alertmanager_body(const Message& message, Id destination) {
 std::string mail_error_of(const Reply& reply) {
   if (reply.status / 100 != 2)
     return "the mail server answered the message with the code " + std::to_string(reply.status) +
-           ": check its log and --mail-from";
+           (reply.status / 100 == 4 ? ": it may accept a later attempt"
+                                    : ": check that it lets the login send as --mail-from");
   std::string numbers;
   for (size_t i = 0; i < kRecipientsMax; ++i)
     if (((reply.refused | reply.deferred) >> i & 1) != 0)
@@ -183,8 +184,8 @@ Request request_for(const Destination& destination, const Message& message) {
   else if (destination.format == Format::json)
     request.body = json_body(message, request.key);
   else if (destination.format == Format::email)
-    request.body =
-        mail_message(destination.addressing, title_of(message), text_of(message, Format::email), message.now_ms);
+    request.body = mail_message(destination.addressing, title_of(message), text_of(message, Format::email),
+                                request.key + std::to_string(message.dropped), message.now_ms);
   else
     request.body = templated_body(destination, message, request.key);
   return request;
@@ -199,17 +200,23 @@ Message test_message(const Destination& destination, const Origin& origin, int64
   return {origin, now_ms, {std::make_shared<Change>(std::move(change))}};
 }
 
+std::string with_reason(std::string error, const Reply& reply) {
+  if (!error.empty() && !reply.reason.empty()) error.append(". It said: ").append(reply.reason);
+  return error;
+}
+
 bool rejects_content(uint32_t status, Format format) {
   return format == Format::email ? status / 100 == 5 : status == 400 || status == 413 || status == 422;
 }
 
 std::string error_of(const Reply& reply, Format format) {
+  if (reply.status == 0) return reply.failure;
   if (format == Format::email) return mail_error_of(reply);
   if (reply.status / 100 == 2) return {};
   const std::string text = "the response had the status " + std::to_string(reply.status);
   if (reply.retry_after_s > 0) return text + " and asked to wait " + std::to_string(reply.retry_after_s) + " s";
   if (reply.status == 429) return text + ": the receiver limits how many messages it takes";
-  if (rejects_content(reply.status, format)) return text + ": check that the receiver takes this format and size";
+  if (rejects_content(reply.status, format)) return text + ": check the format, the size and any chat ID";
   if (reply.status / 100 == 3) return text + ", and redirects are not followed: use the final URL";
   return text +
          (reply.status / 100 == 4 ? ": check the URL, its credentials and the format" : ": check the receiver's log");

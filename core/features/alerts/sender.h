@@ -23,7 +23,14 @@ struct Reply {
   int64_t date_ms = 0;                   // the receiver's clock; 0: unknown
   Recipients refused = 0, deferred = 0;  // permanently and temporarily, while others were accepted
   bool is_from_body = false;             // of a 2xx response, which named the status; not sent to peers
+
+  // These are not sent to peers either.
+  std::string failure{};  // with the status 0: what went wrong, in Ringlet's words
+  std::string reason{};   // an Excerpt of the receiver's words, for administrators only
 };
+
+// A refused login is not tried again sooner, because servers lock an account after a few.
+inline constexpr uint32_t kRefusedLoginWaitSeconds = 600;
 
 // Called on shard 0's executor, and resumes there.
 class Sender {
@@ -31,10 +38,11 @@ class Sender {
   virtual ~Sender() = default;
   // Returns the reply, whatever its status, by the deadline. Over HTTP it has passed confirm_delivery() (confirmation.h).
   // Users see an error's text, so it must contain neither a secret nor
-  // a part of the response. Up to kDestinationsMax + 1 calls run at once, and none may wait for another.
+  // a part of the response, which belongs in `reason`. Up to kDestinationsMax + 1 calls run at once, and none may wait for another.
   virtual Task<Result<Reply>> send(Request request, Instant deadline) = 0;
-  virtual void stop() = 0;      // running and later calls fail at once
-  virtual void close_idle() {}  // the destinations have changed
+  virtual void stop() = 0;                                     // running and later calls fail at once
+  virtual void abandon(const std::string& /*destination*/) {}  // its running calls fail with Errc::cancelled
+  virtual void close_idle() {}                                 // the destinations have changed
   virtual std::string host_name() const { return {}; }
 };
 

@@ -95,6 +95,8 @@ class UplinkTarget {
   virtual std::optional<Duration> retry_after() const { return std::nullopt; }
   virtual void watch_peers() {}  // called after each write, so that it knows since when a replica has been down
   // What the target has stored differently although it has accepted it, and what to do. Empty: nothing.
+  // The status and an Excerpt of the last refusal, or nothing. It may repeat a row, so only administrators see it.
+  virtual std::string last_refusal() const { return {}; }
   virtual std::string distortion() const { return {}; }
 
   // Errc::not_found: the target has no such table. Errc::config: its key, columns or types differ. Errc::unauthorized: the

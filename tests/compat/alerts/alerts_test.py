@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 import delivery_cases  # noqa: F401 (it registers its tests)
+import mail_cases  # noqa: F401 (likewise)
 import name_cases  # noqa: F401 (likewise)
 import rule_cases  # noqa: F401 (likewise)
 from answers import until
@@ -145,7 +146,9 @@ def secrets() -> None:
         text += "".join(http(api + path)[1] for path in ("/api/v1/alerts", "/api/v1/health", "/metrics"))
         text += "".join(outcome.out + outcome.err for outcome in seen) + done(node.ask("log")).out + node.words()
         assert 'set the alert destination "json"' in text
-        assert not [line for line in text.splitlines() if SECRET in line or RESPONSE_TEXT in line or login in line]
+        assert not [line for line in text.splitlines() if SECRET in line or login in line]
+        assert RESPONSE_TEXT not in seen[1].out and RESPONSE_TEXT in seen[2].out  # of the refusal, but not of the redirect
+        assert RESPONSE_TEXT not in http(f"{api}/api/v1/health")[1] + done(node.ask("log")).out + node.words()
 
 
 @test

@@ -65,8 +65,9 @@ def mail() -> None:
             assert message["Subject"].startswith(f"{socket.gethostname()}: [firing] warm sensor=Kühl"), message["Subject"]
             assert re.search(r"sensor=Kühl.* 99, above 90 \(\S+, 20[-0-9 :]+ UTC\)", message.get_content()), message.get_content()
             until("the recipient is reported", lambda: "rejected address 1" in destination(node, "attempts ops").out)
-        shown = destination(node, "list --json").out + done(node.ask("log")).out + node.words() + done(node.ask("setup", "export")).out
-        assert "ops@example.com" in shown and "hush" not in shown and REPLY_TEXT not in shown
+        listed = destination(node, "list --json").out
+        shown = done(node.ask("log")).out + node.words() + done(node.ask("setup", "export")).out + node.ask("status").out
+        assert "ops@example.com" in listed + shown and "hush" not in listed + shown and REPLY_TEXT in listed and REPLY_TEXT not in shown
 
 
 @test

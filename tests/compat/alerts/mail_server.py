@@ -24,6 +24,10 @@ class Mailbox:
 
     def __init__(self) -> None:
         self.port = 0
+        self.login_refusal: str | None = None
+        self.logins = 0
+        self.may_answer = threading.Event()  # the final dot
+        self.may_answer.set()
         self.mails: queue.Queue[tuple[list[str], Any]] = queue.Queue()
 
     async def handle_RCPT(self, _server: Any, _session: Any, envelope: Any, address: str, _options: Any) -> str:
@@ -36,6 +40,8 @@ class Mailbox:
         if b"poison" in envelope.content:
             return f"554 {REPLY_TEXT}"
         self.mails.put((envelope.rcpt_tos, email.message_from_bytes(envelope.content, policy=email.policy.strict)))
+        while not self.may_answer.is_set():
+            await asyncio.sleep(0.05)
         return "250 OK"
 
 
@@ -49,6 +55,9 @@ def mail_server(certificate: Path | None = None, starttls: bool = True, login: t
         context.load_cert_chain(certificate)
 
     def check_login(*arguments: Any) -> Any:
+        box.logins += 1
+        if box.login_refusal:
+            return smtp.AuthResult(success=False, handled=False, message=box.login_refusal)
         return smtp.AuthResult(success=tuple(part.decode() for part in arguments[-1]) == login, handled=False)
 
     def session() -> Any:

@@ -16,6 +16,11 @@ for template in usr/share/prometheus/alertmanager/{default,email}.tmpl; do # Deb
   unpack prometheus-alertmanager "$template"
   as_root install -D -m 644 "$(basename "$template")" "/$template"
 done
+if [ -n "${RINGLET_ALERT_CYCLES:-}" ] && [ ! -d postfix ]; then # only unpacked, because installing it would start it
+  apt-get download -q postfix >/dev/null
+  dpkg -x postfix_*.deb postfix
+  rm postfix_*.deb
+fi
 export PATH=$PWD:$PATH PYTHONPATH=$here/..:$here/../backup
 
 tests=("$python" -B -W ignore "$here/alerts_test.py" "$@")

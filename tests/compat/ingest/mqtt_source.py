@@ -1,8 +1,10 @@
 """A node subscribes to Debian's Mosquitto."""
 
+import contextlib
 import json
 import socket
 import subprocess
+import threading
 
 from free_port import free_port
 from kit import Publisher, Server, until
@@ -71,6 +73,50 @@ def source_session() -> None:
             broker.publish(30)
             done(spare.command("restore", "b", "--from", store, "--take-over"))
             wait_for_rows(spare, 30)
+
+
+@test
+def source_without_session() -> None:
+    """With --session optional, a broker that has forgotten the session is no finding"""
+    with Server() as node:
+        broker = Broker(node)
+        with broker.run():
+            subscribe(node, broker.url, "--session", "optional")
+        until("the broker is gone", lambda: source_of(node)["state"] == "failing")
+        with broker.run():
+            until("the source is back", lambda: source_of(node)["state"] == "subscribed")
+            broker.publish(1)
+            wait_for_rows(node, 1)
+            assert source_of(node)["session"] == "optional" and not json.loads(node.command("mqtt", "source", "list", "--json").out)["losses"]
+
+
+@test
+def source_reason() -> None:
+    """A broker's reason code is explained, and its reason string is shown without the password"""
+    words = b"over quota\x1b for sesame"
+    reason = bytes([len(words) + 3, 0x1F, 0, len(words)]) + words
+    accepts = threading.Event()
+    with Server() as node, socket.create_server(("127.0.0.1", 0)) as broker:
+        def refuse() -> None:
+            with contextlib.suppress(OSError):
+                while True:
+                    with broker.accept()[0] as client:
+                        client.recv(4096)
+                        if not accepts.is_set():
+                            client.sendall(bytes([0x20, len(reason) + 2, 0, 151]) + reason)
+                            continue
+                        client.sendall(bytes([0x20, 3, 0, 0, 0]))
+                        while head := client.recv(2, socket.MSG_WAITALL):
+                            body = client.recv(head[1], socket.MSG_WAITALL)
+                            client.sendall(bytes([0x90, len(reason) + 3]) + body[:2] + reason + bytes([151]) if head[0] == 0x82 else b"\xd0\0")
+
+        threading.Thread(target=refuse, daemon=True).start()
+        node.mqtt("add", "plant/{sensor}", "--table", "plant.t")
+        node.mqtt("source", "add", "plant", "--url", f"mqtt://ringlet:sesame@127.0.0.1:{broker.getsockname()[1]}")
+        until("the reason is shown", lambda: "151 (quota exceeded). It said: over quota" in source_of(node)["error"])
+        assert source_of(node)["error"].endswith(" for ***") and source_of(node)["error"].isprintable()
+        accepts.set()
+        until("a subscription's reason is shown", lambda: "151). It said: over quota" in source_of(node)["warning"])
 
 
 @test

@@ -21,6 +21,8 @@ bool is_source_name(std::string_view name) {
 }
 
 Status check_source_settings(const SourceSettings& s) {
+  if (!s.alpn.empty() && (!s.broker.tls || s.alpn.size() > 255 || printable(s.alpn) != s.alpn))
+    return invalid("--alpn needs mqtts://, and a printable name of at most 255 bytes");
   if (s.broker.host.empty() || s.broker.host.size() > kBrokerNameBytesMax || s.broker.port == 0)
     return fail(Errc::invalid, "the URL names no valid host and port: write mqtts://HOST or mqtt://HOST:PORT");
   if (s.client_id.size() > kBrokerNameBytesMax || printable(s.client_id) != s.client_id)
@@ -42,11 +44,15 @@ Status check_source_settings(const SourceSettings& s) {
 
 void source_fields(Fields& f, MqttSource& source) {
   SourceSettings& s = source.settings;
-  f.version(1);
+  const uint8_t version = f.version(s.needed_format() == kSourcesFormat ? 1 : 2, 1, 2);
   f(source.name, s.broker.host, s.broker.port);
   f.flags({&s.broker.tls, &source.is_paused});
   f(s.user, s.password, s.ca, s.cert, s.cert_key, s.client_id, s.version);
   f(source.generated_id, source.session.version, source.session.filters);
+  if (version == 2) {
+    f(s.alpn);
+    f.flags({&s.is_session_optional});
+  }
   f.require(is_source_name(source.name) && is_source_version(s.version) && is_source_version(source.session.version));
   f.require(check_source_settings(s) && source.generated_id.size() <= kBrokerNameBytesMax);
   for (const std::string& filter : source.session.filters) f.require(is_subscription(filter));
@@ -61,7 +67,7 @@ void restore_sources(const EntryRestore& restore) {
     MqttSource copy{.name = source.name, .settings = source.settings, .is_paused = true};
     copy.settings.client_id.clear();
     const auto known = find_source(restore.existing, source.name);
-    Status allowed = require_format(restore.active, kSourcesFormat, "it");
+    Status allowed = require_format(restore.active, source.settings.needed_format(), "it");
     if (known && *known != copy) allowed = fail(Errc::exists, "one of that name exists");
     if (!known && ++count > kSourcesMax) allowed = fail(Errc::invalid, "there are too many");
     if (!allowed) {
@@ -98,7 +104,8 @@ Result<SourceSettings> SourceChange::applied_to(SourceSettings s) const {
   s = {broker.value_or(s.broker),       user.value_or(s.user),
        password.value_or(s.password),   ca.value_or(s.ca),
        cert.value_or(s.cert),           cert_key.value_or(s.cert_key),
-       client_id.value_or(s.client_id), version.value_or(s.version)};
+       client_id.value_or(s.client_id), version.value_or(s.version),
+       alpn.value_or(s.alpn),           is_session_optional.value_or(s.is_session_optional)};
   TRY_STATUS(check_source_settings(s));
   return s;
 }

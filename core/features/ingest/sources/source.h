@@ -19,7 +19,7 @@
 namespace ringlet::ingest {
 
 inline constexpr std::string_view kSourceEntryPrefix = "mqtt-source/";
-inline constexpr FormatVersion kSourcesFormat{4};
+inline constexpr FormatVersion kSourcesFormat{4}, kSourceOptionsFormat{5};
 inline constexpr size_t kSourcesMax = 8;
 
 struct BrokerAddress {
@@ -39,6 +39,13 @@ struct SourceSettings {
   std::string client_id;           // empty: the generated one
   uint8_t version = 0;             // of the protocol: 5, 4 for 3.1.1, or 0 for the newest one that the broker has
 
+  // From kSourceOptionsFormat on.
+  std::string alpn{};                // the protocol that TLS announces; empty: none
+  bool is_session_optional = false;  // the owner accepts that the broker keeps no messages during an outage
+
+  FormatVersion needed_format() const {
+    return alpn.empty() && !is_session_optional ? kSourcesFormat : kSourceOptionsFormat;
+  }
   friend bool operator==(const SourceSettings&, const SourceSettings&) = default;
 };
 
@@ -69,6 +76,8 @@ struct SourceChange {
   std::optional<BrokerAddress> broker;
   std::optional<std::string> user, password, ca, cert, cert_key, client_id;
   std::optional<uint8_t> version;
+  std::optional<std::string> alpn{};
+  std::optional<bool> is_session_optional{};
 };
 
 EntryKind source_entries();

@@ -169,6 +169,8 @@ ReplicaStatus UplinkSender::replica_status(const TableBacklog& table) const {
 std::string UplinkSender::failing_rows() const {
   std::string text;
   for (const auto& table : tables_) table->describe_failing_rows(text);
+  if (const std::string refusal = connection_.target().last_refusal(); !refusal.empty())
+    text += "# The target's last refusal was " + refusal + '\n';
   return text;
 }
 

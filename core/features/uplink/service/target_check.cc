@@ -85,12 +85,17 @@ void TargetCheck::stop() {
   for (UplinkTarget* target : checking_) target->stop();
 }
 
+static Status with_last_refusal(Status status, const UplinkTarget& target) {
+  if (!status && !target.last_refusal().empty()) status.error().detail += ". It answered " + target.last_refusal();
+  return status;
+}
+
 // An error is the connection's.
 Task<Status> TargetCheck::check_table(UplinkTarget& target, const UplinkSettings& settings, TableCheck& check,
                                       bool creates) {
   using Finding = TableCheck::Finding;
   if (check.table.is_wildcard()) {
-    CO_TRY_STATUS(co_await target.connect());
+    CO_TRY_STATUS(with_last_refusal(co_await target.connect(), target));
     check.notes = target.notes(nullptr);
     co_return Status{};
   }
@@ -102,7 +107,7 @@ Task<Status> TargetCheck::check_table(UplinkTarget& target, const UplinkSettings
     check.detail = mapper.error().detail;
     co_return Status{};
   }
-  CO_TRY_STATUS(co_await target.connect());
+  CO_TRY_STATUS(with_last_refusal(co_await target.connect(), target));
   check.notes = target.notes(mapper->target_table().get());
   CO_TRY(const ColumnMatch columns,
          co_await match_target_columns(target, mapper->target_table(), creates || settings.adds_columns));

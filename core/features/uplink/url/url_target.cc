@@ -162,6 +162,12 @@ Task<Result<UrlVerdict>> UrlTarget::post(std::string body, Duration within) {
   if (!response) co_return fail(Errc::unavailable, response.error().detail);
   const UrlVerdict verdict = judge_response(*response, settings_);
   if (verdict.server != UrlServer::unknown) server_ = verdict.server;
+  if (verdict.kind == UrlVerdict::Kind::accepted) {
+    if (!has_refused_rows_) last_refusal_.clear();
+  } else if (!verdict.objects_to_empty_body) {
+    last_refusal_ = refusal_excerpt(*response, settings_);
+    has_refused_rows_ = verdict.error.code == Errc::invalid;
+  }
   co_return verdict;
 }
 

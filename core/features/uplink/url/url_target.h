@@ -34,6 +34,7 @@ class UrlTarget final : public UplinkTarget {
   Task<Status> write(std::vector<RowBatch>& batches, Seconds now, Instant deadline) override;
   std::string describe(const TargetRow& row, Seconds now, std::string remark) const override;
   std::optional<Duration> retry_after() const override { return retry_after_; }
+  std::string last_refusal() const override { return last_refusal_; }
   void watch_peers() override { current_.watch_peers(); }
   std::string distortion() const override;
   Task<Status> check(TableRef table) override;
@@ -78,6 +79,8 @@ class UrlTarget final : public UplinkTarget {
   std::string table_with_text_;     // the first whose text was accepted
   std::optional<Error> objection_;  // to the last empty body
   std::optional<Duration> retry_after_;
+  std::string last_refusal_;
+  bool has_refused_rows_ = false;  // then the refusal still explains something after a success
   size_t body_bytes_max_;
   std::optional<PointEncoder> encoder_;
   std::set<TableId> unnamed_tables_;           // that have been waited for

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/base/ascii.h"
+#include "core/features/spec/excerpt.h"
 #include "core/features/spec/response_body.h"
 
 namespace ringlet {
@@ -115,7 +116,8 @@ UrlVerdict judge_rejection(const UrlResponse& response, UplinkFormat format) {
   }
   if (body.contains("database is required"))
     return verdict_of(response, Kind::wait, Errc::unavailable, "the URL needs a database, as in /write?db=NAME");
-  UrlVerdict verdict = verdict_of(response, Kind::invalid, Errc::invalid, "it calls the request invalid; see its log");
+  UrlVerdict verdict = verdict_of(response, Kind::invalid, Errc::invalid,
+                                  "it calls the request invalid; `ringlet uplink refused` shows its reason");
   verdict.objects_to_empty_body = body.contains("requires points") || body.contains("empty");
   return verdict;
 }
@@ -166,7 +168,7 @@ UrlVerdict judge_failure(const UrlResponse& response, UplinkFormat format) {
       for (const char* words : {"\"timeout\"", "cache-max-memory-size", "no space left on device"})
         if (response.body.contains(words)) return wait("it is overloaded or full");
       if (response.body.contains("retention policy not found")) return wait("create the URL's retention policy there");
-      return verdict_of(response, Kind::failed, Errc::io, "it failed; see its log");
+      return verdict_of(response, Kind::failed, Errc::io, "it failed; `ringlet uplink refused` shows its reason");
     case 402:
     case 503:
     case 507:
@@ -183,6 +185,15 @@ UrlVerdict judge_response(const UrlResponse& response, const UplinkSettings& upl
       response.status / 100 == 2 ? judge_success(response, uplink) : judge_failure(response, uplink.format);
   verdict.server = server_of(response);
   return verdict;
+}
+
+std::string refusal_excerpt(const UrlResponse& response, const UplinkSettings& uplink) {
+  Excerpt excerpt;
+  excerpt.hide_url(uplink.url);
+  excerpt.hide_authorization(uplink.authorization);
+  excerpt.hide_login(uplink.user, uplink.password);
+  const std::string words = response.status / 100 == 3 ? "" : excerpt.of_body(response.content_type, response.body);
+  return words.empty() ? "" : "HTTP " + std::to_string(response.status) + ": " + words;
 }
 
 bool has_known_write_path(std::string_view url) { return path_ends_with(url, kWritePaths); }

@@ -3,7 +3,7 @@
 // Always holds
 //   - only a 2xx status accepts a line, and only with a body and a path that confirm the write, unless the owner accepts any
 //   - after any other response, some of the lines may be stored, and all may be sent again
-//   - of a response, users see only the status, because its body may repeat a secret or come from a server that they may not read
+//   - of a response, a verdict names only the status, because the body may repeat rows that not every role may read
 #pragma once
 
 #include <cstdint>
@@ -36,6 +36,8 @@ struct UrlVerdict {
 };
 
 UrlVerdict judge_response(const UrlResponse& response, const UplinkSettings& uplink);
-bool has_known_write_path(std::string_view url);  // for line protocol
+std::string refusal_excerpt(const UrlResponse& response,
+                            const UplinkSettings& uplink);  // empty if the body says nothing
+bool has_known_write_path(std::string_view url);            // for line protocol
 
 }  // namespace ringlet

@@ -4,6 +4,7 @@
 #include "core/data/json.h"
 #include "core/data/time_text.h"
 #include "core/features/alerts/body_template.h"
+#include "core/features/alerts/confirmation.h"
 #include "core/features/alerts/courier.h"
 #include "core/features/alerts/peers.h"
 #include "net/client/smtp_client.h"
@@ -249,6 +250,65 @@ TEST_SUITE("delivery") {
     b.run(1000);
     CHECK(asked == std::vector<Recipients>{0, 2});
     CHECK_EQ(b.courier.problem(), "");
+  }
+
+  TEST_CASE("a mail keeps its Message-ID in retries, and gets another one with another change") {
+    DeliveryBench b(Format::email);
+    std::set<std::string> ids;
+    b.respond = [&](const Request& request) {
+      ids.insert(request.body.substr(request.body.find("Message-ID:"), 32));
+      return Reply{451};
+    };
+    b.change(0, "a");
+    b.run(200);
+    CHECK((b.requests > 5 && ids.size() == 1));
+    b.change(0, "b");
+    b.run(61);
+    CHECK_EQ(ids.size(), 2);
+  }
+
+  TEST_CASE("a receiver's reason is in the attempts, but not in the problem that every login sees") {
+    DeliveryBench b(Format::email);
+    b.respond = [](const Request&) { return Reply{.retry_after_s = 600, .failure = "refused", .reason = "no tenant"}; };
+    b.change(0, "a");
+    b.run(1);
+    CHECK_EQ(b.courier.problem(), "ops: refused");
+    CHECK_EQ(b.courier.status().attempts.at(0).error, "refused. It said: no tenant");
+  }
+
+  TEST_CASE("one attempt that fails after minutes is a problem at once") {
+    DeliveryBench b(Format::email);
+    b.change(0, "a");
+    REQUIRE(b.courier.next({b.now, b.rules}));
+    b.courier.finish({.took_ms = 300'000, .error = "no greeting"}, b.now.running);
+    CHECK_EQ(b.courier.problem(), "ops: no greeting");
+  }
+
+  TEST_CASE("an excerpt is one short printable line without any form of a secret") {
+    const Excerpt excerpt = excerpt_for({.url = "https://example.com/bot12:AAF-xyzzy%2F77/sendMessage?k=abc",
+                                         .authorization = "Basic bWU6c2VzYW1l",
+                                         .addressing = {.mail_user = "u"},
+                                         .password = "hush 4711",
+                                         .body_template = R"({"title": "{{text}}", "key": "k3y", "n": {{value}}})"});
+    CHECK_EQ(excerpt.of(" 404 /bot12:aaf-XYZZY/77/sendMessage?k=abc\r\n"), "404 /***:***-***/***/sendMessage?***=***");
+    CHECK_EQ(excerpt.of("bWU6c2VzYW1l bWU6c2VzY sesame"), "*** *** ***");
+    CHECK_EQ(excerpt.of("hush%204711 aHVzaCA0NzEx AHUAaHVzaCA0NzEx"), "***%*** *** ***");
+    CHECK_EQ(excerpt.of("title: text is required, key k3y"), "title: text is required, key ***");
+    CHECK_EQ(excerpt.of("a\x1B[2J\xFF").find_first_of("\x1B\xFF"), std::string::npos);
+    CHECK_EQ(excerpt.of(std::string(298, '.') + " sesame" + std::string(9000, '.')), std::string(298, '.') + " *...");
+    CHECK_EQ(excerpt.of_body("text/html", "<html>Sign in</html>"), "");
+  }
+
+  TEST_CASE("the consent to a relay without TLS needs format version 5, and excludes a login") {
+    Destination relay = mail_destination();
+    relay.addressing.is_without_tls = true;
+    CHECK_FALSE(check(relay));
+    relay.password = relay.addressing.mail_user = "";
+    CHECK(format_needed_by(relay) == kAnyResponseFormat);
+    CHECK_EQ(to_hex(encode(relay)),
+             "030403036f70730b736d74703a2f2f683a32350000c1d4c00003614062000203634064036540660000"
+             "00c1d4c002");
+    CHECK(decode_destination(encode(relay)).value().addressing.is_without_tls);
   }
 
   TEST_CASE("a template about one change gets a request for each, and names stay text") {

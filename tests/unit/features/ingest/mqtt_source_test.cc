@@ -36,6 +36,16 @@ TEST_SUITE("mqtt sources") {
     CHECK_EQ(encode_sources_report(decode_sources_report(report).value()), report);
   }
 
+  TEST_CASE("ALPN and an optional session are stored from format version 5 on") {
+    const SourceChange change{.broker = BrokerAddress{"h", 443, true}, .alpn = "mqtt", .is_session_optional = true};
+    const MqttSource source{.name = "s", .settings = change.applied_to({}).value(), .generated_id = "i"};
+    const Bytes bytes = encode_source(source);
+    CHECK(source.settings.needed_format() == FormatVersion{5});
+    CHECK((to_hex(bytes).starts_with("02") && to_hex(bytes).ends_with("046d71747401")));
+    CHECK(find_source({{"mqtt-source/s", bytes}}, "s").value() == source);
+    CHECK_FALSE(SourceChange{.broker = BrokerAddress{"h", 1883, false}}.applied_to(source.settings));
+  }
+
   TEST_CASE("a source's secrets are known as such, and do not follow it to another address") {
     const EntryKind kind = source_entries();
     CHECK_EQ(stored_secrets({&kind, 1}, entries_with_source(sample_source())).size(), 2);
