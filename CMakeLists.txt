@@ -22,13 +22,14 @@ include(unity)
 # --- core: the database, from the bottom up -------------------------------------------------------------------------
 ringlet_folder(core/base)
 ringlet_folder(core/compression LINKS core/base thirdparty::snappy thirdparty::zlib thirdparty::zstd)
+ringlet_folder(core/crypto LINKS core/base thirdparty::mbedtls)
 ringlet_folder(core/env LINKS core/base)
 ringlet_folder(core/os LINKS core/env)
 ringlet_folder(core/data LINKS core/base)
 embed_tzdata(ringlet_core_data)
 ringlet_folder(core/series LINKS core/data)
 ringlet_folder(core/influxql LINKS core/series thirdparty::re2)
-ringlet_folder(core/cql LINKS core/data core/series thirdparty::mbedtls)
+ringlet_folder(core/cql LINKS core/crypto core/data core/series)
 ringlet_folder(core/time LINKS core/env core/data)
 
 ringlet_folder(core/storage/metadata LINKS core/env core/data thirdparty::sqlite)
@@ -39,7 +40,7 @@ ringlet_folder(core/formats/parquet LINKS core/env core/data core/compression th
 
 ringlet_folder(core/catalog/raft LINKS core/env)
 ringlet_folder(core/catalog WITHOUT raft logins LINKS core/storage/metadata core/catalog/raft)
-ringlet_folder(core/catalog/logins LINKS core/catalog thirdparty::mbedtls thirdparty::crypt)
+ringlet_folder(core/catalog/logins LINKS core/catalog core/crypto thirdparty::mbedtls thirdparty::crypt)
 ringlet_folder(core/peer LINKS core/catalog)
 ringlet_folder(core/replication/rules LINKS core/catalog)
 ringlet_folder(core/replication WITHOUT rules LINKS core/series core/storage/shard core/peer core/replication/rules)
@@ -65,8 +66,7 @@ ringlet_folder(core/features/origins LINKS core/features/fleet/intake core/featu
 ringlet_folder(core/features/jobs LINKS core/node)
 ringlet_folder(core/features/dataset LINKS core/features/jobs core/features/spec)
 ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
-ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/setup core/features/fleet/intake core/features/jobs core/features/rollup
-                                                   thirdparty::mbedtls)
+ringlet_folder(core/features/fleet WITHOUT intake LINKS core/features/setup core/features/fleet/intake core/features/jobs core/features/rollup)
 ringlet_folder(core/features/alerts LINKS core/features/origins core/features/fleet core/features/health core/features/influxql)
 ringlet_folder(core/features/overview LINKS core/features/alerts)
 ringlet_folder(core/features/backup LINKS core/features/spec core/features/jobs core/features/stores thirdparty::sodium)
@@ -76,14 +76,15 @@ ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/alerts core/feat
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
 ringlet_folder(net/loop LINKS core/env)
-ringlet_folder(net/transport LINKS net/loop thirdparty::mbedtls thirdparty::sodium)
-target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt
-                                                    LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
+ringlet_folder(net/transport LINKS core/crypto net/loop thirdparty::mbedtls thirdparty::sodium)
+if(EXISTS ${CMAKE_SYSROOT}/usr/include/mbedtls/gcm.h)  # public only before version 4 (net/transport/aes_gcm.h)
+  target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt
+                                                      LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
+endif()
 ringlet_folder(net/peer LINKS core/peer net/transport)
 ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
 ringlet_folder(net/client/io LINKS core/os thirdparty::cares)
-ringlet_folder(net/client WITHOUT io LINKS net/client/io core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp
-                                           thirdparty::mbedtls thirdparty::lz4)
+ringlet_folder(net/client WITHOUT io LINKS net/client/io core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::lz4)
 foreach(library ringlet_net_client_io ringlet_net_client)
   target_compile_definitions(${library} PRIVATE ASIO_NO_EXCEPTIONS)
 endforeach()

@@ -26,6 +26,8 @@ ca_bundle_in() {
 say() { printf '%s\n' "$*"; }
 die() { printf '%s\n' "$*" >&2; exit 1; }
 
+sha256_of() { sha256sum "$1" | cut -d' ' -f1; }
+
 # Runs a command as root: as it is, or through sudo.
 as_root() {
   if [ "$(id -u)" -eq 0 ]; then "$@"; return; fi

@@ -21,17 +21,23 @@ debian_mirror() {
   say "$mirror"
 }
 
-# private_apt_setup ARCH[-PURPOSE] "SUITE [COMPONENT]"...: configuration and package lists under build/apt/ARCH[-PURPOSE].
-private_apt_setup() {
-  local name=$1 arch=${1%%-*} home=$root/build/apt/$1 mirror security suite
+# security_mirror MIRROR
+security_mirror() {
+  local security=${RINGLET_DEBIAN_SECURITY_MIRROR:-$(host_mirror Debian-Security)}
+  say "${security:-${1%/}-security}"
+}
+
+# private_apt_configure ARCH[-PURPOSE] "SUITE [COMPONENT]"...: a configuration under build/apt/ARCH[-PURPOSE].
+private_apt_configure() {
+  local arch=${1%%-*} home=$root/build/apt/$1 mirror security suite
   shift
   mirror=$(debian_mirror) || exit
   mkdir -p "$home"/{lists/partial,cache/archives/partial,etc/none}
   : >"$home/status"
-  security=${RINGLET_DEBIAN_SECURITY_MIRROR:-$(host_mirror Debian-Security)}
+  security=$(security_mirror "$mirror")
   for suite in "$@"; do
     case $suite in
-      *-security*) say "deb [signed-by=$keyring] ${security:-${mirror%/}-security} $suite main" ;;
+      *-security*) say "deb [signed-by=$keyring] $security $suite main" ;;
       *) say "deb [signed-by=$keyring] $mirror $suite main" ;;
     esac
   done >"$home/etc/sources.list"
@@ -48,8 +54,13 @@ Dir::Etc::sourceparts "$home/etc/none";
 Dir::Etc::preferences "$home/etc/none/-";
 Dir::Etc::preferencesparts "$home/etc/none";
 CONF
-  private_apt "$name" update -qq --error-on=any ||
-    die "cannot read the package lists of $* from $mirror: check the network, or set RINGLET_DEBIAN_MIRROR"
+}
+
+# The same, with its package lists.
+private_apt_setup() {
+  private_apt_configure "$@"
+  private_apt "$1" update -qq --error-on=any ||
+    die "cannot read the package lists of ${*:2} from $(debian_mirror): check the network, or set RINGLET_DEBIAN_MIRROR"
 }
 
 private_apt() {

@@ -67,7 +67,7 @@ for arch in "$@"; do preset_of "$arch" >/dev/null; done
 toolchains/install.sh build release
 for arch in "$@"; do
   toolchains/sysroot.sh "$arch"
-  has_current_mbedtls "build/sysroot/$arch" || die "no release was made: it needs mbedTLS $mbedtls_oldest or a later 3.6"
+  has_current_mbedtls "build/sysroot/$arch" || die "no release was made: it needs mbedTLS $mbedtls_pinned or a later 3.6, or 4.1.2 or a later 4.1"
 done
 rm -rf "$dist"
 mkdir -p "$dist"

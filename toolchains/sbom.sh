@@ -10,7 +10,6 @@ preset=${1:?usage: sbom.sh PRESET}
 out=$root/build/$preset
 arch=$(arch_of "$preset")
 
-sha256_of() { sha256sum "$1" | cut -d' ' -f1; }
 generated() { sed -n "s/^#define $1 \"\(.*\)\"/\1/p" "$out/generated/version_generated.h"; }
 
 # Names of the sysroot's archives that something was taken of. The linker's columns: members, taken, path.
@@ -44,7 +43,9 @@ while IFS='|' read -r package name licence of_archives of_headers of_generated; 
     { [ -n "${of_generated// /}" ] && grep -qF "${of_generated// /}" <<<"$inputs"; } || continue
   read -r _ file sha256 suite < <(awk -v p="$package" '$1 == p' "$root/build/sysroot/$arch/.packages")
   version=${file#"${package}"_} version=${version%_*}
-  components+=("$(component "$name" "${version//%3a/:}" "$licence" "$sha256" "pkg:deb/debian/$package@${version//+/%2B}?arch=$arch" "$suite" "$used")")
+  purl="pkg:deb/debian/$package@${version//+/%2B}?arch=$arch"
+  [ "$suite" != upstream ] || purl=pkg:generic/$package@$version
+  components+=("$(component "$name" "${version//%3a/:}" "$licence" "$sha256" "$purl" "$suite" "$used")")
 done < <(lines_of "$root/toolchains/packages/components.txt")
 for archive in $archives; do
   [[ " $known " == *" $archive "* ]] || die "sbom: the linker used $archive, and toolchains/packages/components.txt does not know it"

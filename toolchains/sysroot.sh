@@ -15,8 +15,6 @@ list=$root/toolchains/packages/sysroot.txt
 lock=$root/toolchains/sysroot.lock
 debs=${RINGLET_DEBS:-${XDG_CACHE_HOME:-$HOME/.cache}/ringlet/debs}
 
-sha256_of() { sha256sum "$1" | cut -d' ' -f1; }
-
 wanted() { lines_of "$list" | awk '{print $2 "/" $1}'; }
 suites() { lines_of "$list" | awk '!seen[$1]++ {print $1, $1 "-security"}'; }
 locked() { awk -v a="$1" '$1 == a {print $2, $3, $4, $5}' "$lock"; }     # arch -> "package file sha256 suite" lines
@@ -45,10 +43,8 @@ compare_with_lock() {
 
 # Prints "package file sha256 suite" of the mirror's current files.
 resolve() {
-  local suite
-  (private_apt_setup "$1" $(suites) "$mbedtls_suite") >&2 || private_apt_setup "$1" $(suites) >&2
-  suite=$(private_apt_cache "$1" madison libmbedtls-dev | suite_of_newest_mbedtls)
-  private_apt_resolve "$1" $(wanted | sed "s|^libmbedtls-dev/.*|libmbedtls-dev/$suite|")
+  private_apt_setup "$1" $(suites) >&2
+  private_apt_resolve "$1" $(wanted)
 }
 
 # Prints "package file sha256 suite" of the files to unpack, all of them in the cache afterwards.
@@ -79,11 +75,16 @@ make_links_relative() {
 
 # A new sysroot is unpacked beside the old one and takes its place whole.
 make_sysroot() {
-  local arch=$1 target=$root/build/sysroot/$1 stamp files
+  local arch=$1 target=$root/build/sysroot/$1 stamp files mbedtls=
   mkdir -p "$debs" "$root/build/sysroot"
+  if [ "$arch" != "$(arch_of release)" ]; then # it takes the host's mbedTLS
+    (make_sysroot "$(arch_of release)")
+    mbedtls=$(grep '^mbedtls ' "$root/build/sysroot/$(arch_of release)/.packages")
+  fi
   exec 9>"$debs/.lock"
   flock 9                                  # another checkout may be filling the same cache
-  stamp=$(cat "$list" "$lock" "$0" "$root/toolchains/mbedtls.sh" | sha256sum | cut -d' ' -f1)
+  mbedtls+=$(note_own_mbedtls)
+  stamp=$(cat "$list" "$lock" "$0" "$root"/toolchains/mbedtls{.sh,_handshake.c} - <<<"$mbedtls" | sha256sum | cut -d' ' -f1)
   [ "$(cat "$target/.stamp" 2>/dev/null)" != "$stamp" ] || return 0
   say "making build/sysroot/$arch"
   rm -rf "$target.new"
@@ -100,7 +101,7 @@ make_sysroot() {
   # Packages keep their own dates, by which an existing build would count as newer than an updated library.
   find "$target.new/usr/include" "$target.new/usr/lib" -type f -exec touch {} +
   printf '%s\n' "$files" >"$target.new/.packages"  # for sbom.sh
-  mbedtls_links "$target.new" || compile_mbedtls "$target.new" "$arch"
+  install_mbedtls "$target.new" "$arch"
   printf '%s\n' "$stamp" >"$target.new/.stamp"
   rm -rf "$target"
   mv "$target.new" "$target"

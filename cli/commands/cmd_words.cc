@@ -8,6 +8,7 @@
 #include "cli/version.h"
 #include "cli/words/completion.h"
 #include "core/base/json.h"
+#include "core/crypto/hash.h"
 
 namespace ringlet::cli {
 namespace {
@@ -77,7 +78,7 @@ std::string version_text() {
   const BuildInfo info = build_info();
   std::string text = "ringlet ";
   text.append(info.version).append("\ncommit ").append(info.commit).append("\ntarget ").append(info.target);
-  return text.append("\ncompiler ").append(info.compiler);
+  return text.append("\ncompiler ").append(info.compiler).append("\ntls ").append(crypto_library_name());
 }
 
 void add_words(CommandLine& line) {

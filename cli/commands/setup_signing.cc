@@ -42,7 +42,7 @@ Result<std::string> ensure_signing_key(const std::string& path) {
     std::fprintf(stderr, "created the private key %s; back it up, and keep it off the hub\n", printable(path).c_str());
   }
   TRY(const std::string key, read_whole_file(path));
-  return public_key_line(key, rng);
+  return public_key_line(key);
 }
 
 Result<uint64_t> sign_setup_file(const SetupSigning& signing) {
@@ -52,8 +52,7 @@ Result<uint64_t> sign_setup_file(const SetupSigning& signing) {
   const uint64_t revision = signing.revision != 0 ? signing.revision : file->revision;
   if (revision == 0) return invalid("the setup has no revision: begin the file with `revision = 1`, or add --revision");
   TRY(const std::string key, read_whole_file(signing.key_file));
-  OsRng rng;
-  TRY(const Bytes signed_file, sign_setup(text, revision, signing.sites, key, rng));
+  TRY(const Bytes signed_file, sign_setup(text, revision, signing.sites, key));
   if (struct stat old{}; lstat(signing.out.c_str(), &old) == 0 && S_ISREG(old.st_mode) &&
                          kind_of_update(read_whole_file(signing.out).value_or("")) == UpdateKind::setup)
     unlink(signing.out.c_str());

@@ -1,8 +1,6 @@
 // S3's responses are flat and have no attributes below the root, so elements are found by their tags.
 #include "net/client/s3_protocol.h"
 
-#include <mbedtls/md5.h>
-
 #include <algorithm>
 #include <charconv>
 
@@ -10,6 +8,7 @@
 #include "core/catalog/logins/base64.h"
 #include "core/catalog/logins/password_hash.h"
 #include "core/catalog/logins/sha256.h"
+#include "core/crypto/hash.h"
 #include "core/data/time_text.h"
 
 namespace ringlet::client {
@@ -100,18 +99,14 @@ void sign_s3_request(HttpRequest& request, const StoreAddress& credentials, cons
 }
 
 Result<std::string> content_md5(const ObjectStore::Pieces& pieces) {
-  mbedtls_md5_context hash;
-  mbedtls_md5_init(&hash);
-  MUST(mbedtls_md5_starts(&hash) == 0);
+  Hash hash(HashKind::md5);
   for (uint64_t offset = 0;;) {
     TRY(const Bytes piece, pieces(offset));
     if (piece.empty()) break;
-    MUST(mbedtls_md5_update(&hash, reinterpret_cast<const unsigned char*>(piece.data()), piece.size()) == 0);
+    hash.add(piece);
     offset += piece.size();
   }
-  unsigned char digest[16];
-  MUST(mbedtls_md5_finish(&hash, digest) == 0);
-  return to_base64({reinterpret_cast<const char*>(digest), sizeof digest});
+  return to_base64(hash.finish());
 }
 
 std::string xml_text(std::string_view xml, std::string_view element) {

@@ -2,7 +2,7 @@
 // A context without a noted key is left to mbedTLS.
 #include "net/transport/aes_gcm.h"
 
-#include <mbedtls/gcm.h>
+#include <mbedtls/build_info.h>
 #include <mbedtls/platform_util.h>
 #include <sodium/crypto_aead_aes256gcm.h>
 
@@ -15,6 +15,25 @@
 #if defined(__aarch64__)
 #include <sys/auxv.h>
 #endif
+
+namespace ringlet {
+
+bool has_aes_instructions() {
+#if defined(__x86_64__)
+  return __builtin_cpu_supports("aes") != 0;
+#elif defined(__aarch64__)
+  return (getauxval(AT_HWCAP) & HWCAP_AES) != 0;
+#else
+  return false;
+#endif
+}
+
+}  // namespace ringlet
+
+// In version 4 these functions are private, and get the key again for each record.
+#if MBEDTLS_VERSION_MAJOR < 4
+
+#include <mbedtls/gcm.h>
 
 namespace ringlet {
 namespace {
@@ -79,16 +98,6 @@ class SodiumKey {
 
 }  // namespace
 
-bool has_aes_instructions() {
-#if defined(__x86_64__)
-  return __builtin_cpu_supports("aes") != 0;
-#elif defined(__aarch64__)
-  return (getauxval(AT_HWCAP) & HWCAP_AES) != 0;
-#else
-  return false;
-#endif
-}
-
 }  // namespace ringlet
 
 extern "C" {
@@ -139,3 +148,5 @@ int __wrap_mbedtls_gcm_auth_decrypt(mbedtls_gcm_context* context, size_t length,
 }
 
 }  // extern "C"
+
+#endif

@@ -1,25 +1,31 @@
 // Certificates by the TLS library: written with what strict clients want to find in them, and read for people and for renewal.
 #include "net/transport/certificate.h"
 
+extern "C" {  // this header does not say so itself
+#include <mbedtls/psa_util.h>
+}
+
 #include <arpa/inet.h>
 #include <mbedtls/oid.h>
 #include <mbedtls/pem.h>
-#include <mbedtls/sha256.h>
 #include <mbedtls/x509_crt.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstring>
 #include <list>
 
 #include "core/base/bytes.h"
+#include "core/crypto/hash.h"
+#include "core/crypto/key.h"
 #include "net/transport/tls_library.h"
 
 namespace ringlet {
 namespace {
 
 using Certificate = TlsObject<mbedtls_x509_crt, mbedtls_x509_crt_init, mbedtls_x509_crt_free>;
-using Key = TlsObject<mbedtls_pk_context, mbedtls_pk_init, mbedtls_pk_free>;
+using Key = CryptoKey;
 using Writer = TlsObject<mbedtls_x509write_cert, mbedtls_x509write_crt_init, mbedtls_x509write_crt_free>;
 
 constexpr size_t kPemBytesMax = 64u << 10;  // room for a certificate with some thousand addresses
@@ -52,7 +58,7 @@ std::unexpected<Error> cannot(const char* what, int error) {
 }
 
 Status read_into(Certificate& certificate, const std::string& pem) {
-  start_tls_library();
+  start_crypto_library();
   const int error = mbedtls_x509_crt_parse(&certificate, text_of(pem), pem.size() + 1);
   if (error < 0) return cannot("read the certificate", error);
   if (error > 0)  // the number of certificates that were skipped
@@ -63,25 +69,24 @@ Status read_into(Certificate& certificate, const std::string& pem) {
 }
 
 Status read_into(Key& key, const std::string& pem) {
-  start_tls_library();
-  const int error = mbedtls_pk_parse_key(&key, text_of(pem), pem.size() + 1, nullptr, 0, tls_random, nullptr);
+  const int error = key.read_private(pem);
   if (error != 0) return cannot("read the private key", error);
   return {};
 }
 
 Status make_key(Key& key) {
-  start_tls_library();
-  int error = mbedtls_pk_setup(&key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
-  if (error == 0) error = mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(key), tls_random, nullptr);
+  const int error = key.generate();
   if (error != 0) return cannot("generate a key", error);
   return {};
 }
 
 Result<std::string> key_text(const Key& key) {
-  std::array<unsigned char, 2048> text{};
-  const int error = mbedtls_pk_write_key_pem(&key, text.data(), text.size());
-  if (error != 0) return cannot("write a key", error);
-  return std::string(reinterpret_cast<const char*>(text.data()));
+  if (auto pem = key.private_pem()) return *std::move(pem);
+  return fail(Errc::config, "cannot write a key: use an ECDSA key, or an RSA key of at most 8,192 bits");
+}
+
+std::string fingerprint_of(const mbedtls_x509_buf& bytes) {
+  return to_hex(hash_of(HashKind::sha256, {reinterpret_cast<const char*>(bytes.p), bytes.len}));
 }
 
 // The subject alternative names: the list that the library wants, and the bytes that it points to.
@@ -133,12 +138,12 @@ mbedtls_asn1_sequence use_of(const char* oid) {
 
 int describe(Writer& writer, const Wanted& wanted, Key& key, Key& issuer_key) {
   std::array<unsigned char, 16> serial{};
-  if (const int error = tls_random(nullptr, serial.data(), serial.size()); error != 0) return error;
+  if (const int error = psa_generate_random(serial.data(), serial.size()); error != 0) return error;
   serial[0] = static_cast<unsigned char>((serial[0] & 0x7F) | 0x40);  // positive, and of one length
   mbedtls_x509write_crt_set_version(&writer, MBEDTLS_X509_CRT_VERSION_3);
   mbedtls_x509write_crt_set_md_alg(&writer, MBEDTLS_MD_SHA256);
-  mbedtls_x509write_crt_set_subject_key(&writer, &key);
-  mbedtls_x509write_crt_set_issuer_key(&writer, &issuer_key);
+  mbedtls_x509write_crt_set_subject_key(&writer, &key.context());
+  mbedtls_x509write_crt_set_issuer_key(&writer, &issuer_key.context());
   const bool authority = wanted.request == nullptr;
   const unsigned use =
       authority ? MBEDTLS_X509_KU_KEY_CERT_SIGN | MBEDTLS_X509_KU_CRL_SIGN : MBEDTLS_X509_KU_DIGITAL_SIGNATURE;
@@ -164,9 +169,12 @@ Result<std::string> write_certificate(const Wanted& wanted, Key& key, Key& issue
   Writer writer;
   int error = describe(writer, wanted, key, issuer_key);
   std::string text(kPemBytesMax, '\0');
-  if (error == 0)
-    error = mbedtls_x509write_crt_pem(&writer, reinterpret_cast<unsigned char*>(text.data()), text.size(), tls_random,
-                                      nullptr);
+  auto* const out = reinterpret_cast<unsigned char*>(text.data());
+#if MBEDTLS_VERSION_MAJOR >= 4
+  if (error == 0) error = mbedtls_x509write_crt_pem(&writer, out, text.size());
+#else
+  if (error == 0) error = mbedtls_x509write_crt_pem(&writer, out, text.size(), mbedtls_psa_get_random, nullptr);
+#endif
   if (error != 0) return cannot("create a certificate", error);
   text.resize(std::strlen(text.c_str()));
   return text;
@@ -252,11 +260,8 @@ Result<CertificateFacts> read_certificate(const std::string& text) {
   facts.valid_from = seconds_of(certificate.valid_from);
   facts.valid_until = seconds_of(certificate.valid_to);
   facts.is_authority = mbedtls_x509_crt_get_ca_istrue(&certificate) == 1;
-  unsigned char digest[32];
-  mbedtls_sha256(certificate.raw.p, certificate.raw.len, digest, 0);
-  facts.fingerprint = to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
-  mbedtls_sha256(certificate.pk_raw.p, certificate.pk_raw.len, digest, 0);
-  facts.key_fingerprint = to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
+  facts.fingerprint = fingerprint_of(certificate.raw);
+  facts.key_fingerprint = fingerprint_of(certificate.pk_raw);
   if (mbedtls_x509_crt_has_ext_type(&certificate, MBEDTLS_X509_EXT_SUBJECT_ALT_NAME) != 0)
     for (const mbedtls_x509_sequence* at = &certificate.subject_alt_names; at != nullptr; at = at->next)
       read_alternative_name(at->buf, facts);
@@ -276,8 +281,7 @@ Status check_key(const KeyAndCertificate& pair) {
   Key key;
   TRY_STATUS(read_into(certificate, pair.certificate));
   TRY_STATUS(read_into(key, pair.key));
-  if (mbedtls_pk_check_pair(&certificate.pk, &key, tls_random, nullptr) != 0)
-    return fail(Errc::config, "the private key does not match the certificate");
+  if (!key.matches(certificate.pk)) return fail(Errc::config, "the private key does not match the certificate");
   return {};
 }
 

@@ -184,7 +184,8 @@ Result<std::optional<size_t>> TlsChannel::read(BytesView& in, std::span<char> ou
   do {
     got = mbedtls_ssl_read(ssl_.get(), reinterpret_cast<unsigned char*>(out.data()), out.size());
     if (got == MBEDTLS_ERR_SSL_RECEIVED_NEW_SESSION_TICKET) {
-      context_->session()->save(session_key_, *ssl_);
+      // Version 4 reports a ticket even if nobody has asked for it.
+      if (TlsSession* session = context_->session()) session->save(session_key_, *ssl_);
       got = MBEDTLS_ERR_SSL_WANT_READ;
     }
   } while (got == MBEDTLS_ERR_SSL_WANT_READ && !in.empty());  // a record that said nothing to us

@@ -4,11 +4,16 @@
 #include <mbedtls/ssl.h>
 #include <mbedtls/ssl_ticket.h>
 
+extern "C" {  // this header does not say so itself
+#include <mbedtls/psa_util.h>
+}
+
 #include <algorithm>
 #include <array>
 #include <span>
 
 #include "core/base/must.h"
+#include "core/crypto/key.h"
 #include "net/transport/aes_gcm.h"
 #include "net/transport/tls_library.h"
 
@@ -45,13 +50,22 @@ Status library_says(int error, const char* what) {
   return fail(Errc::config, std::string(what) + ": " + tls_words(error));
 }
 
+int set_up_tickets(mbedtls_ssl_ticket_context& tickets) {
+#if MBEDTLS_VERSION_MAJOR >= 4
+  return mbedtls_ssl_ticket_setup(&tickets, PSA_ALG_GCM, PSA_KEY_TYPE_AES, 256, kTicketSeconds);
+#else
+  return mbedtls_ssl_ticket_setup(&tickets, mbedtls_psa_get_random, nullptr, MBEDTLS_CIPHER_AES_256_GCM,
+                                  kTicketSeconds);
+#endif
+}
+
 const unsigned char* text_of(const std::string& pem) { return reinterpret_cast<const unsigned char*>(pem.c_str()); }
 
 }  // namespace
 
 struct TlsContext::Parts {
   TlsObject<mbedtls_x509_crt, mbedtls_x509_crt_init, mbedtls_x509_crt_free> certificate, authority;
-  TlsObject<mbedtls_pk_context, mbedtls_pk_init, mbedtls_pk_free> key;
+  CryptoKey key;  // starts the library
   TlsObject<mbedtls_ssl_ticket_context, mbedtls_ssl_ticket_init, mbedtls_ssl_ticket_free> tickets;
   TlsObject<mbedtls_ssl_config, mbedtls_ssl_config_init, mbedtls_ssl_config_free> config;  // points to the others
   std::shared_ptr<TlsSession> session;
@@ -61,11 +75,12 @@ struct TlsContext::Parts {
   std::array<const char*, 2> alpn_list{};
 
   Status begin(int side) {
-    start_tls_library();
     TRY_STATUS(library_says(
         mbedtls_ssl_config_defaults(&config, side, MBEDTLS_SSL_TRANSPORT_STREAM, MBEDTLS_SSL_PRESET_DEFAULT),
         "cannot set up TLS"));
-    mbedtls_ssl_conf_rng(&config, tls_random, nullptr);
+#if MBEDTLS_VERSION_MAJOR < 4
+    mbedtls_ssl_conf_rng(&config, mbedtls_psa_get_random, nullptr);
+#endif
     mbedtls_ssl_conf_min_tls_version(&config, MBEDTLS_SSL_VERSION_TLS1_2);
     mbedtls_ssl_conf_max_tls_version(&config, MBEDTLS_SSL_VERSION_TLS1_3);
     mbedtls_ssl_conf_ciphersuites(&config, has_aes_instructions() ? kAesFirst : kChaChaFirst);
@@ -75,10 +90,8 @@ struct TlsContext::Parts {
     TRY_STATUS(check_key(own));
     TRY_STATUS(library_says(mbedtls_x509_crt_parse(&certificate, text_of(own.certificate), own.certificate.size() + 1),
                             "cannot read the certificate"));
-    TRY_STATUS(
-        library_says(mbedtls_pk_parse_key(&key, text_of(own.key), own.key.size() + 1, nullptr, 0, tls_random, nullptr),
-                     "cannot read the private key"));
-    return library_says(mbedtls_ssl_conf_own_cert(&config, &certificate, &key), "cannot use the certificate");
+    TRY_STATUS(library_says(key.read_private(own.key), "cannot read the private key"));
+    return library_says(mbedtls_ssl_conf_own_cert(&config, &certificate, &key.context()), "cannot use the certificate");
   }
   Status take_authority(const std::string& pem) {
     const int error = mbedtls_x509_crt_parse(&authority, text_of(pem), pem.size() + 1);
@@ -116,9 +129,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Server& server)
   // A session that is taken up again in TLS 1.3 shows no certificate, and its ticket holds none: whose peers are known by theirs
   // gives out no tickets.
   if (!asks) {
-    TRY_STATUS(library_says(
-        mbedtls_ssl_ticket_setup(&parts->tickets, tls_random, nullptr, MBEDTLS_CIPHER_AES_256_GCM, kTicketSeconds),
-        "cannot set up session tickets"));
+    TRY_STATUS(library_says(set_up_tickets(parts->tickets), "cannot set up session tickets"));
     mbedtls_ssl_conf_session_tickets_cb(&parts->config, mbedtls_ssl_ticket_write, mbedtls_ssl_ticket_parse,
                                         &parts->tickets);
   }
@@ -143,8 +154,10 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Client& client)
     parts->session = client.session;
     parts->authority_hash = std::hash<std::string>{}(client.authority);
     mbedtls_ssl_conf_tls13_key_exchange_modes(&parts->config, MBEDTLS_SSL_TLS1_3_KEY_EXCHANGE_MODE_EPHEMERAL_ALL);
+#if MBEDTLS_VERSION_MAJOR < 4
     mbedtls_ssl_conf_tls13_enable_signal_new_session_tickets(&parts->config,
                                                              MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
+#endif
   }
   mbedtls_ssl_conf_authmode(&parts->config, verifies && !client.is_checked_by_caller ? MBEDTLS_SSL_VERIFY_REQUIRED
                                                                                      : MBEDTLS_SSL_VERIFY_OPTIONAL);

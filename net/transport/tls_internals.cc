@@ -13,7 +13,7 @@
 #if MBEDTLS_VERSION_NUMBER >= 0x03060600 && MBEDTLS_VERSION_NUMBER <= 0x03060700 && \
     !defined(MBEDTLS_SSL_VARIABLE_BUFFER_LENGTH) && !defined(MBEDTLS_PLATFORM_MEMORY)
 #define MBEDTLS_ALLOW_PRIVATE_ACCESS
-#else
+#elif MBEDTLS_VERSION_MAJOR < 4
 #pragma message("mbedTLS " MBEDTLS_VERSION_STRING " is not verified, so idle TLS connections will keep their buffers")
 #endif
 
@@ -137,7 +137,13 @@ void BufferLoan::borrow(mbedtls_ssl_context&) {}
 void BufferLoan::return_if_idle(mbedtls_ssl_context&) {}
 void BufferLoan::end(mbedtls_ssl_context&) {}
 void free_handshake(mbedtls_ssl_context&) {}
-std::optional<int> received_alert(const mbedtls_ssl_context&) { return std::nullopt; }
+
+std::optional<int> received_alert([[maybe_unused]] const mbedtls_ssl_context& ssl) {
+#if MBEDTLS_VERSION_MAJOR >= 4
+  if (const int alert = mbedtls_ssl_get_fatal_alert(&ssl); alert >= 0) return alert;
+#endif
+  return std::nullopt;
+}
 
 #endif
 

@@ -1,4 +1,4 @@
-// The start of the TLS library, and words for those of its errors that people meet.
+// Words for those errors of the TLS library that people meet.
 #include "net/transport/tls_library.h"
 
 #include <mbedtls/asn1.h>
@@ -8,22 +8,19 @@
 #include <mbedtls/pk.h>
 #include <mbedtls/ssl.h>
 #include <mbedtls/x509.h>
-#include <psa/crypto.h>
 
 #include <cstdio>
 
-#include "core/base/must.h"
-
 namespace ringlet {
 
-void start_tls_library() {
-  static const psa_status_t started = psa_crypto_init();
-  MUST(started == PSA_SUCCESS);
-}
-
-int tls_random(void*, unsigned char* out, size_t bytes) {
-  return psa_generate_random(out, bytes) == PSA_SUCCESS ? 0 : MBEDTLS_ERR_ERROR_GENERIC_ERROR;
-}
+// The library reports these as an error of X.509 that has another as its cause. Version 3.6 adds the two, and 4.1 returns the cause.
+#if MBEDTLS_VERSION_MAJOR >= 4
+constexpr int kCriticalExtensionError = MBEDTLS_ERR_ASN1_UNEXPECTED_TAG,
+              kUnknownSignatureError = MBEDTLS_ERR_X509_UNKNOWN_OID;
+#else
+constexpr int kCriticalExtensionError = MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG,
+              kUnknownSignatureError = MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND;
+#endif
 
 // TlsContext stores the number as the configuration's user data, whose getter only reads.
 std::string skipped_authorities_words(const mbedtls_ssl_config& config) {
@@ -50,11 +47,11 @@ std::string tls_words(int error) {
       return "the peer sent no client certificate, but one is required";
     case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
       return "the peer closed the connection with a TLS alert; its log has the reason";
-    case MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG:
+    case kCriticalExtensionError:
     case MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE:
       return "a certificate has a critical extension that Ringlet does not support, such as name constraints or "
              "policies: use certificates without it";
-    case MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND:
+    case kUnknownSignatureError:
     case MBEDTLS_ERR_PK_UNKNOWN_PK_ALG:
       return "a certificate or its CA has a key that Ringlet does not support, such as Ed25519 or RSA-PSS: use plain "
              "RSA or ECDSA";
@@ -63,8 +60,10 @@ std::string tls_words(int error) {
     case MBEDTLS_ERR_SSL_CONN_EOF:
       return "the peer closed the connection";
     case MBEDTLS_ERR_SSL_ALLOC_FAILED:
+#if MBEDTLS_VERSION_MAJOR < 4
     case MBEDTLS_ERR_X509_ALLOC_FAILED:
     case MBEDTLS_ERR_PK_ALLOC_FAILED:
+#endif
       return "out of memory";
     case MBEDTLS_ERR_PEM_NO_HEADER_FOOTER_PRESENT:
     case MBEDTLS_ERR_X509_INVALID_FORMAT:

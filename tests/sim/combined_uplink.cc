@@ -130,10 +130,9 @@ class UplinkFeature final : public Feature {
   void prepare_setup() {
     SeededRngSource rng(1);
     const std::string key = make_signing_key(rng).value();
-    setup_ = sign_setup("[hub]\naddresses = ['moved']\n", 1, {"*"}, key, rng).value();
+    setup_ = sign_setup("[hub]\naddresses = ['moved']\n", 1, {"*"}, key).value();
     for (size_t m = 0; m < scene_.cluster.size(); ++m)
-      scene_.cluster.node(m).enable_services().hub_setup_key =
-          public_key_pem(public_key_line(key, rng).value()).value();
+      scene_.cluster.node(m).enable_services().hub_setup_key = public_key_pem(public_key_line(key).value()).value();
   }
 
   // The uplink changes its address amid its backlog, unless the weather prevents that.

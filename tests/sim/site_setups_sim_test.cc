@@ -30,12 +30,12 @@ struct SetupScene {
   RecordingApplier applier{};
 
   Task<void> start_box() {
-    box.node.enable_services().hub_setup_key = public_key_pem(public_key_line(key, rng).value()).value();
+    box.node.enable_services().hub_setup_key = public_key_pem(public_key_line(key).value()).value();
     co_await box.start();
     box.node.node().services().add_steps(static_cast<setup::Applier&>(applier), {});
   }
   Bytes file(uint64_t revision, const char* site = "north") {
-    return sign_setup("hub" + std::to_string(revision), revision, {site}, key, rng).value();
+    return sign_setup("hub" + std::to_string(revision), revision, {site}, key).value();
   }
   Task<void> offer(Bytes signed_file) {
     auto& rollouts = scene.node().service<Rollouts>();

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/base/bytes.h"
+#include "core/crypto/hash.h"
 
 namespace ringlet {
 
@@ -12,17 +13,13 @@ using Sha256Digest = std::array<unsigned char, 32>;
 
 class Sha256 {
  public:
-  Sha256();
-  Sha256(const Sha256& other);
-  Sha256& operator=(const Sha256&) = delete;
-  ~Sha256();
-  void add(const unsigned char* bytes, size_t size);
-  void add(BytesView bytes) { add(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size()); }
-  void finish(Sha256Digest& digest);  // nothing is added after this
-  std::string finish_as_hex();
+  void add(const unsigned char* bytes, size_t size) { add({reinterpret_cast<const char*>(bytes), size}); }
+  void add(BytesView bytes) { hash_.add(bytes); }
+  void finish(Sha256Digest& digest) { hash_.finish(digest); }  // nothing is added after this
+  std::string finish_as_hex() { return to_hex(hash_.finish()); }
 
  private:
-  alignas(8) std::array<unsigned char, 128> state_;  // mbedTLS' own
+  Hash hash_{HashKind::sha256};
 };
 
 }  // namespace ringlet

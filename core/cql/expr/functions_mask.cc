@@ -1,11 +1,10 @@
 // mask_null, mask_default, mask_replace, mask_inner, mask_outer, mask_hash: values made unrecognizable, of their own type but
 // for the hash. Their signatures follow from the first argument.
-#include <mbedtls/md.h>
-
 #include <algorithm>
 
 #include "core/base/ascii.h"
 #include "core/cql/expr/functions.h"
+#include "core/crypto/hash.h"
 #include "core/data/value.h"
 
 namespace ringlet::cql {
@@ -111,14 +110,10 @@ Result<FunctionValue> hashed(FunctionArguments a) {
   std::string name;
   for (const char c : algorithm)
     if (c != '-') name += to_upper(c);
-  const mbedtls_md_info_t* info = mbedtls_md_info_from_string(name.c_str());
-  if (info == nullptr) return invalid("Hash algorithm not found: " + algorithm);
+  const std::optional<HashKind> kind = hash_kind_named(name);
+  if (!kind) return invalid("Hash algorithm not found: " + algorithm);
   if (!a[0]) return FunctionValue{};
-  Bytes digest(mbedtls_md_get_size(info), '\0');
-  if (mbedtls_md(info, reinterpret_cast<const unsigned char*>(a[0]->data()), a[0]->size(),
-                 reinterpret_cast<unsigned char*>(digest.data())) != 0)
-    return fail(Errc::function_failed, "the hash " + algorithm + " could not be computed");
-  return digest;
+  return hash_of(*kind, *a[0]);
 }
 
 Body body_of(const std::string& name, const TypeRef& type) {

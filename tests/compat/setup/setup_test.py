@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 
+import mbedtls_cases  # noqa: F401 (it registers its tests)
 from suite import ROOT, Folder, Outcome, done, host_sysroot, run_all, test
 
 ARCH = host_sysroot().name
@@ -44,7 +45,7 @@ def check_tls_tests(link, folder):
 
 @test
 def moved_mirror():
-    """a newer package is named and used, a missing suite falls back to the stable one, and an old mbedTLS warns and is not released"""
+    """a newer package is named and used, a missing suite leaves the pinned mbedTLS, and an old mbedTLS warns and is not released"""
     with Folder() as folder:
         shutil.copytree(ROOT / "toolchains", folder / "toolchains")
         shutil.copy(ROOT / "CMakeLists.txt", folder)
@@ -53,7 +54,7 @@ def moved_mirror():
         made = done(bash(f"toolchains/sysroot.sh {ARCH}", folder, RINGLET_MBEDTLS_SUITE="missing"))
         assert "using liblz4-dev_" in made.err, made
         sysroot = folder / "build/sysroot" / ARCH
-        assert re.search(r"^libmbedtls-dev .* trixie", (sysroot / ".packages").read_text(), re.MULTILINE)
+        assert re.search(r"^mbedtls mbedtls_3\.6\.7_source ", (sysroot / ".packages").read_text(), re.MULTILINE)
         (sysroot / BUILD_INFO).write_text(with_patch_version((sysroot / BUILD_INFO).read_text(), 6))
         assert "warning: this build uses mbedTLS 3.6.6" in done(bash(f"toolchains/sysroot.sh {ARCH}", folder)).err
         release = bash(f"toolchains/release.sh {ARCH}", folder, PATH=imitate(folder, "git", "log", "0"))
@@ -61,18 +62,10 @@ def moved_mirror():
 
 
 @test
-def newest_mbedtls():
-    """the newest 3.6 is chosen, also when the next suite has moved to version 4"""
-    for versions, chosen in (({"3.6.10-1": "forky", "3.6.6-1": "trixie"}, "forky"), ({"4.1.0-1": "forky", "3.6.8-1": "trixie-security"}, "trixie")):
-        listed = "\n".join(f"libmbedtls-dev | {version} | file:/mirror {suite}/main amd64 Packages" for version, suite in versions.items())
-        assert done(bash(f'{LIBRARIES}; suite_of_newest_mbedtls <<<"$listed"', listed=listed)).out == f"{chosen}\n"
-
-
-@test
 def unverified_mbedtls():
     """with an unverified version of mbedTLS, the build names it and leaves out the use of private fields, and TLS works"""
     source = "net/transport/tls_internals.cc"
-    users = done(bash("grep -rlE 'MBEDTLS_(ALLOW_)?PRIVATE|MBEDTLS_VERSION' cli core net"))
+    users = done(bash("grep -rlE 'MBEDTLS_(ALLOW_)?PRIVATE|MBEDTLS_VERSION_NUMBER' cli core net"))
     assert users.out.split() == [source], users
     with Folder() as folder:
         (folder / BUILD_INFO).parent.mkdir(parents=True)
@@ -128,16 +121,4 @@ def unusable_profile():
             assert built.err == "" if name == "stale" else "tests/bench/training/run.sh" in built.err, built
 
 
-def mbedtls_from_source():
-    """an archive of mbedTLS that needs a newer C library is replaced from Debian's source package, and TLS works"""
-    with Folder() as folder:
-        sysroot = shutil.copytree(host_sysroot(), folder / "sysroot", symlinks=True)
-        done(bash(f"llvm-objcopy-19 --redefine-sym strlen=__isoc99999_strlen {sysroot}/usr/lib/*/libmbedx509.a"))
-        assert bash(f"{LIBRARIES}; mbedtls_links {sysroot}").code != 0
-        done(bash(f"{LIBRARIES}; compile_mbedtls {sysroot} {ARCH}"))
-        check_tls_tests(command_for("unit_tests").replace(str(host_sysroot()), str(sysroot)), folder)
-
-
-if os.environ.get("RINGLET_LONG"):
-    test(mbedtls_from_source)
 run_all()

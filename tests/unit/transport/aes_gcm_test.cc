@@ -1,5 +1,8 @@
 // Records encrypted by either library are the same bytes, and each opens the other's.
 #include <doctest/doctest.h>
+#include <mbedtls/build_info.h>
+
+#if MBEDTLS_VERSION_MAJOR < 4  // as in net/transport/aes_gcm.cc
 #include <mbedtls/gcm.h>
 
 #include <string>
@@ -53,3 +56,4 @@ TEST_CASE("a record has the same bytes whichever library encrypts it, and one th
 
 }  // namespace
 }  // namespace ringlet
+#endif

@@ -1,27 +1,18 @@
 // The signature is checked before a word of the text is believed.
 #include "core/features/fleet/updates/update_file.h"
 
-#include <mbedtls/pk.h>
-#include <mbedtls/sha256.h>
-
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 #include "core/base/utf8.h"
 #include "core/catalog/logins/base64.h"
+#include "core/crypto/key.h"
 #include "core/env/rng.h"
 #include "core/features/setup/applier.h"
 #include "core/features/uplink/records.h"
 
 namespace ringlet {
 namespace {
-
-struct UpdateKey : mbedtls_pk_context {
-  UpdateKey() { mbedtls_pk_init(this); }
-  ~UpdateKey() { mbedtls_pk_free(this); }
-  UpdateKey(const UpdateKey&) = delete;
-};
 
 std::string_view first_line_of(UpdateKind kind) {
   return kind == UpdateKind::setup ? "ringlet-setup 1\n" : "ringlet-firmware 1\n";
@@ -31,31 +22,14 @@ bool is_update(BytesView head, UpdateKind kind) {
   return head.size() == kUpdateHeadBytes && head.starts_with(first_line_of(kind));
 }
 
-const unsigned char* raw(BytesView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
-
 bool is_signed(BytesView text, BytesView signature, const std::string& trusted_key) {
-  UpdateKey key;
-  if (mbedtls_pk_parse_public_key(&key, raw(trusted_key), trusted_key.size() + 1) != 0)
-    return false;  // with the zero behind it
-  std::array<unsigned char, 32> digest;
-  if (mbedtls_sha256(raw(text), text.size(), digest.data(), 0) != 0) return false;
-  const size_t bytes =
-      std::min(signature.size(), size_t{2} + static_cast<uint8_t>(signature[1]));  // what DER says of itself
-  return mbedtls_pk_verify(&key, MBEDTLS_MD_SHA256, digest.data(), digest.size(), raw(signature), bytes) == 0;
+  CryptoKey key;
+  const size_t bytes = size_t{2} + static_cast<uint8_t>(signature[1]);  // what DER says of itself
+  return key.read_public(trusted_key) == 0 && key.has_signed(text, signature.substr(0, bytes));
 }
 
-int draw_secret(void* rng, unsigned char* out, size_t bytes) {
-  std::ranges::copy(static_cast<RngSource*>(rng)->secret(bytes), out);
-  return 0;
-}
-
-bool is_ecdsa_256(const UpdateKey& key) {
-  return mbedtls_pk_can_do(&key, MBEDTLS_PK_ECDSA) != 0 && mbedtls_pk_get_bitlen(&key) == 256;
-}
-
-Status read_private_key(const std::string& pem, RngSource& rng, UpdateKey& key) {
-  if (mbedtls_pk_parse_key(&key, raw(pem), pem.size() + 1, nullptr, 0, draw_secret, &rng) == 0 && is_ecdsa_256(key))
-    return {};
+Status read_private_key(const std::string& pem, CryptoKey& key) {
+  if (key.read_private(pem) == 0 && key.is_ecdsa_256()) return {};
   return invalid("the key is no unencrypted private P-256 key in PEM; `ringlet rollout key FILE` creates one");
 }
 
@@ -176,37 +150,33 @@ Result<UpdateManifest> read_update_head(BytesView head, const std::string& trust
 }
 
 Result<std::string> make_signing_key(RngSource& rng) {
-  UpdateKey key;
-  std::array<unsigned char, 512> pem{};
-  if (mbedtls_pk_setup(&key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY)) != 0 ||
-      mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(key), draw_secret, &rng) != 0 ||
-      mbedtls_pk_write_key_pem(&key, pem.data(), pem.size()) != 0)
-    return fail(Errc::io, "cannot create a signing key; try again");
-  return reinterpret_cast<const char*>(pem.data());
+  CryptoKey key;
+  const auto pem = key.derive(rng.secret(CryptoKey::kSecretBytes)) == 0 ? key.private_pem() : std::nullopt;
+  if (!pem) return fail(Errc::io, "cannot create a signing key; try again");
+  return *pem;
 }
 
-Result<std::string> public_key_line(const std::string& private_key, RngSource& rng) {
-  UpdateKey key;
-  TRY_STATUS(read_private_key(private_key, rng, key));
-  Bytes der(256, '\0');  // it is filled from its end
-  const int bytes = mbedtls_pk_write_pubkey_der(&key, reinterpret_cast<unsigned char*>(der.data()), der.size());
-  if (bytes <= 0) return invalid("the key has no public half; `ringlet rollout key FILE` creates a new key");
-  return to_base64(der.substr(der.size() - static_cast<size_t>(bytes)));
+Result<std::string> public_key_line(const std::string& private_key) {
+  CryptoKey key;
+  TRY_STATUS(read_private_key(private_key, key));
+  const std::optional<Bytes> der = key.public_der();
+  if (!der) return invalid("the key has no public half; `ringlet rollout key FILE` creates a new key");
+  return to_base64(*der);
 }
 
 Result<std::string> public_key_pem(std::string_view line) {
   std::string pem = "-----BEGIN PUBLIC KEY-----\n" + std::string(line) + "\n-----END PUBLIC KEY-----\n";
-  UpdateKey key;
-  if (mbedtls_pk_parse_public_key(&key, raw(pem), pem.size() + 1) == 0 && is_ecdsa_256(key)) return pem;
+  CryptoKey key;
+  if (key.read_public(pem) == 0 && key.is_ecdsa_256()) return pem;
   return fail(Errc::config, "--hub-setup-key is no public key: give the whole line that `ringlet rollout key` prints");
 }
 
 Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::vector<std::string>& sites,
-                         const std::string& private_key, RngSource& rng) {
+                         const std::string& private_key) {
   TRY_STATUS(check_setup_manifest({.built_s = revision, .parts = {{0, text.size(), ""}}, .sites = sites}));
-  UpdateKey key;
-  TRY_STATUS(read_private_key(private_key, rng, key));
-  Sha256 of_part, of_manifest;
+  CryptoKey key;
+  TRY_STATUS(read_private_key(private_key, key));
+  Sha256 of_part;
   of_part.add(text);
   Bytes file = Bytes(first_line_of(UpdateKind::setup)) + "revision " + std::to_string(revision) + "\nsites";
   for (const std::string& site : sites) file += " " + site;
@@ -214,15 +184,9 @@ Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::ve
   if (file.size() > kUpdateTextBytes)
     return invalid("the list of sites does not fit into a signature; use a pattern such as store-*");
   file.resize(kUpdateTextBytes);
-  Sha256Digest digest;
-  of_manifest.add(file);
-  of_manifest.finish(digest);
-  std::array<unsigned char, MBEDTLS_PK_SIGNATURE_MAX_SIZE> signature{};
-  size_t bytes = 0;
-  if (mbedtls_pk_sign(&key, MBEDTLS_MD_SHA256, digest.data(), digest.size(), signature.data(), signature.size(), &bytes,
-                      draw_secret, &rng) != 0)
-    return invalid("cannot sign with this key; `ringlet rollout key FILE` creates a new one");
-  file.append(reinterpret_cast<const char*>(signature.data()), bytes).resize(kUpdateHeadBytes);
+  const std::optional<Bytes> signature = key.sign(file);
+  if (!signature) return invalid("cannot sign with this key; `ringlet rollout key FILE` creates a new one");
+  file.append(*signature).resize(kUpdateHeadBytes);
   return file.append(text);
 }
 

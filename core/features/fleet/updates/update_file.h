@@ -69,10 +69,10 @@ UpdateKind kind_of_update(BytesView head);
 
 // Private keys are PEM. A public key for setups is one line: the Base64 of its PEM.
 Result<std::string> make_signing_key(RngSource& rng);
-Result<std::string> public_key_line(const std::string& private_key, RngSource& rng);
+Result<std::string> public_key_line(const std::string& private_key);
 Result<std::string> public_key_pem(std::string_view line);
 Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::vector<std::string>& sites,
-                         const std::string& private_key, RngSource& rng);
+                         const std::string& private_key);
 
 // Errc::invalid, with why: for another board, older than what runs, or unable to work with data of the format `data`.
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data);

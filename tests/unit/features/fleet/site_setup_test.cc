@@ -15,9 +15,9 @@ TEST_CASE("site setup: the signature covers the revision and the sites, and no o
   using enum UpdateState;
   SeededRngSource rng(1);
   const std::string key = make_signing_key(rng).value();
-  const std::string trusted = public_key_pem(public_key_line(key, rng).value()).value();
+  const std::string trusted = public_key_pem(public_key_line(key).value()).value();
   const std::string sha256 = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
-  const Bytes head = sign_setup("abc", 7, {"north", "store-*"}, key, rng).value().substr(0, kUpdateHeadBytes);
+  const Bytes head = sign_setup("abc", 7, {"north", "store-*"}, key).value().substr(0, kUpdateHeadBytes);
   CHECK_EQ(offer_of(head).text, "ringlet-setup 1\nrevision 7\nsites north store-*\npart 0 3 " + sha256 + "\n");
   CHECK_EQ(to_hex(fleet::to_bytes(SiteSetupRecord{1, 2, "s"})), "0101020173");
 
@@ -33,7 +33,7 @@ TEST_CASE("site setup: the signature covers the revision and the sites, and no o
     CHECK_FALSE(read_update_head(altered, trusted, UpdateKind::setup));
   }
   CHECK_FALSE(read_update_head(head_of({offer_of(head).text, ""}), trusted, UpdateKind::setup));
-  CHECK_FALSE(sign_setup("", 1, {"a\nrevision 9"}, key, rng));
+  CHECK_FALSE(sign_setup("", 1, {"a\nrevision 9"}, key));
 
   CHECK_FALSE(read_update_head(head, trusted));
   sim::hub_updates::Signer firmware(1);
