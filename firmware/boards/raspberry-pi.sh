@@ -13,8 +13,18 @@ root_files() {
   ln -sf brcmfmac43430-sdio.raspberrypi,3-model-b.txt "$1/lib/firmware/brcm/brcmfmac43430-sdio.raspberrypi,model-zero-2-w.txt"
   ln -sf brcmfmac43455-sdio.raspberrypi,4-model-b.txt "$1/lib/firmware/brcm/brcmfmac43455-sdio.raspberrypi,4-compute-module.txt"
 }
+# uboot_environment U-BOOT.BIN FILE: the loader's built-in environment, which a file replaces as a whole, with a delay that no key ends.
+# Otherwise a GPS or RS-485 board on the serial pins would stop every start at U-Boot's prompt.
+uboot_environment() {
+  local variables
+  variables=$(tr '\0' '\n' <"$1" | LC_ALL=C sed -nE '/(^|[^a-z_])bootcmd=run distro_bootcmd$/,/^$/{s/.*(bootcmd=run distro_bootcmd)$/\1/;p}')
+  grep -qx 'bootdelay=2' <<<"$variables" && grep -q '^distro_bootcmd=' <<<"$variables" ||
+    die "$1 has no environment of the expected form: adapt uboot_environment in firmware/boards/raspberry-pi.sh"
+  mkenvimage -s 0x4000 -o "$2" - <<<"${variables/bootdelay=2/bootdelay=-2}"
+}
 boot_files() {
   cp "$debian"/usr/lib/raspi-firmware/{bootcode.bin,start.elf,fixup.dat,start4.elf,fixup4.dat} "$1"
   cp "$debian/usr/lib/u-boot/rpi_arm64/u-boot.bin" "$debian/usr/lib/linux-image-$release"/broadcom/bcm*-rpi-*.dtb "$1"
   printf '%s\n' arm_64bit=1 enable_uart=1 upstream_kernel=1 kernel=u-boot.bin >"$1/config.txt"
+  uboot_environment "$1/u-boot.bin" "$1/uboot.env"
 }
