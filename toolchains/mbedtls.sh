@@ -110,7 +110,7 @@ add_mbedtls() (
   fi
   tar -C "$1" -xmf "$built" || exit
   say "mbedtls mbedtls_$(mbedtls_version "$1")_source $sha256 upstream" >>"$1/.packages"
-  say "$3" >"$1/.mbedtls"
+  cp "$3" "$1/.mbedtls-source" # for cross builds
 )
 
 # Copies the archive that RINGLET_MBEDTLS_SOURCE names, and prints the hash of the owner's archive, if there is one.
@@ -128,7 +128,7 @@ install_mbedtls() {
   local host version sha256 path archive candidates
   host=$(arch_of release)
   if [ "$2" != "$host" ]; then
-    add_mbedtls "$1" "$2" "$(cat "$root/build/sysroot/$host/.mbedtls")"
+    add_mbedtls "$1" "$2" "$root/build/sysroot/$host/.mbedtls-source"
     return
   fi
   if [ -f "$mbedtls_own" ]; then
