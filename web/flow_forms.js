@@ -6,7 +6,7 @@ import { schema } from "./schema.js";
 
 /**
  * @typedef {import("./layout.js").Table} Table
- * @import { PostUplinks, TableName, Uplink } from "./responses.js"
+ * @import { ForwardedTable, PostUplinks, Uplink } from "./responses.js"
  */
 
 /** @returns {Promise<Table[]>} the node's own come last */
@@ -21,7 +21,7 @@ export async function userTables() {
   return all.sort((a, b) => rank(a) - rank(b));
 }
 
-/** @param {TableName} table */
+/** @param {Pick<ForwardedTable, "keyspace" | "table">} table */
 export const nameOf = ({ keyspace, table }) => `${keyspace}.${table}`;
 
 export async function addRollup() {

@@ -59,6 +59,36 @@ export interface RetentionRule {
   type?: unknown;
 }
 
+export interface MqttSource {
+  name: string;
+  url: string;
+  user: string;
+  password: string;
+  ca: string;
+  cert: string;
+  cert_key: string;
+  client_id: string;
+  protocol: string;
+  alpn?: string;
+  session?: string;
+  state: string;
+  error: string;
+  warning: string;
+  node: string;
+  client_id_in_use: string;
+  protocol_in_use: string;
+  stored: number;
+  rejected: number;
+  repeats: number;
+  ignored: number;
+}
+
+export interface MqttSources {
+  filters: string[];
+  losses: string[];
+  sources: MqttSource[];
+}
+
 export interface Mute {
   tags: Record<string, string>;
   until_ms: number;
@@ -71,21 +101,21 @@ export interface Rule {
   keyspace?: string;
   table?: string;
   tags?: Record<string, string>;
+  tag_lists?: Record<string, unknown>;
   column?: string;
   limit?: number;
   clear?: number | null;
   lower?: number;
   lower_clear?: number | null;
   text?: string;
-  tag_lists?: Record<string, unknown>;
   remind_seconds: number;
-  skipped_rows: number;
-  mutes: Mute[];
   level?: string;
   for_seconds: number;
   every_seconds: number;
   late_seconds?: number;
   muted_until_ms: number | null;
+  mutes: Mute[];
+  skipped_rows: number;
   evaluated_ms: number | null;
   series: number;
   pending: number;
@@ -94,10 +124,12 @@ export interface Rule {
 }
 
 export interface Change {
+  key: string;
   rule: string;
   series: string;
   tags: Record<string, string>;
   state: string;
+  value: number | null;
   time_ms: number;
   since_ms: number | null;
   text: string;
@@ -109,6 +141,7 @@ export interface Change {
 export interface Attempt {
   time_ms: number;
   took_ms: number;
+  key: string;
   changes: number;
   status: number | null;
   delivered: boolean;
@@ -135,9 +168,11 @@ export interface Destination {
 }
 
 export interface Alerts {
+  evaluator: string;
   rules: Rule[];
   firing: Change[];
   destinations: Destination[];
+  dismissed?: number;
 }
 
 export interface AlertHistory {
@@ -227,6 +262,53 @@ export interface Scope {
   table?: string;
 }
 
+export interface BackupWorker {
+  address: string;
+  state: string;
+  problem: string;
+}
+
+export interface RunningBackup {
+  kind: string;
+  name: string;
+  destination: string;
+  step: string;
+  bytes_total: number;
+  bytes_done: number;
+  percent: number;
+  nodes: BackupWorker[];
+}
+
+export interface BackupOutcome {
+  kind: string;
+  name: string;
+  destination: string;
+  files: number;
+  bytes: number;
+  transferred_bytes: number;
+  notes: string[];
+  problem: string;
+}
+
+export interface BackupSchedule {
+  destination: string;
+  every_seconds: number;
+  keep: number;
+  encrypted: boolean;
+  last_backup: string;
+  seconds_since_success: number;
+  seconds_until_due: number;
+  overdue: boolean;
+  problem: string;
+}
+
+export interface Backups {
+  running: RunningBackup | null;
+  last: BackupOutcome | null;
+  schedules: BackupSchedule[];
+  notes?: string[];
+}
+
 export interface Store {
   endpoint?: string;
   region?: string;
@@ -237,33 +319,111 @@ export interface Store {
   key?: string;
 }
 
+export interface UplinkCheck {
+  table: string;
+  to_table: string;
+  result: string;
+  detail: string;
+  added_columns: string[];
+  notes: string[];
+  has_rows: boolean;
+}
+
 export interface Host {
   host: string;
   port: number;
 }
 
-export interface TableName {
+export interface ForwardedTable {
   keyspace: string;
   table: string;
+  to_keyspace: string;
+  to_table: string;
+  columns: string[];
+  where: string;
+}
+
+export interface MissingColumns {
+  to_table: string;
+  columns: string[];
+  statement: string;
+}
+
+export interface UplinkNode {
+  address: string;
+  responds: boolean;
+  waiting_rows?: number;
+  waiting_bytes?: number;
+  waiting_files?: number;
+  failing_rows?: number;
+  rows_may_be_invalid?: boolean;
+  sent_rows?: number;
+  sent_bytes?: number;
+  refused_rows?: number;
+  lost_rows?: number;
+  expired_rows?: number;
+  unsent_deletions?: number;
+  month_bytes?: number;
+  over_budget?: boolean;
+  waiting_since_ms?: number;
+  lost_from_ms?: number;
+  lost_to_ms?: number;
+  trouble?: string;
+  trouble_since_ms?: number;
 }
 
 export interface Uplink {
   name: string;
   to: Host[];
-  tables: TableName[];
   url: string;
   format: string;
-  tls: boolean;
-  adds_columns: boolean;
-  append_only: boolean;
   accept_any_2xx: boolean;
   omit_text: boolean;
+  tables: ForwardedTable[];
+  tls: boolean;
+  consistency: string;
+  append_only: boolean;
+  keep_seconds: number;
+  bytes_per_second: number;
   every_seconds: number;
+  gather_seconds: number;
   bytes_per_month: number;
   site: string;
+  scope: string;
+  client_certificate: boolean;
+  has_password: boolean;
+  adds_columns: boolean;
+  state: string;
+  keep_bytes: number;
+  missing_columns: MissingColumns[];
+  nodes?: UplinkNode[];
+  waiting_rows: number;
+  waiting_bytes: number;
+  waiting_files: number;
+  failing_rows: number;
+  rows_may_be_invalid: boolean;
+  sent_rows: number;
+  sent_bytes: number;
+  refused_rows: number;
+  lost_rows: number;
+  expired_rows: number;
+  unsent_deletions: number;
+  month_bytes: number;
+  over_budget: boolean;
+  waiting_since_ms?: number;
+  lost_from_ms?: number;
+  lost_to_ms?: number;
+  trouble?: string;
+  trouble_since_ms?: number;
 }
 
 export interface Uplinks {
+  existed?: boolean;
+  settings_differ?: boolean;
+  omitted_tables?: string[];
+  omitted_rows?: number;
+  notes?: string[];
+  checks?: UplinkCheck[];
   uplinks: Uplink[];
   in_ring: boolean;
 }
@@ -280,6 +440,45 @@ export interface UplinkTable {
   to_table?: string;
   columns?: string[];
   where?: string;
+}
+
+export interface LeftWindows {
+  series: string[];
+  from: string;
+  to: string;
+  reason: string;
+  explanation: string;
+}
+
+export interface Rollup {
+  keyspace: string;
+  table: string;
+  into: string;
+  every_seconds: number;
+  state: string;
+  written_windows: number;
+  open_windows: number;
+  incomplete_windows: number;
+  incomplete_since_start: number;
+  left_windows: LeftWindows[];
+  takes_new_columns?: boolean;
+  missing_columns?: string[];
+  columns_warning?: string;
+  warning?: string;
+  trouble?: string;
+}
+
+export interface Rollups {
+  rollups: Rollup[];
+}
+
+export interface RecomputedWindows {
+  recomputed: number;
+  removed: number;
+  unchanged: number;
+  kept: number;
+  dropped_samples: number;
+  next?: string;
 }
 
 export interface SiteFinding {

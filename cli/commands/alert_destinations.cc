@@ -1,4 +1,4 @@
-// Every secret can be read from a file, which keeps it out of the shell's history.
+// A heartbeat is a destination that gets no messages, so it takes only the flags that reach a server.
 #include "cli/commands/alert_destinations.h"
 
 #include <cstdio>
@@ -8,22 +8,6 @@
 
 namespace ringlet::cli {
 namespace {
-
-constexpr AlertFlag kDestinationFlags[] = {
-    {"--url", "URL", "url", "the destination's URL: http://, https://, smtp:// or smtps://"},
-    {"--url-file", "FILE", "url", "read the URL from this file, to keep it out of the shell's history"},
-    {"--format", "FORMAT", "format", "what the destination receives (default: json)"},
-    {"--authorization-file", "FILE", "authorization",
-     "file with the value of the Authorization header, such as Bearer TOKEN"},
-    {"--mail-from", "ADDRESS", "mail_from", "the sender of e-mail (default: --mail-user, if that is an address)"},
-    {"--mail-user", "NAME", "mail_user", "the login at the mail server"},
-    {"--mail-password-file", "FILE", "password", "file with the password of --mail-user"},
-    {"--mail-tls", "MODE", "mail_tls", "off allows a relay without TLS, which gets no login (default: required)"},
-    {"--chat-id", "ID", "chat_id", "the chat for --format telegram"},
-    {"--template-file", "FILE", "template", "file with a JSON body that has placeholders such as {{text}}"},
-    {"--hold", "DURATION", "hold_seconds", "the shortest time that Alertmanager sees an alert firing (default: 1m)"},
-    {"--ca", "FILE", "ca", "the destination's CA or its own certificate, in PEM (default: the system's CAs)"},
-};
 
 int list_destinations(const AlertWork& work) { return show(work, get(work), alert_destinations_text); }
 
@@ -78,30 +62,15 @@ int test_destination(const AlertWork& work) {
 
 }  // namespace
 
-void add_destination_flags(Verb& verb, AlertWork& work) {
-  work.add_flags(verb, kDestinationFlags);
-  verb.find("--format")
-      ->one_of({"json", "text", "alertmanager", "email", "template", "slack", "discord", "teams", "google-chat",
-                "telegram"});
-  verb.find("--mail-tls")->one_of({"required", "off"});
-  verb.add_option("--mail-to", &work.mail_to, "the recipients of e-mail, separated by commas")->type_name("ADDRESSES");
-  verb.add_flag("--accept-any-2xx", work.accepts_any_2xx,
-                "count every 2xx response as a delivery, even a web page or a refusal");
-  verb.add_flag("--no-accept-any-2xx", work.needs_confirmation, "retry again unless the response confirms the message");
-  verb.find("--accept-any-2xx")->excludes(verb.find("--no-accept-any-2xx"));
-}
-
 void add_destination_actions(Verb& verb, const std::shared_ptr<AlertWork>& work) {
   const std::string receiver = "--url --url-file --authorization-file --ca --accept-any-2xx";
-  const std::string messages =
-      receiver +
-      " --format --mail-from --mail-to --mail-user --mail-password-file --mail-tls --chat-id --template-file --hold";
+  const std::string messages = work->destination.names();
   verb.add_actions(
       work, {{"heartbeat", "[NAME " + receiver + " --every --replace]",
               "request a URL regularly while the node is healthy", store_destination},
              {"destination list", "", "list the destinations", list_destinations, "destination"},
              {"destination add", "NAME [" + messages + " --replace]", "add a receiver of messages", store_destination},
-             {"destination set", "NAME [" + messages + " --every --no-accept-any-2xx]",
+             {"destination set", "NAME [" + messages + " --every " + work->destination.opposites() + "]",
               "change the given settings of a destination or heartbeat", store_destination},
              {"destination remove", "NAME", "remove a destination that no rule uses", remove_destination},
              {"destination test", "NAME", "send a test message", test_destination, "test"},

@@ -7,7 +7,6 @@
 
 namespace ringlet::cli {
 
-void add_destination_flags(Verb& verb, AlertWork& work);
 void add_destination_actions(Verb& verb, const std::shared_ptr<AlertWork>& work);
 
 }  // namespace ringlet::cli

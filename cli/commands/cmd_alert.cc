@@ -1,5 +1,6 @@
 // ringlet alert: rules, destinations and what they did.
 #include <algorithm>
+#include <map>
 
 #include "cli/client/text_input.h"
 #include "cli/command.h"
@@ -7,7 +8,6 @@
 #include "cli/commands/alert_destinations.h"
 #include "cli/commands/alert_text.h"
 #include "cli/commands/alert_work.h"
-#include "cli/sizes.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
@@ -16,36 +16,18 @@
 namespace ringlet::cli {
 namespace {
 
-constexpr AlertFlag kAlertFlags[] = {
-    {"--table", "KEYSPACE.TABLE", "table", "the table to watch"},
-    {"--column", "COLUMN", "column", "the column to watch; with --silent it is optional"},
-    {"--above", "NUMBER", "limit", "fire when a value is greater than this"},
-    {"--below", "NUMBER", "lower", "fire when a value is less than this; with --above it makes a band"},
-    {"--equals", "TEXT", "text", "fire while the column has this text"},
-    {"--clear", "NUMBER", "clear", "the value at which the alert ends (default: the limit)"},
-    {"--lower-clear", "NUMBER", "lower_clear", "the same for the lower limit of a band"},
-    {"--remind", "DURATION", "remind_seconds", "repeat the message at this interval while an alert fires (0: never)"},
-    {"--for", "DURATION", "for_seconds",
-     "how long a value or finding must last, such as 5m; for mute: how long to mute"},
-    {"--silent", "DURATION", "for_seconds",
-     "fire when a series has had no row, or no value in --column, for this long"},
-    {"--health", "LEVEL", "level", "fire for health findings from this level up"},
-    {"--every", "DURATION", "every_seconds", "the interval of evaluations (default: 30s) or heartbeats (default: 1m)"},
-    {"--late", "DURATION", "late_seconds", "ignore rows that are older than this (default: 1h)"},
-    {"--series", "SERIES", "series", "one series, such as sensor=a (default: all that are firing)"}};
-
 void add_alert_flags(Verb& verb, AlertWork& work) {
   work.verb = &verb;
   verb.add_option("name", &work.name, "the rule or destination")->type_name("NAME");
-  verb.add_option("--to", &work.to, "the rule's destinations, separated by commas")->type_name("NAMES");
+  work.rule.add_to(verb, http::alert_rule_kind());
   verb.add_option("--tag", &work.tags,
                   "only series with this tag; repeat it to require several tags, or to list a rule's values of one")
       ->type_name("TAG=VALUE");
-  work.add_flags(verb, kAlertFlags);
-  add_destination_flags(verb, work);
+  verb.add_option("--series", &work.series, "one series, such as sensor=a (default: all that are firing)")
+      ->type_name("SERIES");
+  work.destination.add_to(verb, http::alert_destination_kind());
   verb.add_option("--limit", &work.limit, "how many changes to show")->type_name("N")->between(1, 1000);
   verb.add_flag("--replace", work.replaces, "replace a rule or destination of the same name");
-  verb.find("--health")->one_of({"note", "warn", "bad"});
   for (const char* other : {"--table", "--tag", "--late", "--column", "--clear"})
     verb.find("--health")->excludes(verb.find(other));
   for (const char* other : {"--for", "--clear"}) verb.find("--silent")->excludes(verb.find(other));
@@ -66,7 +48,7 @@ Status take_rule(AlertWork& work) {
     return fail(Errc::config, "--" + work.body["kind"].get<std::string>() + " requires --column");
   if (is_band) work.body["kind"] = "outside";
   if (work.has("--table") || (is_new && !work.has("--health"))) {
-    const auto [keyspace, table] = split_name(work.values["--table"]);
+    const auto [keyspace, table] = split_name(work.rule.text("--table"));
     if (keyspace.empty() || table.empty()) return fail(Errc::config, "specify the table as --table KEYSPACE.TABLE");
     work.body["keyspace"] = keyspace;
     work.body["table"] = table;
@@ -94,7 +76,13 @@ Status take_alert_tags(AlertWork& work) {
 
 Status prepare(AlertWork& work) {
   if (work.name.contains("://")) return fail(Errc::config, "a URL is not a name: pass it with --url");
-  TRY_STATUS(take_alert_flags(work));
+  for (const RuleFlags* flags : {&work.rule, &work.destination}) {
+    const Result<Json> members = flags->body();
+    if (!members) return fail(Errc::config, members.error().detail);
+    work.body.update(*members);
+  }
+  if (work.action == "mute" && work.has("--for")) work.body = {{"seconds", work.body.at("for_seconds")}};
+  if (work.has("--series")) work.body["series"] = work.series;
   TRY_STATUS(take_alert_tags(work));
   if (work.action == "add" || work.action == "set") TRY_STATUS(take_rule(work));
   if (work.action.ends_with("set")) {
@@ -162,9 +150,7 @@ void add_alert(CommandLine& line) {
        {"ringlet alert add quiet --to ops --table plant.readings --silent 30m", "report sensors that have stopped"},
        {"ringlet alert add health --to ops --health warn", "report problems of any node"}});
   command->checks([work] { return prepare(*work); });
-  const std::string rule =
-      "--to --table --tag --column --above --below --equals --clear --lower-clear --for --silent --health --remind "
-      "--every --late";
+  const std::string rule = work->rule.names() + " --tag";
   command->add_actions(
       work, {{"list", "", "show rules, firing alerts and destinations", list},
              {"add", "NAME [" + rule + " --replace]",

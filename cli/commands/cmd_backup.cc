@@ -5,6 +5,7 @@
 #include "cli/command.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/remote_backup.h"
+#include "cli/commands/rule_flags.h"
 #include "cli/commands/snapshot_watch.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/sizes.h"
@@ -18,8 +19,8 @@ namespace {
 struct BackupWork {
   AdminOptions admin;
   StoreOptions store;
-  std::string action = "status", before, what, name, destination, every;
-  uint64_t keep = 7;
+  std::string action = "status", before, what, name, destination;
+  RuleFlags schedule;
 };
 
 // What a run is, in a word or two, and what there is to say of it; "": nothing.
@@ -105,9 +106,8 @@ int cancel(const BackupWork& work) { return call(work, "POST", "/cancel", print_
 int unschedule(const BackupWork& work) { return call(work, "DELETE", "/schedule", print_remote_status); }
 
 int schedule(const BackupWork& work) {
-  const auto every = parse_seconds(work.every);
-  if (!every) return wrong_usage("backup schedule requires --every with a time such as 6h or 1d");
-  return call(work, "POST", "/schedule", print_remote_status, {{"every_seconds", *every}, {"keep", work.keep}});
+  const Result<Json> body = work.schedule.body();
+  return body ? call(work, "POST", "/schedule", print_remote_status, *body) : wrong_usage(body.error().detail);
 }
 
 int list_schedules(const BackupWork& work) {
@@ -158,8 +158,7 @@ void add_backup(CommandLine& line) {
   command->add_option("--to", &work->destination, "a directory on the nodes, or s3://BUCKET/PREFIX")->type_name("DEST");
   command->add_option("--from", &work->destination, "the directory or s3://BUCKET/PREFIX that holds the backups")
       ->type_name("DEST");
-  command->add_option("--every", &work->every, "time between backups, such as 6h or 1d")->type_name("TIME");
-  command->add_option("--keep", &work->keep, "number of complete backups to keep");
+  work->schedule.add_to(*command, http::backup_schedule_kind());
   add_store_options(*command, work->store);
   add_key_option(*command, work->store);
   command->add_option("--before", &work->before, "delete only the backups made before this snapshot")
@@ -180,7 +179,7 @@ void add_backup(CommandLine& line) {
        {"remove", "NAME --from [" + store + "]", "delete a backup", remove, "delete"},
        {"cancel", "", "end the running job", cancel},
        {"schedule list", "", "list the schedules", list_schedules},
-       {"schedule add", "--to --every [--keep " + store + "]",
+       {"schedule add", "--to --every [" + work->schedule.names("--every") + " " + store + "]",
         "back up regularly, replacing any schedule of that destination", schedule, "schedule,schedule set"},
        {"schedule remove", "--to [" + store + "]", "remove a schedule, leaving its backups", unschedule, "unschedule"},
        {"on", "", "start incremental backups on the node's own disk", switch_increments},

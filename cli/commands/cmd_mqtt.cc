@@ -18,7 +18,7 @@ struct MqttWork {
   std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
               consistency, time_zone, points;
   std::vector<std::string> keys;
-  SourceFlags source;
+  RuleFlags source;
   bool flatten = false, no_flatten = false, arrival_time = false, no_arrival_time = false, no_key = false,
        no_points = false;
 };
@@ -218,8 +218,8 @@ void add_mqtt(CommandLine& line) {
       ->type_name("LEVEL")
       ->one_of({"one", "quorum", "all"});
   const std::string rule_arguments = "filter --table " + command->flags_after("--table");
-  add_source_flags(*command, work->source);
-  const std::string broker = command->flags_after("--url");
+  work->source.add_to(*command, http::mqtt_source_kind());
+  const std::string broker = work->source.names("--url");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet mqtt add 'plant/{site}/{sensor}' --table plant.readings",

@@ -5,8 +5,8 @@
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/rule_flags.h"
 #include "cli/commands/snapshot_watch.h"
-#include "cli/sizes.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 
@@ -15,8 +15,8 @@ namespace {
 
 struct RollupWork {
   AdminOptions admin;
-  std::string action = "list", table, every = "60s", keep = "avg,min,max,last", columns, time, time_unit;
-  std::string from, to;
+  std::string action = "list", table, from, to;
+  RuleFlags flags;
   std::vector<std::string> series;
   bool discards_history = false, is_dry_run = false;
 };
@@ -75,11 +75,7 @@ int remove(const RollupWork& work) { return ask(work, "DELETE", table_of(work).d
 
 int add(const RollupWork& work) {
   Json body = table_of(work);
-  body["every_seconds"] = parse_seconds(work.every).value_or(0);
-  body["keep"] = split_list(work.keep);
-  body["columns"] = split_list(work.columns);
-  if (!work.time.empty()) body["time"] = work.time;
-  if (!work.time_unit.empty()) body["time_unit"] = work.time_unit;
+  body.update(work.flags.body().value_or(Json::object()));  // check() has seen it
   return ask(work, "POST", body.dump());
 }
 
@@ -125,8 +121,7 @@ Status check(const RollupWork& work) {
   const auto [keyspace, table] = split_name(work.table);
   if (work.action != "list" && (keyspace.empty() || table.empty()))
     return fail(Errc::config, "a table is required: specify it as KEYSPACE.TABLE");
-  if (const auto every = parse_seconds(work.every); !every)
-    return fail(Errc::config, "--every: " + every.error().detail);
+  if (const Result<Json> body = work.flags.body(); !body) return fail(Errc::config, body.error().detail);
   return {};
 }
 
@@ -137,21 +132,7 @@ void add_rollup(CommandLine& line) {
   auto work = std::make_shared<RollupWork>();
   command->add_option("table", &work->table, "for add, the source table; otherwise, the roll-up table")
       ->type_name("KEYSPACE.TABLE");
-  command->add_option("--every", &work->every, "window length, from 1s to 1d")->type_name("TIME")->preset("60s");
-  command->add_option("--keep", &work->keep, "comma-separated aggregates out of avg, sum, min, max and last")
-      ->type_name("WHAT")
-      ->preset("avg,min,max,last");
-  command
-      ->add_option("--columns", &work->columns,
-                   "comma-separated columns to aggregate and tags to carry (default: all, including later ones)")
-      ->type_name("COLUMN");
-  command
-      ->add_option("--time", &work->time,
-                   "the time column (default: that of the table's readings, or its only bigint clustering column)")
-      ->type_name("COLUMN");
-  command->add_option("--time-unit", &work->time_unit, "what a bigint time column counts since 1970 (default: ms)")
-      ->type_name("UNIT")
-      ->one_of({"s", "ms", "us", "ns"});
+  work->flags.add_to(*command, http::rollup_kind());
   command
       ->add_option("--series", &work->series,
                    "only series with this value of a key column; repeat it for several columns")
@@ -169,7 +150,7 @@ void add_rollup(CommandLine& line) {
                          {"ringlet rollup list", "list the roll-ups and their progress"}});
   command->checks([work] { return check(*work); });
   command->add_actions(work, {{"list", "", "list the roll-ups and their progress", list},
-                              {"add", "KEYSPACE.TABLE [--every --keep --columns --time --time-unit]",
+                              {"add", "KEYSPACE.TABLE [" + work->flags.names() + "]",
                                "fill a table such as TABLE_60s from TABLE, enabling TABLE's change log", add},
                               {"recompute", "KEYSPACE.TABLE [--series --from --to --discard-history --dry-run]",
                                "compute a roll-up's windows again from the readings that are left", recompute},

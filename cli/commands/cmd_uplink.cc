@@ -4,12 +4,11 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <optional>
 
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/answer.h"
-#include "cli/commands/password_file.h"
+#include "cli/commands/rule_flags.h"
 #include "cli/commands/snapshot_watch.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/sizes.h"
@@ -17,23 +16,15 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "net/client/node_address.h"
-#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
 
-using Given = std::optional<std::string>;  // for `set`, an empty value clears the setting
-
 struct UplinkWork {
   AdminOptions admin;
-  std::string action = "list", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
-  std::string format, url_file;
-  Given gather, authorization_file;
-  Given every, monthly_bytes, site, columns, where, user, authority_file, certificate_file;
-  bool tls = false, no_tls = false, creates_tables = false, copies = false;
-  bool creates_no_tables = false, is_append_only = false, is_not_append_only = false;
-  bool accepts_any_2xx = false, needs_confirmation = false, omits_text = false, sends_text = false;
-  uint32_t keep_days = 0;
+  std::string action = "list", name;
+  RuleFlags flags;
+  bool copies = false;
 };
 
 // KEYSPACE.TABLE, or KEYSPACE.TABLE=KEYSPACE.TABLE where it is called otherwise there.
@@ -54,90 +45,34 @@ Result<Json> table_json(const std::string& text, const Json& filters) {
   return json;
 }
 
-// An empty CA file must not pass for "no CA", which would mean no TLS.
-Result<std::string> read_pem(const std::string& path, const std::string& flag) {
-  if (path.empty()) return std::string();
-  auto text = read_whole_file(path);
-  if (!text) return fail(text.error().code, flag + ": " + text.error().detail);
-  if (!text->contains("-----BEGIN ")) return fail(Errc::invalid, flag + ": " + path + " is not in PEM format");
-  return text;
-}
-
-Status add_credentials(const UplinkWork& work, Json& body) {
-  if (work.user) body["user"] = *work.user;
-  if (!work.password_file.empty()) {
-    TRY(body["password"], read_password_file(work.password_file));
-  }
-  if (work.authorization_file) body["authorization"] = "";
-  if (!work.authorization_file.value_or("").empty()) {
-    TRY(body["authorization"], read_password_file(*work.authorization_file));
-  }
-  if (work.tls || work.no_tls) body["tls"] = work.tls;
-  if (work.no_tls) body["authority"] = body["certificate"] = body["key"] = "";
-  if (work.authority_file) {
-    TRY(body["authority"], read_pem(*work.authority_file, "--to-ca"));
-  }
-  if (work.certificate_file) {
-    TRY(body["certificate"], read_pem(*work.certificate_file, "--to-cert"));
-    TRY(body["key"], read_pem(work.key_file.empty() ? *work.certificate_file : work.key_file, "--to-key"));
-  }
-  return {};
-}
-
-Status add_fleet_options(const UplinkWork& work, Json& body) {
-  const auto add = [&body](const Given& text, const std::string& flag, const char* field,
-                           decltype(parse_rate)* parse) -> Status {
-    if (!text) return {};
-    const Result<uint64_t> number = text->empty() || *text == "0" ? Result<uint64_t>(0) : parse(*text);
-    if (!number) return fail(number.error().code, flag + ": " + number.error().detail);
-    body[field] = *number;
-    return {};
-  };
-  if (work.site) body["site"] = *work.site;
-  TRY_STATUS(add(work.every, "--every", "every_seconds", parse_seconds));
-  TRY_STATUS(add(work.gather, "--gather", "gather_seconds", parse_seconds));
-  return add(work.monthly_bytes, "--monthly-bytes", "bytes_per_month", parse_rate);
-}
-
-bool names_url(const UplinkWork& work) { return work.to.contains("://") || !work.url_file.empty(); }
-
-Status add_target(const UplinkWork& work, Json& body) {
-  if (!work.format.empty()) body["format"] = work.format;
-  if (names_url(work)) {
-    TRY(body["url"], work.url_file.empty() ? Result<std::string>(work.to) : read_password_file(work.url_file));
-    return {};
-  }
-  for (const std::string& address : split_list(work.to)) {
-    TRY(const HostPort at, parse_host_port(address));
-    body["to"].push_back({{"host", at.host}, {"port", at.port.value_or(9042)}});
-  }
-  return {};
+bool names_url(const RuleFlags& flags) {
+  return flags.text("--to").contains("://") || !flags.text("--to-file").empty();
 }
 
 // Only the settings that were given.
-Result<Json> settings_json(const UplinkWork& work) {
-  Json body = Json::object(), filters = Json::object();
-  TRY_STATUS(add_target(work, body));
-  if (work.columns) filters["columns"] = split_list(*work.columns);
-  if (work.where) filters["where"] = *work.where;
-  if (work.tables.empty()) body.update(filters);
-  for (const std::string& table : split_list(work.tables)) {
+Result<Json> settings_json(const RuleFlags& flags) {
+  TRY(Json body, flags.body());
+  if (!flags.text("--format").empty()) body["format"] = flags.text("--format");
+  if (const std::string& to = flags.text("--to"); to.contains("://")) {
+    body["url"] = to;
+  } else {
+    for (const std::string& address : split_list(to)) {
+      TRY(const HostPort at, parse_host_port(address));
+      body["to"].push_back({{"host", at.host}, {"port", at.port.value_or(9042)}});
+    }
+  }
+  Json filters = Json::object();
+  for (const char* name : {"columns", "where"}) {
+    if (!body.contains(name) || flags.text("--table").empty()) continue;
+    filters[name] = body[name];
+    body.erase(name);
+  }
+  for (const std::string& table : split_list(flags.text("--table"))) {
     TRY(Json json, table_json(table, filters));
     body["tables"].push_back(std::move(json));
   }
-  TRY_STATUS(add_credentials(work, body));
-  if (!work.consistency.empty()) body["consistency"] = work.consistency;
-  if (!work.keep_bytes.empty()) {
-    TRY(body["keep_bytes"], parse_size(work.keep_bytes));
-  }
-  if (!work.rate.empty()) {
-    TRY(body["bytes_per_second"], parse_rate(work.rate));
-  }
-  TRY_STATUS(add_fleet_options(work, body));
-  if (work.is_append_only || work.is_not_append_only) body["append_only"] = work.is_append_only;
-  if (work.accepts_any_2xx || work.needs_confirmation) body["accept_any_2xx"] = work.accepts_any_2xx;
-  if (work.omits_text || work.sends_text) body["omit_text"] = work.omits_text;
-  if (work.keep_days > 0) body["keep_seconds"] = uint64_t{work.keep_days} * 86400;
+  if (!body.value("tls", true)) body["authority"] = body["certificate"] = body["key"] = "";
+  if (body.contains("certificate") && !body.contains("key")) body["key"] = body["certificate"];
   return body;
 }
 
@@ -163,24 +98,45 @@ std::string tables_where(const Json& response, const char* key, const Json& valu
   return names;
 }
 
+bool has_operator(const UplinkWork& work) {
+  return !work.admin.json && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
+}
+
 // False without asking unless a person is at the terminal.
 bool operator_agrees(const UplinkWork& work, const std::string& question) {
-  if (work.admin.json || isatty(STDIN_FILENO) != 1 || isatty(STDOUT_FILENO) != 1) return false;
+  if (!has_operator(work)) return false;
   std::printf("%s [y/N] ", question.c_str());
   (void)std::fflush(stdout);
   std::array<char, 64> line{};
   return std::fgets(line.data(), line.size(), stdin) != nullptr && (line[0] == 'y' || line[0] == 'Y');
 }
 
+// The node contacts a new target at once, so a person is asked before a typing mistake gets the stored password.
+Status confirm_new_nodes(const UplinkWork& work, const Json& body) {
+  if (work.action != "set" || !body.contains("to") || body.contains("password") || !has_operator(work)) return {};
+  TRY(const std::string text, ask_admin(work.admin.address, "GET", "/api/v1/uplinks"));
+  const Json listed = Json::parse(text, nullptr, false);
+  for (const Json& one : listed.is_object() ? listed.value("uplinks", Json::array()) : Json::array()) {
+    if (one.value("name", "") != work.name || !one.value("has_password", false)) continue;
+    const Json known = one.value("to", Json::array());
+    for (const Json& node : body.at("to"))
+      if (std::find(known.begin(), known.end(), node) == known.end() &&
+          !operator_agrees(work, "Send the stored password to " + printable(node.value("host", "")) + "?"))
+        return invalid(
+            "the uplink was not changed: correct --to, or give that node's password with --to-password-file");
+  }
+  return {};
+}
+
 // add, set and check: the request, and then what it shows to be missing.
 Result<std::string> set_up(const UplinkWork& work) {
-  TRY(Json body, settings_json(work));
+  TRY(Json body, settings_json(work.flags));
+  TRY_STATUS(confirm_new_nodes(work, body));
   if (work.action != "add") body[work.action == "set" ? "change" : "check"] = true;
-  if (work.creates_tables || work.creates_no_tables) body["create_tables"] = work.creates_tables;
+  const bool is_decided = body.contains("create_tables");
   TRY(Json response, post_for_json(work, std::move(body)));
   const std::string missing = tables_where(response, "result", "missing", "to_table");
-  if (!work.creates_tables && !work.creates_no_tables && !missing.empty() &&
-      operator_agrees(work, "The target has no table " + missing + ". Create it?")) {
+  if (!is_decided && !missing.empty() && operator_agrees(work, "The target has no table " + missing + ". Create it?")) {
     // A new uplink is then like one that was added with --create-table.
     const char* const action = response.value("existed", Json()) == false ? "change" : "check";
     TRY(const Json created, post_for_json(work, {{action, true}, {"create_tables", true}}));
@@ -231,6 +187,7 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
                         "` changes them");
   else if (json.value("existed", false))
     sentences.push_back(name + " already exists");
+  for (const Json& note : json.value("notes", Json::array())) sentences.push_back(printable(note.get<std::string>()));
   if (const auto rows = json.value("omitted_rows", uint64_t{0}); rows > 0) {
     std::string tables;
     for (const Json& table : json.at("omitted_tables"))
@@ -342,25 +299,20 @@ void print_refused(const Json& json) {
 }
 
 Status check(const UplinkWork& work) {
-  const bool posts = work.format == "line-protocol" || work.format == "json";
-  if (!posts && !work.format.empty() && work.format != "cql")
+  const RuleFlags& flags = work.flags;
+  const std::string &format = flags.text("--format"), &to = flags.text("--to"), &url_file = flags.text("--to-file");
+  const bool posts = format == "line-protocol" || format == "json";
+  if (!posts && !format.empty() && format != "cql")
     return fail(Errc::config, "--format must be cql, line-protocol or json");
-  if (!work.to.empty() && !work.url_file.empty()) return fail(Errc::config, "--to cannot be combined with --to-file");
-  if (work.action == "add" && work.to.empty() && work.url_file.empty())
+  if (!to.empty() && !url_file.empty()) return fail(Errc::config, "--to cannot be combined with --to-file");
+  if (work.action == "add" && to.empty() && url_file.empty())
     return fail(Errc::config, "uplink add requires --to or --to-file");
-  if (work.action == "add" && names_url(work) != posts)
+  if (work.action == "add" && names_url(flags) != posts)
     return fail(Errc::config, posts ? "this --format requires a --to that begins with http:// or https://"
                                     : "a URL requires --format line-protocol or --format json");
-  if (work.creates_tables && work.creates_no_tables)
-    return fail(Errc::config, "--create-table cannot be combined with --no-create-table");
-  if (work.is_append_only && work.is_not_append_only)
-    return fail(Errc::config, "--append-only cannot be combined with --no-append-only");
-  if (work.accepts_any_2xx && work.needs_confirmation)
-    return fail(Errc::config, "--accept-any-2xx cannot be combined with --no-accept-any-2xx");
-  if (work.omits_text && work.sends_text)
-    return fail(Errc::config, "--omit-text cannot be combined with --no-omit-text");
-  if (!work.key_file.empty() && !work.certificate_file) return fail(Errc::config, "--to-key requires --to-cert");
-  if (work.no_tls && (work.tls || work.authority_file || work.certificate_file))
+  if (!flags.text("--to-key").empty() && !flags.has("--to-cert"))
+    return fail(Errc::config, "--to-key requires --to-cert");
+  if (flags.is_off("--to-tls") && (flags.has("--to-ca") || flags.has("--to-cert")))
     return fail(Errc::config, "--to-no-tls cannot be combined with --to-tls, --to-ca or --to-cert");
   return {};
 }
@@ -392,7 +344,7 @@ int check_target(const UplinkWork& work) {
 }
 
 void add_uplink_actions(Verb* command, const std::shared_ptr<UplinkWork>& work) {
-  const std::string settings = command->flags_after("--table");
+  const std::string settings = work->flags.names("--to --table") + " " + work->flags.opposites() + " --copy";
   command->add_actions(
       work, {{"list", "", "list the uplinks with their pending, sent and lost rows", list, "status"},
              {"add", "NAME --table [--to " + settings + "]", "forward all future writes to the target", store},
@@ -414,88 +366,8 @@ void add_uplink(CommandLine& line) {
   Verb* command = line.add_verb("uplink", "forward writes to another cluster, to InfluxDB or to any URL");
   auto work = std::make_shared<UplinkWork>();
   command->add_option("name", &work->name, "name of the uplink")->type_name("NAME");
-  command->add_option("--to", &work->to, "comma-separated nodes of the target cluster as HOST:PORT, or a URL")
-      ->type_name("TARGET");
-  command
-      ->add_option("--table", &work->tables,
-                   "comma-separated tables, or 'KS.*' for all present and future ones; use "
-                   "KS.T=KS2.T2 if the target table has a different name")
-      ->type_name("KEYSPACE.TABLE");
-  command
-      ->add_option("--columns", &work->columns,
-                   "comma-separated columns to send in addition to the primary key (default: all)")
-      ->type_name("COLUMN");
-  command
-      ->add_option("--where", &work->where,
-                   "send only partitions that match a condition on the partition key, such as \"site = 'x' "
-                   "AND sensor IN (1, 2)\"")
-      ->type_name("CONDITION");
-  command->add_option("--format", &work->format, "what a URL receives: line-protocol or json")->type_name("FORMAT");
-  command
-      ->add_option("--to-file", &work->url_file, "read the URL from this file, to keep it out of the shell's history")
-      ->type_name("FILE");
-  command
-      ->add_option("--to-authorization-file", &work->authorization_file,
-                   "file with the value of the Authorization header for a URL, such as Token TOKEN")
-      ->type_name("FILE");
-  command->add_flag("--accept-any-2xx", work->accepts_any_2xx,
-                    "count every 2xx response of a URL as a confirmation, even a web page");
-  command->add_flag("--no-accept-any-2xx", work->needs_confirmation,
-                    "let rows wait again unless the response confirms them");
-  command->add_flag("--omit-text", work->omits_text,
-                    "leave text that is not a number out of line protocol, because VictoriaMetrics stores it as 0");
-  command->add_flag("--no-omit-text", work->sends_text, "send text again");
-  command->add_option("--to-user", &work->user, "role for the target cluster")->type_name("NAME");
-  command->add_option("--to-password-file", &work->password_file, "file containing that role's password")
-      ->type_name("FILE");
-  command->add_flag("--to-tls", work->tls, "use TLS and verify the target with the node's system CA certificates");
-  command->add_option("--to-ca", &work->authority_file, "use TLS and trust only the CA certificate in this PEM file")
-      ->type_name("FILE");
-  command->add_flag("--to-no-tls", work->no_tls, "stop using TLS");
-  command
-      ->add_option("--to-cert", &work->certificate_file, "use TLS and present the client certificate in this PEM file")
-      ->type_name("FILE");
-  command->add_option("--to-key", &work->key_file, "its private key (default: the certificate's file)")
-      ->type_name("FILE");
-  command->add_option("--to-consistency", &work->consistency, "consistency level of the writes to the target")
-      ->type_name("LEVEL")
-      ->preset("LOCAL_QUORUM");
-  command->add_flag("--create-table", work->creates_tables,
-                    "create the tables and columns that the target lacks; after add or set, "
-                    "the uplink adds later columns too");
-  command->add_flag("--no-create-table", work->creates_no_tables, "stop adding columns on the target");
+  work->flags.add_to(*command, http::uplink_kind());
   command->add_flag("--copy", work->copies, "also send the rows already stored");
-  command
-      ->add_option("--keep-bytes", &work->keep_bytes,
-                   "size limit of each node's backlog, without the files that the tables use anyway; "
-                   "older rows are sent from "
-                   "the tables (default: 1G, or a quarter of the disk if that is less)")
-      ->type_name("SIZE");
-  command
-      ->add_option("--keep-days", &work->keep_days,
-                   "age limit of the backlog, counted while the node runs; older rows are dropped and "
-                   "counted as lost")
-      ->type_name("DAYS")
-      ->preset("10");
-  command->add_flag("--append-only", work->is_append_only,
-                    "declare that nobody deletes these rows, which lifts the age limit");
-  command->add_flag("--no-append-only", work->is_not_append_only, "apply the age limit again");
-  command->add_option("--rate", &work->rate, "limit on the bytes that each node sends per second; 0 for none")
-      ->type_name("SIZE");
-  command
-      ->add_option("--every", &work->every, "collect rows and send them at this interval, such as 10m; 0 sends at once")
-      ->type_name("DURATION");
-  command
-      ->add_option("--gather", &work->gather,
-                   "gather steady traffic for up to this long, but send a row after a quiet time at once (default: 1s "
-                   "for a URL, otherwise 0)")
-      ->type_name("DURATION");
-  command
-      ->add_option("--monthly-bytes", &work->monthly_bytes,
-                   "limit on the ring's traffic with the target per month, after which rows wait; 0 for none")
-      ->type_name("SIZE");
-  command->add_option("--site", &work->site, "put a column `site` with this value first in the target's partition keys")
-      ->type_name("NAME");
   add_uplink_actions(command, work);
   add_admin_options(*command, work->admin);
   command->add_examples(

@@ -49,8 +49,9 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
       process_(std::move(process)),
       relay_(node),
       routes_([this](const Request& request, Need need) { return gate_.let_in(request, need); }) {
-  const auto audit = [&log = node.env().log](const Request& request, const Identity& who, const Response& response) {
-    const std::string text = audit_text(request, who, response);
+  const auto audit = [&log = node.env().log](const RouteSpec& spec, const Request& request, const Identity& who,
+                                             const Response& response) {
+    const std::string text = audit_text(spec, request, who, response);
     if (!text.empty()) log.write(response.status < 400 ? LogLevel::info : LogLevel::warning, "audit", text);
   };
   routes_.on_change(audit);

@@ -1,18 +1,22 @@
-// Alert rules and their state as the JSON of the admin API. Pure.
+// The responses about alerts, and their types. Pure.
 #pragma once
 
-#include "core/features/alerts/status.h"
-#include "net/admin/json_body.h"
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/features/alerts/alerts.h"
+#include "net/admin/field.h"
 
 namespace ringlet::http {
 
-// A setting that the body omits keeps its value in `former`.
-Result<alerts::Rule> read_alert_rule(const JsonBody& body, const std::optional<alerts::Rule>& former = {});
-alerts::Tags read_alert_tags(const JsonBody& body);
-void read_seconds(const JsonBody& body, const char* name, int64_t& into_ms);  // a missing member changes nothing
+std::string alerts_json(alerts::Overview overview, std::optional<uint64_t> dismissed = {});
+std::string alert_history_json(std::vector<alerts::Change> changes);
+std::string attempt_json(const alerts::Attempt& attempt);
 
-JsonBody alert_rule_json(const alerts::Rule& rule);  // its settings
-JsonBody alert_json(const alerts::Overview& overview);
-JsonBody alert_json(const std::vector<alerts::Change>& changes);
+FieldType alerts_type();
+FieldType alert_history_type();
+FieldType attempt_type();
 
 }  // namespace ringlet::http

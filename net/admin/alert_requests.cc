@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/catalog/catalog.h"
 #include "core/features/alerts/alerts.h"
@@ -15,17 +14,63 @@
 #include "net/admin/alert_json.h"
 #include "net/admin/answers.h"
 #include "net/admin/destination_requests.h"
-#include "net/admin/json_body.h"
-#include "net/admin/setup/setup_kind.h"
-#include "net/admin/shapes.h"
+#include "net/admin/rules/alert_rule.h"
+#include "net/admin/rules/put.h"
 
 namespace ringlet::http {
 namespace {
 
 constexpr size_t kAlertHistoryDefault = 100, kAlertHistoryMax = 1000;
-constexpr FieldType kAlertSeconds = field::integer.between(0, uint64_t{3650} * 86400);
 
 enum class AlertAction : uint8_t { list, history, dismiss, add, remove, mute };
+
+// A new kind keeps only the settings that mean the same for it.
+void begin_alert_rule(const JsonBody& body, alerts::Rule& rule) {
+  using enum alerts::RuleKind;
+  alerts::Rule given = rule;
+  read_into(given, body);
+  if (given.kind == rule.kind) return;
+  alerts::Rule changed{.name = rule.name,
+                       .kind = given.kind,
+                       .to = rule.to,
+                       .for_ms = given.kind == silent || rule.kind == silent ? 0 : rule.for_ms,
+                       .every_ms = rule.every_ms,
+                       .remind_ms = rule.remind_ms};
+  if (changed.kind != health) {
+    changed.keyspace = rule.keyspace;
+    changed.table = rule.table;
+    changed.tags = rule.tags;
+    changed.tag_lists = rule.tag_lists;
+    changed.late_ms = rule.late_ms;
+  }
+  if (changed.has_limit()) changed.column = rule.column;
+  rule = std::move(changed);
+}
+
+Status complete_alert_rule(JsonBody& body, const alerts::Rule& former, alerts::Rule& rule) {
+  const bool names_kind = !string_of(body, "kind").empty();
+  if (!names_kind && former.name.empty())
+    return invalid("\"kind\" must be above, below, outside, equals, silent or health");
+  if (names_kind && rule.has_number() && !body.contains("limit")) return invalid("\"limit\" must be a number");
+  if (names_kind && rule.kind == alerts::RuleKind::outside && !body.contains("lower"))
+    return invalid("\"lower\" must be a number");
+  // These two members are one setting, so a change of either replaces both.
+  if (!body.contains("tags") && !body.contains("tag_lists")) return {};
+  if (!body.contains("tags")) rule.tags.clear();
+  rule.tag_lists.clear();
+  for (const auto& [name, values] : member_of(body, "tag_lists").items()) {
+    if (!values.is_array() || !std::ranges::all_of(values, &JsonBody::is_string))
+      return invalid("\"tag_lists\" must have a list of strings for each tag");
+    rule.tag_lists[name] = values.get<std::set<std::string>>();
+  }
+  return {};
+}
+
+constexpr Editing<alerts::Rule> kAlertEditing{.begin = begin_alert_rule,
+                                              .complete = complete_alert_rule,
+                                              .unused_member = "must be omitted for this kind of rule"};
+
+alerts::Tags alert_tags_in(const JsonBody& body) { return body.value("tags", alerts::Tags()); }
 
 // Removes what the caller may not see, also from `changes`. A rule's history may be of another table from before it was replaced.
 void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& overview,
@@ -53,18 +98,12 @@ Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries&
   const bool changes = flag_of(body, "change").value_or(false);
   const bool replaces = changes || flag_of(body, "replace").value_or(false);
   if (action == AlertAction::add) {
-    std::optional<alerts::Rule> former;
-    if (changes) {
-      TRY(former, alerts::find_rule(entries, name));
-    }
-    TRY(alerts::Rule rule, read_alert_rule(body, former));
+    TRY(const alerts::Rule former, changes ? alerts::find_rule(entries, name) : alerts::Rule{});
+    TRY(alerts::Rule rule, put(kAlertEditing, body, former));
     return service.add_rule(std::move(rule), replaces);
   }
-  if (action == AlertAction::mute) {
-    int64_t for_ms = 0;
-    read_seconds(body, "seconds", for_ms);
-    return service.mute(name, for_ms, read_alert_tags(body));
-  }
+  if (action == AlertAction::mute)
+    return service.mute(name, static_cast<int64_t>(count_of(body, "seconds").value_or(0)) * 1000, alert_tags_in(body));
   return service.remove_rule(name);
 }
 
@@ -74,9 +113,7 @@ Task<Result<std::string>> alert_history(Node& node, const Call& call, const Iden
   CO_TRY(auto changes, co_await service.history(string_of(call.query, "rule"), static_cast<uint32_t>(limit)));
   alerts::Overview overview = service.local_overview();
   hide_alerts(*node.catalog().schema(), who, overview, changes);
-  JsonBody json;
-  json["history"] = alert_json(changes);
-  co_return dump(json);
+  co_return alert_history_json(std::move(changes));
 }
 
 Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Call& call, const Identity& who) {
@@ -88,16 +125,14 @@ Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Ca
   if (action == AlertAction::dismiss) {
     std::optional<std::string> series = string_of(body, "series");
     if (!body.contains("series")) series.reset();
-    CO_TRY(dismissed, co_await service.dismiss(name, std::move(series), read_alert_tags(body)));
+    CO_TRY(dismissed, co_await service.dismiss(name, std::move(series), alert_tags_in(body)));
   } else if (action != AlertAction::list) {
     CO_TRY(Task<Status> change, alert_change(service, *node.catalog().entries(), action, name, body));
     CO_TRY_STATUS(co_await std::move(change));
   }
   alerts::Overview overview = co_await service.overview();
   hide_alerts(*node.catalog().schema(), who, overview, overview.firing);
-  JsonBody json = alert_json(overview);
-  if (dismissed) json["dismissed"] = *dismissed;
-  co_return dump(json);
+  co_return alerts_json(std::move(overview), dismissed);
 }
 
 Task<Response> answer_alerts(Node& node, AlertAction action, const Call& call, const Identity& who) {
@@ -107,57 +142,8 @@ Task<Response> answer_alerts(Node& node, AlertAction action, const Call& call, c
   co_return answer(co_await act_on_alerts(node, action, call, who));
 }
 
-void add_alert_route(Routes& routes, Node& node, AlertAction action, const RouteSpec& spec) {
-  routes.add_for_caller(
-      spec, [&node, action](const Call& call, const Identity& who) { return answer_alerts(node, action, call, who); });
-}
-
-RouteSpec alert_change_spec(std::string_view method, std::string_view path, std::string_view help,
-                            std::string_view example) {
-  return RouteSpec(method, path, Need::administrator, help)
-      .field("name", field::string.required(), "The rule.")
-      .strict()
-      .responds(field::object(kAlertsShape))
-      .example(example)
-      .returns("The same as `GET /api/v1/alerts`.");
-}
-
-RouteSpec alert_add_spec() {
-  return alert_change_spec("POST", "/api/v1/alerts", "Adds a rule.",
-                           R"({"name": "health", "kind": "health", "level": "warn"})")
-      .field("kind", field::string.one_of("above|below|silent|health|outside|equals"),
-             "`above`, `below`, `outside` (a band), `equals`, `silent` or `health`. Required except with `change`.")
-      .field("to", field::string.list().or_null(), "Destinations.")
-      .field("keyspace", field::string, "Required except for `health`.")
-      .field("table", field::string, "Required except for `health`.")
-      .field("tags", field::string.map().or_null(), "Tags and the values that a series must have.")
-      .field("tag_lists", field::any.map().or_null(),
-             "Tags, each with a list of values of which a series must have one.")
-      .field("column", field::string, "The column to watch. For `silent` it is optional: without it, any row counts.")
-      .field("limit", field::number.or_null(),
-             "Required for `above` and `below`, and as the upper limit for `outside`.")
-      .field("clear", field::number.or_null(), "The value at which an alert ends. Default: the limit.")
-      .field("lower", field::number.or_null(), "Required for `outside`: the lower limit.")
-      .field("lower_clear", field::number.or_null(), "Like `clear`, for the lower limit.")
-      .field("text", field::string, "Required for `equals`: the value that fires.")
-      .field("remind_seconds", kAlertSeconds, "The interval of reminders while an alert fires. Default: 0, for none.")
-      .field("level", field::string, "For `health`: `note`, `warn` (the default) or `bad`.")
-      .field("for_seconds", kAlertSeconds, "How long the value, silence or finding must last.")
-      .field("every_seconds", kAlertSeconds, "The interval of evaluations. Default: 30.")
-      .field("late_seconds", kAlertSeconds, "Older rows are ignored. Default: 3600.")
-      .field("change", field::boolean, "Change only the given settings of an existing rule.")
-      .field("replace", field::boolean, "Replace a rule of this name.");
-}
-
-JsonBody list_alert_rules(const CatalogState& state) {
-  JsonBody all = JsonBody::array();
-  for (const alerts::Rule& rule : alerts::rules_in(*state.entries))
-    all.emplace_back(alert_rule_json(rule))["id"] = rule.id;
-  return all;
-}
-
 Status put_alert_rule(setup::Draft& draft, const JsonBody& body) {
-  TRY(alerts::Rule rule, read_alert_rule(body));
+  TRY(alerts::Rule rule, put(kAlertEditing, body));
   rule.id = draft.new_id();
   rule.created_ms = draft.now().raw / 1000;
   TRY(SetEntry entry, alerts::plan_rule(draft.entries(), rule, true));
@@ -172,23 +158,31 @@ Status remove_alert_rule(setup::Draft& draft, const JsonBody& listed) {
 }  // namespace
 
 SetupKind alert_rule_kind() {
-  return {.section = "alert",
-          .path = "/api/v1/alerts",
-          .prefix = alerts::kRulePrefix,
-          .fields = alert_add_spec().fields,
-          .key = {"name"},
-          .actions = {"change", "replace"},
-          .list = list_alert_rules,
-          .put = put_alert_rule,
-          .remove = remove_alert_rule};
+  return declared_kind<alerts::Rule>(
+      {.section = "alert",
+       .noun = "the alert rule",
+       .path = "/api/v1/alerts",
+       .prefix = alerts::kRulePrefix,
+       .example = R"({"name": "health", "kind": "health", "level": "warn"})",
+       .key_example = R"({"name": "health"})",
+       .listing = alerts_type(),
+       .list = [](const CatalogState& state) { return stored_json(alerts::rules_in(*state.entries)); },
+       .put = put_alert_rule,
+       .remove = remove_alert_rule});
 }
 
 void add_alert_requests(Routes& routes, Node& node) {
-  const auto add = [&](AlertAction action, const RouteSpec& spec) { add_alert_route(routes, node, action, spec); };
+  const SetupKind kind = alert_rule_kind();
+  const auto add = [&](AlertAction action, RouteSpec spec) {
+    if (spec.method != "GET") spec.strict().hides_rejected_input();
+    routes.add_for_caller(std::move(spec), [&node, action](const Call& call, const Identity& who) {
+      return answer_alerts(node, action, call, who);
+    });
+  };
   add(AlertAction::list,
       RouteSpec("GET", "/api/v1/alerts", Need::login,
                 "Lists the ring's alerts, except those on tables that the caller may not read.")
-          .responds(field::object(kAlertsShape))
+          .responds(kind.listing)
           .returns("`evaluator`, a node's address; `rules`, each with its settings, `muted_until_ms`, `mutes`, "
                    "`evaluated_ms`, "
                    "`error` and the counts `series`, `pending`, `firing` and `skipped_rows`; `firing`, the newest "
@@ -199,22 +193,23 @@ void add_alert_requests(Routes& routes, Node& node) {
       RouteSpec("GET", "/api/v1/alerts/history", Need::login, "Lists changes of state, newest first.")
           .parameter("rule", field::string, "Default: all rules.")
           .parameter("limit", field::integer.between(1, kAlertHistoryMax), "At most 1,000. Default: 100.")
-          .responds(field::object(kAlertHistoryShape))
+          .responds(alert_history_type())
           .returns("`history`, each with `key`, `rule`, `series`, `tags`, `state`, `value`, `time_ms`, `text`, `past`, "
                    "`unconfirmed` and "
                    "`muted`."));
-  add(AlertAction::add, alert_add_spec());
-  add(AlertAction::mute, alert_change_spec("POST", "/api/v1/alerts/mute", "Stops a rule's messages for a time.",
-                                           R"({"name": "health", "seconds": 3600})")
-                             .field("seconds", kAlertSeconds.required(), "0 ends the muting.")
-                             .field("tags", field::string.map().or_null(), "Only the series with these tags."));
-  add(AlertAction::dismiss, alert_change_spec("POST", "/api/v1/alerts/dismiss",
-                                              "Forgets series until they report again.", R"({"name": "health"})")
-                                .field("series", field::string, "Default: all that are firing.")
-                                .field("tags", field::string.map().or_null(),
-                                       "The series with these tags, also those that are not silent yet.")
-                                .returns("The same as `GET /api/v1/alerts`, and the count `dismissed`."));
-  add(AlertAction::remove, alert_change_spec("DELETE", "/api/v1/alerts", "Removes a rule.", R"({"name": "health"})"));
+  add(AlertAction::add, kind.add_route("Adds a rule."));
+  add(AlertAction::mute,
+      kind.key_route("POST", "/api/v1/alerts/mute", "mute", "Stops a rule's messages for a time.")
+          .field("seconds", field::integer.between(0, Codec<InSeconds>::kSecondsMax).required(), "0 ends the muting.")
+          .field("tags", field::string.map().or_null(), "Only the series with these tags.")
+          .example(R"({"name": "health", "seconds": 3600})"));
+  add(AlertAction::dismiss,
+      kind.key_route("POST", "/api/v1/alerts/dismiss", "dismiss series of", "Forgets series until they report again.")
+          .field("series", field::string, "Default: all that are firing.")
+          .field("tags", field::string.map().or_null(),
+                 "The series with these tags, also those that are not silent yet.")
+          .returns("The same as `GET /api/v1/alerts`, and the count `dismissed`."));
+  add(AlertAction::remove, kind.remove_route("Removes a rule."));
   add_alert_destination_routes(routes, node);
 }
 

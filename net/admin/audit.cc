@@ -1,12 +1,15 @@
-// Two tables have the words. A path or a member that is in neither is told as it was sent: nothing that is added to the API goes untold.
+// The routes of rules bring their words, and two tables have the others. A path or a declared member without words is logged by its name.
 #include "net/admin/audit.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/base/json.h"
 #include "core/features/spec/remote_url.h"
 #include "core/features/stores/store_address.h"
 #include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+#include "net/admin/network_settings.h"
 #include "net/admin/relay.h"
 #include "net/transport/peer_host.h"
 
@@ -31,8 +34,6 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/remote-backups/verify", "verify the backup"},
                             {"POST", "/api/v1/remote-backups/list", "list backups"},
                             {"POST", "/api/v1/remote-backups/cancel", "cancel the backup job"},
-                            {"POST", "/api/v1/remote-backups/schedule", "schedule backups"},
-                            {"DELETE", "/api/v1/remote-backups/schedule", "remove the backup schedule"},
                             {"POST", "/api/v1/datasets/follow", "follow the data sets"},
                             {"DELETE", "/api/v1/datasets/follow", "stop following the data sets"},
                             {"POST", "/api/v1/datasets", "load the data set"},
@@ -51,35 +52,18 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/invitations", "create a join token"},
                             {"POST", "/api/v1/ring", "remove a node from the ring"},
                             {"POST", "/api/v1/restart", "restart the node"},
-                            {"POST", "/api/v1/alerts", "set the alert rule"},
-                            {"DELETE", "/api/v1/alerts", "remove the alert rule"},
-                            {"POST", "/api/v1/alerts/mute", "mute the alert rule"},
-                            {"POST", "/api/v1/alerts/dismiss", "dismiss series of the alert rule"},
-                            {"POST", "/api/v1/alerts/destinations", "set the alert destination"},
-                            {"DELETE", "/api/v1/alerts/destinations", "remove the alert destination"},
-                            {"POST", "/api/v1/alerts/destinations/pause", "change the alert destination"},
-                            {"POST", "/api/v1/alerts/destinations/test", "test the alert destination"},
-                            {"POST", "/api/v1/overview/tiles", "set the tile"},
-                            {"DELETE", "/api/v1/overview/tiles", "remove the tile"},
                             {"POST", "/api/v1/overview/links", "create the display link"},
                             {"DELETE", "/api/v1/overview/links", "revoke the display link"},
-                            {"POST", "/api/v1/rollups", "create the roll-up"},
-                            {"DELETE", "/api/v1/rollups", "remove the roll-up"},
                             {"POST", "/api/v1/rollups/recompute", "recompute the roll-up"},
                             {"POST", "/api/v1/tokens", "create the API token"},
                             {"POST", "/api/v1/tokens/device", "create the device token"},
                             {"DELETE", "/api/v1/tokens", "revoke the API token"},
                             {"POST", "/api/v1/mqtt", "add an MQTT rule"},
                             {"POST", "/api/v1/mqtt/change", "change an MQTT rule"},
-                            {"POST", "/api/v1/mqtt/listener", "change the MQTT listener"},
-                            {"POST", "/api/v1/mqtt/sources", "add the MQTT source"},
-                            {"POST", "/api/v1/mqtt/sources/change", "change the MQTT source"},
-                            {"DELETE", "/api/v1/mqtt/sources", "remove the MQTT source"},
                             {"DELETE", "/api/v1/mqtt", "remove an MQTT rule"},
+                            {"POST", "/api/v1/mqtt/listener", "change the MQTT listener"},
                             {"POST", "/api/v1/sites", "change the site"},
-                            {"POST", "/api/v1/hub", "change the link to the hub"},
-                            {"POST", "/api/v1/uplinks", "add the uplink"},
-                            {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
+                            {"POST", "/api/v1/hub", "change the link to the hub"}};
 
 // Work on files, table by table: what tables hold stays as it is. And the pieces of an update: that is told once it is installed.
 constexpr std::string_view kUntold[] = {"/api/v1/flush",        "/api/v1/compact", "/api/v1/cleanup",
@@ -90,10 +74,6 @@ constexpr std::string_view kUntold[] = {"/api/v1/flush",        "/api/v1/compact
 struct Member {
   std::string_view name, words;
 };
-// Secrets, members that are not worth a word, and those that what_of() says.
-constexpr std::string_view kUnsaid[] = {"cert_key",     "password", "key",   "authority",     "wait",     "paused",
-                                        "copy",         "change",   "check", "skip",          "noted",    "run",
-                                        "goes_on_with", "token",    "ca",    "authorization", "template", "next"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
@@ -129,9 +109,10 @@ std::string_view uplink_change_in(const Json& body) {
   return {};
 }
 
-std::string what_of(const Request& request) {
+std::string what_of(const RouteSpec& spec, const Request& request) {
   if (request.method == "POST" && request.path == "/api/v1/uplinks")
     if (const auto change = uplink_change_in(parse_json(request.body)); !change.empty()) return std::string(change);
+  if (!spec.audit_words.empty()) return spec.audit_words;
   const auto known = std::ranges::find_if(
       kWords, [&request](const Words& words) { return words.method == request.method && words.path == request.path; });
   if (known != std::end(kWords)) return std::string(known->what);
@@ -169,12 +150,22 @@ std::string item_words(const Json& item) {
   return member("where").empty() ? text : text + " where " + member("where");
 }
 
-std::string words_of(const std::string& name, const Json& value) {
-  if (value.empty() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
+std::string network_words(const Json& given) {
+  Result<NetworkSettings> network = read_network_json(given);
+  if (!network) return "";
+  if (!network->wifi_password.empty()) network->wifi_password = "***";
+  return ", network " + text_of(network_request_json(*network));
+}
+
+std::string words_of(const Field& field, const Json& value) {
+  const std::string name(field.name);
+  if (value.empty() || value == "") return "";
+  if (name == "paused" && field.type.marks == 0) return value == true ? ": pause" : ": resume";
   if (name == "certificate" || name == "cert") return ", with a certificate";  // its PEM may contain the private key
-  if (name == "store") return "";                                              // credentials and keys
+  if (name == "network") return network_words(value);
+  if (field.type.is(FieldType::kUnlogged) || field.type.is(FieldType::kAction)) return "";
   if (name == "source" || name == "destination") return ", " + name + " " + without_secrets(text_of(value));
-  if (name == "url") return ", at " + masked_url(text_of(value));
+  if (name == "url" || field.type.is(FieldType::kUrl)) return ", at " + masked_url(text_of(value));
   if (name == "as" && value.is_object()) return " as " + table_in(value);
   const auto known = std::ranges::find(kMembers, name, &Member::name);
   const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);
@@ -186,47 +177,63 @@ std::string words_of(const std::string& name, const Json& value) {
   return name == "on" ? " off" : name == "trusted" ? ": not trusted" : "";
 }
 
-std::string details_of(const std::string& body) {
-  Json json = parse_json(body);
-  if (!json.is_object()) return "";
-  std::string text;
+const Field* declared(std::span<const Field> fields, std::string_view name) {
+  const auto found = std::ranges::find(fields, name, &Field::name);
+  return found == fields.end() ? nullptr : &*found;
+}
+
+// The members that the route declares, with their declared types. `others` gets the names of the rest.
+Json declared_members_of(const RouteSpec& spec, const Json& body, std::string& others) {
+  Json kept = Json::object();
+  for (const auto& [name, value] : body.items()) {
+    const Field* const field = declared(spec.fields, name);
+    if (auto checked = field != nullptr ? checked_value(*field, value) : std::nullopt)
+      kept[name] = *std::move(checked);
+    else if (!value.is_null() && others.size() < kDetailBytesMax)
+      others += (others.empty() ? ", also " : " and ") + shown_name(name);
+  }
+  return kept;
+}
+
+std::string details_of(const RouteSpec& spec, const Json& body) {
+  if (!body.is_object()) return "";
+  std::string text, others;
+  Json json = declared_members_of(spec, body, others);
   if (const std::string name = text_of(json.value("name", Json(""))); !name.empty()) text += " \"" + name + "\"";
   if (const std::string table = table_in(json); !table.empty()) text += " of " + table;
-  if (const auto network = json.find("network"); network != json.end() && network->is_object())
-    for (const auto& [name, value] : network->items())
-      if (name.contains("pass")) value = "***";
   if (json.value("action", Json()) == "invite" && json.value("replace", Json()) == true) {
     json.erase("replace");
     json["action"] = "invite a replacement";
   }
   for (const char* told : {"name", "keyspace", "table"}) json.erase(told);
-  for (const auto& [name, value] : json.items()) text += words_of(name, value);
+  for (const auto& [name, value] : json.items()) text += words_of(*declared(spec.fields, name), value);
+  text += others;
   return text.size() > kDetailBytesMax ? text.substr(0, kDetailBytesMax) + "..." : text;
 }
 
-// A rejected request about alerts may have a URL in any member.
-std::string alert_details(const Request& request, const Response& response) {
-  Json body = parse_json(request.body);
-  if (response.status >= 400 || !body.is_object()) return "";
-  body.erase("replace");
-  std::string text = details_of(dump(body));
-  if (request.path.ends_with("/pause") || body.contains("paused"))
-    text += body.value("paused", Json()) == false ? ": resume" : ": pause";
+// A member that was sent in the URL by mistake is logged too, because it explains the error.
+std::string query_words(const RouteSpec& spec, std::string_view query) {
+  std::string text;
+  for (const auto part : std::views::split(query.substr(0, kDetailBytesMax), '&')) {
+    const std::string_view pair(part), name = pair.substr(0, pair.find('='));
+    const bool is_logged = declared(spec.parameters, name) != nullptr
+                               ? !declared(spec.parameters, name)->type.is(FieldType::kUnlogged)
+                               : name == "name" && declared(spec.fields, name) != nullptr;
+    text += (text.empty() ? " " : "&") + (is_logged ? std::string(pair) : shown_name(name));
+  }
   return text;
 }
 
 }  // namespace
 
-std::string audit_text(const Request& request, const Identity& who, const Response& response) {
+std::string audit_text(const RouteSpec& spec, const Request& request, const Identity& who, const Response& response) {
   if (std::ranges::find(kUntold, request.path) != std::end(kUntold)) return "";
   if (request.path == "/api/v1/mqtt/preview") return "";  // it changes nothing, and its body has values
   if (request.path.ends_with("/ring/lock")) return "";    // it is renewed every few seconds
   if (request.path.starts_with(kRelayPrefix) && request.path.ends_with("/firmware/update")) return "";
-  std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request);
-  if (request.path.starts_with("/api/v1/alerts") || request.path.starts_with("/api/v1/mqtt/sources"))
-    text += alert_details(request, response);
-  else
-    text += (request.query.empty() ? "" : " " + request.query) + details_of(request.body);
+  std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(spec, request);
+  if (response.status < 400 || spec.logs_rejected_input)
+    text += query_words(spec, request.query) + details_of(spec, parse_json(request.body));
   if (response.status < 400) return text;
   const Json json = Json::parse(response.body, nullptr, false);
   const bool says_why = json.is_object() && json.contains("error") && json["error"].is_string();

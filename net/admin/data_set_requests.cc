@@ -102,7 +102,7 @@ void add_data_set_requests(Routes& routes, DataSets& sets) {
              [&sets](const Request&) { return list(sets); });
   routes.add(data_set_spec("POST", "/api/v1/datasets", "Starts loading a data set on every node, in the background.")
                  .field("source", field::string.required(), "Absolute path or URL of the data set.")
-                 .field("store", field::object(kStoreShape), kStoreFieldHelp)
+                 .field("store", store_type(), kStoreFieldHelp)
                  .field("sha256", field::string.lenient(), "Expected checksum of its manifest, in hexadecimal.")
                  .field("bytes_per_second", field::integer, "Download limit for each node. Default: 0, no limit.")
                  .example(R"({"keyspace": "shop", "table": "prices", "source": "/share/monday"})")
@@ -111,7 +111,7 @@ void add_data_set_requests(Routes& routes, DataSets& sets) {
   routes.add(data_set_spec("POST", "/api/v1/datasets/follow",
                            "Makes a table load and switch to each new data set at a location.")
                  .field("source", field::string.required(), "Absolute path or URL to check.")
-                 .field("store", field::object(kStoreShape), kStoreFieldHelp)
+                 .field("store", store_type(), kStoreFieldHelp)
                  .field("sha256", field::string.lenient(), "As for loading a data set.")
                  .field("every_seconds", field::integer.required(), "Time between checks.")
                  .field("bytes_per_second", field::integer, "Download limit for each node. Default: 0, no limit.")

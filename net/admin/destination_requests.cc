@@ -1,22 +1,53 @@
 // Every change responds with the whole list of alerts, as the routes of rules do.
 #include "net/admin/destination_requests.h"
 
-#include "core/base/json.h"
 #include "core/catalog/catalog.h"
 #include "core/features/alerts/alerts.h"
 #include "core/features/alerts/edits.h"
+#include "core/features/alerts/mail.h"
 #include "core/node/node.h"
 #include "net/admin/alert_json.h"
 #include "net/admin/answers.h"
-#include "net/admin/destination_json.h"
-#include "net/admin/json_body.h"
-#include "net/admin/setup/setup_kind.h"
-#include "net/admin/shapes.h"
+#include "net/admin/rules/alert_destination.h"
+#include "net/admin/rules/put.h"
+#include "net/client/alert_sender.h"
 
 namespace ringlet::http {
 namespace {
 
-constexpr FieldType kDestinationSeconds = field::integer.between(0, uint64_t{3650} * 86400);
+// Without a format, the URL or a template decides. A new format does not keep the settings of the former one.
+void begin_destination(const JsonBody& body, alerts::Destination& destination) {
+  using enum alerts::Format;
+  alerts::Destination given = destination;
+  read_into(given, body);
+  if (string_of(body, "format").empty()) {
+    if (given.format == email && body.contains("url")) given.format = json;
+    if (!string_of(body, "template").empty()) given.format = templated;
+    if (alerts::is_mail_url(string_of(body, "url"))) given.format = email;
+  }
+  if (given.format == destination.format) return;
+  destination.format = given.format;
+  destination.addressing = {};
+  destination.hold_ms = alerts::kDefaultHoldMillis;
+  if (given.format == email) destination.accepts_any_2xx = false;
+}
+
+Status complete_destination(JsonBody& body, const alerts::Destination& former, alerts::Destination& destination) {
+  alerts::Addressing& addressing = destination.addressing;
+  if (destination.url.empty()) return invalid("\"url\" must be an HTTP, HTTPS or SMTP URL");
+  TRY_STATUS(client::prepare_destination(destination));
+  if (!body.contains("mail_tls") && destination.url != former.url)
+    addressing.is_without_tls = false;  // the consent was for one server
+  if (addressing.mail_from.empty() && alerts::is_mail_address(addressing.mail_user))
+    addressing.mail_from = addressing.mail_user;
+  return {};
+}
+
+constexpr Editing<alerts::Destination> kDestinationEditing{
+    .begin = begin_destination,
+    .complete = complete_destination,
+    .servers = [](const alerts::Destination& destination) { return std::vector{masked_url(destination.url)}; },
+    .new_server_advice = "give one for the new URL, or add the destination with --replace"};
 
 enum class DestinationAction : uint8_t { add, remove, pause, test };
 
@@ -27,11 +58,9 @@ Result<Task<Status>> destination_change(Node& node, DestinationAction action, co
   if (action == DestinationAction::pause)
     return service.pause_destination(name, flag_of(body, "paused").value_or(true));
   const bool changes = flag_of(body, "change").value_or(false);
-  alerts::Destination former;
-  if (changes) {
-    TRY(former, alerts::find_destination(*node.catalog().entries(), name));
-  }
-  TRY(alerts::Destination destination, read_alert_destination(body, former));
+  TRY(const alerts::Destination former,
+      changes ? alerts::find_destination(*node.catalog().entries(), name) : alerts::Destination{});
+  TRY(alerts::Destination destination, put(kDestinationEditing, body, former));
   return service.add_destination(std::move(destination), changes || flag_of(body, "replace").value_or(false));
 }
 
@@ -41,11 +70,11 @@ Task<Result<std::string>> act_on_destination(Node& node, DestinationAction actio
   if (name.empty()) co_return fail(Errc::invalid, "\"name\" is required");
   if (action == DestinationAction::test) {
     CO_TRY(const alerts::Attempt attempt, co_await service.test(name));
-    co_return dump(alert_json(attempt));
+    co_return attempt_json(attempt);
   }
   CO_TRY(Task<Status> change, destination_change(node, action, name, body));
   CO_TRY_STATUS(co_await std::move(change));
-  co_return dump(alert_json(co_await service.overview()));
+  co_return alerts_json(co_await service.overview());
 }
 
 Task<Response> answer_destination(Node& node, DestinationAction action, const Call& call) {
@@ -54,54 +83,8 @@ Task<Response> answer_destination(Node& node, DestinationAction action, const Ca
   co_return answer(co_await act_on_destination(node, action, call.body));
 }
 
-RouteSpec destination_spec(std::string_view method, std::string_view path, std::string_view help,
-                           std::string_view example) {
-  return RouteSpec(method, path, Need::administrator, help)
-      .field("name", field::string.required(), "The destination.")
-      .strict()
-      .responds(field::object(kAlertsShape))
-      .example(example)
-      .returns("The same as `GET /api/v1/alerts`.");
-}
-
-RouteSpec add_destination_spec() {
-  return destination_spec("POST", "/api/v1/alerts/destinations", "Adds a destination or a heartbeat.",
-                          R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})")
-      .field("url", field::string,
-             "An `http`, `https`, `smtp` or `smtps` URL, which may contain a login. Required except with `change`.")
-      .field("format",
-             field::string.one_of(
-                 "json|text|alertmanager|heartbeat|email|template|slack|discord|teams|google-chat|telegram"),
-             "`json`, `text`, `alertmanager`, `heartbeat`, `email`, `template`, `slack`, `discord`, `teams`, "
-             "`google-chat` or `telegram`. Default: `email` for an SMTP URL, `template` with a template, and otherwise "
-             "`json`.")
-      .field("mail_from", field::string, "The sender's address. Default: `mail_user`, if that is an address.")
-      .field("mail_to", field::string.list(), "Up to 20 addresses. Required for `email`.")
-      .field("mail_user", field::string, "The login at the mail server.")
-      .field("password", field::string, "The password of `mail_user`.")
-      .field("mail_tls", field::string.one_of("required|off"),
-             "`off` consents to a relay without TLS, which takes no login. Default: `required`.")
-      .field("chat_id", field::string, "Required for `telegram`.")
-      .field("template", field::string, "A JSON body with placeholders such as `{{text}}`.")
-      .field("hold_seconds", kDestinationSeconds,
-             "The shortest time that Alertmanager sees an alert firing. Default: 60.")
-      .field("accept_any_2xx", field::boolean, "Count every 2xx response as a delivery, even a web page or a refusal.")
-      .field("authorization", field::string, "The value of the `Authorization` header.")
-      .field("ca", field::string, "The CA to trust, or the server's own certificate, in PEM. Default: the system's.")
-      .field("every_seconds", kDestinationSeconds, "A heartbeat's interval. Default: 60.")
-      .field("change", field::boolean, "Change only the given settings of an existing destination.")
-      .field("replace", field::boolean, "Replace a destination of this name, and keep its queue.");
-}
-
-JsonBody stored_destinations(const CatalogState& state) {
-  JsonBody all = JsonBody::array();
-  for (const alerts::Destination& one : alerts::destinations_in(*state.entries))
-    all.push_back(destination_with_secrets(one));
-  return all;
-}
-
 Status put_destination(setup::Draft& draft, const JsonBody& body) {
-  TRY(alerts::Destination destination, read_alert_destination(body));
+  TRY(alerts::Destination destination, put(kDestinationEditing, body));
   TRY_STATUS(require_format(draft.format(), format_needed_by(destination), "such a destination"));
   const auto former = alerts::find_destination(draft.entries(), destination.name);
   destination.id = draft.new_id();
@@ -120,38 +103,38 @@ bool discards_queue(const JsonBody& before, const JsonBody& after) {
 }  // namespace
 
 SetupKind alert_destination_kind() {
-  return {.section = "alert_destination",
-          .path = "/api/v1/alerts/destinations",
-          .prefix = alerts::kDestinationPrefix,
-          .fields = add_destination_spec().fields,
-          .key = {"name"},
-          .actions = {"change", "replace"},
-          .secrets = {"authorization", "password"},
-          .sensitive = {"url", "template"},
-          .addresses = {"url"},
-          .list = stored_destinations,
-          .put = put_destination,
-          .remove = remove_listed_destination,
-          .discards = discards_queue};
+  return declared_kind<alerts::Destination>(
+      {.section = "alert_destination",
+       .noun = "the alert destination",
+       .path = "/api/v1/alerts/destinations",
+       .prefix = alerts::kDestinationPrefix,
+       .example = R"({"name": "ops", "url": "http://127.0.0.1:9093", "format": "alertmanager"})",
+       .key_example = R"({"name": "ops"})",
+       .listing = alerts_type(),
+       .list = [](const CatalogState& state) { return stored_json(alerts::destinations_in(*state.entries)); },
+       .put = put_destination,
+       .remove = remove_listed_destination,
+       .discards = discards_queue});
 }
 
 void add_alert_destination_routes(Routes& routes, Node& node) {
-  const auto add = [&](DestinationAction action, const RouteSpec& spec) {
-    routes.add_for_caller(
-        spec, [&node, action](const Call& call, const Identity&) { return answer_destination(node, action, call); });
+  const SetupKind kind = alert_destination_kind();
+  const auto add = [&](DestinationAction action, RouteSpec spec) {
+    if (action != DestinationAction::test) spec.returns("The same as `GET /api/v1/alerts`.");
+    routes.add(spec.strict().hides_rejected_input(),
+               [&node, action](const Call& call) { return answer_destination(node, action, call); });
   };
-  add(DestinationAction::add, add_destination_spec());
+  add(DestinationAction::add, kind.add_route("Adds a destination or a heartbeat."));
   add(DestinationAction::pause,
-      destination_spec("POST", "/api/v1/alerts/destinations/pause", "Pauses or resumes a destination.",
-                       R"({"name": "ops", "paused": false})")
-          .field("paused", field::boolean, "Default: true."));
-  add(DestinationAction::test, destination_spec("POST", "/api/v1/alerts/destinations/test",
-                                                "Sends a test message from this node.", R"({"name": "ops"})")
-                                   .responds(field::object(kAttemptShape))
-                                   .returns("The attempt, even if it failed: `time_ms`, `took_ms`, `key`, `changes`, "
-                                            "`status`, `delivered` and `error`."));
-  add(DestinationAction::remove, destination_spec("DELETE", "/api/v1/alerts/destinations",
-                                                  "Removes a destination that no rule uses.", R"({"name": "ops"})"));
+      kind.key_route("POST", "/api/v1/alerts/destinations/pause", "change", "Pauses or resumes a destination.")
+          .field("paused", field::boolean, "Default: true.")
+          .example(R"({"name": "ops", "paused": false})"));
+  add(DestinationAction::test,
+      kind.key_route("POST", "/api/v1/alerts/destinations/test", "test", "Sends a test message from this node.")
+          .responds(attempt_type())
+          .returns("The attempt, even if it failed: `time_ms`, `took_ms`, `key`, `changes`, "
+                   "`status`, `delivered` and `error`."));
+  add(DestinationAction::remove, kind.remove_route("Removes a destination that no rule uses."));
 }
 
 }  // namespace ringlet::http

@@ -13,6 +13,8 @@ using JsonBody = nlohmann::ordered_json;
 
 struct Shape;
 
+inline constexpr const char* kSecretMask = "********";
+
 // A property of a body that has not been checked yet, so `holds` may assume only that it is an object.
 struct BodyCondition {
   std::string_view words;  // "with `auto_hours`"
@@ -29,6 +31,31 @@ struct FieldType {
     kLenient = 16,
     kSingle = 32,
   };
+
+  // What a value means to the code that stores, shows and logs it.
+  enum Mark : uint16_t {
+    kKey = 1,          // identifies a rule
+    kAction = 2,       // is no setting, such as `replace`, so a setup file cannot have it
+    kUnlogged = 4,     // the audit log leaves it out
+    kUnlisted = 8,     // responses leave it out
+    kReferenced = 16,  // a setup file may refer to a file for it, and an export does, unless it only names a server
+    kOnlyInFile = 32,  // a setup file must refer to a file for it
+    kSent = 64,        // goes to the rule's server, so a change keeps the stored value only for that server
+    kAddress = 128,    // a setup file that changes it must have the rule's secrets again
+    kUrl = 256,        // responses and the audit log show only its server
+    kMasked = 512,     // responses show kSecretMask for it, which in a request stands for the stored value
+  };
+  constexpr FieldType marked(unsigned more) const {
+    FieldType type = *this;
+    type.marks |= more;
+    return type;
+  }
+  constexpr FieldType key() const { return required().marked(kKey); }
+  constexpr FieldType unlogged() const { return marked(kUnlogged); }
+  constexpr FieldType secret() const { return marked(kUnlogged | kUnlisted | kOnlyInFile); }
+  constexpr FieldType login() const { return secret().marked(kSent); }
+  constexpr FieldType secret_url() const { return marked(kUrl | kReferenced | kAddress); }
+  constexpr bool is(Mark mark) const { return (marks & mark) != 0; }
 
   constexpr FieldType required() const { return with(kRequired); }
   constexpr FieldType list() const { return with(kList); }
@@ -64,6 +91,7 @@ struct FieldType {
 
   Kind kind = Kind::any;
   uint8_t traits = 0;
+  uint16_t marks = 0;
   const Shape* shape = nullptr;  // of an object
   const BodyCondition* condition = nullptr;
   std::string_view choices;

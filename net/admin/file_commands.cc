@@ -43,7 +43,7 @@ void FileCommands::add_to(Routes& routes) {
   const auto add_work = [&](RouteSpec spec, Work work) {
     spec.field("keyspace", field::string, "Default: all keyspaces.")
         .field("table", field::string, "Requires `keyspace`. Default: all tables.")
-        .field("goes_on_with", field::object(kScopeShape).lenient(),
+        .field("goes_on_with", field::object(kScopeShape).lenient().unlogged(),
                work != Work::repair
                    ? "Only `repair` uses it."
                    : "For a client that repairs one table per request: the `keyspace` that it will cover, or an empty "

@@ -122,7 +122,7 @@ void add_firmware_requests(Routes& routes, Env& env) {
                  "`install` the uploaded update, `rollback` to the other slot, `reset` (erases all data), test new "
                  "`network` settings, `keep` the settings being tested, or `clear-quarantine` (deletes quarantined "
                  "files).")
-          .field("network", field::string.map().used(kSetsNetwork),
+          .field("network", field::string.map().unlogged().used(kSetsNetwork),
                  "For `network`: the strings `name`, `address`, `router`, `dns`, `time`, `port`, `uplink`, "
                  "`uplink_address`, `uplink_router`, `wifi_name`, `wifi_password` and `wifi_country`.")
           .example(R"({"action": "install"})")

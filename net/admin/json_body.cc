@@ -18,12 +18,6 @@ using enum FieldType::Trait;
 
 constexpr size_t kUnknownNameBytesMax = 20;
 
-std::string shown_name(std::string_view name) {
-  std::string shown(name.substr(0, kUnknownNameBytesMax));
-  std::ranges::replace_if(shown, [](char c) { return c < ' ' || c > '~'; }, '?');
-  return shown;
-}
-
 std::string expected_value(const FieldType& type) {
   if (type.kind == Kind::boolean) return "true or false";
   if (type.kind == Kind::number) return "a number";
@@ -178,6 +172,22 @@ Result<std::vector<std::string>> check_input(const RouteSpec& spec, const Reques
 Status note_unknown_member(const RouteSpec& spec, const Request& request, std::string_view name,
                            std::vector<std::string>& warnings) {
   return InputChecker(prefers_strict(request), warnings).unknown(spec.fields, "", name);
+}
+
+std::optional<JsonBody> checked_value(const Field& field, const JsonBody& value) {
+  std::vector<std::string> warnings;
+  const std::string name(field.name);
+  JsonBody given = JsonBody::object();
+  given[name] = value;
+  const Result<JsonBody> checked = InputChecker(false, warnings).object({&field, 1}, given, "");
+  if (!checked || !checked->contains(name)) return std::nullopt;
+  return std::optional<JsonBody>(std::in_place, (*checked)[name]);
+}
+
+std::string shown_name(std::string_view name) {
+  std::string shown(name.substr(0, kUnknownNameBytesMax));
+  std::ranges::replace_if(shown, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return shown;
 }
 
 std::vector<std::string> choices_of(const FieldType& type) {

@@ -24,6 +24,9 @@ Result<std::vector<std::string>> check_input(const RouteSpec& spec, const Reques
 // For a route that parses its own body: the warning about a member, or the error if the caller asked for strict handling.
 Status note_unknown_member(const RouteSpec& spec, const Request& request, std::string_view name,
                            std::vector<std::string>& warnings);
+// The value without its undeclared parts, or none if it does not have the field's type.
+std::optional<JsonBody> checked_value(const Field& field, const JsonBody& value);
+std::string shown_name(std::string_view unknown_name);  // its printable beginning
 std::vector<std::string> choices_of(const FieldType& type);
 
 // Members of a checked object. An absent one is empty. Reading one as another type than its declared one is a bug.

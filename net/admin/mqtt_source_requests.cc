@@ -1,33 +1,94 @@
-// Sources from and to JSON. A change does not wait for the broker, so a site can be set up before its broker is.
+// The declaration and the routes of MQTT sources. A change does not wait for the broker, so a site can be set up before its broker is.
 #include "net/admin/mqtt_source_requests.h"
 
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "core/base/ascii.h"
 #include "core/base/checksum.h"
-#include "core/base/json.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/features/ingest/service/mqtt_sources.h"
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
-#include "net/admin/json_body.h"
-#include "net/admin/setup/setup_kind.h"
+#include "net/admin/rules/put.h"
 #include "net/client/address_rule.h"
 #include "net/client/url.h"
 #include "net/transport/tls_context.h"
 
 namespace ringlet::http {
+
+constexpr FieldType kSourceProtocols = as.one_of("auto|5|3.1.1");
+
+template <class Archive>
+void serialize(Archive& archive, ingest::MqttSource& source) {
+  using enum Flag::Form;
+  ingest::SourceSettings& s = source.settings;
+  const FieldType login = as.login().marked(FieldType::kMasked);
+  archive(setting("name", source.name, "Up to 64 letters, digits, underscores and hyphens.", as.key()),
+          setting("url", s.broker.url(), "The broker: `mqtts://HOST[:8883]`, or `mqtt://HOST[:1883]` without TLS.",
+                  as.required().marked(FieldType::kAddress))
+              .flag({"--url", "URL"}),
+          setting("user", s.user, "The login at the broker.").flag({"--broker-user", "NAME"}),
+          setting("password", s.password, "That user's password.", login)
+              .stored_if(!s.user.empty())
+              .flag({"--broker-password-file", "FILE", private_file}),
+          setting("ca", s.ca, "The CA that signed the broker's certificate, in PEM. Default: the system's CAs.",
+                  as.unlogged())
+              .flag({"--ca", "FILE", utf8_file}),
+          setting("cert", s.cert, "A client certificate, in PEM.", as.unlogged()).flag({"--cert", "FILE", utf8_file}),
+          setting("cert_key", s.cert_key, "Its private key, in PEM.", login)
+              .stored_if(!s.cert.empty())
+              .flag({"--cert-key", "FILE", utf8_file}),
+          setting("client_id", s.client_id, "Names the session. No other client may use it. Default: a random one.",
+                  as.marked(FieldType::kReferenced))
+              .flag({"--client-id", "ID"}),
+          setting("protocol", Choice{s.version, {0, 5, 4}}, "The version of MQTT. Default: `auto`.", kSourceProtocols)
+              .flag({"--protocol"}),
+          setting("alpn", s.alpn, "The protocol name that TLS announces, if the broker needs one.")
+              .only_if(!s.alpn.empty())
+              .flag({"--alpn", "NAME"}),
+          setting("session", Choice{s.is_session_optional},
+                  "`optional` accepts a broker that keeps no messages during an outage. Default: `required`.",
+                  as.one_of("required|optional"))
+              .only_if(s.is_session_optional)
+              .flag({"--session"}),
+          identity(source.generated_id));
+}
+
+template <class Archive>
+void serialize(Archive& archive, ingest::SourceOverview& one) {
+  const ingest::SourceStatus& status = one.status;
+  const char* const working = status.is_subscribed ? "subscribed" : "connecting";
+  archive(
+      one.source,
+      shown("state", one.source.is_paused   ? "paused"
+                     : status.error.empty() ? working
+                                            : "failing"),
+      shown("error", status.error), shown("warning", status.warning), shown("node", one.holder),
+      shown("client_id_in_use", one.source.client_id()),
+      shown("protocol_in_use", status.version == 0 ? "" : name_of_choice(kSourceProtocols, {0, 5, 4}, status.version)),
+      shown("stored", status.stored), shown("rejected", status.rejected), shown("repeats", status.repeats),
+      shown("ignored", status.ignored));
+}
+
 namespace {
 
 constexpr const char *kSourcesPath = "/api/v1/mqtt/sources", *kSourceFeature = "an MQTT source";
-constexpr const char* kSourceOptionsFeature = "an MQTT source with --alpn or --session optional";
-constexpr const char* kMaskedSourceSecret = "********";
+
+struct SourcesListing {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(shown("filters", filters), shown("losses", losses), shown("sources", sources).shape("MqttSource"));
+  }
+  std::vector<std::string> filters, losses;
+  std::vector<ingest::SourceOverview> sources;
+};
 
 // Apart from its scheme and its default port, the URL has the form of one for HTTP.
-Status read_broker_url(const std::string& text, ingest::SourceChange& change) {
+Status read_broker_url(JsonBody& body, const ingest::MqttSource& /*former*/, ingest::MqttSource& source) {
+  if (!body.contains("url")) return {};
+  const std::string text = string_of(body, "url");
   const bool tls = equal_ignoring_case(text.substr(0, 8), "mqtts://");
   if (!tls && !equal_ignoring_case(text.substr(0, 7), "mqtt://"))
     return fail(Errc::invalid, "the URL must begin with mqtts://, or with mqtt:// for a broker without TLS");
@@ -38,88 +99,44 @@ Status read_broker_url(const std::string& text, ingest::SourceChange& change) {
   const size_t last = text.find_last_of(":]@");
   const bool has_port = text[last] == ':' && last > text.find("//");
   const uint16_t usual_port = tls ? 8883 : 1883;
-  change.broker = {lower_case(parsed.url.host), has_port ? parsed.url.port : usual_port, tls};
-  for (const auto& [value, setting] :
-       {std::pair{&parsed.user, &change.user}, std::pair{&parsed.password, &change.password}}) {
+  source.settings.broker = {lower_case(parsed.url.host), has_port ? parsed.url.port : usual_port, tls};
+  for (const auto& [name, value] : {std::pair{"user", &parsed.user}, {"password", &parsed.password}}) {
     if (value->empty()) continue;
-    if (!setting->value_or("").empty())
-      return fail(Errc::invalid, "specify the login either in the URL or beside it, not both");
-    *setting = *value;
+    if (!string_of(body, name).empty()) return invalid("specify the login either in the URL or beside it, not both");
+    body[name] = *value;
   }
+  read_into(source, body);
   return {};
 }
 
-Result<ingest::SourceSettings> read_source_settings(const JsonBody& body, const ingest::SourceSettings& before) {
-  ingest::SourceChange change;
-  using Text = std::pair<const char*, std::optional<std::string>*>;
-  for (const auto& [name, setting] :
-       {Text{"user", &change.user}, Text{"password", &change.password}, Text{"ca", &change.ca},
-        Text{"cert", &change.cert}, Text{"cert_key", &change.cert_key}, Text{"client_id", &change.client_id},
-        Text{"alpn", &change.alpn}})
-    if (body.contains(name)) *setting = string_of(body, name);
-  for (auto* const secret : {&change.password, &change.cert_key})
-    if (*secret == kMaskedSourceSecret) secret->reset();
-  if (body.contains("url")) TRY_STATUS(read_broker_url(string_of(body, "url"), change));
-  const std::string protocol = string_of(body, "protocol");
-  if (body.contains("protocol")) change.version = protocol == "5" ? 5 : protocol == "3.1.1" ? 4 : 0;
-  if (body.contains("session")) change.is_session_optional = string_of(body, "session") == "optional";
-  TRY(ingest::SourceSettings settings, change.applied_to(before));
-  if (!settings.ca.empty() || !settings.cert.empty())
-    if (const auto context = TlsContext::make(TlsContext::Client{settings.ca, {settings.cert, settings.cert_key}});
-        !context)
-      return fail(Errc::invalid, context.error().detail);
-  return settings;
+Status check_source_certificates(const JsonBody& /*body*/, const ingest::MqttSource& source) {
+  const ingest::SourceSettings& s = source.settings;
+  TRY_STATUS(ingest::check_source_settings(s));
+  if (s.ca.empty() && s.cert.empty()) return {};
+  const auto context = TlsContext::make(TlsContext::Client{s.ca, {s.cert, s.cert_key}});
+  return context ? Status{} : invalid(context.error().detail);
 }
 
-const char* mqtt_version_name(uint8_t version) { return version == 5 ? "5" : version == 4 ? "3.1.1" : "auto"; }
+constexpr Editing<ingest::MqttSource> kSourceEditing{
+    .complete = read_broker_url,
+    .check = check_source_certificates,
+    .servers = [](const ingest::MqttSource& source) { return std::vector{source.settings.broker.url()}; },
+    .new_server_advice = "give it again, or remove it with an empty user or certificate"};
 
-JsonBody source_json(const ingest::MqttSource& source) {
-  const ingest::SourceSettings& settings = source.settings;
-  JsonBody json = JsonBody::object();
-  json["name"] = source.name;
-  json["url"] = settings.broker.url();
-  json["user"] = settings.user;
-  json["password"] = settings.password;
-  json["ca"] = settings.ca;
-  json["cert"] = settings.cert;
-  json["cert_key"] = settings.cert_key;
-  json["client_id"] = settings.client_id;
-  json["protocol"] = mqtt_version_name(settings.version);
-  if (!settings.alpn.empty()) json["alpn"] = settings.alpn;
-  if (settings.is_session_optional) json["session"] = "optional";
-  return json;
-}
-
-const char* source_state(const ingest::SourceOverview& one) {
-  if (one.source.is_paused) return "paused";
-  if (!one.status.error.empty()) return "failing";
-  return one.status.is_subscribed ? "subscribed" : "connecting";
+Result<ingest::SourceSettings> wanted_source(const JsonBody& body, const ingest::MqttSource& former,
+                                             FormatVersion format) {
+  TRY(const ingest::MqttSource source, put(kSourceEditing, body, former));
+  TRY_STATUS(
+      require_format(format, source.settings.needed_format(), "an MQTT source with --alpn or --session optional"));
+  return source.settings;
 }
 
 Task<Response> list_sources(Node& node) {
   const auto& service = node.service<ingest::MqttSources>();
-  JsonBody json = JsonBody::object();
-  json["filters"] = service.filters();
-  json["losses"] = JsonBody::array();
-  for (const Reminder& loss : service.lost_sessions()) json["losses"].push_back(loss.text);
-  JsonBody& list = json["sources"] = JsonBody::array();
-  for (const ingest::SourceOverview& source : service.overview()) {
-    const ingest::SourceStatus& status = source.status;
-    JsonBody& one = list.emplace_back(source_json(source.source));
-    for (const char* secret : {"password", "cert_key"})
-      if (!string_of(one, secret).empty()) one[secret] = kMaskedSourceSecret;
-    one["state"] = source_state(source);
-    one["error"] = status.error;
-    one["warning"] = status.warning;
-    one["node"] = source.holder;
-    one["client_id_in_use"] = source.source.client_id();
-    one["protocol_in_use"] = status.version == 0 ? "" : mqtt_version_name(status.version);
-    one["stored"] = status.stored;
-    one["rejected"] = status.rejected;
-    one["repeats"] = status.repeats;
-    one["ignored"] = status.ignored;
-  }
-  co_return Response{.body = dump(json)};
+  SourcesListing listing{.filters = {service.filters().begin(), service.filters().end()},
+                         .sources = service.overview()};
+  for (const Reminder& loss : service.lost_sessions()) listing.losses.push_back(loss.text);
+  co_return Response{.body = dump(json_of(listing))};
 }
 
 Result<SetEntry> plan_source_request(const Call& call, const CatalogEntries& entries, uint64_t random,
@@ -129,8 +146,7 @@ Result<SetEntry> plan_source_request(const Call& call, const CatalogEntries& ent
   const bool adds = call.request.path == kSourcesPath;
   const auto known = ingest::find_source(entries, name);
   if (!adds && !known) return fail(known.error());
-  TRY(const auto settings, read_source_settings(call.body, adds ? ingest::SourceSettings() : known->settings));
-  TRY_STATUS(require_format(format, settings.needed_format(), kSourceOptionsFeature));
+  TRY(const auto settings, wanted_source(call.body, adds ? ingest::MqttSource() : *known, format));
   if (adds && known && known->settings != settings)
     return fail(Errc::exists,
                 "the source " + name + " exists with other settings: change it with `ringlet mqtt source set`");
@@ -150,36 +166,14 @@ Task<Response> change_sources(const Call& call, Node& node) {
   co_return co_await list_sources(node);
 }
 
-RouteSpec source_spec(const char* path, const FieldType& url, const char* help) {
-  return RouteSpec("POST", path, Need::administrator, help)
-      .field("name", field::string.required(), "Up to 64 letters, digits, underscores and hyphens.")
-      .field("url", url, "`mqtts://HOST[:PORT]`, or `mqtt://` without TLS. The default ports are 8883 and 1883.")
-      .field("user", field::string, "The login at the broker.")
-      .field("password", field::string, "That user's password.")
-      .field("ca", field::string, "PEM of the CA that signed the broker's certificate. Default: the system's CAs.")
-      .field("cert", field::string, "PEM of a client certificate.")
-      .field("cert_key", field::string, "PEM of its private key.")
-      .field("client_id", field::string,
-             "Names the session at the broker. Default: a random one, which the ring keeps.")
-      .field("protocol", field::string.one_of("auto|5|3.1.1"), "`auto` (the default), `5` or `3.1.1`.")
-      .field("alpn", field::string, "The protocol name that TLS announces. Default: none.")
-      .field("session", field::string.one_of("required|optional"),
-             "`optional` accepts a broker that keeps no session. Default: `required`.")
-      .returns("The same as GET.");
-}
-
-RouteSpec add_source_spec() {
-  return source_spec(kSourcesPath, field::string.required(),
-                     "Subscribes to a broker for all MQTT rules. It does not wait for the broker.")
-      .example(R"({"name": "plant", "url": "mqtt://127.0.0.1:1884"})");
-}
-
 }  // namespace
 
 void add_mqtt_source_requests(Routes& routes, Node& node) {
   const auto change = [&node](const Call& call) { return change_sources(call, node); };
+  const SetupKind kind = mqtt_source_kind();
   routes.add(
       RouteSpec("GET", kSourcesPath, Need::administrator, "Lists the brokers that the ring subscribes to.")
+          .responds(kind.listing)
           .returns("The `filters` of the subscriptions, and `sources`. Each has the fields of POST with masked "
                    "secrets, its `state` "
                    "(`connecting`, `subscribed`, `failing` or `paused`), `error`, `warning`, the `node` that holds the "
@@ -189,39 +183,31 @@ void add_mqtt_source_requests(Routes& routes, Node& node) {
                    "retained ones, or `ignored` because no rule matches, since the ring's nodes were last all down. "
                    "`losses` has a sentence for each lost session or abandoned queue that is not dismissed."),
       [&node](const Call&) { return list_sources(node); });
-  routes.add(add_source_spec(), change);
-  routes.add(source_spec("/api/v1/mqtt/sources/change", field::string,
-                         "Changes the given settings of a source. An empty text removes its setting. A new URL needs "
-                         "the password and the key again.")
-                 .field("paused", field::boolean, "While a source is paused, its broker queues the messages.")
-                 .example(R"({"name": "plant", "paused": true})"),
+  routes.add(kind.add_route("Subscribes to a broker for the MQTT rules. It does not wait for the broker.")
+                 .hides_rejected_input(),
              change);
   routes.add(
-      RouteSpec("DELETE", kSourcesPath, Need::administrator, "Removes a source. Its session stays at the broker.")
-          .field("name", field::string.required(), "The source.")
-          .example(R"({"name": "plant"})")
-          .returns("The same as GET."),
+      kind.change_route("/api/v1/mqtt/sources/change",
+                        "Changes the given settings of a source. An empty text removes its setting. A new URL needs "
+                        "the password and the key again.")
+          .field("paused", field::boolean, "While a source is paused, its broker queues the messages.")
+          .example(R"({"name": "plant", "paused": true})")
+          .hides_rejected_input(),
       change);
+  routes.add(kind.remove_route("Removes a source. Its session stays at the broker.").hides_rejected_input(), change);
 }
 
 SetupKind mqtt_source_kind() {
-  SetupKind kind{.section = "mqtt_source",
-                 .path = kSourcesPath,
-                 .prefix = ingest::kSourceEntryPrefix,
-                 .fields = add_source_spec().fields,
-                 .key = {"name"},
-                 .secrets = {"password", "cert_key"},
-                 .sensitive = {"client_id"},
-                 .addresses = {"url"}};
-  kind.list = [](const CatalogState& state) {
-    JsonBody list = JsonBody::array();
-    for (const ingest::MqttSource& source : ingest::sources_in(*state.entries))
-      list.emplace_back(source_json(source))["id"] = source.generated_id;
-    return list;
-  };
+  SetupKind kind = declared_kind<ingest::MqttSource>({.section = "mqtt_source",
+                                                      .noun = "the MQTT source",
+                                                      .path = kSourcesPath,
+                                                      .prefix = ingest::kSourceEntryPrefix,
+                                                      .example = R"({"name": "plant", "url": "mqtt://127.0.0.1:1884"})",
+                                                      .key_example = R"({"name": "plant"})",
+                                                      .listing = object_type<SourcesListing>("MqttSources")});
+  kind.list = [](const CatalogState& state) { return stored_json(ingest::sources_in(*state.entries)); };
   kind.put = [](setup::Draft& draft, const JsonBody& body) -> Status {
-    TRY(const auto settings, read_source_settings(body, {}));
-    TRY_STATUS(require_format(draft.format(), settings.needed_format(), kSourceOptionsFeature));
+    TRY(const auto settings, wanted_source(body, {}, draft.format()));
     return draft.set(ingest::plan_source(draft.entries(), string_of(body, "name"), settings, draft.new_id()));
   };
   kind.remove = [](setup::Draft& draft, const JsonBody& listed) {

@@ -6,34 +6,8 @@
 
 #include "core/base/json.h"
 #include "net/admin/answers.h"
-#include "net/admin/json_body.h"
 
 namespace ringlet::http {
-
-constexpr Field kTileSeriesMembers[] = {
-    {"key", field::string.map().required(), "The value of each column that identifies the series."}};
-constexpr Shape kTileSeriesShape{"TileSeries", kTileSeriesMembers};
-
-constexpr Field kTileMembers[] = {{"name", field::string.required()},
-                                  {"label", field::string.required()},
-                                  {"unit", field::string.required()},
-                                  {"position", field::integer.required()},
-                                  {"kind", field::string.required()},
-                                  {"keyspace", field::string.required()},
-                                  {"table", field::string.required()},
-                                  {"columns", field::string.list().required()},
-                                  {"series", field::object(kTileSeriesShape).list().required()},
-                                  {"range_seconds", field::integer},
-                                  {"aggregate", field::string},
-                                  {"window_seconds", field::integer},
-                                  {"time_zone", field::string},
-                                  {"group_by", field::string},
-                                  {"groups", field::string.list()},
-                                  {"error", field::string.required()}};
-constexpr Shape kTileShape{"Tile", kTileMembers};
-
-constexpr Field kTilesMembers[] = {{"tiles", field::object(kTileShape).list().required()}};
-constexpr Shape kTilesShape{"Tiles", kTilesMembers};
 
 constexpr Field kTileLineMembers[] = {{"series", field::string.required()},
                                       {"column", field::string.required()},
@@ -145,59 +119,6 @@ void append_tile_view(const overview::TileView& view, std::string& out) {
 }
 
 }  // namespace
-
-Result<overview::Tile> read_tile_settings(const JsonBody& body, overview::Tile tile) {
-  for (const auto& [name, into] : {std::pair{"name", &tile.name},
-                                   {"label", &tile.label},
-                                   {"unit", &tile.unit},
-                                   {"keyspace", &tile.keyspace},
-                                   {"table", &tile.table},
-                                   {"aggregate", &tile.aggregate},
-                                   {"time_zone", &tile.time_zone},
-                                   {"group_by", &tile.group_by}})
-    if (body.contains(name)) *into = string_of(body, name);
-  for (const auto& [name, into] : {std::pair{"position", &tile.position},
-                                   {"range_seconds", &tile.range_seconds},
-                                   {"window_seconds", &tile.window_seconds}})
-    *into = count_of(body, name).value_or(*into);
-  if (body.contains("kind")) tile.is_chart = string_of(body, "kind") == "chart";
-  if (body.contains("columns")) tile.columns = strings_of(body, "columns");
-  if (body.contains("groups")) tile.groups = strings_of(body, "groups");
-  if (body.contains("series")) tile.series.clear();
-  for (const JsonBody& one : member_of(body, "series")) {
-    overview::SeriesKey& key = tile.series.emplace_back();
-    for (const auto& [column, value] : member_of(one, "key").items()) key[column] = value.get<std::string>();
-  }
-  if (tile.is_chart) return tile;
-  const JsonBody used = tile_settings_json(tile);
-  for (const auto& [name, value] : body.items())
-    if (name != "replace" && name != "change" && !used.contains(name))
-      return invalid('"' + name + R"(" is only for charts: omit it, or set "kind" to chart)");
-  return overview::Tile{tile.name,     tile.label, tile.unit,    tile.position,
-                        tile.keyspace, tile.table, tile.columns, tile.series};
-}
-
-JsonBody tile_settings_json(const overview::Tile& tile) {
-  JsonBody json;
-  json["name"] = tile.name;
-  json["label"] = tile.label;
-  json["unit"] = tile.unit;
-  json["position"] = tile.position;
-  json["kind"] = tile.is_chart ? "chart" : "value";
-  json["keyspace"] = tile.keyspace;
-  json["table"] = tile.table;
-  json["columns"] = tile.columns;
-  json["series"] = JsonBody::array();
-  for (const overview::SeriesKey& key : tile.series) json["series"].emplace_back()["key"] = key;
-  if (!tile.is_chart) return json;
-  json["range_seconds"] = tile.range_seconds;
-  json["aggregate"] = tile.aggregate;
-  json["window_seconds"] = tile.window_seconds;
-  json["time_zone"] = tile.time_zone;
-  json["group_by"] = tile.group_by;
-  json["groups"] = tile.groups;
-  return json;
-}
 
 std::string overview_json(const std::vector<overview::TileView>& views, int64_t now_ms) {
   std::string out = R"({"now_ms":)" + std::to_string(now_ms) + R"(,"tiles":[)";

@@ -12,19 +12,88 @@
 #include "core/snapshot/restore_until.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
-#include "net/admin/setup/setup_kind.h"
+#include "net/admin/rules/put.h"
 #include "net/admin/shapes.h"
 #include "net/admin/store_field.h"
 
 namespace ringlet::http {
+
+constexpr const char* kBackupDestinationHelp = "An absolute path on the nodes, or `s3://BUCKET/PREFIX`.";
+
+// target_of() reads the first two members, as it does for the other routes.
+template <class Archive>
+void serialize(Archive& archive, BackupSchedule& schedule) {
+  const BackupTarget& target = schedule.target;
+  archive(setting("destination", target.store.url, kBackupDestinationHelp, as.key()),
+          setting("store", StoreMembers{target.store, to_hex(target.key)}, kStoreFieldHelp,
+                  as.marked(FieldType::kUnlogged | FieldType::kUnlisted))
+              .shape("Store"),
+          setting("every_seconds", schedule.every_seconds, "Time between backups.", as.required())
+              .flag({"--every", "TIME", Flag::Form::duration, "time between backups, such as 6h or 1d"}),
+          setting("keep", schedule.keep, "Number of complete backups to keep.", as.required())
+              .flag({.name = "--keep", .preset = "7"}),
+          identity(schedule.id));
+}
+
+template <class Archive>
+void serialize(Archive& archive, ScheduleStatus& s) {
+  BackupSchedule schedule{.target = {{.url = s.destination}}, .every_seconds = s.every_seconds, .keep = s.keep};
+  archive(schedule, shown("encrypted", s.is_encrypted), shown("last_backup", s.last_backup),
+          shown("seconds_since_success", s.seconds_since_success), shown("seconds_until_due", s.seconds_until_due),
+          shown("overdue", s.is_overdue), shown("problem", s.problem));
+}
+
+template <class Archive>
+void serialize(Archive& archive, BackupWorker& worker) {
+  constexpr const char* kStates[] = {"working", "done", "failed"};
+  archive(shown("address", worker.address), shown("state", kStates[static_cast<size_t>(worker.state)]),
+          shown("problem", worker.error));
+}
+
+constexpr const char* kKindNames[] = {"backup", "restore", "verify", "delete"};
+
+template <class Archive>
+void serialize(Archive& archive, BackupOutcome& outcome) {
+  archive(shown("kind", kKindNames[static_cast<size_t>(outcome.kind)]), shown("name", outcome.name),
+          shown("destination", outcome.destination), shown("files", outcome.counts.files),
+          shown("bytes", outcome.counts.bytes), shown("transferred_bytes", outcome.counts.moved_bytes),
+          shown("notes", outcome.notes), shown("problem", outcome.error));
+}
+
 namespace {
 
 using Json = JsonBody;
 
+struct RunningBackup {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    constexpr const char* kStageNames[] = {"transfer", "commit", "clean"};
+    archive(shown("kind", kKindNames[static_cast<size_t>(job.kind)]), shown("name", job.request.snapshot),
+            shown("destination", job.target.store.url),
+            shown("step", job.is_copying() ? "commit" : kStageNames[static_cast<size_t>(job.stage)]),
+            shown("bytes_total", bytes), shown("bytes_done", bytes_done),
+            shown("percent", bytes == 0 ? 0.0 : 100.0 * static_cast<double>(bytes_done) / static_cast<double>(bytes)),
+            shown("nodes", job.workers).shape("BackupWorker"));
+  }
+  BackupJob job;
+  uint64_t bytes = 0, bytes_done = 0;
+};
+
+struct BackupsListing {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    std::optional<RunningBackup> running;
+    if (status.running && !status.running->restores_snapshot())
+      running = {*status.running, status.bytes, status.bytes_done};
+    archive(shown("running", running).shape("RunningBackup"), shown("last", status.last).shape("BackupOutcome"),
+            shown("schedules", status.schedules).shape("BackupSchedule"),
+            shown("notes", notes.value_or(std::vector<std::string>())).only_if(notes.has_value()));
+  }
+  RemoteBackupStatus status;
+  std::optional<std::vector<std::string>> notes;  // after a schedule was set
+};
+
 constexpr const char* kScheduledHelp = "Use the account and key of the destination's schedule instead of `store`.";
-constexpr const char* kKindNames[] = {"backup", "restore", "verify", "delete"};
-constexpr const char* kStageNames[] = {"transfer", "commit", "clean"};
-constexpr const char* kWorkerStateNames[] = {"working", "done", "failed"};
 
 Result<BackupTarget> target_of(const Json& body) {
   BackupTarget target;
@@ -79,17 +148,6 @@ Result<BackupJob> job_of(const Json& body, BackupKind kind, Node& node) {
   return job;
 }
 
-Json outcome_json(const BackupOutcome& outcome) {
-  return {{"kind", kKindNames[static_cast<size_t>(outcome.kind)]},
-          {"name", outcome.name},
-          {"destination", outcome.destination},
-          {"files", outcome.counts.files},
-          {"bytes", outcome.counts.bytes},
-          {"transferred_bytes", outcome.counts.moved_bytes},
-          {"notes", outcome.notes},
-          {"problem", outcome.error}};
-}
-
 void add_restored(const BackupOutcome& outcome, Node& node, Json& json) {
   Json& tables = json["restored"] = Json::array();
   for (const RestoredTable& t : outcome.tables)
@@ -102,45 +160,9 @@ void add_restored(const BackupOutcome& outcome, Node& node, Json& json) {
   if (!outcome.kept.empty()) json["kept"] = {{"snapshot", outcome.kept}, {"hours", node.auto_snapshots().hours()}};
 }
 
-Json running_json(const RemoteBackupStatus& status) {
-  if (!status.running || status.running->restores_snapshot()) return nullptr;
-  const BackupJob& job = *status.running;
-  Json nodes = Json::array();
-  for (const BackupWorker& worker : job.workers)
-    nodes.push_back({{"address", worker.address},
-                     {"state", kWorkerStateNames[static_cast<size_t>(worker.state)]},
-                     {"problem", worker.error}});
-  return {
-      {"kind", kKindNames[static_cast<size_t>(job.kind)]},
-      {"name", job.request.snapshot},
-      {"destination", job.target.store.url},
-      {"step", job.is_copying() ? "commit" : kStageNames[static_cast<size_t>(job.stage)]},
-      {"bytes_total", status.bytes},
-      {"bytes_done", status.bytes_done},
-      {"percent",
-       status.bytes == 0 ? 0.0 : 100.0 * static_cast<double>(status.bytes_done) / static_cast<double>(status.bytes)},
-      {"nodes", std::move(nodes)}};
+Task<Result<std::string>> show_status(const Json&, Node& node) {
+  co_return dump(json_of(BackupsListing{node.service<RemoteBackups>().status()}));
 }
-
-Json status_json(Node& node) {
-  const RemoteBackupStatus status = node.service<RemoteBackups>().status();
-  Json schedules = Json::array();
-  for (const ScheduleStatus& s : status.schedules)
-    schedules.push_back({{"destination", s.destination},
-                         {"every_seconds", s.every_seconds},
-                         {"keep", s.keep},
-                         {"encrypted", s.is_encrypted},
-                         {"last_backup", s.last_backup},
-                         {"seconds_since_success", s.seconds_since_success},
-                         {"seconds_until_due", s.seconds_until_due},
-                         {"overdue", s.is_overdue},
-                         {"problem", s.problem}});
-  return Json{{"running", running_json(status)},
-              {"last", status.last ? outcome_json(*status.last) : Json()},
-              {"schedules", std::move(schedules)}};
-}
-
-Task<Result<std::string>> show_status(const Json&, Node& node) { co_return dump(status_json(node)); }
 
 Task<Result<std::string>> run_job(const Json& body, Node& node, BackupKind kind) {
   const Instant began = node.env().clock.now();
@@ -152,7 +174,7 @@ Task<Result<std::string>> run_job(const Json& body, Node& node, BackupKind kind)
   }
   CO_TRY(const BackupOutcome outcome, at_location(co_await node.service<RemoteBackups>().run(std::move(job))));
   if (!outcome.error.empty()) co_return fail(Errc::io, outcome.error);
-  Json json = outcome_json(outcome);
+  Json json = json_of(outcome);
   json["seconds"] = static_cast<double>((node.env().clock.now() - began).nanos) / 1e9;
   if (kind == BackupKind::restore) add_restored(outcome, node, json);
   co_return dump(json);
@@ -180,16 +202,19 @@ Task<Result<std::string>> cancel_job(const Json& body, Node& node) {
   co_return co_await show_status(body, node);
 }
 
+constexpr Editing<BackupSchedule> kScheduleEditing{
+    .complete = [](JsonBody& body, const BackupSchedule& /*former*/, BackupSchedule& schedule) -> Status {
+      TRY(schedule.target, target_of(body));
+      return {};
+    }};
+
 Task<Result<std::string>> set_schedule(const Json& body, Node& node) {
-  CO_TRY(BackupTarget target, target_of(body));
-  const auto every = count_of(body, "every_seconds");
-  const auto keep = count_of(body, "keep");
-  std::vector<std::string> warnings;
-  CO_TRY_STATUS(at_location(co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0),
-                                                                            keep.value_or(0), &warnings)));
-  Json status = status_json(node);
-  status["notes"] = warnings;
-  co_return dump(status);
+  CO_TRY(BackupSchedule wanted, put(kScheduleEditing, body));
+  RemoteBackups& backups = node.service<RemoteBackups>();
+  std::vector<std::string> notes;
+  CO_TRY_STATUS(
+      at_location(co_await backups.schedule(std::move(wanted.target), wanted.every_seconds, wanted.keep, &notes)));
+  co_return dump(json_of(BackupsListing{backups.status(), std::move(notes)}));
 }
 
 Task<Result<std::string>> remove_schedule(const Json& body, Node& node) {
@@ -208,8 +233,8 @@ Task<Response> respond(RemoteHandler handler, const Json& body, Node& node) {
 
 RouteSpec at_destination(std::string_view method, std::string_view path, std::string_view help) {
   return RouteSpec(method, path, Need::administrator, help)
-      .field("destination", field::string.required(), "An absolute path on the nodes, or `s3://BUCKET/PREFIX`.")
-      .field("store", field::object(kStoreShape), kStoreFieldHelp)
+      .field("destination", field::string.required(), kBackupDestinationHelp)
+      .field("store", store_type(), kStoreFieldHelp)
       .example(R"({"destination": "/mnt/usb/backups"})");
 }
 
@@ -222,47 +247,22 @@ RouteSpec of_backup(std::string_view method, std::string_view path, std::string_
           "`seconds`. A restore adds `restored`, `missing` and `kept`.");
 }
 
-RouteSpec schedule_spec() {
-  return at_destination("POST", "/api/v1/remote-backups/schedule", "Creates or changes the schedule of a destination.")
-      .field("every_seconds", field::integer.required(), "Time between backups.")
-      .field("keep", field::integer.required(), "Number of complete backups to keep.")
-      .example(R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})")
-      .returns("The same as GET `/api/v1/remote-backups`, and `notes` with warnings about the destination.");
-}
-
 JsonBody listed_schedules(const CatalogState& state) {
-  std::map<std::string, Json> by_destination;
-  for (const BackupSchedule& schedule : schedules_in(*state.entries)) {
-    const StoreAddress& address = schedule.target.store;
-    Json& one = by_destination[address.url];
-    one["id"] = schedule.id;
-    one["destination"] = address.url;
-    one["every_seconds"] = schedule.every_seconds;
-    one["keep"] = schedule.keep;
-    Json& store = one["store"];
-    store["endpoint"] = address.endpoint;
-    store["region"] = address.region;
-    store["user"] = address.user;
-    store["password"] = address.password;
-    store["token"] = address.token;
-    store["ca"] = address.ca;
-    store["key"] = to_hex(schedule.target.key);
-  }
-  Json all = Json::array();
-  for (auto& [destination, one] : by_destination) all.push_back(std::move(one));
-  return all;
+  std::vector<BackupSchedule> all = schedules_in(*state.entries);
+  std::ranges::sort(all, {}, [](const BackupSchedule& one) { return one.target.store.url; });
+  return stored_json(all);
 }
 
 Status put_schedule(setup::Draft& draft, const JsonBody& body) {
-  TRY(const BackupTarget target, target_of(body));
+  TRY(const BackupSchedule wanted, put(kScheduleEditing, body));
+  const BackupTarget& target = wanted.target;
   if (target.store.is_directory() && !target.store.url.starts_with('/'))
     return invalid(R"("destination" must be an absolute path, or s3://BUCKET/PREFIX)");
   if (target.store.url != string_of(body, "destination"))
     return invalid(R"(write "destination" as )" + target.store.url);
   Bytes id;
   ByteWriter(id).big(draft.new_id());
-  return draft.set(plan_schedule(draft.entries(), target, *count_of(body, "every_seconds"), *count_of(body, "keep"),
-                                 to_hex(id.substr(0, 6))));
+  return draft.set(plan_schedule(draft.entries(), target, wanted.every_seconds, wanted.keep, to_hex(id.substr(0, 6))));
 }
 
 Task<Status> probe_schedule(Node& node, const JsonBody& body) {
@@ -273,37 +273,39 @@ Task<Status> probe_schedule(Node& node, const JsonBody& body) {
 }  // namespace
 
 SetupKind backup_schedule_kind() {
-  const RouteSpec spec = schedule_spec();
   const auto remove = [](setup::Draft& draft, const JsonBody& listed) {
     return draft.change(SetEntry{std::string(kBackupSchedulePrefix) + string_of(listed, "id"), std::nullopt});
   };
   const auto keeps_fewer = [](const JsonBody& before, const JsonBody& after) {
     return !after.is_null() && count_of(after, "keep") < count_of(before, "keep");
   };
-  return {.section = "backup_schedule",
-          .path = spec.path,
-          .prefix = kBackupSchedulePrefix,
-          .fields = spec.fields,
-          .key = {"destination"},
-          .secrets = {"store.password", "store.token", "store.key"},
-          .sensitive = {"store.user"},
-          .addresses = {"store.endpoint"},
-          .list = listed_schedules,
-          .put = put_schedule,
-          .remove = remove,
-          .discards = keeps_fewer,
-          .probe = probe_schedule,
-          .keeps_copies = true};
+  return declared_kind<BackupSchedule>(
+      {.section = "backup_schedule",
+       .noun = "the backup schedule",
+       .path = "/api/v1/remote-backups/schedule",
+       .prefix = kBackupSchedulePrefix,
+       .example = R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})",
+       .key_example = R"({"destination": "/mnt/usb/backups"})",
+       .listing = object_type<BackupsListing>("Backups"),
+       .repeat = SetupKind::Repeat::replaces,
+       .list = listed_schedules,
+       .put = put_schedule,
+       .remove = remove,
+       .discards = keeps_fewer,
+       .probe = probe_schedule,
+       .keeps_copies = true});
 }
 
 void add_remote_backup_requests(Routes& routes, Node& node) {
   const auto add = [&](const RouteSpec& spec, const RemoteHandler& handler) {
     routes.add(spec, [handler, &node](const Call& call) { return respond(handler, call.body, node); });
   };
+  const SetupKind schedules = backup_schedule_kind();
   const auto job = [](BackupKind kind) -> RemoteHandler {
     return [kind](const Json& body, Node& at) { return run_job(body, at, kind); };
   };
   add(RouteSpec("GET", "/api/v1/remote-backups", Need::login, "Reports the ring's backup job and schedules.")
+          .responds(schedules.listing)
           .returns(
               "`running` (null, or `kind`, `name`, `destination`, `step`, `nodes` and this node's `percent`), `last` "
               "(the previous job, with its `problem`) and `schedules`, each with `destination`, `every_seconds`, "
@@ -346,9 +348,12 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
   add(RouteSpec("POST", "/api/v1/remote-backups/cancel", Need::administrator, "Cancels the running job.")
           .returns("The same as GET `/api/v1/remote-backups`."),
       cancel_job);
-  add(schedule_spec(), set_schedule);
-  add(at_destination("DELETE", "/api/v1/remote-backups/schedule",
-                     "Removes the schedule of a destination. Its backups stay.")
+  add(schedules.add_route("Sets the schedule of a destination.")
+          .audited_as("schedule backups")
+          .returns("The same as GET `/api/v1/remote-backups`, and `notes` with warnings about the destination."),
+      set_schedule);
+  add(schedules.remove_route("Removes the schedule of a destination. Its backups stay.")
+          .field("store", store_type(), kStoreFieldHelp)
           .returns("The same as GET `/api/v1/remote-backups`."),
       remove_schedule);
 }

@@ -72,7 +72,7 @@ void add_restart_requests(Routes& routes, Node& node, HealthMonitor& health, con
       RouteSpec("POST", "/api/v1/restart", Need::administrator,
                 "Checks the binary at the node's path, responds, drains the node and runs that binary. Does not check "
                 "quorums; `ringlet ring restart` does.")
-          .field("run", field::string,
+          .field("run", field::string.unlogged(),
                  "The run to end, from GET. A request for another run changes nothing. Required without `dry_run`.")
           .field("dry_run", field::boolean, "Only check the binary.")
           .example(R"({"dry_run": true})")

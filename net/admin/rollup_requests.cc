@@ -11,12 +11,71 @@
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/relay_message.h"
-#include "net/admin/setup/setup_kind.h"
+#include "net/admin/rules/put.h"
 
 namespace ringlet::http {
+
+template <class Archive>
+void serialize(Archive& archive, RollupWish& wish) {
+  using enum Flag::Empty;
+  archive(
+      setting("keyspace", wish.keyspace, "Keyspace of the table.", as.key()),
+      setting("table", wish.table, "The source table.", as.key()),
+      setting("every_seconds", wish.every_seconds, "Window length, from a second to a day. Default: 60.", as.key())
+          .flag({.name = "--every", .value = "TIME", .form = Flag::Form::duration, .preset = "60s"}),
+      setting("keep", wish.keep, "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.",
+              as.required().list_or_single())
+          .flag({.name = "--keep", .value = "WHAT", .preset = "avg,min,max,last"}),
+      setting("columns", wish.columns, "Columns to aggregate, and tags to carry. Default: all, including later ones.",
+              as.list_or_single())
+          .flag({"--columns", "COLUMN"}),
+      setting("time", wish.time, "The time column. Default: that of the table's readings, or the only `bigint`.")
+          .flag({.name = "--time", .value = "COLUMN", .empty = is_ignored}),
+      setting("time_unit", wish.time_unit, "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
+          .flag({.name = "--time-unit", .value = "UNIT", .empty = is_ignored, .choices = "s|ms|us|ns"}));
+}
+
+template <class Archive>
+void serialize(Archive& archive, LeftStatus& span) {
+  archive(shown("series", span.series), shown("from", timestamp_text(span.from_ms, 'T')),
+          shown("to", timestamp_text(span.to_ms, 'T')), shown("reason", std::string(left_reason_name(span.reason))),
+          shown("explanation", std::string(left_reason_text(span.reason))));
+}
+
+template <class Archive>
+void serialize(Archive& archive, RecomputeReport& report) {
+  archive(shown("recomputed", report.recomputed), shown("removed", report.removed),
+          shown("unchanged", report.unchanged), shown("kept", report.kept),
+          shown("dropped_samples", report.dropped_samples),
+          shown("next", to_hex(report.next)).only_if(!report.next.empty()));
+}
+
 namespace {
 
 using Json = JsonBody;
+
+struct ListedRollup : RollupStatus {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(shown("keyspace", keyspace), shown("table", source), shown("into", target),
+            shown("every_seconds", every_seconds), shown("state", state), shown("written_windows", written_windows),
+            shown("open_windows", open_windows), shown("incomplete_windows", incomplete_windows),
+            shown("incomplete_since_start", incomplete_since_start), shown("left_windows", left).shape("LeftWindows"),
+            shown("takes_new_columns", scope == ColumnScope::all).only_if(scope != ColumnScope::unrecorded),
+            shown("missing_columns", missing_columns).only_if(!missing_columns.empty()),
+            shown("columns_warning", gap + ". " + gap_advice).only_if(!missing_columns.empty()),
+            shown("warning", warning).only_if(!warning.empty()), shown("trouble", trouble).only_if(!trouble.empty()));
+  }
+  std::vector<LeftStatus> left;
+};
+
+struct RollupsListing {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(shown("rollups", rollups).shape("Rollup"));
+  }
+  std::vector<ListedRollup> rollups;
+};
 
 constexpr Duration kRollupPeersWithin = seconds(1);
 constexpr const char *kOwnRollupsPath = "/api/v1/rollups/own", *kRecomputedPath = "/api/v1/rollups/recomputed";
@@ -58,61 +117,16 @@ void add_left_windows_of_peer(Json& own, const Json& peer) {
     }
 }
 
-Json left_windows_json(const std::vector<LeftStatus>& spans) {
-  Json all = Json::array();
-  for (const LeftStatus& span : spans) {
-    Json& one = all.emplace_back();
-    one["series"] = span.series;
-    one["from"] = timestamp_text(span.from_ms, 'T');
-    one["to"] = timestamp_text(span.to_ms, 'T');
-    one["reason"] = std::string(left_reason_name(span.reason));
-    one["explanation"] = std::string(left_reason_text(span.reason));
-  }
-  return all;
-}
-
 Json rollups_json(const Rollups& rollups) {
-  Json all = Json::array();
-  for (const RollupStatus& one : rollups.status()) {
-    Json json;
-    json["keyspace"] = one.keyspace;
-    json["table"] = one.source;
-    json["into"] = one.target;
-    json["every_seconds"] = one.every_seconds;
-    json["state"] = one.state;
-    json["written_windows"] = one.written_windows;
-    json["open_windows"] = one.open_windows;
-    json["incomplete_windows"] = one.incomplete_windows;
-    json["incomplete_since_start"] = one.incomplete_since_start;
-    json["left_windows"] = left_windows_json(rollups.left_windows(one.keyspace, one.target));
-    if (one.scope != ColumnScope::unrecorded) json["takes_new_columns"] = one.scope == ColumnScope::all;
-    if (!one.missing_columns.empty()) {
-      json["missing_columns"] = one.missing_columns;
-      json["columns_warning"] = one.gap + ". " + one.gap_advice;
-    }
-    if (!one.warning.empty()) json["warning"] = one.warning;
-    if (!one.trouble.empty()) json["trouble"] = one.trouble;
-    all.push_back(std::move(json));
-  }
-  return Json{{"rollups", std::move(all)}};
-}
-
-RollupWish wish_of(const JsonBody& json) {
-  RollupWish wish;
-  wish.keyspace = string_of(json, "keyspace");
-  wish.table = string_of(json, "table");
-  const auto every = count_of(json, "every_seconds");
-  wish.every_seconds = every.value_or(wish.every_seconds);
-  wish.keep = strings_of(json, "keep");
-  wish.columns = strings_of(json, "columns");
-  if (json.contains("time")) wish.time = string_of(json, "time");
-  if (json.contains("time_unit")) wish.time_unit = string_of(json, "time_unit");
-  return wish;
+  RollupsListing listing;
+  for (const RollupStatus& one : rollups.status())
+    listing.rollups.push_back({one, rollups.left_windows(one.keyspace, one.target)});
+  return json_of(listing);
 }
 
 Task<Result<std::string>> change_rollups(const Call& call, Node& node, Rollups& rollups) {
   if (call.request.method == "POST" || call.request.method == "DELETE") {
-    RollupWish wish = wish_of(call.body);
+    CO_TRY(RollupWish wish, put<RollupWish>({}, call.body));
     CO_TRY_STATUS(call.request.method == "POST" ? co_await rollups.add(std::move(wish))
                                                 : co_await rollups.remove(wish.keyspace, wish.table));
   }
@@ -151,14 +165,7 @@ Task<Result<std::string>> recompute_windows(const JsonBody& body, Node& node, Ro
     news["kept"] = report.has_kept;
     std::ignore = co_await ask_rollup_peers(node, "POST", kRecomputedPath, dump(news));
   }
-  Json json;
-  json["recomputed"] = report.recomputed;
-  json["removed"] = report.removed;
-  json["unchanged"] = report.unchanged;
-  json["kept"] = report.kept;
-  json["dropped_samples"] = report.dropped_samples;
-  if (!report.next.empty()) json["next"] = to_hex(report.next);
-  co_return dump(json);
+  co_return dump(json_of(report));
 }
 
 Task<Response> answer_recompute(const Call& call, Node& node, Rollups& rollups) {
@@ -186,50 +193,29 @@ RouteSpec recompute_spec(const char* path) {
       .field("discard_history", field::boolean,
              "Also recompute windows whose readings have partly expired, and remove those without readings.")
       .field("dry_run", field::boolean, "Only count.")
-      .field("next", field::string, "Continues the request whose response had it.")
+      .field("next", field::string.unlogged(), "Continues the request whose response had it.")
       .example(R"({"keyspace": "plant", "table": "readings_60s", "series": ["sensor=boiler-1"], "from": "2026-01-05"})")
+      .responds(object_type<RecomputeReport>("RecomputedWindows"))
       .returns(
           "The numbers of windows that were `recomputed`, `removed`, `unchanged`, or `kept` for lack of "
           "`discard_history`, and the `dropped_samples` that they no longer count. If there is a `next`, repeat the "
           "request with it for the remaining windows.");
 }
 
-RouteSpec add_rollup_spec() {
-  return RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
-      .field("keyspace", field::string.required(), "Keyspace of the table.")
-      .field("table", field::string.required(), "The source table.")
-      .field("every_seconds", field::integer, "Window length. Default: 60.")
-      .field("keep", field::string.list_or_single(), "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
-      .field("columns", field::string.list_or_single(),
-             "Columns to aggregate, and tags to carry. Default: all, including later ones.")
-      .field("time", field::string, "The time column. Default: that of the table's readings, or the only `bigint`.")
-      .field("time_unit", field::string, "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
-      .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
-      .returns("The same as GET.");
-}
-
 JsonBody listed_rollups(const CatalogState& state) {
-  Json all = Json::array();
+  std::vector<RollupWish> all;
   for (const auto& [name, keyspace] : state.schema->keyspaces) {
     for (const auto& [table_name, table] : keyspace->tables) {
       if (rollup_seconds(*table) == 0) continue;
-      const auto wish = rollup_wish(*state.schema, *table, state.format);
-      if (!wish) continue;  // its source is gone
-      Json& one = all.emplace_back();
-      one["keyspace"] = wish->keyspace;
-      one["table"] = wish->table;
-      one["every_seconds"] = wish->every_seconds;
-      one["keep"] = wish->keep;
-      one["columns"] = wish->columns;
-      one["time"] = wish->time;
-      one["time_unit"] = wish->time_unit;
+      if (auto wish = rollup_wish(*state.schema, *table, state.format))
+        all.push_back(*std::move(wish));  // else its source is gone
     }
   }
-  return all;
+  return stored_json(all);
 }
 
 Status undefine_rollup(setup::Draft& draft, const JsonBody& body) {
-  const RollupWish wish = wish_of(body);
+  TRY(const RollupWish wish, put<RollupWish>({}, body));
   const TableRef target = draft.schema().table(wish.keyspace, wish.target());
   if (!target || rollup_seconds(*target) == 0) return {};
   return draft.change(PutTable{with_rollup_ended(*target, draft.surroundings().origins.get(), draft.format())});
@@ -240,7 +226,7 @@ Status put_rollup(setup::Draft& draft, const JsonBody& body) {
   TRY_STATUS(undefine_rollup(draft, body));
   if (listed_rollups(draft.state()).size() >= kRollupsMax)
     return invalid("there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
-  const RollupWish wish = wish_of(body);
+  TRY(const RollupWish wish, put<RollupWish>({}, body));
   TRY(const RollupSetup planned, rollup_setup(draft.schema(), wish, draft.format(), draft.surroundings().disk_bytes));
   for (const std::string& statement : planned.statements) TRY_STATUS(draft.execute(statement));
   return draft.change(
@@ -255,18 +241,18 @@ Task<Status> begin_rollup(Node& node, const JsonBody& /*body*/) {
 }  // namespace
 
 SetupKind rollup_kind() {
-  RouteSpec spec = add_rollup_spec();
-  for (Field& one : spec.fields)
-    if (one.name == "every_seconds" || one.name == "keep") one.type = one.type.required();
-  return {.section = "rollup",
-          .path = spec.path,
-          .fields = spec.fields,
-          .key = {"keyspace", "table", "every_seconds"},
-          .list = listed_rollups,
-          .put = put_rollup,
-          .remove = undefine_rollup,
-          .discards = [](const JsonBody& /*before*/, const JsonBody& after) { return after.is_null(); },
-          .follow_up = begin_rollup};
+  return declared_kind<RollupWish>(
+      {.section = "rollup",
+       .noun = "the roll-up",
+       .path = "/api/v1/rollups",
+       .example = R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})",
+       .listing = object_type<RollupsListing>("Rollups"),
+       .repeat = SetupKind::Repeat::is_merged,
+       .list = listed_rollups,
+       .put = put_rollup,
+       .remove = undefine_rollup,
+       .discards = [](const JsonBody& /*before*/, const JsonBody& after) { return after.is_null(); },
+       .follow_up = begin_rollup});
 }
 
 void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node, Rollups& rollups) {
@@ -275,9 +261,11 @@ void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node, Rollups&
                 [&rollups](const Call&) { return answer_own_rollups(rollups); });
   for_peers.add(recompute_spec(kRecomputedPath).field("kept", field::boolean, "Whether a window was kept."),
                 [&rollups](const Call& call) { return answer_recomputed(call, rollups); });
+  const SetupKind kind = rollup_kind();
   const auto handler = [&node, &rollups](const Call& call) { return answered(call, node, rollups); };
   routes.add(
       RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
+          .responds(kind.listing)
           .returns(
               "`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
               "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
@@ -288,13 +276,18 @@ void add_rollup_requests(Routes& routes, Routes& for_peers, Node& node, Rollups&
               "(`housekeeping`, "
               "`period`, `partition`, `emptied`, `readings_gone` or `late_values`) and its `explanation`."),
       handler);
-  routes.add(add_rollup_spec(), handler);
+  RouteSpec add = kind.add_route("Creates a roll-up of a table.").audited_as("create the roll-up");
+  for (Field& one : add.fields)  // only a setup file must state them
+    if (one.name == "every_seconds" || one.name == "keep") one.type.traits &= ~FieldType::kRequired;
+  routes.add(add, handler);
   routes.add(recompute_spec("/api/v1/rollups/recompute"),
              [&node, &rollups](const Call& call) { return answer_recompute(call, node, rollups); });
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
                  .field("keyspace", field::string.required(), "Keyspace of the table.")
                  .field("table", field::string.required(), "The roll-up table.")
                  .example(R"({"keyspace": "plant", "table": "readings_60s"})")
+                 .audited_as("remove the roll-up")
+                 .responds(kind.listing)
                  .returns("The same as GET."),
              handler);
 }

@@ -1,9 +1,10 @@
 // RouteSpec: what a route is, who may call it and what it accepts. A route cannot be registered without one. Requests are checked
 // against it (json_body.h), and the OpenAPI document, the manual's HTTP page and the console's types are generated from it
-// (toolchains/reference.py). Texts are Markdown sentences in string literals, which outlive the spec.
+// (toolchains/reference.py). Texts are Markdown sentences. Views refer to string literals.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -68,6 +69,15 @@ struct RouteSpec {
     example_body = json;
     return *this;
   }
+  RouteSpec& audited_as(std::string words) {
+    audit_words = std::move(words);
+    return *this;
+  }
+  // A rejected request may have a secret in any member, so the audit log has none of its values.
+  RouteSpec& hides_rejected_input() {
+    logs_rejected_input = false;
+    return *this;
+  }
   RouteSpec& exposed_for(Exposure level) {
     exposure = level;
     return *this;
@@ -94,7 +104,9 @@ struct RouteSpec {
 
   std::string_view method, path;
   Need need;
-  std::string_view help, response, example_body;
+  std::string help;
+  std::string_view response, example_body;
+  std::string audit_words;        // "add the uplink"; empty: audit.cc has them
   std::vector<Field> parameters;  // of the query string
   std::vector<Field> fields;      // of the JSON body
   Exposure exposure = Exposure::everything;
@@ -102,7 +114,7 @@ struct RouteSpec {
   FieldType response_type = field::any.map();
   std::string_view body_type;
   const BodyCondition* strict_if = nullptr;
-  bool is_streamed = false, takes_any_body = false, has_own_parser = false;
+  bool is_streamed = false, takes_any_body = false, has_own_parser = false, logs_rejected_input = true;
   void (*adapt)(Response&) = nullptr;
   bool (*device_filter)(const Request&) = nullptr;
 };

@@ -134,7 +134,7 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
   } else {
     response = refuse(warnings.error());
   }
-  if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(request, *who, response);
+  if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(spec, request, *who, response);
   co_return response;
 }
 

@@ -57,7 +57,7 @@ class Routes {
   }
 
   // Told of every answered request that may have changed something and needed an administrator, whatever came of it.
-  using ChangeListener = std::function<void(const Request&, const Identity&, const Response&)>;
+  using ChangeListener = std::function<void(const RouteSpec&, const Request&, const Identity&, const Response&)>;
   void on_change(ChangeListener listener) { changed_ = std::move(listener); }
 
   Task<Response> handle(const Request& request, Exposure exposure = Exposure::everything) const;

@@ -5,7 +5,6 @@
 
 namespace ringlet::http {
 
-extern const Shape kScopeShape, kStoreShape;
-extern const Shape kAlertsShape, kAlertHistoryShape, kAttemptShape, kSitesShape, kRolloutsShape, kUplinksShape;
+extern const Shape kScopeShape, kSitesShape, kRolloutsShape;
 
 }  // namespace ringlet::http

@@ -257,7 +257,7 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
           .field("keyspaces", field::string.list(), "The keyspaces that it sends.")
           .field("addresses", field::string.list(),
                  "`HOST:PORT` at which it reaches the hub. Default: the nodes' addresses and advertised names.")
-          .field("ca", field::string, "The issuer of `--tls-cert`, in PEM.")
+          .field("ca", field::string.unlogged(), "The issuer of `--tls-cert`, in PEM.")
           .field("hours", field::integer, "How long the token is valid. Default: 168.")
           .field("replace", field::boolean, "Lets another box take the name over.")
           .field("daily_limit_bytes", field::integer, "What it may write each day.")
@@ -280,7 +280,7 @@ void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keep
   routes.add(
       RouteSpec("POST", "/api/v1/hub", Need::administrator, "Joins or leaves a hub, or reports to it now.")
           .field("action", field::string.required().one_of("join|report|leave"), "`join`, `report` or `leave`.")
-          .field("token", field::string.used(kJoinsHub), "The invitation.")
+          .field("token", field::string.secret().used(kJoinsHub), "The invitation.")
           .field("every_seconds", field::integer.used(kJoinsHub),
                  "How often rows are sent. Default: at once, but steady traffic is gathered for up to five seconds.")
           .field("report_seconds", field::integer.used(kJoinsHub), "How often the site reports. Default: 900.")

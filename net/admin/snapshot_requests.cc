@@ -351,7 +351,8 @@ void SnapshotRequests::add_to(Routes& routes) {
           .field("undo_losses", field::boolean, "With `backups`: also restore what TRUNCATE or DROP removed later.")
           .field("incomplete", field::boolean, "Restore what is readable even if files are corrupt or missing.")
           .field("accept_data_loss", field::boolean, "With `replace`: go ahead although token ranges are missing.")
-          .field("wait", field::boolean.lenient(), "If false, respond immediately and report the outcome through GET.")
+          .field("wait", field::boolean.lenient().unlogged(),
+                 "If false, respond immediately and report the outcome through GET.")
           .example(R"({"name": "monday", "keyspace": "plant"})")
           .exposed_for(Exposure::maintenance)
           .strict()

@@ -1,19 +1,16 @@
 // The address itself is checked when the store is opened.
 #include "net/admin/store_field.h"
 
-#include "core/base/json.h"
+#include "net/admin/rules/archives.h"
 
 namespace ringlet::http {
 
+FieldType store_type() { return object_type<StoreMembers, View::request>("Store").unlogged(); }
+
 Result<StoreAddress> store_of(const JsonBody& body, const char* location_name) {
-  StoreAddress address;
-  const JsonBody& store = member_of(body, "store");
-  address.endpoint = string_of(store, "endpoint");
-  address.region = string_of(store, "region");
-  address.user = string_of(store, "user");
-  address.password = string_of(store, "password");
-  address.token = string_of(store, "token");
-  address.ca = string_of(store, "ca");
+  StoreMembers store;
+  read_into(store, member_of(body, "store"));
+  StoreAddress& address = store.address;
   const std::string location = string_of(body, location_name);
   if (location.empty()) return fail(Errc::invalid, "\"" + std::string(location_name) + "\" is required");
   TRY_STATUS(set_location(address, location));

@@ -1,7 +1,7 @@
 # Precompiled headers: three fifths of a file's compile time were spent on reading the same headers again.
 #
 # A set holds the standard headers and those of ours that several units of its users include. A change of one of them compiles all of
-# those users. Without units, as in the preset `debug`, a set holds only the libraries' headers, so an edit compiles only what it affects.
+# those users, so no set has a header of core/features. Without units, as in the preset `debug`, a set holds only the libraries' headers, so an edit compiles only what it affects.
 set(RINGLET_STANDARD_HEADERS algorithm array atomic bit charconv chrono cmath coroutine cstdint cstdio cstring deque expected functional list map
                              memory optional ranges set span string string_view unordered_map utility variant vector)
 # Without the header's own name, an absolute path, the compiler cache knows an object again in any checkout. Without validation, files with
@@ -53,8 +53,7 @@ ringlet_header_set(cql     HEADERS core/cql/syntax/ast_data.h core/cql/syntax/re
 ringlet_header_set(storage HEADERS ${storage} core/storage/compaction/space_reclaimer.h FOR core/storage core/storage/shard core/legacy)
 ringlet_header_set(query   HEADERS ${query} core/replication/replicas.h core/replication/replicated_write.h core/query/system/system_tables.h
                            FOR core/replication core/query core/node/startup core/snapshot core/membership ringlet_planted)
-ringlet_header_set(node    HEADERS ${query} ${json} core/node/node_parts.h core/features/backup/remote_backups.h
-                                   net/admin/admin_api.h net/cql/server.h
+ringlet_header_set(node    HEADERS ${query} ${json} core/node/node.h core/node/node_parts.h net/admin/routes.h net/cql/server.h
                            FOR core/node core/features/retention core/features/uplink core/features/ingest core/features/influxql core/features/jobs
                                core/features/alerts core/features/dataset core/features/rollup core/features/health core/features/backup core/features
                                core/features/fleet core/features/fleet/intake core/features/spec core/features/verify net/cql net/mqtt net/admin ringlet

@@ -284,7 +284,7 @@ JsonBody& place_at(JsonBody& json, std::string_view path) {
 
 JsonBody settings_of(const SetupKind& kind, const JsonBody& listed) {
   JsonBody settings = declared_members(kind.fields, listed);
-  for (const std::string_view action : kind.actions) settings.erase(std::string(action));
+  for (const std::string& action : kind.actions) settings.erase(action);
   return settings;
 }
 

@@ -1,5 +1,5 @@
-// SetupKind: how a setup file describes one kind of rule. Each kind is defined beside its routes, from the same declaration, reader and
-// JSON, and kinds.cc lists them.
+// SetupKind: one kind of rule, as setup files, routes and the command line see it. Its fields come from its declaration (rules/put.h), and
+// kinds.cc lists the kinds.
 //
 // Always holds
 //   - `list`, `put`, `remove` and `discards` are pure, so that a whole file is checked before anything changes
@@ -12,7 +12,8 @@
 
 #include "core/env/task.h"
 #include "core/features/setup/draft.h"
-#include "net/admin/field.h"
+#include "net/admin/route_spec.h"
+#include "net/admin/rules/flag.h"
 
 namespace ringlet {
 class Node;
@@ -21,17 +22,29 @@ class Node;
 namespace ringlet::http {
 
 struct SetupKind {
-  using Names = std::vector<std::string_view>;  // of fields; "store.password" is a member of an object
+  using Names = std::vector<std::string>;  // of fields; "store.password" is a member of an object
+  // What the route does with a rule whose key exists with other settings. The kinds differ, because releases did.
+  enum class Repeat : uint8_t { is_rejected, is_ignored, is_merged, replaces };
 
-  std::string_view section;   // a rule is a [[section]] of the file
-  std::string_view path;      // of the route that adds one
-  std::string_view prefix;    // of its catalog entries
-  std::vector<Field> fields;  // of that route
-  Names key;                  // identify a rule
-  Names actions;              // are no settings, such as `replace`, so a file cannot have them
-  Names secrets;              // are always references to files
-  Names sensitive;  // may be written out, but are exported as references. A URL that only names a server is exported
-  Names addresses;  // say where the secrets go. A stored secret is not reused if one of them changes
+  // The routes that add, change and remove a rule, with their fields and their words in the audit log.
+  RouteSpec add_route(std::string_view help) const;
+  RouteSpec change_route(std::string_view its_path, std::string_view help) const;
+  RouteSpec key_route(std::string_view method, std::string_view its_path, std::string_view verb,
+                      std::string_view help) const;
+  RouteSpec remove_route(std::string_view help) const { return key_route("DELETE", path, "remove", help); }
+
+  std::string_view section;               // a rule is a [[section]] of the file
+  std::string_view noun;                  // "the uplink"
+  std::string_view path;                  // of the route that adds one
+  std::string_view prefix;                // of its catalog entries
+  std::string_view example, key_example;  // bodies of that route, and of one that only names a rule
+  FieldType listing;                      // the response to a change
+  Repeat repeat = Repeat::is_rejected;
+
+  // From the declaration. The names are those with the marks kKey, kAction, kOnlyInFile, kReferenced and kAddress.
+  std::vector<Field> fields;
+  std::vector<Flag> flags;
+  Names key, actions, secrets, sensitive, addresses;
 
   // An array of the stored rules with all their settings, secrets included. Undeclared, null and empty members are not exported.
   // The optional member `id` distinguishes a rule from an earlier one with the same key.

@@ -20,8 +20,8 @@ RouteSpec apply_setup_spec() {
   return RouteSpec("POST", "/api/v1/setup", Need::administrator,
                    "Applies a [setup file](setup.md), as a whole or not at all.")
       .strict()
-      .field("file", field::string.required(), "The file's text.")
-      .field("secrets", field::string.map(),
+      .field("file", field::string.required().unlogged(), "The file's text.")
+      .field("secrets", field::string.map().secret(),
              "The contents of its secret files, by name. For a backup's key, the value of `store.key` instead.")
       .field("dry_run", field::boolean, "Only report the differences.")
       .field("prune", field::boolean, "Remove the rules that an earlier file created and this one leaves out.")

@@ -19,8 +19,10 @@ LINKED = {"sqlite3.h": "thirdparty::sqlite", "lz4": "thirdparty::lz4", "liburing
 JSON = "core/base/json.h"
 TOML = "net/admin/setup/toml.h"
 ASIO = "net/client/io/asio.h"
+ARCHIVES = ("net/admin/rules/archives.h", "net/admin/rules/put.h")
 HEADER_ONLY = {"xxhash.h": ("core/base",), "nlohmann/json_fwd.hpp": ("net/admin",), "nlohmann/": (JSON,),
                JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (TOML,), "doctest/": (),
+               "cereal/": ARCHIVES[:1], **dict.fromkeys(ARCHIVES, ("net/admin",)),
                "asio/": ("net/client/",), ASIO: ("net/client/",)}
 
 ASSEMBLERS = ("cli/", "tests/")
@@ -120,7 +122,7 @@ def check_libraries(tree):
 def check_heavy_headers(tree):
     heavy = (*LINKED, *HEADER_ONLY)
     return [f"{path}:{line}: <{name}> is heavy: include it in a .cc file only"
-            for path in tree.paths(".h") if not path.startswith(("tests/", "toolchains/")) and path not in (JSON, TOML, ASIO)
+            for path in tree.paths(".h") if not path.startswith(("tests/", "toolchains/")) and path not in (JSON, TOML, ASIO, *ARCHIVES)
             for line, _, name in includes(tree, path)
             if name.startswith((*heavy, TOML)) and name != "nlohmann/json_fwd.hpp"]  # which only declares
 

@@ -3,7 +3,22 @@
 
 #include <doctest/doctest.h>
 
+#include "net/admin/setup/setup_kind.h"
+#include "net/admin/shapes.h"
+
 namespace ringlet::http {
+namespace {
+
+// With the members that the routes of these tests declare.
+std::string audit_text(const Request& request, const Identity& who, const Response& response) {
+  RouteSpec spec(request.method, request.path, Need::administrator, "");
+  for (const char* name : {"name", "keyspace", "table"}) spec.field(name, field::string, "");
+  spec.field("as", field::object(kScopeShape), "").field("replace", field::boolean, "").field("on", field::boolean, "");
+  return http::audit_text(request.path == "/api/v1/uplinks" ? uplink_kind().add_route("") : spec, request, who,
+                          response);
+}
+
+}  // namespace
 
 TEST_SUITE("http audit") {
   TEST_CASE("a change is told with who asked for it, from where, and why it failed") {

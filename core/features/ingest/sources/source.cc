@@ -20,28 +20,6 @@ bool is_source_name(std::string_view name) {
          name.find_first_not_of(kAllowed) == std::string_view::npos;
 }
 
-Status check_source_settings(const SourceSettings& s) {
-  if (!s.alpn.empty() && (!s.broker.tls || s.alpn.size() > 255 || printable(s.alpn) != s.alpn))
-    return invalid("--alpn needs mqtts://, and a printable name of at most 255 bytes");
-  if (s.broker.host.empty() || s.broker.host.size() > kBrokerNameBytesMax || s.broker.port == 0)
-    return fail(Errc::invalid, "the URL names no valid host and port: write mqtts://HOST or mqtt://HOST:PORT");
-  if (s.client_id.size() > kBrokerNameBytesMax || printable(s.client_id) != s.client_id)
-    return fail(Errc::invalid, "a client ID must be printable, and have at most 256 bytes");
-  if (std::max(s.user.size(), s.password.size()) > kBrokerLoginBytesMax || printable(s.user) != s.user)
-    return fail(Errc::invalid, "the broker's user must be printable, and it and the password have at most 4,096 bytes");
-  if (s.user.empty() && !s.password.empty()) return fail(Errc::invalid, "a password needs a user: add --broker-user");
-  const size_t longest_pem = std::max({s.ca.size(), s.cert.size(), s.cert_key.size()});
-  if (longest_pem > kBrokerPemBytesMax)
-    return fail(Errc::invalid, "a CA, a certificate or a key has more than 16 KiB: leave out what is not needed");
-  if (longest_pem > 0 && !s.broker.tls)
-    return fail(Errc::invalid, "a CA or a certificate needs a URL that begins with mqtts://");
-  if (s.cert.empty() != s.cert_key.empty())
-    return fail(Errc::invalid, "a client certificate needs both --cert and --cert-key");
-  if (s.cert.contains("PRIVATE KEY") || s.ca.contains("PRIVATE KEY"))
-    return fail(Errc::invalid, "a certificate is listed openly, so it must not contain a key: pass that as --cert-key");
-  return {};
-}
-
 void source_fields(Fields& f, MqttSource& source) {
   SourceSettings& s = source.settings;
   const uint8_t version = f.version(s.needed_format() == kSourcesFormat ? 1 : 2, 1, 2);
@@ -94,20 +72,26 @@ bool MqttSource::connects_like(const MqttSource& other) const {
   return settings == other.settings && generated_id == other.generated_id && is_paused == other.is_paused;
 }
 
-Result<SourceSettings> SourceChange::applied_to(SourceSettings s) const {
-  if (user && user->empty()) s.password.clear();
-  if (cert && cert->empty()) s.cert_key.clear();
-  if (broker && *broker != s.broker && ((!password && !s.password.empty()) || (!cert_key && !s.cert_key.empty())))
-    return fail(Errc::invalid,
-                "a stored password or key is not used for another address: give it again, or remove it with an empty "
-                "user or certificate");
-  s = {broker.value_or(s.broker),       user.value_or(s.user),
-       password.value_or(s.password),   ca.value_or(s.ca),
-       cert.value_or(s.cert),           cert_key.value_or(s.cert_key),
-       client_id.value_or(s.client_id), version.value_or(s.version),
-       alpn.value_or(s.alpn),           is_session_optional.value_or(s.is_session_optional)};
-  TRY_STATUS(check_source_settings(s));
-  return s;
+Status check_source_settings(const SourceSettings& s) {
+  if (!s.alpn.empty() && (!s.broker.tls || s.alpn.size() > 255 || printable(s.alpn) != s.alpn))
+    return invalid("--alpn needs mqtts://, and a printable name of at most 255 bytes");
+  if (s.broker.host.empty() || s.broker.host.size() > kBrokerNameBytesMax || s.broker.port == 0)
+    return fail(Errc::invalid, "the URL names no valid host and port: write mqtts://HOST or mqtt://HOST:PORT");
+  if (s.client_id.size() > kBrokerNameBytesMax || printable(s.client_id) != s.client_id)
+    return fail(Errc::invalid, "a client ID must be printable, and have at most 256 bytes");
+  if (std::max(s.user.size(), s.password.size()) > kBrokerLoginBytesMax || printable(s.user) != s.user)
+    return fail(Errc::invalid, "the broker's user must be printable, and it and the password have at most 4,096 bytes");
+  if (s.user.empty() && !s.password.empty()) return fail(Errc::invalid, "a password needs a user: add --broker-user");
+  const size_t longest_pem = std::max({s.ca.size(), s.cert.size(), s.cert_key.size()});
+  if (longest_pem > kBrokerPemBytesMax)
+    return fail(Errc::invalid, "a CA, a certificate or a key has more than 16 KiB: leave out what is not needed");
+  if (longest_pem > 0 && !s.broker.tls)
+    return fail(Errc::invalid, "a CA or a certificate needs a URL that begins with mqtts://");
+  if (s.cert.empty() != s.cert_key.empty())
+    return fail(Errc::invalid, "a client certificate needs both --cert and --cert-key");
+  if (s.cert.contains("PRIVATE KEY") || s.ca.contains("PRIVATE KEY"))
+    return fail(Errc::invalid, "a certificate is listed openly, so it must not contain a key: pass that as --cert-key");
+  return {};
 }
 
 EntryKind source_entries() {

@@ -3,7 +3,6 @@
 // The catalog entry "mqtt-source/NAME", version 1, from format version 4 on, has the fields that source.cc lists.
 //
 // Always holds
-//   - a stored password or key is never sent to another address than the one it was given for
 //   - a restored source continues the old session only after a take-over, because a broker delivers each message of a session once
 #pragma once
 
@@ -69,16 +68,7 @@ struct MqttSource {
   friend bool operator==(const MqttSource&, const MqttSource&) = default;
 };
 
-// The settings that an administrator has given. An empty text removes its setting.
-struct SourceChange {
-  Result<SourceSettings> applied_to(SourceSettings settings) const;  // Errc::invalid
-
-  std::optional<BrokerAddress> broker;
-  std::optional<std::string> user, password, ca, cert, cert_key, client_id;
-  std::optional<uint8_t> version;
-  std::optional<std::string> alpn{};
-  std::optional<bool> is_session_optional{};
-};
+Status check_source_settings(const SourceSettings& settings);  // Errc::invalid
 
 EntryKind source_entries();
 Bytes encode_source(const MqttSource& source);

@@ -37,24 +37,18 @@ TEST_SUITE("mqtt sources") {
   }
 
   TEST_CASE("ALPN and an optional session are stored from format version 5 on") {
-    const SourceChange change{.broker = BrokerAddress{"h", 443, true}, .alpn = "mqtt", .is_session_optional = true};
-    const MqttSource source{.name = "s", .settings = change.applied_to({}).value(), .generated_id = "i"};
+    const SourceSettings settings{.broker = {"h", 443, true}, .alpn = "mqtt", .is_session_optional = true};
+    const MqttSource source{.name = "s", .settings = settings, .generated_id = "i"};
     const Bytes bytes = encode_source(source);
     CHECK(source.settings.needed_format() == FormatVersion{5});
     CHECK((to_hex(bytes).starts_with("02") && to_hex(bytes).ends_with("046d71747401")));
     CHECK(find_source({{"mqtt-source/s", bytes}}, "s").value() == source);
-    CHECK_FALSE(SourceChange{.broker = BrokerAddress{"h", 1883, false}}.applied_to(source.settings));
+    CHECK_FALSE(check_source_settings({.broker = {"h", 1883, false}, .alpn = "mqtt"}));
   }
 
-  TEST_CASE("a source's secrets are known as such, and do not follow it to another address") {
+  TEST_CASE("a source's secrets are known as such") {
     const EntryKind kind = source_entries();
     CHECK_EQ(stored_secrets({&kind, 1}, entries_with_source(sample_source())).size(), 2);
-    const SourceSettings settings = sample_source().settings;
-    const BrokerAddress other{"other", 9, true};
-    CHECK(SourceChange{.broker = settings.broker}.applied_to(settings) == settings);
-    CHECK_FALSE(SourceChange{.broker = other, .password = "p"}.applied_to(settings));
-    CHECK_FALSE(SourceChange{.broker = other, .cert_key = "k"}.applied_to(settings));
-    CHECK(SourceChange{.broker = other, .user = "", .cert = ""}.applied_to(settings).value().password.empty());
   }
 
   TEST_CASE("only a take-over continues the session of a restored source") {

@@ -1,0 +1,56 @@
+// The declaration of a tile of the Overview. It has no flags, because the console pins tiles.
+#pragma once
+
+#include <vector>
+
+#include "core/features/overview/tiles.h"
+#include "net/admin/rules/setting.h"
+
+namespace ringlet::http {
+
+struct TileSeries {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(setting("key", key, "The value of each column that identifies the series.", as.required()));
+  }
+  overview::SeriesKey key;
+};
+
+template <class Archive>
+void serialize(Archive& archive, overview::Tile& tile) {
+  std::vector<TileSeries> series;
+  for (overview::SeriesKey& key : std::exchange(tile.series, {})) series.push_back({std::move(key)});
+  archive(
+      setting("name", tile.name, "Up to 64 letters, digits, underscores, hyphens and dots.", as.key()),
+      setting("label", tile.label, "Default: the name."), setting("unit", tile.unit, "Shown after the value."),
+      setting("position", tile.position, "Lower ones come first. Default: the end.",
+              as.between(1, overview::kPositionMax)),
+      setting("kind", Choice{tile.is_chart}, "`value` (the default) or `chart`.", as.one_of("value|chart")),
+      setting("keyspace", tile.keyspace, "Required except with `change`."),
+      setting("table", tile.table, "Required except with `change`."),
+      setting("columns", tile.columns, "The fields to show. A value and a chart of groups have one."),
+      setting("series", series,
+              "Each has a `key` with the text of its key columns. A value has one, and a chart of groups none.")
+          .shape("TileSeries"),
+      setting("range_seconds", tile.range_seconds, "Of a chart. Default: a day.",
+              as.between(1, overview::kRangeSecondsMax))
+          .only_if(tile.is_chart),
+      setting(
+          "aggregate", tile.aggregate,
+          "`avg` (the default), `min`, `max`, `sum`, `count`, `last`, `median`, `percentile` (the 95th) or `increase`.",
+          as.one_of(overview::kAggregates))
+          .only_if(tile.is_chart),
+      setting("window_seconds", tile.window_seconds, "Default: 0, which is automatic.",
+              as.between(0, overview::kRangeSecondsMax))
+          .only_if(tile.is_chart),
+      setting("time_zone", tile.time_zone, "The zone of the windows. Default: `UTC`.").only_if(tile.is_chart),
+      setting("group_by", tile.group_by,
+              "A chart without `series` has a line for each value of this column. Default: one line.")
+          .only_if(tile.is_chart),
+      setting("groups", tile.groups, "The values to show. Default: the first eight.").only_if(tile.is_chart),
+      action("change", "Change only the given settings of an existing tile."),
+      action("replace", "Replace a tile of this name."));
+  for (TileSeries& one : series) tile.series.push_back(std::move(one.key));
+}
+
+}  // namespace ringlet::http
