@@ -42,7 +42,8 @@ Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory
   machine->names_ = std::make_unique<WorkerExecutor>(machine->clock_, "names");
   machine->hashing_ = std::make_unique<WorkerExecutor>(machine->clock_, "hashing");
   machine->asked_ = std::make_unique<WorkerExecutor>(machine->clock_, "asked", ThreadPriority::low);
-  machine->transfers_ = std::make_unique<WorkerExecutor>(machine->clock_, "transfers", ThreadPriority::low);
+  machine->store_threads_ = std::make_unique<StoreThreads>(
+      [&clock = machine->clock_] { return std::make_unique<WorkerExecutor>(clock, "transfers", ThreadPriority::low); });
   std::vector<Executor*> executors;
   for (uint16_t s = 0; s < shards; ++s) {
     machine->loops_.push_back(std::make_unique<LoopExecutor>(machine->clock_));

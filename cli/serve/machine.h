@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/env/env.h"
+#include "core/features/stores/store_threads.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_disk.h"
 #include "core/os/os_log.h"
@@ -35,7 +36,7 @@ class Machine {
   PeerNet& peers() { return *net_; }               // alone until it is told who its peers are
   Executor& handshakes() { return *handshakes_; }  // of TLS: a millisecond of computing each, on small boards ten
   Executor& names() { return *names_; }            // finds addresses: seconds, where there is no network
-  Executor& transfers() { return *transfers_; }    // uploads and downloads backups
+  StoreThreads& store_threads() { return *store_threads_; }
   void cancel_peer_lookups() { is_resolving_cancelled_ = true; }  // for good, so that no name server delays a stop
 
  private:
@@ -47,7 +48,8 @@ class Machine {
   std::unique_ptr<OsDisk> disk_;
   std::unique_ptr<Disk> overlay_;  // null unless the data directory is read-only
   std::unique_ptr<Disk> view_;  // what the node sees: disk(), with snapshots and backups of release 49c4b78 converted
-  std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_, transfers_;
+  std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_;
+  std::unique_ptr<StoreThreads> store_threads_;
   std::unique_ptr<WorkerExecutor> peer_names_;  // a member's name must not wait behind that of an unreachable uplink
   std::vector<std::unique_ptr<LoopExecutor>> loops_;
   std::vector<LoopExecutor*> loop_pointers_;

@@ -157,7 +157,7 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
                         .certificate = certificate,
                         .open_store = node_stores(config_.data, proxy_),
                         .dial_uplink = uplink_dialer(machine_, *node_, proxy_),
-                        .transfers = &machine_.transfers(),
+                        .store_threads = &machine_.store_threads(),
                         .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
                         .update_key = update_key,
                         .hub_setup_key = public_key_pem(config_.hub_setup_key).value_or(""),

@@ -13,9 +13,8 @@ namespace {
 
 void add_remote_backups(Node& node, const FeatureContext& context) {
   const ServiceOptions& options = context.options;
-  Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
-  auto& backups =
-      node.add_service(std::make_unique<RemoteBackups>(node, context.entry_kinds, options.open_store, transfers));
+  auto& backups = node.add_service(
+      std::make_unique<RemoteBackups>(node, context.entry_kinds, options.open_store, options.store_threads));
   for (const FeatureSpec& feature : context.features) backups.add_share(feature.backup);
   backups.add_share(ca_share());  // after the features, one of which may bring the CA itself
   node.service<RingJobs>().add_source(backups);

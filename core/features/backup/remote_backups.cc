@@ -106,11 +106,11 @@ BackupOutcome outcome_of(const BackupJob& job) {
   return outcome;
 }
 
-RemoteBackups::RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, Executor& transfers)
+RemoteBackups::RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, StoreThreads* threads)
     : node_(node),
       kinds_(kinds),
       open_(std::move(open)),
-      transfers_(transfers),
+      threads_(threads),
       supervisor_(node.env().clock, kSuperviseEvery, [this] { return supervise(); }),
       worker_(node.env().clock, PeriodicTask::kOnDemand, [this] { return work(); }) {}
 
@@ -160,7 +160,7 @@ bool RemoteBackups::is_down(const NodeId& node) const {
 
 bool RemoteBackups::leads() const { return node_.is_alone() || node_.catalog().leads(); }
 
-// Requests use Env::asked, so that they do not queue behind a job's transfer.
+// Requests have another thread than the job, so that they do not queue behind its transfer.
 Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use, const RepositoryWork& work,
                                             std::vector<std::string>* warnings) {
   const bool is_job = use == Use::job || use == Use::repeated_download;
@@ -179,7 +179,9 @@ Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use,
     co_return co_await what(repository);
   };
   const auto there = [&] { return open_and_work(*this, target, how, is_job ? &progress_ : nullptr, work); };
-  co_return co_await run_on(is_job ? transfers_ : node_.env().asked, there);
+  const StoreThreads::Lease thread =
+      lease_store_thread(threads_, is_job ? "backup job" : target.store.endpoint + target.store.url, node_.env().asked);
+  co_return co_await run_on(*thread, there);
 }
 
 // The restore's commit waits for this, whatever the job still expects of this node.

@@ -19,6 +19,7 @@
 #include "core/features/backup/backup_repository.h"
 #include "core/features/jobs/ring_jobs.h"
 #include "core/features/spec/backup_share.h"
+#include "core/features/stores/store_threads.h"
 #include "core/snapshot/ring_snapshots.h"
 
 namespace ringlet {
@@ -42,8 +43,8 @@ struct RemoteBackupStatus {
 
 class RemoteBackups final : public NodeService, public JobSource {
  public:
-  // `transfers` may block for minutes. It and the node outlive this.
-  RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, Executor& transfers);
+  // `threads` may be null. It and the node outlive this.
+  RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, StoreThreads* threads);
   void add_share(BackupShare share) { shares_.push_back(std::move(share)); }  // before start()
 
   Task<Status> start() override;
@@ -149,7 +150,7 @@ class RemoteBackups final : public NodeService, public JobSource {
   std::vector<BackupShare> shares_;
   const EntryKinds kinds_;
   const OpenStore open_;
-  Executor& transfers_;
+  StoreThreads* const threads_;
   PeriodicTask supervisor_, worker_;
   TaskGroup requests_;
 

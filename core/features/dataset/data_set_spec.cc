@@ -9,7 +9,7 @@ namespace ringlet {
 namespace {
 
 void add_data_sets(Node& node, const FeatureContext& context) {
-  auto data_sets = std::make_shared<DataSets>(node, context.options.open_store);
+  auto data_sets = std::make_shared<DataSets>(node, context.options.open_store, context.options.store_threads);
   node.service<RingJobs>().add_source(*data_sets);
   add_part(node, std::move(data_sets));
 }

@@ -25,7 +25,7 @@ constexpr Duration kLookEvery = seconds(1);                               // at 
 constexpr Duration kLookUpAfter = millis(100);                            // is the node stopping?
 constexpr int kTriesOfFile = 3;                                           // of one whose bytes are wrong
 constexpr int kResumptionsMax = 6;     // in a row without a byte, after 0, 1, 2, 4, ... seconds
-constexpr int kSilentSecondsMax = 15;  // of a server, while Env::asked waits
+constexpr int kSilentSecondsMax = 15;  // of a server
 
 std::string full_name(const Table& table) { return table.keyspace + "." + std::string(name_in_use(table.name)); }
 
@@ -273,7 +273,8 @@ Task<Status> DataSets::add_file(const Wanted& wanted, ObjectStore& source, const
                                 Fetch& fetch, std::optional<FileId> replaced) {
   CO_TRY(const uint64_t id, co_await node_.local().take_ids("sstable", 1));
   const auto download = [&] { return fetch_file(wanted, source, file, FileId{id}, manifest, fetch); };
-  CO_TRY_STATUS(co_await run_on(node_.env().asked, download));
+  const StoreThreads::Lease thread = lease_store_thread(threads_, "data set", node_.env().asked);
+  CO_TRY_STATUS(co_await run_on(*thread, download));
   co_return co_await commit(wanted.table->id, FileId{id}, replaced);
 }
 
@@ -283,7 +284,8 @@ Task<Result<DataSets::Opened>> DataSets::open(StoreAddress address, Bytes& sha25
     TRY(DataSetManifest manifest, read_manifest(*source, sha256));
     return Opened{std::move(source), std::move(manifest)};
   };
-  co_return co_await run_on(node_.env().asked, read);
+  const StoreThreads::Lease thread = lease_store_thread(threads_, address.endpoint + address.url, node_.env().asked);
+  co_return co_await run_on(*thread, read);
 }
 
 // `sha256`: what the manifest must have; empty: it gets what it has.
@@ -389,7 +391,7 @@ Task<Result<uint64_t>> DataSets::mend(TableRef set) {
   co_return uint64_t{damaged.size()};
 }
 
-// --- on Env::asked ------------------------------------------------------------------------------------------------------
+// --- on a store's thread ---------------------------------------------------------------------------------------------------
 
 Task<Status> DataSets::fetch_file(const Wanted& wanted, ObjectStore& source, const DataSetFile& file, FileId id,
                                   Uuid manifest, Fetch& fetch) {

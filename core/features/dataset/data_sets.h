@@ -10,7 +10,7 @@
 //     set before it or the one after it, whole, whichever replicas answer
 //   - no read asks a node that was left out, until that node has fetched its part and said so in the catalog
 //   - once in use a set is a table like others to changes of the ring: those who take over ranges get their rows from those who had them
-// On shard 0's executor; fetching is done on Env::asked, within the rate of merges and the set's own.
+// On shard 0's executor; fetching is done on a store thread, within the rate of merges and the set's own.
 #pragma once
 
 #include <atomic>
@@ -28,6 +28,7 @@
 #include "core/features/dataset/data_set_plan.h"
 #include "core/features/jobs/ring_jobs.h"
 #include "core/features/stores/object_store.h"
+#include "core/features/stores/store_threads.h"
 #include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
@@ -46,7 +47,8 @@ struct DataSetStatus {
 class DataSets final : public JobSource {
  public:
   // The node outlives it.
-  DataSets(Node& node, OpenStore open) : node_(node), open_(std::move(open)) {}
+  DataSets(Node& node, OpenStore open, StoreThreads* threads = nullptr)
+      : node_(node), open_(std::move(open)), threads_(threads) {}
   void start();
   Task<void> stop();  // before the node stops: a fetch under way ends at its next piece
 
@@ -121,10 +123,11 @@ class DataSets final : public JobSource {
 
   Node& node_;
   const OpenStore open_;
+  StoreThreads* const threads_;
   std::map<TableId, std::unique_ptr<Fetch>> fetches_;
   std::set<TableId> warmed_;                   // since this node started
   std::map<std::string, Instant> checked_at_;  // of followed locations, by entry
-  std::atomic<bool> stopping_{false};          // read on Env::asked
+  std::atomic<bool> stopping_{false};          // read on other threads
   Event changed_;
   TaskGroup running_;
   Instant free_at_;  // by the set's own rate

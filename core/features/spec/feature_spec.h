@@ -16,6 +16,7 @@ namespace ingest {
 struct HeldSource;
 }
 
+class StoreThreads;
 class UplinkTarget;
 struct UplinkSettings;
 struct FeatureSpec;
@@ -28,7 +29,7 @@ struct ServiceOptions {
   OpenStore open_store = {};                          // for data sets and remote backups
   // An UplinkDialer. If it is empty, uplinks keep their backlog and send nothing.
   std::function<std::unique_ptr<UplinkTarget>(const UplinkSettings&, ShardId)> dial_uplink = {};
-  Executor* transfers = nullptr;  // blocks while a backup is uploaded or downloaded; null: Env::asked
+  StoreThreads* store_threads = nullptr;  // null: calls to stores block Env::asked
   std::shared_ptr<alerts::Sender> alert_sender = {};
   std::string update_key = {};     // the public key (PEM) that signs the firmware; empty: this is no gateway
   std::string hub_setup_key = {};  // the public key (PEM) that signs setups; empty: the site takes none from its hub

@@ -55,11 +55,11 @@ Status swap_files(Disk& disk, const ManifestFile& file) {
 
 }  // namespace
 
-FileRecovery::FileRecovery(Node& node, OpenStore open, Executor& transfers)
+FileRecovery::FileRecovery(Node& node, OpenStore open, StoreThreads* threads)
     : PeriodicService(node.env().clock, kRecoveryLookEvery, PeriodicTask::FirstRun::after_pause),
       node_(node),
       open_(std::move(open)),
-      transfers_(transfers) {}
+      threads_(threads) {}
 
 Task<std::set<FileKey>> FileRecovery::files_without_replica() {
   std::set<FileKey> files;
@@ -121,7 +121,8 @@ Task<void> FileRecovery::run() {
 
 Task<Status> FileRecovery::recover(ManifestFile file, std::vector<BackupTarget> targets, Attempts& attempts) {
   const auto find = [&] { return find_copy(file, targets, attempts); };
-  const Result<Found> found = co_await run_on(transfers_, find);
+  const StoreThreads::Lease thread = lease_store_thread(threads_, "file recovery", node_.env().asked);
+  const Result<Found> found = co_await run_on(*thread, find);
   // The verifier takes these for links to the live file, which they will no longer be.
   if (found)
     for (const auto& [path, error] : found->corrupt_copies)

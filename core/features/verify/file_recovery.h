@@ -13,6 +13,7 @@
 
 #include "core/env/periodic_task.h"
 #include "core/features/backup/backup_repository.h"
+#include "core/features/stores/store_threads.h"
 #include "core/features/verify/verify_schedule.h"
 #include "core/storage/metadata/local_store.h"
 
@@ -22,7 +23,7 @@ class Node;
 
 class FileRecovery final : public PeriodicService {
  public:
-  FileRecovery(Node& node, OpenStore open, Executor& transfers);  // `transfers` may block for minutes
+  FileRecovery(Node& node, OpenStore open, StoreThreads* threads);  // `transfers` may block for minutes
 
  private:
   struct Attempts {
@@ -48,7 +49,7 @@ class FileRecovery final : public PeriodicService {
 
   Node& node_;
   const OpenStore open_;
-  Executor& transfers_;
+  StoreThreads* const threads_;
   std::map<FileKey, Attempts> attempts_;  // of the files that are corrupt now
 };
 

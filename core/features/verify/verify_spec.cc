@@ -12,8 +12,7 @@ namespace {
 void add_verify_services(Node& node, const FeatureContext& context) {
   const ServiceOptions& options = context.options;
   node.add_service(std::make_unique<FileVerifier>(node, options.verify_every_seconds.value_or(kVerifyEverySeconds)));
-  Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
-  node.add_service(std::make_unique<FileRecovery>(node, options.open_store, transfers));
+  node.add_service(std::make_unique<FileRecovery>(node, options.open_store, options.store_threads));
 }
 
 std::optional<Finding> find_corrupt_copies(Node& node) {
