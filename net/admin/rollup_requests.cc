@@ -228,9 +228,16 @@ Status put_rollup(setup::Draft& draft, const JsonBody& body) {
     return invalid("there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
   TRY(const RollupWish wish, put<RollupWish>({}, body));
   TRY(const RollupSetup planned, rollup_setup(draft.schema(), wish, draft.format(), draft.surroundings().disk_bytes));
+  const bool is_new = !draft.schema().table(wish.keyspace, wish.target());
   for (const std::string& statement : planned.statements) TRY_STATUS(draft.execute(statement));
-  return draft.change(
-      PutTable{with_rollup_definition(*draft.schema().table(wish.keyspace, wish.target()), planned.definition)});
+  TableRef defined = with_rollup_definition(*draft.schema().table(wish.keyspace, wish.target()), planned.definition);
+  // A source that the same file creates has lost no rows.
+  const TableRef source = draft.schema().table(wish.keyspace, wish.table);
+  const auto& horizons = draft.surroundings().horizons;
+  if (const auto horizon = horizons.find(source->id); is_new && horizon != horizons.end())
+    defined =
+        with_rollup_start(*defined, kept_from_ms(*source, horizon->second, draft.now().raw / 1000), draft.format());
+  return draft.change(PutTable{defined});
 }
 
 Task<Status> begin_rollup(Node& node, const JsonBody& /*body*/) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,6 +30,7 @@ struct Surroundings {
   Timestamp now;
   uint64_t disk_bytes = UINT64_MAX;
   std::shared_ptr<const Origins> origins = {};
+  std::map<TableId, Timestamp> horizons = {};  // of retention
 };
 
 class Draft {

@@ -106,9 +106,13 @@ Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const Catalo
   Stamps stamps(env.clock, ShardId{0}, 1);  // only for the IDs of new tables
   const SchemaPlanning planning{"", std::move(centers), stamps, *rng_};
   const OriginsRef origins = origins_in(node_.processor(ShardId{0}));
+  std::map<TableId, Timestamp> horizons;
+  for (const auto& [name, keyspace] : state.schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      horizons[table->id] = node_.shards()[ShardId{0}].horizons.current->of(table->id);
   const auto work = [&]() -> Result<SetupPlan> {
     TRY(const DiskSpace disk, env.disk.space());
-    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes, origins}));
+    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes, origins, horizons}));
     if (order.author == SetupAuthor::hub && !sources_.is_hub_admin)
       TRY_STATUS(check_hub_limits(order.file, state, planned.after));
     return planned;

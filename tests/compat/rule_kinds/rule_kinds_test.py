@@ -2,12 +2,12 @@
 
 import contextlib
 import dataclasses
+import hashlib
 import json
 import pathlib
 import re
 import shlex
 import socket
-import subprocess
 import tomllib
 import urllib.error
 import urllib.request
@@ -74,7 +74,7 @@ class Box:
     def __init__(self, folder, port, name):
         self.folder, self.port, self.data = folder, port, folder / name
         self.node = Node(self.data, "--peer-port", "0")
-        self.key = subprocess.run(["sha256sum"], input=KEY_FILE, text=True, capture_output=True, check=True).stdout[:64]
+        self.key = hashlib.sha256(KEY_FILE.encode()).hexdigest()
 
     def filled(self, text):
         for name, value in (('"{port}"', self.port), ("{port}", self.port), ("{folder}", self.folder), (KEY_HASH, self.key)):
@@ -139,7 +139,7 @@ def setup_file_of(kind, box):
             return {inner: referring(inner, item) for inner, item in value.items()}
         if not isinstance(value, str) or not box.has_secret(value):
             return value
-        write_private(box.folder / "secrets" / name, value)
+        write_private(box.folder / "secrets" / name, KEY_FILE if name == "key" else value)
         return {"file": name}
 
     members = referring("", json.loads(box.filled(json.dumps(kind.body))))
@@ -189,6 +189,20 @@ def same_rule():
                 assert ours == theirs and f"[[{kind.section}]]" in ours, (ours, theirs)
                 changes = json.loads(box.run("setup", "apply", file, "--dry-run", "--json"))["changes"]
                 assert not changes, (kind.section, changes)
+
+
+@test
+def rollup_start():
+    """However a roll-up was added, a report of the time before its source's oldest readings has a warning"""
+    kind = next(each for each in KINDS if each.section == "rollup")
+    with boxes(2) as (by_route, by_file):
+        by_route.add(kind)
+        by_file.run("setup", "apply", setup_file_of(kind, by_file))
+        for box in (by_route, by_file):
+            done(box.node.cql("INSERT INTO plant.readings_300s (room, time, value_max) VALUES ('a', toTimestamp(now()), 1)"))
+            report = ringlet("report", "plant.readings_300s", "--column", "value_max", "--from", "2020-01-01", "--to", "2020-01-02",
+                             "--http-port", box.node.http_port)
+            assert "no longer kept the rows" in report.err, report
 
 
 @test
