@@ -3,7 +3,17 @@
 // A key is made in the browser and saved as a key file for `ringlet restore`. The node receives only its hash.
 import { restoreFrom } from "./backup_restore.js";
 import { button, download, h, prose, say } from "./elements.js";
-import { checkField, confirmRemoval, form, reportDone, section, selectField, sideBySide, textField } from "./form.js";
+import {
+  checkField,
+  confirmRemoval,
+  form,
+  reportDone,
+  section,
+  selectField,
+  sideBySide,
+  textField,
+  zoneField,
+} from "./form.js";
 import { ask, mayManage } from "./node.js";
 import { many, span } from "./words.js";
 
@@ -11,6 +21,8 @@ import { many, span } from "./words.js";
  * @typedef {object} Schedule
  * @property {string} destination
  * @property {number} every_seconds
+ * @property {string} [at]
+ * @property {string} [time_zone]
  * @property {number} keep
  * @property {boolean} encrypted
  * @property {string} last_backup
@@ -81,6 +93,9 @@ function addTarget() {
       ],
       86400,
     ),
+    at = textField("Time of day", { type: "time" }, "Without one, the interval counts from now."),
+    zone = zoneField(),
+    time = sideBySide(at, zone),
     keep = textField("Backups to keep", { type: "number", min: 1, value: 7, required: true }),
     encrypt = checkField("Encrypt with a new key, and save it as ringlet-backup.key"),
     warning = h(
@@ -92,7 +107,7 @@ function addTarget() {
   encrypt.element.hidden = !crypto.subtle; // browsers offer it only under TLS and on loopback
   const made = form(
     "Add a backup target",
-    [destination, s3, sideBySide(every, keep), encrypt, warning],
+    [destination, s3, sideBySide(every, keep), time, encrypt, warning],
     "Add target",
     async () => {
       const hash = encrypt.control.checked ? await hashOf(new Blob([key])) : "";
@@ -100,12 +115,14 @@ function addTarget() {
         destination: destination.value(),
         every_seconds: Number(every.value()),
         keep: Number(keep.value()),
+        ...(!time.hidden && at.value() && { at: at.value(), time_zone: zone.value() }),
       };
       const { notes } = await ask(`${path}/schedule`, { ...schedule, store: { ...account(), key: hash } });
       if (hash) download("ringlet-backup.key", key + "\n");
       reportDone("Target added. The first backup starts now.", notes);
     },
   );
+  every.control.addEventListener("change", () => (time.hidden = Number(every.value()) < 86400));
   made.addEventListener("input", () => (warning.hidden = !encrypt.control.checked));
 }
 
@@ -114,11 +131,12 @@ function addTarget() {
  * @param {Job | null} running
  */
 function targetRow(
-  { destination, every_seconds, keep, encrypted, last_backup, seconds_since_success, problem },
+  { destination, every_seconds, at, time_zone, keep, encrypted, last_backup, seconds_since_success, problem },
   running,
 ) {
   const last = last_backup ? `The last backup is ${span(seconds_since_success * 1000)} old.` : "No backup yet.";
   const state = running?.destination === destination ? `Running: ${Math.floor(running.percent)} %.` : last;
+  const time = at ? ` at ${at} (${time_zone || "UTC"})` : "";
   const remove = () =>
     confirmRemoval(destination, "No further backups are made there. The existing ones stay.", () =>
       ask(`${path}/schedule`, { destination }, "DELETE"),
@@ -133,7 +151,7 @@ function targetRow(
       h(
         "p",
         { class: "quiet" },
-        `Every ${span(every_seconds * 1000).replace(/^1 /, "")}, keeping ${many(keep, "backup")}${encrypted ? ", encrypted" : ""}. ${state}`,
+        `Every ${span(every_seconds * 1000).replace(/^1 /, "")}${time}, keeping ${many(keep, "backup")}${encrypted ? ", encrypted" : ""}. ${state}`,
       ),
       problem !== "" && h("p", { class: "failed" }, prose(problem)),
     ),

@@ -36,6 +36,14 @@ function labelled(label, control, hint) {
 export const textField = (label, attributes = {}, hint = "") =>
   labelled(label, h("input", { autocomplete: "off", autocapitalize: "off", spellcheck: "false", ...attributes }), hint);
 
+/** A time zone, with the known ones on offer. @param {string} [value] default: the browser's */
+export function zoneField(value = Intl.DateTimeFormat().resolvedOptions().timeZone) {
+  const field = textField("Time zone", { value, placeholder: "UTC", list: "known-zones" }),
+    zones = ["UTC", ...Intl.supportedValuesOf("timeZone")].map((zone) => h("option", { value: zone }));
+  field.element.append(h("datalist", { id: "known-zones" }, zones));
+  return field;
+}
+
 /**
  * @param {string} label
  * @param {Attributes} attributes

@@ -106,7 +106,12 @@ int cancel(const BackupWork& work) { return call(work, "POST", "/cancel", print_
 int unschedule(const BackupWork& work) { return call(work, "DELETE", "/schedule", print_remote_status); }
 
 int schedule(const BackupWork& work) {
-  const Result<Json> body = work.schedule.body();
+  Result<Json> body = work.schedule.body();
+  if (body && !body->contains("every_seconds")) {
+    if (work.schedule.text("--at").empty())
+      return wrong_usage("backup schedule add requires --every, such as 6h, or --at, such as 02:00");
+    (*body)["every_seconds"] = 86400;
+  }
   return body ? call(work, "POST", "/schedule", print_remote_status, *body) : wrong_usage(body.error().detail);
 }
 
@@ -167,8 +172,9 @@ void add_backup(CommandLine& line) {
   const std::string store = std::string(kStoreFlags) + " --key-file";
   command->add_examples(
       {{"ringlet backup now --to /mnt/usb/backups", "back up all tables"},
-       {"ringlet backup schedule add --to s3://plant/backups --every 1d --keep 7 --key-file backup.key",
-        "back up daily, encrypted, and keep a week"},
+       {"ringlet backup schedule add --to s3://plant/backups --at 02:00 --time-zone Europe/Berlin --key-file "
+        "backup.key",
+        "back up every night, encrypted, and keep a week"},
        {"ringlet backup verify monday --from /mnt/usb/backups", "read and check every byte of a backup"}});
   command->add_actions(
       work,
@@ -179,7 +185,7 @@ void add_backup(CommandLine& line) {
        {"remove", "NAME --from [" + store + "]", "delete a backup", remove, "delete"},
        {"cancel", "", "end the running job", cancel},
        {"schedule list", "", "list the schedules", list_schedules},
-       {"schedule add", "--to --every [" + work->schedule.names("--every") + " " + store + "]",
+       {"schedule add", "--to [" + work->schedule.names() + " " + store + "]",
         "back up regularly, replacing any schedule of that destination", schedule, "schedule,schedule set"},
        {"schedule remove", "--to [" + store + "]", "remove a schedule, leaving its backups", unschedule, "unschedule"},
        {"on", "", "start incremental backups on the node's own disk", switch_increments},

@@ -25,8 +25,11 @@ std::string job_words(const Json& job) {
 }
 
 void print_schedule(const Json& schedule) {
-  std::printf("schedule %s: every %s, keeping %s, %s\n", shown_text(schedule, "destination").c_str(),
-              span_in(schedule, "every_seconds").c_str(), grouped(count_in(schedule, "keep")).c_str(),
+  std::string every = span_in(schedule, "every_seconds");
+  if (schedule.contains("at"))
+    every += " at " + shown_text(schedule, "at") + " " + printable(schedule.value("time_zone", "UTC"));
+  std::printf("schedule %s: every %s, keeping %s, %s\n", shown_text(schedule, "destination").c_str(), every.c_str(),
+              grouped(count_in(schedule, "keep")).c_str(),
               schedule.at("encrypted") == true ? "encrypted" : "not encrypted");
   const std::string last = shown_text(schedule, "last_backup"), problem = shown_text(schedule, "problem");
   const std::string done = last.empty()

@@ -32,12 +32,19 @@ void serialize(Archive& archive, BackupSchedule& schedule) {
               .flag({"--every", "TIME", Flag::Form::duration, "time between backups, such as 6h or 1d"}),
           setting("keep", schedule.keep, "Number of complete backups to keep.", as.required())
               .flag({.name = "--keep", .preset = "7"}),
+          setting("at", schedule.time.at, "The time of day, such as `02:00`. The interval must then be whole days.")
+              .only_if(!schedule.time.at.empty())
+              .flag({"--at", "HH:MM", {}, "the time of day, such as 02:00; --every is then whole days (default: 1d)"}),
+          setting("time_zone", schedule.time.zone, "The zone of `at`, such as `Europe/Berlin`. Default: `UTC`.")
+              .only_if(!schedule.time.zone.empty())
+              .flag({"--time-zone", "ZONE"}),
           identity(schedule.id));
 }
 
 template <class Archive>
 void serialize(Archive& archive, ScheduleStatus& s) {
-  BackupSchedule schedule{.target = {{.url = s.destination}}, .every_seconds = s.every_seconds, .keep = s.keep};
+  BackupSchedule schedule{
+      .target = {{.url = s.destination}}, .every_seconds = s.every_seconds, .keep = s.keep, .time = s.time};
   archive(schedule, shown("encrypted", s.is_encrypted), shown("last_backup", s.last_backup),
           shown("seconds_since_success", s.seconds_since_success), shown("seconds_until_due", s.seconds_until_due),
           shown("overdue", s.is_overdue), shown("problem", s.problem));
@@ -212,8 +219,8 @@ Task<Result<std::string>> set_schedule(const Json& body, Node& node) {
   CO_TRY(BackupSchedule wanted, put(kScheduleEditing, body));
   RemoteBackups& backups = node.service<RemoteBackups>();
   std::vector<std::string> notes;
-  CO_TRY_STATUS(
-      at_location(co_await backups.schedule(std::move(wanted.target), wanted.every_seconds, wanted.keep, &notes)));
+  CO_TRY_STATUS(at_location(
+      co_await backups.schedule(std::move(wanted.target), wanted.every_seconds, wanted.keep, &notes, wanted.time)));
   co_return dump(json_of(BackupsListing{backups.status(), std::move(notes)}));
 }
 
@@ -260,9 +267,11 @@ Status put_schedule(setup::Draft& draft, const JsonBody& body) {
     return invalid(R"("destination" must be an absolute path, or s3://BUCKET/PREFIX)");
   if (target.store.url != string_of(body, "destination"))
     return invalid(R"(write "destination" as )" + target.store.url);
+  TRY_STATUS(require_format(draft.format(), wanted.time.needed_format(), R"(a backup schedule with "at")"));
   Bytes id;
   ByteWriter(id).big(draft.new_id());
-  return draft.set(plan_schedule(draft.entries(), target, wanted.every_seconds, wanted.keep, to_hex(id.substr(0, 6))));
+  return draft.set(
+      plan_schedule(draft.entries(), target, wanted.every_seconds, wanted.keep, to_hex(id.substr(0, 6)), wanted.time));
 }
 
 Task<Status> probe_schedule(Node& node, const JsonBody& body) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "core/catalog/catalog.h"
+#include "core/data/time_of_day.h"
+#include "core/data/time_text.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/features/stores/disk_store.h"
@@ -65,6 +67,28 @@ class BackupFeature final : public Feature {
     add_figure("combined: restores that name a gap");
   }
 
+  // A schedule takes one backup at once, and the next one at its time of day, also after a restart.
+  Task<void> epilogue() override {
+    if (!is_remote()) co_return;
+    const int64_t minute = minute_of_day("Asia/Kolkata", scene_.now() / kSecond + 3900);
+    const ScheduleTime time{time_text(minute * 60'000'000'000).substr(0, 5), "Asia/Kolkata"};
+    co_await scene_.insist("a backup is scheduled", [&](Node& node) {
+      return node.service<RemoteBackups>().schedule(target(), 86400, 2, nullptr, time);
+    });
+    co_await scene_.sleep(seconds(30));
+    scene_.restart(scene_.below(scene_.cluster.size()));
+    co_await scene_.sleep(seconds(5));
+    co_await scene_.heal();
+    co_await scene_.skip(seconds(3900));
+    const Work has_run = [](Node& node) -> Task<Status> {
+      const auto all = node.service<RemoteBackups>().status().schedules;
+      if (all.empty() || all.front().last_backup.empty()) co_return fail(Errc::unavailable, "there is no backup");
+      if (all.front().seconds_since_success < 1800 && all.front().seconds_until_due > 80'000) co_return Status{};
+      co_return fail(Errc::unavailable, "the last backup is " + all.front().last_backup + ". " + all.front().problem);
+    };
+    co_await scene_.insist("a backup is taken at its time of day", has_run);
+  }
+
  private:
   struct Backup {
     std::string name;
@@ -75,6 +99,9 @@ class BackupFeature final : public Feature {
 
   bool is_incremental() const { return plan_["backup"] == "incremental"; }
   bool is_remote() const { return plan_["backup"].starts_with("remote"); }
+  BackupTarget target() const {
+    return {{.url = "/usb"}, Bytes(plan_["backup"].contains("encrypted") ? kBackupKeyBytes : 0, 'k')};
+  }
   std::string next_name() { return "b" + std::to_string(++names_); }
 
   // A job outlasts a power cut and ends only when its node stops, so it is not one of the clients that the cut waits for.
@@ -94,13 +121,12 @@ class BackupFeature final : public Feature {
   }
 
   Task<Status> run_job(BackupKind kind, RestoreRequest request) {
-    const BackupTarget target{{.url = "/usb"}, Bytes(plan_["backup"].contains("encrypted") ? kBackupKeyBytes : 0, 'k')};
     const size_t m = co_await scene_.pick();
     Executor& caller = *Executor::current();
     co_await scene_.cluster.world(m).shards.front()->hop();
     Result<BackupOutcome> outcome = fail(Errc::unavailable, "the machine has no power");
     if (scene_.cluster.is_up(m)) {
-      BackupJob job{.kind = kind, .target = target, .request = std::move(request)};
+      BackupJob job{.kind = kind, .target = target(), .request = std::move(request)};
       outcome = co_await scene_.cluster.node(m).node().service<RemoteBackups>().run(std::move(job));
     }
     co_await caller.hop();

@@ -334,6 +334,34 @@ Task<void> schedule_with_wrong_clock(SimWorld& world) {
   require_ok(co_await gateway.driver.stop());
 }
 
+Task<void> schedule_at_night(SimWorld& world) {
+  BackupGateway gateway(world);
+  world.clock.set_wall(Timestamp{int64_t{1'900'025'880} * 1'000'000});  // 01:58 in Berlin
+  co_await gateway.begin();
+  const ScheduleTime time{"02:00", "Europe/Berlin"};
+  require_ok(co_await gateway.backups().schedule(usb_stick(), 86400, 3, nullptr, time));
+  co_await let_pass(world.clock, seconds(60));
+  CHECK(gateway.last_backup().ends_with("-000001"));
+  co_await let_pass(world.clock, seconds(120));
+  CHECK(gateway.last_backup().ends_with("-000002"));
+  require_ok(co_await gateway.driver.stop());
+  world.clock.jump_wall(seconds(int64_t{54} * 3600));
+  require_ok(co_await gateway.driver.start(1));
+  co_await let_pass(world.clock, seconds(120));
+  CHECK(gateway.last_backup().ends_with("-000003"));
+  CHECK_EQ(gateway.backups().status().schedules.front().seconds_until_due / 3600, 17);
+  CHECK(gateway.backups().problems().empty());
+  require_ok(co_await gateway.driver.stop());
+}
+
+Task<void> schedule_before_format_5(SimCluster& cluster) {
+  cluster.node(0).options().versions.supported = FormatVersion{4};
+  co_await cluster.found({});
+  const Status added = co_await cluster.ask(
+      0, [](Node& node) { return node.service<RemoteBackups>().schedule(usb_stick(), 86400, 1, nullptr, {"02:00"}); });
+  CHECK((!added && added.error().detail.contains("--at needs format version 5")));
+}
+
 Task<void> change_waiting_schedule(SimWorld& world) {
   BackupGateway gateway(world);
   co_await gateway.begin();
@@ -447,6 +475,14 @@ TEST_SUITE("remote_backup_sim") {
   TEST_CASE("sim: three nodes that upload and prune under power cuts never break a listed backup") {
     for (const uint64_t seed : seeds(3))
       run_cluster(seed, {}, [seed](SimCluster& cluster) { return schedule_under_power_cuts(cluster, seed); });
+  }
+
+  TEST_CASE("sim: a backup is taken at its time of day, and once when the node has been off at that time") {
+    run_sim(1, schedule_at_night);
+  }
+
+  TEST_CASE("sim: a time of day needs format version 5") {
+    run_cluster(1, {.machines = 1, .services = true}, schedule_before_format_5);
   }
 
   TEST_CASE("sim: changing a schedule does not postpone its first backup") { run_sim(1, change_waiting_schedule); }

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/data/time_of_day.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/snapshot/snapshot_folder.h"
 
@@ -36,8 +37,9 @@ static void fields_of(Fields& f, ScheduleAges& a) {
 
 namespace {
 
-constexpr uint8_t kVersion = 1, kTwoPhaseVersion = 2;
+constexpr uint8_t kVersion = 1, kTwoPhaseVersion = 2, kTimeOfDayVersion = 2;
 constexpr uint64_t kRetrySecondsMin = 300, kOverdueMarginSeconds = 600;
+constexpr int64_t kScheduleHourSeconds = 3600, kScheduleDaySeconds = 86400;
 constexpr std::string_view kRecordName = "a stored record of remote backups";
 
 void job_fields(Fields& f, BackupJob& j) {
@@ -66,9 +68,37 @@ void outcome_fields(Fields& f, BackupOutcome& outcome) {
 }
 
 void schedule_fields(Fields& f, BackupSchedule& s) {
-  f.version(kVersion);
+  const uint8_t version = f.version(s.time.at.empty() ? kVersion : kTimeOfDayVersion, kVersion, kTimeOfDayVersion);
   f(s.id, s.target, s.every_seconds, s.keep, s.is_requested, s.attempt, s.success, s.problem, s.writers);
   f.require(s.every_seconds > 0 && s.every_seconds <= kBackupEverySecondsMax && s.keep > 0);
+  if (version != kTimeOfDayVersion) return;
+  f(s.time.at, s.time.zone);
+  f.require(parse_time_of_day(s.time.at) && s.every_seconds % kScheduleDaySeconds == 0);
+}
+
+Status check_schedule_time(const ScheduleTime& time, uint64_t every_seconds) {
+  if (time.at.empty())
+    return time.zone.empty() ? Status{} : fail(Errc::invalid, "--time-zone needs --at, such as --at 02:00");
+  if (!parse_time_of_day(time.at))
+    return fail(Errc::invalid, "--at needs a time of day from 00:00 to 23:59, such as 02:00");
+  if (every_seconds % kScheduleDaySeconds != 0)
+    return fail(Errc::invalid, "with --at, the time between backups must be whole days: use --every 1d or --every 7d");
+  return check_time_zone(time.zone);
+}
+
+// Until the time of day comes for which the last attempt does not stand. It is 0 if that has passed while the node was off.
+uint64_t seconds_until_time(const BackupSchedule& schedule, const RunningAge& age, Timestamp trusted_now,
+                            Timestamp wall) {
+  const bool is_dated = schedule.attempt.trusted_at.raw > 0 && trusted_now >= schedule.attempt.trusted_at;
+  const int64_t now = (trusted_now.raw > 0 ? trusted_now : wall).raw / 1'000'000;
+  const auto running = static_cast<int64_t>(seconds_since(schedule.attempt, age, Timestamp{0}));
+  const auto every = static_cast<int64_t>(schedule.every_seconds);
+  // Running time dates the attempt only roughly. Without the added hour, a clock that drifts would repeat the backup.
+  const int64_t attempted =
+      is_dated ? schedule.attempt.trusted_at.raw / 1'000'000 : now - running + kScheduleHourSeconds;
+  const int64_t due = last_time_of_day(schedule.time.zone, parse_time_of_day(schedule.time.at).value_or(0), attempted,
+                                       every / kScheduleDaySeconds);
+  return static_cast<uint64_t>(std::max<int64_t>(0, std::min(due - now, every + 2 * kScheduleHourSeconds - running)));
 }
 
 void ages_fields(Fields& f, AgesBySchedule& ages) {
@@ -127,11 +157,12 @@ SetEntry entry_of(const BackupSchedule& schedule) {
 }
 
 Result<SetEntry> plan_schedule(const CatalogEntries& entries, const BackupTarget& target, uint64_t every_seconds,
-                               uint64_t keep, const std::string& new_id) {
+                               uint64_t keep, const std::string& new_id, const ScheduleTime& time) {
   if (every_seconds == 0 || every_seconds > kBackupEverySecondsMax)
     return fail(Errc::invalid, "the time between backups must be between one second and 366 days");
   if (keep == 0 || keep > kBackupsKeptMax)
     return fail(Errc::invalid, "the number of backups to keep must be between 1 and " + grouped(kBackupsKeptMax));
+  TRY_STATUS(check_schedule_time(time, every_seconds));
   const std::vector<BackupSchedule> all = schedules_in(entries);
   const auto known =
       std::ranges::find(all, target.store.url, [](const BackupSchedule& one) { return one.target.store.url; });
@@ -147,6 +178,7 @@ Result<SetEntry> plan_schedule(const CatalogEntries& entries, const BackupTarget
   schedule.target = target;
   schedule.every_seconds = every_seconds;
   schedule.keep = keep;
+  schedule.time = time;
   schedule.is_requested |= known == all.end() || !schedule.problem.empty();  // the change may be the fix
   return entry_of(schedule);
 }
@@ -175,12 +207,16 @@ uint64_t seconds_since(const ScheduleMark& mark, const RunningAge& age, Timestam
   return std::max(running, static_cast<uint64_t>(trusted_now.raw - mark.trusted_at.raw) / 1'000'000);
 }
 
-uint64_t seconds_until_due(const BackupSchedule& schedule, const ScheduleAges& ages, Timestamp trusted_now) {
+uint64_t seconds_until_due(const BackupSchedule& schedule, const ScheduleAges& ages, Timestamp trusted_now,
+                           Timestamp wall) {
   if (schedule.is_requested) return 0;
   const uint64_t every = schedule.every_seconds;
   const bool has_failed = schedule.success.sequence != schedule.attempt.sequence;
   const uint64_t pause = has_failed ? std::max(every / 8, std::min(every, kRetrySecondsMin)) : every;
-  return pause - std::min(pause, seconds_since(schedule.attempt, ages.attempt, trusted_now));
+  const uint64_t by_interval = pause - std::min(pause, seconds_since(schedule.attempt, ages.attempt, trusted_now));
+  if (schedule.time.at.empty()) return by_interval;
+  const uint64_t by_time = seconds_until_time(schedule, ages.attempt, trusted_now, wall);
+  return has_failed ? std::min(by_interval, by_time) : by_time;
 }
 
 bool is_overdue(const BackupSchedule& schedule, const ScheduleAges& ages, Timestamp trusted_now) {

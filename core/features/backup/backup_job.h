@@ -14,6 +14,7 @@
 // A job with `until`, from format version 3 on, ends with that time as a signed vint.
 // A two-phase restore has version 2, from format version 3 on. After the outcome it has u8 flags, `kept_as`, and those of `of_ring` and
 // `until` that the flags announce.
+// A schedule with a time of day has version 2, from format version 5 on. It ends with that time and its zone, as texts.
 #pragma once
 
 #include <optional>
@@ -30,6 +31,7 @@ namespace ringlet {
 inline constexpr std::string_view kBackupJobEntry = "backup/job", kBackupOutcomeEntry = "backup/last",
                                   kRestoreOutcomeEntry = "backup/last-restore", kBackupTakenEntry = "backup/taken",
                                   kBackupSchedulePrefix = "backup/schedule/";
+inline constexpr FormatVersion kScheduleTimeFormat{5};
 inline constexpr size_t kBackupSchedulesMax = 4;
 inline constexpr uint64_t kBackupsKeptMax = 1000, kBackupEverySecondsMax = uint64_t{366} * 86400;
 
@@ -107,6 +109,13 @@ struct ScheduleMark {
   Timestamp trusted_at{0};
 };
 
+struct ScheduleTime {
+  FormatVersion needed_format() const { return at.empty() ? kCatalogEntriesFormat : kScheduleTimeFormat; }
+
+  std::string at{};    // such as 02:00; empty: only the interval counts
+  std::string zone{};  // empty: UTC
+};
+
 struct BackupSchedule {
   std::string id;
   BackupTarget target;
@@ -115,6 +124,7 @@ struct BackupSchedule {
   ScheduleMark attempt, success;  // the last of each
   std::string problem;            // of the last attempt that has ended
   std::vector<NodeId> writers;    // nodes that may have objects at the destination
+  ScheduleTime time{};
 
   std::string name_of(uint64_t sequence) const;
 };
@@ -122,7 +132,7 @@ struct BackupSchedule {
 SetEntry entry_of(const BackupSchedule& schedule);
 // Creates the destination's schedule under `new_id`, or changes it. Errc::invalid.
 Result<SetEntry> plan_schedule(const CatalogEntries& entries, const BackupTarget& target, uint64_t every_seconds,
-                               uint64_t keep, const std::string& new_id);
+                               uint64_t keep, const std::string& new_id, const ScheduleTime& time = {});
 
 // For how long one node has been running since it first saw a mark. It is stored in metadata.db, and needs no wall clock.
 struct RunningAge {
@@ -136,7 +146,9 @@ using AgesBySchedule = std::map<std::string, ScheduleAges>;
 
 // The running time since a mark, or the time by the wall clock if that is longer and was trusted then and now.
 uint64_t seconds_since(const ScheduleMark& mark, const RunningAge& age, Timestamp trusted_now);
-uint64_t seconds_until_due(const BackupSchedule& schedule, const ScheduleAges& ages, Timestamp trusted_now);
+// A time of day follows the wall clock even if that is not trusted, but no clock delays a backup by more than two hours of running time.
+uint64_t seconds_until_due(const BackupSchedule& schedule, const ScheduleAges& ages, Timestamp trusted_now,
+                           Timestamp wall = Timestamp{0});
 bool is_overdue(const BackupSchedule& schedule, const ScheduleAges& ages, Timestamp trusted_now);
 
 // The names to delete: the schedule keeps its newest `keep` complete backups, and as many incomplete ones that are newer than those.

@@ -424,15 +424,16 @@ Task<Result<BackupListing>> RemoteBackups::list(BackupTarget target) {
 }
 
 Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep,
-                                     std::vector<std::string>* warnings) {
+                                     std::vector<std::string>* warnings, ScheduleTime time) {
   const Entered entered(requests_);
   CO_TRY_STATUS(check_format(target, node_.catalog().format()));
+  CO_TRY_STATUS(require_format(node_.catalog().format(), time.needed_format(), "a backup schedule with --at"));
   const std::string new_id = to_hex(node_.env().rng.secret(6));
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
-    TRY(SetEntry entry, plan_schedule(entries, target, every_seconds, keep, new_id));
+    TRY(SetEntry entry, plan_schedule(entries, target, every_seconds, keep, new_id, time));
     return std::vector<CatalogChange>{std::move(entry)};
   };
-  CO_TRY_STATUS(plan_schedule(*node_.catalog().entries(), target, every_seconds, keep, new_id));
+  CO_TRY_STATUS(plan_schedule(*node_.catalog().entries(), target, every_seconds, keep, new_id, time));
   CO_TRY_STATUS(co_await probe(target, warnings));
   CO_TRY_STATUS(co_await propose(plan));
   if (warnings != nullptr) co_await remember_warnings(*warnings);
@@ -464,42 +465,6 @@ Task<Status> RemoteBackups::unschedule(std::string url) {
     return fail(Errc::not_found, "there is no backup schedule for " + url + ": see `ringlet backup status`");
   };
   co_return co_await propose(plan);
-}
-
-RemoteBackupStatus RemoteBackups::status() const {
-  const CatalogEntriesRef entries = node_.catalog().entries();
-  RemoteBackupStatus status{.running = job_in(*entries), .last = outcome_in(*entries)};
-  if (status.running) status.running->target = {.store = {.url = status.running->target.store.url}};
-  if (status.running && status.running->id == working_on_) {
-    status.bytes = progress_.bytes;
-    status.bytes_done = progress_.bytes_done;
-  }
-  for (const BackupSchedule& schedule : schedules_in(*entries)) {
-    const ScheduleAges ages = ages_.contains(schedule.id) ? ages_.at(schedule.id) : ScheduleAges{};
-    status.schedules.push_back(
-        {.destination = schedule.target.store.url,
-         .last_backup = schedule.success.sequence == 0 ? "" : schedule.name_of(schedule.success.sequence),
-         .problem = schedule.problem,
-         .every_seconds = schedule.every_seconds,
-         .keep = schedule.keep,
-         .seconds_until_due = seconds_until_due(schedule, ages, trusted_now()),
-         .seconds_since_success = seconds_since(schedule.success, ages.success, trusted_now()),
-         .is_encrypted = !schedule.target.key.empty(),
-         .is_overdue = is_overdue(schedule, ages, trusted_now())});
-  }
-  return status;
-}
-
-std::vector<std::string> RemoteBackups::problems() const {
-  std::vector<std::string> problems;
-  for (const ScheduleStatus& schedule : status().schedules) {
-    if (!schedule.problem.empty())
-      problems.push_back("The last backup to " + schedule.destination + " failed: " + schedule.problem);
-    else if (schedule.is_overdue)
-      problems.push_back("No backup to " + schedule.destination + " has finished for " +
-                         rough_span(static_cast<double>(schedule.seconds_since_success)));
-  }
-  return problems;
 }
 
 // --- supervision --------------------------------------------------------------------------------------------------------
@@ -568,7 +533,7 @@ Task<void> RemoteBackups::start_due_backup() {
   // The one that has waited longest goes first, so that a frequent schedule cannot starve the others.
   std::optional<BackupSchedule> due;
   for (BackupSchedule& schedule : schedules_in(*node_.catalog().entries()))
-    if (seconds_until_due(schedule, ages_[schedule.id], trusted_now()) == 0 &&
+    if (due_in(schedule, ages_[schedule.id]) == 0 &&
         (!due || ages_[schedule.id].attempt.millis > ages_[due->id].attempt.millis))
       due = std::move(schedule);
   if (!due) co_return;

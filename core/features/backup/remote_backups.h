@@ -32,6 +32,7 @@ struct ScheduleStatus {
   std::string destination, last_backup, problem;
   uint64_t every_seconds = 0, keep = 0, seconds_until_due = 0, seconds_since_success = 0;
   bool is_encrypted = false, is_overdue = false;
+  ScheduleTime time{};
 };
 
 struct RemoteBackupStatus {
@@ -65,7 +66,7 @@ class RemoteBackups final : public NodeService, public JobSource {
 
   // Creates the destination's schedule or changes it. A new schedule's first backup starts immediately.
   Task<Status> schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep,
-                        std::vector<std::string>* warnings = nullptr);
+                        std::vector<std::string>* warnings = nullptr, ScheduleTime time = {});
   Task<Status> prepare_destination(BackupTarget target);  // what schedule() does besides storing the schedule
   Task<Status> unschedule(std::string url);               // its backups stay
 
@@ -101,6 +102,7 @@ class RemoteBackups final : public NodeService, public JobSource {
   Task<bool> has_majority();
   JobNode progress_of(const BackupJob& job, const BackupWorker& worker) const;
   Timestamp trusted_now() const;
+  uint64_t due_in(const BackupSchedule& schedule, const ScheduleAges& ages) const;  // seconds
   bool is_down(const NodeId& node) const;
   bool leads() const;
 

@@ -48,13 +48,14 @@ Task<void> RemoteBackups::start_due_backup_alone() {
   }
   if (!alone_since_) alone_since_ = now;
   if (job_alone_ || now - *alone_since_ < kPartnerPatience) co_return;
-  for (const BackupSchedule& schedule : schedules_in(*node_.catalog().entries())) {
-    if (seconds_until_due(schedule, ages_[schedule.id], trusted_now()) > 0 || now < due_alone_at_[schedule.id])
-      continue;
+  for (BackupSchedule& schedule : schedules_in(*node_.catalog().entries())) {
+    if (due_in(schedule, ages_[schedule.id]) > 0 || now < due_alone_at_[schedule.id]) continue;
     BackupJob job{.target = schedule.target, .schedule = schedule.id, .sequence = schedule.attempt.sequence + 1};
     job.request.snapshot = schedule.name_of(job.sequence);
     if (!check_can_start(job) || !co_await prepare(job) || job_alone_) co_return;
-    due_alone_at_[schedule.id] = now + seconds(static_cast<int64_t>(schedule.every_seconds));
+    schedule.is_requested = false;  // in this copy, which says when the next backup would be due
+    schedule.attempt = schedule.success = {job.sequence, trusted_now()};
+    due_alone_at_[schedule.id] = node_.env().clock.now() + seconds(static_cast<int64_t>(due_in(schedule, {})));
     job_alone_ = std::move(job);
     co_return worker_.wake();
   }

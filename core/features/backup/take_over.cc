@@ -64,7 +64,8 @@ Task<Status> save_schedules(const BackupSaving& backup) {
     const BackupSchedule saved{.id = is_locked && !schedule.target.key.empty() ? "" : schedule.id,
                                .target = is_locked ? BackupTarget{{.url = schedule.target.store.url}} : schedule.target,
                                .every_seconds = schedule.every_seconds,
-                               .keep = schedule.keep};
+                               .keep = schedule.keep,
+                               .time = schedule.time};
     backup.saved[std::string(is_locked ? kLockedPrefix : kBackupSchedulePrefix) + schedule.id] =
         encode_backup_schedule(saved);
   }
@@ -103,6 +104,11 @@ Task<Status> restore_schedules(BackupRestoring& restore) {
     if (url == restore.store.url && schedule.target.store.is_only_url()) schedule.target.store = restore.store;
     schedule.id = to_hex(restore.node.env().rng.secret(6));
     schedule.is_requested = true;
+    if (catalog.format() < schedule.time.needed_format()) {
+      schedule.time = {};
+      restore.notes.push_back("the backup schedule for " + url +
+                              " has lost its time of day: run `ringlet ring finalize`, then add it again with --at");
+    }
     EntryPlan plan = [&schedule](const Schema&, const CatalogEntries&) -> Result<SetEntry> {
       return SetEntry{std::string(kBackupSchedulePrefix) + schedule.id, encode_backup_schedule(schedule)};
     };

@@ -237,6 +237,20 @@ def schedule():
 
 
 @test
+def schedule_at_night():
+    """a schedule takes a time of day in a zone, and a setup file states both only if they are set"""
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node:
+        add = ("backup", "schedule", "add", "--to", folder / "usb")
+        assert "at 02:00 Europe/Berlin" in done(ask(node, *add, "--at", "02:00", "--time-zone", "Europe/Berlin")).out
+        assert 'at = "02:00"' in done(ask(node, "setup", "export")).out
+        refused(ask(node, *add, "--at", "02:00", "--every", "6h"), "whole days")
+        refused(ask(node, *add, "--at", "02:00", "--time-zone", "Berlin"), "is unknown")
+        done(ask(node, *add, "--every", "1d"))
+        exported = done(ask(node, "setup", "export")).out
+        assert "\nat = " not in exported and "time_zone" not in exported, exported
+
+
+@test
 def s3_with_another_clock():
     """an S3 request is signed again with the server's time when the clocks differ, and a listing is read to its last page"""
     def respond(request):

@@ -56,12 +56,15 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByRole("link", { name: "Backups" }).click();
     await press(page, "Add a target");
     await page.getByLabel("Destination").fill(destination);
+    await page.getByLabel("Time of day").fill("02:00");
+    await page.getByLabel("Time zone").fill("Europe/Berlin");
     await page.getByLabel("Encrypt").check();
     const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
     await page.getByRole("dialog").getByText("on the same disk").waitFor();
     await submit(page, "Done");
     await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
     await page.getByText(/encrypted\. The last backup is/).waitFor();
+    await page.getByText("at 02:00 (Europe/Berlin), keeping").waitFor();
     await inspect(page, "backups");
     await page.getByRole("link", { name: "Health", exact: true }).click();
     await page.locator(".checks .warn").getByText("on a schedule, to the same disk").waitFor();

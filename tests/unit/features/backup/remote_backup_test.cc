@@ -170,6 +170,44 @@ TEST_SUITE("remote_backup") {
     CHECK_EQ(seconds_until_due(s, ages, Timestamp{0}), 700);
   }
 
+  TEST_CASE("a schedule with a time of day keeps its bytes, and needs whole days and a known zone") {
+    const BackupSchedule nightly{.id = "s", .every_seconds = 86400, .keep = 7, .time = {"02:00", "UTC"}};
+    const Bytes bytes = encode_backup_schedule(nightly);
+    CHECK_EQ(to_hex(bytes), "020173000000000000000000c1518007000000000000000530323a303003555443");
+    CHECK_EQ(encode_backup_schedule(decode_backup_schedule(bytes).value()), bytes);
+    CHECK(plan_schedule({}, {}, 7 * uint64_t{86400}, 1, "s", {"2:00", "Europe/Berlin"}));
+    CHECK_FALSE(plan_schedule({}, {}, 3600, 1, "s", {"02:00"}));
+    CHECK_FALSE(plan_schedule({}, {}, 86400, 1, "s", {"2am"}));
+    CHECK_FALSE(plan_schedule({}, {}, 86400, 1, "s", {"02:00", "Berlin"}));
+    CHECK_FALSE(plan_schedule({}, {}, 86400, 1, "s", {"", "Europe/Berlin"}));
+  }
+
+  TEST_CASE("a time of day is kept, is made up for, and no clock skips or repeats it") {
+    constexpr int64_t kHour = 3600, kNight = 1'767'229'200;  // 02:00 in Berlin
+    const auto at = [](int64_t after) { return Timestamp{(kNight + after) * 1'000'000}; };
+    BackupSchedule s{.every_seconds = 86400, .attempt = {1, at(0)}, .success = {1}, .time = {"02:00", "Europe/Berlin"}};
+    const auto due = [&](uint64_t running, int64_t clock, bool is_trusted) {
+      return seconds_until_due(s, {{1, 1000 * running}}, is_trusted ? at(clock) : Timestamp{0}, at(clock));
+    };
+    for (const bool is_trusted : {true, false}) {
+      CHECK_EQ(due(kHour, kHour, is_trusted), 23 * kHour);
+      CHECK_EQ(due(kHour + 9, kHour, is_trusted), 23 * kHour);  // the clock is slow
+      CHECK_EQ(due(24 * kHour, 24 * kHour, is_trusted), 0);
+      CHECK_EQ(due(16 * kHour, 30 * kHour, is_trusted), 0);  // it was off during the night
+      for (int64_t clock = -48 * kHour; clock < 48 * kHour; clock += kHour / 2)
+        CHECK_EQ(due(26 * kHour, clock, is_trusted), 0);
+    }
+    s.attempt.trusted_at = at(-60);
+    CHECK_EQ(due(0, -60, true), 60);
+    s.attempt.trusted_at = at(6 * kHour);
+    CHECK_EQ(due(0, 6 * kHour, true), 18 * kHour);
+    s.success.sequence = 0;  // it failed
+    CHECK_EQ(due(0, 6 * kHour, true), 3 * kHour);
+    s.success.sequence = 1;
+    s.every_seconds *= 7;
+    CHECK_EQ(due(0, 6 * kHour, true), (6 * 24 + 18) * kHour);
+  }
+
   TEST_CASE("a restore adds missing roles and uplinks, and changes neither existing roles nor other entries") {
     CatalogState state;
     state.format = kCatalogEntriesFormat;
