@@ -5,7 +5,17 @@ import { alertsPath, filterOf, levels, ruleTags } from "./alert_rules.js";
 import { destinationsPath, formatFields, formats } from "./destination_form.js";
 import { h, notice, say } from "./elements.js";
 import { nameOf, userTables } from "./flow_forms.js";
-import { areaField, checkField, durationField, folded, form, selectField, sideBySide, textField } from "./form.js";
+import {
+  areaField,
+  checkField,
+  durationField,
+  folded,
+  form,
+  selectField,
+  sideBySide,
+  textField,
+  zoneField,
+} from "./form.js";
 import { isText, layoutOf } from "./layout.js";
 import { ask } from "./node.js";
 import { forgetSchema } from "./schema.js";
@@ -176,6 +186,12 @@ export async function alertForm(start) {
     remind = durationField("Remind every", rule.remind_seconds ?? 0, "While an alert fires. 0 sends no reminders."),
     every = durationField("Check every", rule.every_seconds ?? 30),
     late = durationField("Ignore rows older than", rule.late_seconds ?? 3600),
+    hours = textField(
+      "Active hours",
+      { value: rule.hours, placeholder: "All day" },
+      "Such as 08:00-18:00 or 22:00-06:00.",
+    ),
+    zone = zoneField(rule.hours ? (rule.time_zone ?? "") : undefined),
     receivers = receiverFields(destinations, rule.to),
     subject = h("div", { class: "fields" });
   const conditionFor = conditionFields(rule),
@@ -212,7 +228,7 @@ export async function alertForm(start) {
     probe,
     silence,
     receivers,
-    folded("More options", remind, every, late),
+    folded("More options", hours, zone, remind, every, late),
   ];
   form(
     rule.name ? ["Edit ", say(rule.name)] : "Add an alert rule",
@@ -222,6 +238,7 @@ export async function alertForm(start) {
       const common = {
         every_seconds: every.seconds(),
         remind_seconds: remind.seconds(),
+        ...(hours.value() && { hours: hours.value(), time_zone: zone.value() }),
         ...(!isHealth() && { ...source.values(), late_seconds: late.seconds() }),
         to: await receivers.save(),
       };

@@ -40,6 +40,7 @@ export function conditionOf(rule) {
       ? `${levels[rule.level ?? "warn"]} under Health`
       : `${column || "A series"} of ${rule.keyspace}.${rule.table}${filter && ` (${filter})`} is ${state}`,
     for_seconds > 0 && ` for ${duration(for_seconds)}`,
+    rule.hours && `; active ${rule.hours} (${rule.time_zone || "UTC"})`,
     clears.length > 0 && `; clears at ${clears.join(" and ")}`,
     remind_seconds && `; reminds every ${duration(remind_seconds)}`,
     ".",

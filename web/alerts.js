@@ -96,6 +96,7 @@ function ruleRow(rule) {
           .map((tag) => tag.join(" = "))
           .join(", ")} until ${when(until_ms)}.`,
     ),
+    rule.ignores_hours ? "It is active all day, because the node's clock is not trusted." : "",
     skipped_rows ? `Skipped ${many(skipped_rows, "late row")}.` : "",
     evaluated_ms ? `Checked ${rule.table ? `${number(rule.series)} series ` : ""}at ${when(evaluated_ms)}.` : "",
   ];

@@ -74,6 +74,10 @@ std::string alert_rules_text(const Json& overview) {
     std::string to;
     for (const Json& each : rule.at("to")) to += (to.empty() ? "" : ",") + printable(each.get<std::string>());
     rows.push_back({name, alert_condition(rule), to.empty() ? "nobody" : to});
+    if (rule.contains("hours"))
+      rows.back()[1] += ", active " + shown_member(rule, "hours") + " " + printable(rule.value("time_zone", "UTC"));
+    if (rule.value("ignores_hours", false))
+      notes += name + " is active all day, because the node's clock is not trusted: see `ringlet clock`\n";
     if (rule.value("remind_seconds", 0) != 0)
       rows.back()[1] += ", reminds every " + shown_seconds(rule, "remind_seconds");
     for (const char* count : {"series", "pending", "firing"})

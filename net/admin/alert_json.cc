@@ -22,7 +22,8 @@ void serialize(Archive& archive, alerts::RuleStatus& one) {
   archive(one.rule, shown("muted_until_ms", null_if_zero(one.is_muted ? one.rule.muted_until_ms : 0)),
           shown("mutes", one.rule.mutes).shape("Mute"), shown("skipped_rows", one.skipped_rows),
           shown("evaluated_ms", null_if_zero(one.evaluated_ms)), shown("series", one.series),
-          shown("pending", one.pending), shown("firing", one.firing), shown("error", one.error));
+          shown("pending", one.pending), shown("firing", one.firing), shown("error", one.error),
+          shown("ignores_hours", one.ignores_hours).only_if(!one.rule.hours.empty()));
 }
 
 template <class Archive>

@@ -35,7 +35,9 @@ void begin_alert_rule(const JsonBody& body, alerts::Rule& rule) {
                        .to = rule.to,
                        .for_ms = given.kind == silent || rule.kind == silent ? 0 : rule.for_ms,
                        .every_ms = rule.every_ms,
-                       .remind_ms = rule.remind_ms};
+                       .remind_ms = rule.remind_ms,
+                       .hours = rule.hours,
+                       .time_zone = rule.time_zone};
   if (changed.kind != health) {
     changed.keyspace = rule.keyspace;
     changed.table = rule.table;
@@ -54,6 +56,7 @@ Status complete_alert_rule(JsonBody& body, const alerts::Rule& former, alerts::R
   if (names_kind && rule.has_number() && !body.contains("limit")) return invalid("\"limit\" must be a number");
   if (names_kind && rule.kind == alerts::RuleKind::outside && !body.contains("lower"))
     return invalid("\"lower\" must be a number");
+  if (rule.hours.empty() && !body.contains("time_zone")) rule.time_zone.clear();
   // These two members are one setting, so a change of either replaces both.
   if (!body.contains("tags") && !body.contains("tag_lists")) return {};
   if (!body.contains("tags")) rule.tags.clear();
@@ -146,6 +149,7 @@ Status put_alert_rule(setup::Draft& draft, const JsonBody& body) {
   TRY(alerts::Rule rule, put(kAlertEditing, body));
   rule.id = draft.new_id();
   rule.created_ms = draft.now().raw / 1000;
+  TRY_STATUS(require_format(draft.format(), format_needed_by(rule), "such a rule"));
   TRY(SetEntry entry, alerts::plan_rule(draft.entries(), rule, true));
   TRY_STATUS(alerts::check_against(rule, draft.schema()));
   return draft.set(std::move(entry));

@@ -2,11 +2,20 @@
 #pragma once
 
 #include "core/data/json.h"
+#include "core/data/time_of_day.h"
 #include "core/data/time_text.h"
 #include "core/features/alerts/alerts.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace ringlet::sim {
+
+// Active hours that begin with the minute of that time, and last for an hour.
+inline std::string hours_from(int64_t time_ms, std::string_view zone) {
+  const auto text = [zone](int64_t ms) {
+    return time_text(minute_of_day(zone, ms / 1000) * 60'000'000'000).substr(0, 5);
+  };
+  return text(time_ms) + '-' + text(time_ms + 3'600'000);
+}
 
 struct ReceivedChange {
   std::string rule, series, state;

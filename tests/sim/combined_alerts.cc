@@ -57,6 +57,37 @@ class AlertsFeature final : public Feature {
     }
   }
 
+  // A fault that begins before its rule's active hours is sent once, when they begin, although a node restarts meanwhile.
+  Task<void> epilogue() override {
+    receiver_.connect(
+        scene_.cluster);  // an earlier epilogue may have connected its own, which a node keeps until it restarts
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) {
+      scene_.restart(m);
+      co_await scene_.heal();
+    }
+    co_await scene_.execute(
+        "CREATE TABLE IF NOT EXISTS alarm.pump (s text, at timestamp, error int, PRIMARY KEY (s, at))");
+    const int64_t begins_ms = (scene_.now() / 60'000'000 + 10) * 60'000;
+    alerts::Rule fault{.name = "fault", .to = {"ops"}, .keyspace = "alarm", .table = "pump", .column = "error"};
+    fault.hours = hours_from(begins_ms, fault.time_zone = "Asia/Kolkata");
+    co_await scene_.insist("hours are set", [&](Node& node) { return node.service<Alerts>().add_rule(fault, true); });
+    co_await scene_.execute("INSERT INTO alarm.pump (s, at, error) VALUES ('a', " +
+                            std::to_string(scene_.now() / 1000) + ", 21)");
+    const auto sent = [this] {
+      return std::ranges::count_if(receiver_.changes, [](const ReceivedChange& change) {
+        return change.rule == "fault" && change.series == "s=a";
+      });
+    };
+    co_await scene_.skip(seconds(60));
+    scene_.restart(scene_.below(scene_.cluster.size()));
+    co_await scene_.sleep(seconds(5));
+    co_await scene_.heal();
+    co_await scene_.skip(seconds(60));
+    if (sent() != 0 && scene_.now() / 1000 < begins_ms) check("nothing is sent before the active hours", fault.hours);
+    for (int tries = 0; tries < 20 && sent() == 0; ++tries) co_await scene_.skip(seconds(60));
+    if (sent() != 1) check("what holds when the active hours begin is sent once", std::to_string(sent()) + " changes");
+  }
+
  private:
   void check(const char* rule, const std::string& example) {
     if (!example.empty()) scene_.violate(rule, example);
@@ -103,6 +134,8 @@ class AlertsFeature final : public Feature {
       hot.kind = alerts::RuleKind::outside;
       hot.tag_lists["s"] = {"0", "1", "2"};
       quiet.remind_ms = 1'800'000;
+      quiet.hours = "22:00-06:00";
+      quiet.time_zone = "America/New_York";
     }
     co_await scene_.insist("a limit is added", [&](Node& node) { return node.service<Alerts>().add_rule(hot, true); });
     co_await scene_.insist("silence is watched",

@@ -43,6 +43,22 @@ Task<void> hours_overdue(HubAlerts& h) {
   co_await h.expect("a firing;a resolved;", 100);
 }
 
+Task<void> site_before_active_hours(HubAlerts& h) {
+  const int64_t begins_ms = (h.now() / 60'000 + 2) * 60'000;
+  alerts::Rule rule = ExcursionModel(0).rule("k", 600'000);
+  rule.hours = hours_from(begins_ms, "");
+  require_ok(co_await h.service().add_rule(rule, false));
+  co_await h.join();
+  co_await h.write("ended", h.kWarm);
+  co_await h.write("lasting", h.kWarm);
+  co_await h.scene.sleep(millis(begins_ms - h.now() - 2000));
+  h.box.is_cut_off = true;
+  co_await h.write("ended", h.kCold);
+  co_await h.expect("", 6);
+  h.box.is_cut_off = false;
+  co_await h.expect("lasting firing;", 90);
+}
+
 Task<void> backlog_and_history(HubAlerts& h) {
   co_await h.watch(0);
   co_await h.write("copied", h.kWarm);
@@ -335,6 +351,9 @@ Task<void> hub_in_trouble(HubAlerts& h) {
 }  // namespace
 
 TEST_SUITE("hub_alerts_sim") {
+  TEST_CASE("sim: when active hours begin, a hub waits for the rows that a site wrote before") {
+    run_hub_alerts(1, 1, site_before_active_hours);
+  }
   TEST_CASE("sim: at a hub, a value holds only as far as its site has delivered") {
     run_hub_alerts(1, 1, doors_in_rounds);
   }

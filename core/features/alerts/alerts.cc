@@ -141,8 +141,9 @@ class AlertService final : public Alerts {
       if (const auto found = evaluations_.find(rule.id); found != evaluations_.end()) status = found->second.status();
       status.rule = rule;
       status.is_muted = rule.is_muted(now().ms);
+      status.ignores_hours = !rule.hours.empty() && !node_.time().is_trusted();
       std::erase_if(status.rule.mutes, [this](const Mute& mute) { return !mute.is_active(now().ms); });
-      for (const auto& [series, alert] : ledger_.alerts(rule.id)) status.firing += alert.is(State::firing) ? 1 : 0;
+      for (const auto& [series, alert] : ledger_.alerts(rule.id)) status.firing += alert.is_firing() ? 1 : 0;
     }
     overview.destinations = dispatcher_.statuses();
     return overview;
@@ -151,7 +152,7 @@ class AlertService final : public Alerts {
   void for_each_firing(const Rule& rule, const std::function<void(const Change&)>& visit) const override {
     const int64_t now_ms = now().ms;
     for (const auto& [series, alert] : ledger_.alerts(rule.id)) {
-      if (!alert.is(State::firing)) continue;
+      if (!alert.is_firing()) continue;
       Change shown = *alert.last;
       shown.is_muted = rule.is_muted(now_ms, series);
       visit(shown);
@@ -245,8 +246,8 @@ class AlertService final : public Alerts {
     for (RuleStatus& ours : overview.rules) {
       for (const RuleStatus& theirs : details.rules)
         if (theirs.rule.id == ours.rule.id)
-          ours = {ours.rule,      ours.is_muted, theirs.evaluated_ms, theirs.series,
-                  theirs.pending, ours.firing,   theirs.error,        theirs.skipped_rows};
+          ours = {ours.rule,   ours.is_muted, theirs.evaluated_ms, theirs.series,     theirs.pending,
+                  ours.firing, theirs.error,  theirs.skipped_rows, ours.ignores_hours};
       for_each_firing(ours.rule, [&firing](const Change& change) { firing.add(change); });
     }
     overview.firing = firing.take();
@@ -360,7 +361,8 @@ class AlertService final : public Alerts {
 
   Task<void> evaluate_together(const std::vector<Evaluation*>& evaluations, const SiteDeliveries& sites) {
     co_await disks_.look();
-    const Now began = now();
+    Now began = now();
+    began.is_trusted = node_.time().is_trusted();
     for (Evaluation* evaluation : evaluations) evaluation->begin(began);
     if (evaluations.front()->rule.kind == RuleKind::health) {
       std::vector<std::string> unknown_nodes;

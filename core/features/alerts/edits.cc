@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/data/time_of_day.h"
 #include "core/features/alerts/status.h"
 
 namespace ringlet::alerts {
@@ -87,6 +88,8 @@ Result<Rule> find_rule(const CatalogEntries& entries, const std::string& name) {
 
 Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces) {
   TRY_STATUS(check(rule));
+  TRY_STATUS(
+      check_time_zone(rule.time_zone));  // not when it is decoded, because a node must not lose a rule over its zone
   for (const std::string& name : rule.to) {
     TRY(const Destination destination, find_destination(entries, name));
     if (destination.format == Format::heartbeat) return invalid(name + " is a heartbeat, which takes no messages");

@@ -237,14 +237,15 @@ void Evaluation::add_rows(Series& series, std::span<const int64_t> times, std::s
 void Evaluation::change(Series& series, Change made, int64_t cause_ms) {
   Track& track = series.second;
   made.series = series.first;
-  if (made.is_unconfirmed && !is_of_site(series.first)) made.text += kDelayedRemark;
   if (made.time_ms > now_.ms + kClockSkewMillis) made.time_ms = now_.ms;
+  apply_hours(made);
+  if (made.is_unconfirmed && !is_of_site(series.first)) made.text += kDelayedRemark;
   ledger_.record(rule, std::move(made), cause_ms, track.evaluated_ms, now_.ms, &track.future);
   track.stamp = alert_of(series).stamp;
 }
 
 void Evaluation::report_past(Series& series, Change start, Change end, int64_t cause_ms) {
-  if (alert_of(series).reported.overlaps(cause_ms, end.time_ms)) return;
+  if (alert_of(series).reported.overlaps(cause_ms, end.time_ms) || !concerns_hours(start.time_ms, end.time_ms)) return;
   start.series = end.series = series.first;
   ledger_.record_past(rule, std::move(start), std::move(end), cause_ms, series.second.evaluated_ms, now_.ms);
   series.second.stamp = alert_of(series).stamp;
@@ -266,9 +267,9 @@ void Evaluation::add_findings(std::span<const Condition> findings, std::span<con
     if (track == tracks_.end() ? now_.running < started_ + kFindingsSettle : track->second.newest_ms != kNoTime)
       continue;
     if (std::ranges::count(unknown_nodes, tags_of(name)["node"]) > 0) continue;
-    ledger_.record(rule,
-                   {.series = name, .state = State::resolved, .time_ms = now_.ms, .text = "the finding has ended"},
-                   now_.ms, now_.ms, now_.ms);
+    Change ended{.series = name, .state = State::resolved, .time_ms = now_.ms, .text = "the finding has ended"};
+    apply_hours(ended);
+    ledger_.record(rule, std::move(ended), now_.ms, now_.ms, now_.ms);
   }
 }
 
@@ -363,7 +364,8 @@ void Evaluation::end() {
         " of its series, because all rules together have too many: narrow them" +
         (room_.can_grow || room_.series > SeriesRoom::reserve_for(tracks_.size()) ? ", or raise --memory" : ""));
   report_failure();
-  ledger_.announce_due(rule, now_.ms);
+  wake_due();
+  ledger_.announce_due(rule, now_.ms, concerns_hours(now_.ms, now_.ms));
   const bool is_crowded = ledger_.alerts(rule.id).size() > tracks_.size() + 100;
   ledger_.forget_ended(rule, oldest_needed_ms() - (is_crowded ? 0 : kEndedKeptMillis));
 }

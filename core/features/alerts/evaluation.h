@@ -165,6 +165,12 @@ class Evaluation {
   void report_past(Series& series, Change start, Change end, int64_t cause_ms);
   void report_failure();
 
+  // evaluation_hours.cc
+  bool concerns_hours(int64_t first_ms, int64_t last_ms) const;
+  void apply_hours(Change& made);
+  void wake(const std::string& series, int64_t through_ms);
+  void wake_due();
+
   // evaluation_sites.cc
   bool has_marks(const SiteDelivery& site) const;
   bool list_parts(const std::string& site, const AlertHolds& holds);

@@ -14,7 +14,7 @@ void change_fields(Fields& f, ChangeRef& shared, bool is_extended) {
   f(change.key, change.rule, change.series, change.time_ms, change.since_ms, change.text, change.is_muted);
   f.choice(change.state, State::dismissed);
   real_field(f, change.value);
-  if (is_extended) f.flags({&change.is_past, &change.is_unconfirmed, &change.is_reminder});
+  if (is_extended) f.flags({&change.is_past, &change.is_unconfirmed, &change.is_reminder, &change.is_dormant});
 }
 
 // `salt` distinguishes changes with the same cause.
@@ -175,7 +175,7 @@ void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t r
   const bool repeats = next.last && (cause_ms <= next.row_ms || next.future.ends_at(cause_ms)) &&
                        (!is_breach || !is_extended_ || next.reported.overlaps(cause_ms, cause_ms));
   const bool confirms = next.is_unconfirmed() && change.state == State::firing;
-  if (confirms) change.text += " (now confirmed)";
+  if (confirms && !next.is_dormant()) change.text += " (now confirmed)";
   change.since_ms = next.is(State::firing) ? next.last->since_ms : change.time_ms;
   if (next.is_unconfirmed() && change.state == State::dismissed) next.reported.open_ms = change.since_ms - rule.for_ms;
   if (next.reported.open_ms != kNoTime) next.reported.add(std::exchange(next.reported.open_ms, kNoTime), cause_ms);
@@ -185,9 +185,30 @@ void Ledger::record(const Rule& rule, Change change, int64_t cause_ms, int64_t r
   if (future != nullptr) next.future = *future;
   next.last = completed(rule, std::move(change), cause_ms, repeats ? next.last->key : "", now_ms);
   if (next.is_confirmed() && rule.has_limit()) next.reported.open_ms = cause_ms;
-  enqueue(kHistoryQueue, next.stamp, next.last);
-  if (!next.last->is_muted && (confirms || next.is_announced != next.is(State::firing))) announce(rule, next, now_ms);
+  if (!next.last->is_dormant) {
+    enqueue(kHistoryQueue, next.stamp, next.last);
+    if (!next.last->is_muted && (confirms || next.is_announced != next.is(State::firing))) announce(rule, next, now_ms);
+  }
   put(rule.id, next.last->series, next);
+}
+
+void Ledger::wake(const Rule& rule, const std::string& series, int64_t time_ms, std::string_view remark,
+                  int64_t now_ms) {
+  Alert next = alert(rule.id, series);
+  MUST(next.is_dormant());
+  auto change = std::make_shared<Change>(*next.last);
+  change->is_dormant = false;
+  change->is_muted = rule.is_muted(now_ms, series);
+  change->time_ms = time_ms;
+  size_t end = change->text.size();  // the history finds these remarks at the end
+  for (const std::string_view last : {kUnconfirmedRemark, kDelayedRemark})
+    if (change->is_unconfirmed && change->text.ends_with(last)) end -= last.size();
+  change->text.insert(end, remark);
+  next.last = std::move(change);
+  next.stamp = next_stamp(now_ms);
+  enqueue(kHistoryQueue, next.stamp, next.last);
+  if (!next.last->is_muted) announce(rule, next, now_ms);
+  put(rule.id, series, std::move(next));
 }
 
 void Ledger::record_past(const Rule& rule, Change start, Change end, int64_t cause_ms, int64_t row_ms, int64_t now_ms) {
@@ -252,14 +273,15 @@ void Ledger::remember_silence(Id rule, const std::string& series, int64_t silent
   put(rule, series, std::move(next));
 }
 
-void Ledger::announce_due(const Rule& rule, int64_t now_ms) {
+void Ledger::announce_due(const Rule& rule, int64_t now_ms, bool may_remind) {
   if (rule.is_muted(now_ms) || !rules_.contains(rule.id)) return;
   for (auto& entry : rules_[rule.id]) {
     Alert& alert = entry.second;
+    if (alert.is_dormant()) continue;
     const bool was_held = alert.last && alert.is_announced != alert.is(State::firing);
     // The nearest pass counts, and a clock that is set back must not end the reminders.
     const int64_t pause_ms = rule.remind_ms - std::min(rule.remind_ms, rule.every_ms) / 2;
-    const bool is_reminder_due = rule.remind_ms != 0 && alert.is(State::firing) &&
+    const bool is_reminder_due = may_remind && rule.remind_ms != 0 && alert.is(State::firing) &&
                                  (alert.sent_ms <= now_ms - pause_ms || alert.sent_ms > now_ms + rule.remind_ms);
     if ((!was_held && !is_reminder_due) || rule.is_muted(now_ms, entry.first)) continue;
     if (was_held) {
@@ -294,8 +316,9 @@ uint64_t Ledger::dismiss(const Rule& rule, const std::optional<std::string>& ser
                          const char* reason) {
   uint64_t count = 0;
   for (const auto& [name, alert] : alerts(rule.id)) {
-    const bool is_watched = (series || !tags.empty()) && rule.kind == RuleKind::silent && alert.is(State::resolved);
-    if ((series && *series != name) || !(alert.is(State::firing) || is_watched) || !has_tags(name, tags)) continue;
+    const bool is_watched =
+        (series || !tags.empty()) && rule.kind == RuleKind::silent && (alert.is(State::resolved) || alert.is_dormant());
+    if ((series && *series != name) || !(alert.is_firing() || is_watched) || !has_tags(name, tags)) continue;
     record(rule, {.series = name, .state = State::dismissed, .time_ms = now_ms, .text = reason}, now_ms, now_ms,
            now_ms);
     ++count;

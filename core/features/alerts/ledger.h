@@ -21,7 +21,8 @@ namespace ringlet::alerts {
 
 struct Now {
   Instant running;
-  int64_t ms = 0;  // by the wall clock
+  int64_t ms = 0;          // by the wall clock
+  bool is_trusted = true;  // matters only to active hours
 };
 inline Now now_on(const Clock& clock) { return {clock.now(), clock.wall().raw / 1000}; }
 
@@ -38,6 +39,8 @@ struct Alert {
   int64_t silent_ms = 0;  // for at least so long, no row has followed `row_ms`
   int64_t sent_ms = 0;    // when it was announced or last repeated
   bool is(State state) const { return (last ? last->state : State::resolved) == state; }
+  bool is_dormant() const { return is(State::firing) && last->is_dormant; }
+  bool is_firing() const { return is(State::firing) && !last->is_dormant; }  // as users see it
   bool is_confirmed() const { return is(State::firing) && !last->is_unconfirmed; }
   bool is_unconfirmed() const { return is(State::firing) && last->is_unconfirmed; }
 };
@@ -67,13 +70,16 @@ class Ledger {
               const FutureRows* future = nullptr);
   // Queues the start and the end of an excursion that is over, and leaves the alert's state as it is.
   void record_past(const Rule& rule, Change start, Change end, int64_t cause_ms, int64_t row_ms, int64_t now_ms);
+  // Queues the change of a dormant alert, with a new time and a remark.
+  void wake(const Rule& rule, const std::string& series, int64_t time_ms, std::string_view remark, int64_t now_ms);
   bool cut_reported(Id rule, const std::string& series, int64_t time_ms, int64_t now_ms);  // Reported::cut_at()
   void add_reported(Id rule, const std::string& series, int64_t first_ms, int64_t end_ms, int64_t now_ms);
   void remember_future(Id rule, const std::string& series, const FutureRows& future, int64_t now_ms);
   void remember_series(Id rule, const std::string& series, int64_t row_ms, int64_t now_ms);
   void remember_silence(Id rule, const std::string& series, int64_t silent_ms, int64_t row_ms, const FutureRows& future,
                         int64_t now_ms);
-  void announce_due(const Rule& rule, int64_t now_ms);  // reminders, and what a mute has held back
+  void announce_due(const Rule& rule, int64_t now_ms,
+                    bool may_remind = true);  // reminders, and what a mute has held back
   uint64_t dismiss(const Rule& rule, const std::optional<std::string>& series, int64_t now_ms, const Tags& tags = {},
                    const char* reason = "dismissed by an operator");
   void end_rule(Rule rule, int64_t now_ms);  // dismisses its alerts; call it before configure() forgets them

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 
+#include "core/data/time_of_day.h"
 #include "core/features/alerts/status.h"
 
 namespace ringlet::alerts {
@@ -19,9 +20,11 @@ void limit_fields(Fields& f, double& limit, std::optional<double>& clear) {
   real_field(f, clear);
 }
 
-// A rule that release 0.3.0 understands keeps version 1.
+// A rule that release 0.3.0 understands keeps version 1, and one that release 0.4.0 understands keeps version 2.
 void rule_fields(Fields& f, Rule& r) {
-  const bool is_extended = f.version(format_needed_by(r) == kAlertsFormat ? 1 : 2, 1, 2) == 2;
+  const uint8_t usual = format_needed_by(r) == kAlertsFormat ? 1 : 2;
+  const uint8_t version = f.version(format_needed_by(r) > kPlantRulesFormat ? 3 : usual, 1, 3);
+  const bool is_extended = version >= 2;
   f.choice(r.kind, is_extended ? RuleKind::equals : RuleKind::health);
   f(r.id, r.name, r.to, r.keyspace, r.table, r.tags, r.column, r.level);
   limit_fields(f, r.limit, r.clear);
@@ -31,6 +34,7 @@ void rule_fields(Fields& f, Rule& r) {
     f(r.text, r.tag_lists, r.remind_ms);
     f.list(r.mutes, [&f](Mute& mute) { f(mute.tags, mute.from_ms, mute.until_ms); });
   }
+  if (version >= 3) f(r.hours, r.time_zone);
   f.require(check(r).has_value());
 }
 
@@ -86,6 +90,14 @@ void restore_rules(const EntryRestore& restore) {
 
 }  // namespace
 
+std::optional<Hours> parse_hours(std::string_view text) {
+  const size_t dash = text.find('-');
+  if (dash == std::string_view::npos) return std::nullopt;
+  const auto first = parse_time_of_day(text.substr(0, dash)), end = parse_time_of_day(text.substr(dash + 1));
+  if (!first || !end || *first == *end || *first == kMinutesPerDay) return std::nullopt;
+  return Hours{*first, *end};
+}
+
 const char* name_of(RuleKind kind) {
   constexpr const char* kNames[] = {"above", "below", "silent", "health", "outside", "equals"};
   return kNames[static_cast<size_t>(kind)];
@@ -108,11 +120,16 @@ Status check(const Rule& rule) {
   }
   if (rule.remind_ms != 0 && (rule.remind_ms < 1000 || rule.remind_ms > 366 * kDayMillis))
     return invalid("--remind must be 0, or from 1 second to 366 days");
+  if (!rule.hours.empty() && !parse_hours(rule.hours))
+    return invalid("--hours needs two different times of day, such as 08:00-18:00 or 22:00-06:00");
+  if (rule.hours.empty() && !rule.time_zone.empty())
+    return invalid("--time-zone needs --hours, such as --hours 08:00-18:00");
   TRY_STATUS(check_tags(rule));
   return check_limit(rule);
 }
 
 FormatVersion format_needed_by(const Rule& rule) {
+  if (!rule.hours.empty()) return kActiveHoursFormat;
   const bool is_extended = rule.kind > RuleKind::health || (rule.kind == RuleKind::silent && !rule.column.empty()) ||
                            !rule.tag_lists.empty() || rule.remind_ms != 0 || !rule.mutes.empty();
   return is_extended ? kPlantRulesFormat : kAlertsFormat;

@@ -9,6 +9,7 @@ namespace ringlet::alerts {
 inline constexpr std::string_view kRulePrefix = "alert/";
 inline constexpr size_t kRulesMax = 500;
 inline constexpr FormatVersion kPlantRulesFormat{4};  // of all that release 0.3.0 lacks
+inline constexpr FormatVersion kActiveHoursFormat{5};
 
 using Tags = std::map<std::string, std::string>;
 
@@ -39,6 +40,7 @@ struct Rule {
   std::string text{};                                        // for equals
   std::map<std::string, std::set<std::string>> tag_lists{};  // a series must have one value of each
   int64_t remind_ms = 0;                                     // 0: a firing alert is sent once
+  std::string hours{}, time_zone{};                          // such as 22:00-06:00; empty: all day, and UTC
 
   // Set by the service. Times are milliseconds since 1970.
   Id id = 0;
@@ -50,6 +52,11 @@ struct Rule {
   bool is_muted(int64_t now_ms) const { return Mute{{}, muted_from_ms, muted_until_ms}.is_active(now_ms); }
   bool is_muted(int64_t now_ms, std::string_view series) const;
 };
+
+struct Hours {  // in minutes of the day; they cross midnight if `end` is less
+  int64_t first = 0, end = 0;
+};
+std::optional<Hours> parse_hours(std::string_view text);
 
 const char* name_of(RuleKind kind);
 

@@ -40,6 +40,7 @@ struct Change {
   std::string text{};    // one line
   bool is_muted = false;
   bool is_past = false, is_unconfirmed = false, is_reminder = false;
+  bool is_dormant = false;  // outside its rule's active hours, so that only the ledger knows of it
 };
 
 struct RuleStatus {
@@ -48,7 +49,8 @@ struct RuleStatus {
   int64_t evaluated_ms = 0;
   uint64_t series = 0, pending = 0, firing = 0;
   std::string error{};
-  uint64_t skipped_rows = 0;  // of its table, as too old, since this node began to evaluate the rule
+  uint64_t skipped_rows = 0;   // of its table, as too old, since this node began to evaluate the rule
+  bool ignores_hours = false;  // because this node's clock is not trusted
 };
 
 struct Overview {

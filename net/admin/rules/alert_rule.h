@@ -71,6 +71,12 @@ void serialize(Archive& archive, alerts::Rule& rule) {
       setting("late_seconds", InSeconds{rule.late_ms}, "Rows that are older than this are ignored. Default: an hour.")
           .only_if(has_table)
           .flag(duration("--late")),
+      setting("hours", rule.hours, "The hours in which alerts fire, such as `22:00-06:00`. Default: all day.")
+          .only_if(!rule.hours.empty())
+          .flag({"--hours", "HH:MM-HH:MM"}),
+      setting("time_zone", rule.time_zone, "The zone of `hours`, such as `Europe/Berlin`. Default: `UTC`.")
+          .only_if(!rule.time_zone.empty())
+          .flag({"--time-zone", "ZONE"}),
       action("change", "Change only the given settings of an existing rule."),
       action("replace", "Replace a rule of this name."), identity(rule.id));
 }

@@ -61,6 +61,26 @@ def plant_rules() -> None:
 
 
 @test
+def active_hours() -> None:
+    """A breach waits for its rule's hours, which stay through other changes until they are removed"""
+    with Folder() as folder, Node(folder / "node", "--peer-port", 0, "--clock-trusted") as node:
+        plant = Plant(node)
+        plant.write("f,room=a t=9")
+        hours = "-".join(time.strftime("%H:%M", time.gmtime(time.time() + (ahead + 9) * 3600)) for ahead in (2, 3))
+        plant.watch(f"warm --column t --above 5 --hours {hours} --time-zone Asia/Tokyo")
+        until("the breach is pending", lambda: plant.shown()["rules"][0]["pending"] == 1)
+        assert plant.shown()["firing"] == []
+        assert f"below 20, active {hours} Asia/Tokyo" in done(plant.ask("alert set warm --below 20")).out
+        assert f'hours = "{hours}"' in done(plant.ask("setup export")).out
+        refused(plant.ask("alert set warm --hours 8-18"), "two different times of day")
+        refused(plant.ask("alert set warm --time-zone Tokyo"), "is unknown")
+        done(ringlet("alert", "set", "warm", "--hours", "", "--http-port", node.http_port))
+        plant.expect("warm a")
+        exported = done(plant.ask("setup export")).out
+        assert "\nhours = " not in exported and "time_zone" not in exported, exported
+
+
+@test
 def site_and_hub() -> None:
     """A site and its hub agree on a lasting value, a row out of order and a roll-up's window"""
     with Folder() as folder:

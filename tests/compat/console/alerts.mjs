@@ -96,7 +96,11 @@ test("An alert made from a chart draws its limit, delivers a message, shows on t
     await press(item("warm"), "Edit");
     await field("series").fill("");
     await field("room").fill("shop");
+    await page.getByText("More options").click();
+    await field("Active hours").fill("22:00-06:00");
+    await field("Time zone").fill("Europe/Berlin");
     await submit(page, "Save");
+    await item("warm").getByText("active 22:00-06:00 (Europe/Berlin)").waitFor();
     same((await status()).rules.map((rule) => [rule.kind, rule.for_seconds, rule.every_seconds, String(rule.to), rule.tags, rule.clear]), [
       ["health", 0, 30, "default", null, null],
       ["silent", 1800, 30, "default", {}, null],

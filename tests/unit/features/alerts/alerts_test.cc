@@ -19,7 +19,7 @@ struct AlertBench {
   }
   // The values are one minute apart, and the last one is new.
   void pass(const std::vector<double>& values = {}, const std::string& name = "s=a") {
-    now = {now.running + seconds(30), now.ms + 30'000};
+    now = {now.running + seconds(30), now.ms + 30'000, now.is_trusted};
     std::vector<int64_t> times;
     for (auto age = std::ssize(values); age-- > 0;) times.push_back(now.ms - age * 60'000);
     if (!values.empty()) newest[name] = now.ms;
@@ -215,6 +215,93 @@ TEST_SUITE("alerts") {
     b.idle(25);
     REQUIRE_EQ(b.sent.size(), 4);
     CHECK_EQ(b.text(2), "[firing] hot s=a: v is 99, above 90 (reminder: still firing)");
+  }
+
+  TEST_CASE("what holds when the active hours begin fires then, and its end is sent at any hour") {
+    AlertBench b(Format::text);  // at 01:00 in Berlin
+    b.rule.hours = "02:00-02:30";
+    b.rule.time_zone = "Europe/Berlin";
+    b.rule.remind_ms = 3'600'000;
+    b.pass({99, 1});
+    b.pass({98});
+    b.idle(116);
+    CHECK(b.sent.empty());
+    CHECK(b.ledger.queue(kHistoryQueue).waiting.empty());
+    CHECK_EQ(b.evaluation.status().pending, 1);
+    CHECK_EQ(b.ledger.dismiss(b.rule, std::nullopt, b.now.ms), 0);
+    b.idle(1);
+    CHECK_EQ(b.text(0), "[firing] hot s=a: v is 98, above 90 (it began before the active hours)");
+    b.idle(300);
+    b.pass({2});
+    CHECK_EQ(b.text(1), "[resolved] hot s=a: v is 2");
+    CHECK_EQ(b.ledger.queue(kHistoryQueue).waiting.size(), 2);
+  }
+
+  TEST_CASE("active hours may cross midnight") {
+    for (const char* hours : {"22:00-06:00", "00:00-24:00", "06:00-22:00", "22:00-24:00", "22:00-00:00"}) {
+      AlertBench b;
+      b.rule.hours = hours;
+      b.pass({99});
+      CHECK_EQ(b.sent.size(), b.rule.hours == "22:00-06:00" || b.rule.hours == "00:00-24:00" ? 1 : 0);
+    }
+    for (const char* hours : {"8-18", "08:00", "08:00-08:00", "24:00-00:00", "08:00-18:00-"})
+      CHECK_FALSE(parse_hours(hours));
+  }
+
+  TEST_CASE("rows that arrive after the active hours count by their own times") {
+    AlertBench b(Format::text);
+    b.rule.hours = "00:10-00:12";
+    b.now.ms += 13 * int64_t{60'000};
+    b.pass({99, 1, 97, 97, 97, 97, 2, 96, 3});  // from 00:06 to 00:14
+    CHECK_EQ(b.text(0),
+             "[firing] hot s=a: v is 97, above 90 (it began before the active hours)\n[resolved] hot s=a: v is 2");
+    CHECK_EQ(b.sent.size(), 1);
+  }
+
+  TEST_CASE("a clock that stays untrusted keeps no alert back") {
+    AlertBench b(Format::text);
+    b.rule.hours = "12:00-13:00";
+    b.now.is_trusted = false;
+    b.pass({99});
+    b.idle(8);
+    CHECK(b.sent.empty());
+    b.idle(1);
+    CHECK(b.text(0).ends_with("(the active hours are ignored, because the node's clock is not trusted)"));
+    b.pass({99}, "s=b");
+    CHECK(b.text(1).contains("s=b: v is 99, above 90 (the active hours are ignored"));
+  }
+
+  TEST_CASE("a dormant alert fires when the clock jumps over the hours, or when they are removed") {
+    for (const bool jumps : {false, true}) {
+      AlertBench b;
+      b.rule.hours = "12:00-13:00";
+      b.pass({99});
+      CHECK(b.sent.empty());
+      if (jumps)
+        b.now.ms += 14 * int64_t{3'600'000};
+      else
+        b.rule.hours.clear();
+      b.pass();
+      CHECK_EQ(b.sent.size(), 1);
+    }
+  }
+
+  TEST_CASE("active hours and a dormant alert keep their bytes") {
+    AlertBench b;
+    b.ledger.extend();
+    b.rule.hours = "12:00-13:00";
+    b.rule.time_zone = "UTC";
+    b.pass({99});
+    CHECK_EQ(format_needed_by(b.rule), FormatVersion{5});
+    CHECK_EQ(to_hex(encode(b.rule)),
+             "03000503686f7401036f7073016b0174000176047761726e0140568000000000000000c0ea60e06ddd00000000"
+             "01000000000000000000000000000b31323a30302d31333a303003555443");
+    const Bytes page = b.ledger.page_after(0).bytes;
+    CHECK(to_hex(page).contains("014058c0000000000008"));  // the value, and the flags of its change
+    Ledger copy(2);
+    copy.configure({*decode_rule(encode(b.rule))}, {b.to});
+    CHECK(copy.merge(page));
+    CHECK(copy.alert(b.rule.id, "s=a").is_dormant());
   }
 
   TEST_CASE("many tags stay whole, and only the text is cut") {
