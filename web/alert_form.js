@@ -27,9 +27,11 @@ const kinds = {
   below: "Below a limit",
   outside: "Outside a band",
   equals: "Equal to a text",
+  not_equals: "Not equal to a text",
   silent: "Silent",
   health: "Unhealthy",
 };
+const hasText = (/** @type {string | undefined} */ kind) => kind === "equals" || kind === "not_equals";
 
 // A rule's own table and column stay on offer after they were dropped, so that saving never picks others.
 /** @type {(names: string[], own?: string) => [string, string][]} */
@@ -107,9 +109,9 @@ function sourceFields(table, own) {
     ),
     number: selectField(
       "Column",
-      offer(layout?.fields.map((field) => field.name) ?? [], own.kind === "equals" ? "" : own.column),
+      offer(layout?.fields.map((field) => field.name) ?? [], hasText(own.kind) ? "" : own.column),
     ),
-    text: selectField("Column", offer(texts, own.kind === "equals" ? own.column : "")),
+    text: selectField("Column", offer(texts, hasText(own.kind) ? own.column : "")),
     any: selectField(
       "Column",
       [
@@ -150,7 +152,7 @@ function conditionFields(rule) {
   return (kind, source) => {
     if (kind === "health") return { parts: [level.element], values: () => ({ level: level.value() }) };
     if (kind === "silent") return { parts: [source.any.element], values: () => ({ column: source.any.control.value }) };
-    if (kind === "equals")
+    if (hasText(kind))
       return {
         parts: [sideBySide(source.text, text)],
         values: () => ({ column: source.text.control.value, text: text.control.value }),

@@ -32,8 +32,12 @@ export function conditionOf(rule) {
       .map(([name, values]) => `${name} = ${values.join(" or ")}`)
       .join(", "),
     state =
-      { silent: "silent", equals: `“${rule.text}”`, outside: `outside ${rule.lower} to ${limit}` }[kind] ??
-      `${kind} ${limit}`,
+      {
+        silent: "silent",
+        equals: `“${rule.text}”`,
+        not_equals: `not “${rule.text}”`,
+        outside: `outside ${rule.lower} to ${limit}`,
+      }[kind] ?? `${kind} ${limit}`,
     clears = [rule.lower_clear, rule.clear].filter((value) => typeof value === "number");
   return [
     kind === "health"

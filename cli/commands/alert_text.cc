@@ -41,7 +41,7 @@ std::string alert_condition(const Json& rule) {
   std::string text = shown_member(rule, "keyspace") + "." + shown_member(rule, "table");
   text += shown_tags(rule.at("tags")) + shown_tags(rule.value("tag_lists", Json::object()));
   if (!rule.value("column", "").empty()) text += " " + shown_member(rule, "column");
-  text += " " + shown_member(rule, "kind");
+  text += " " + (rule.at("kind") == "not_equals" ? "is not" : shown_member(rule, "kind"));
   if (rule.contains("text")) text += " " + shown_member(rule, "text");
   if (!rule.contains("limit")) return text + lasts;
   if (rule.contains("lower")) {

@@ -37,16 +37,17 @@ void add_alert_flags(Verb& verb, AlertWork& work) {
 Status take_rule(AlertWork& work) {
   const bool is_new = work.action == "add";
   int kinds = 0;
-  for (const std::string kind : {"above", "below", "equals", "silent", "health"})
+  for (const std::string kind : {"above", "below", "equals", "not-equals", "silent", "health"})
     if (work.has("--" + kind) && ++kinds == 1) work.body["kind"] = kind;
   const bool is_band = work.has("--above") && work.has("--below");
   if (kinds > (is_band ? 2 : 1) || (is_new && kinds == 0))
-    return fail(
-        Errc::config,
-        "specify exactly one of --above, --below, --equals, --silent and --health, or the first two for a band");
+    return fail(Errc::config,
+                "specify exactly one of --above, --below, --equals, --not-equals, --silent and --health, or the first "
+                "two for a band");
   if (is_new && !work.has("--silent") && !work.has("--health") && !work.has("--column"))
     return fail(Errc::config, "--" + work.body["kind"].get<std::string>() + " requires --column");
   if (is_band) work.body["kind"] = "outside";
+  if (work.has("--not-equals")) work.body["kind"] = "not_equals";
   if (work.has("--table") || (is_new && !work.has("--health"))) {
     const auto [keyspace, table] = split_name(work.rule.text("--table"));
     if (keyspace.empty() || table.empty()) return fail(Errc::config, "specify the table as --table KEYSPACE.TABLE");
@@ -154,7 +155,7 @@ void add_alert(CommandLine& line) {
   command->add_actions(
       work, {{"list", "", "show rules, firing alerts and destinations", list},
              {"add", "NAME [" + rule + " --replace]",
-              "add a rule with --above, --below, both, --equals, --silent or --health", store_rule},
+              "add a rule with --above, --below, both, --equals, --not-equals, --silent or --health", store_rule},
              {"set", "NAME [" + rule + "]", "change the given settings of a rule", store_rule},
              {"remove", "NAME", "remove a rule", remove_rule},
              {"history", "[NAME --limit]", "show changes of state", list_history},

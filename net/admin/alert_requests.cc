@@ -52,7 +52,7 @@ void begin_alert_rule(const JsonBody& body, alerts::Rule& rule) {
 Status complete_alert_rule(JsonBody& body, const alerts::Rule& former, alerts::Rule& rule) {
   const bool names_kind = !string_of(body, "kind").empty();
   if (!names_kind && former.name.empty())
-    return invalid("\"kind\" must be above, below, outside, equals, silent or health");
+    return invalid("\"kind\" must be above, below, outside, equals, not_equals, silent or health");
   if (names_kind && rule.has_number() && !body.contains("limit")) return invalid("\"limit\" must be a number");
   if (names_kind && rule.kind == alerts::RuleKind::outside && !body.contains("lower"))
     return invalid("\"lower\" must be a number");

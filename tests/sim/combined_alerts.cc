@@ -66,13 +66,15 @@ class AlertsFeature final : public Feature {
       co_await scene_.heal();
     }
     co_await scene_.execute(
-        "CREATE TABLE IF NOT EXISTS alarm.pump (s text, at timestamp, error int, PRIMARY KEY (s, at))");
+        "CREATE TABLE IF NOT EXISTS alarm.pump (s text, at timestamp, error text, PRIMARY KEY (s, at))");
     const int64_t begins_ms = (scene_.now() / 60'000'000 + 10) * 60'000;
     alerts::Rule fault{.name = "fault", .to = {"ops"}, .keyspace = "alarm", .table = "pump", .column = "error"};
+    fault.kind = alerts::RuleKind::not_equals;
+    fault.text = "none";
     fault.hours = hours_from(begins_ms, fault.time_zone = "Asia/Kolkata");
     co_await scene_.insist("hours are set", [&](Node& node) { return node.service<Alerts>().add_rule(fault, true); });
     co_await scene_.execute("INSERT INTO alarm.pump (s, at, error) VALUES ('a', " +
-                            std::to_string(scene_.now() / 1000) + ", 21)");
+                            std::to_string(scene_.now() / 1000) + ", 'E21')");
     const auto sent = [this] {
       return std::ranges::count_if(receiver_.changes, [](const ReceivedChange& change) {
         return change.rule == "fault" && change.series == "s=a";

@@ -59,6 +59,7 @@ void Evaluation::begin(Now now) {
   next_expired_.reset();
   outcome_ = {};
   is_full_ = false;
+  if (texts_.size() >= kTextsMax) texts_.clear();
   oldest_doubt_ms_ = INT64_MAX;
   for (auto& [series, track] : tracks_) {
     track.newest_ms = kNoTime;

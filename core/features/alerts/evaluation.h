@@ -24,6 +24,8 @@ struct Condition {  // a health finding
   std::string series{}, text{};
 };
 
+std::string number_text(double number);  // for a message
+
 inline constexpr size_t kMemoryPerSeries = 2048;
 inline size_t series_limit(size_t memory_bytes) { return std::min<size_t>(1'000'000, memory_bytes / kMemoryPerSeries); }
 
@@ -116,6 +118,7 @@ class Evaluation {
   // In the order of their times, and either all or none from the future. NaN: the row has no value.
   void add_rows(Series& series, std::span<const int64_t> times, std::span<const double> values,
                 std::span<const int64_t> written_ms = {});
+  double value_of_text(std::string_view text);  // for `not_equals`: a breach, whose message names that text
   // If it is true for rows of a site, pass the site's latest marks, and then the times at which it wrote the rows.
   bool needs_write_times(const Series& series, std::span<const double> values) const;
   void add_marks(Series& series, const std::string& site, const SiteDelivery& delivery);
@@ -133,6 +136,7 @@ class Evaluation {
 
  private:
   static constexpr int64_t kClockSkewMillis = 60'000, kUsualBatchMillis = 600'000;
+  static constexpr size_t kTextsMax = 128;
   struct Rows {
     std::span<const int64_t> times;
     std::span<const double> values;
@@ -190,6 +194,7 @@ class Evaluation {
   Proof proof_of_absence(const Series& series) const;
 
   // evaluation_limits.cc
+  Change value_change(State state, int64_t time_ms, double value) const;
   void plan_review(Series& series, uint64_t hash, int64_t newly_late_ms);
   void guess_windows(Series& series, const Rows& rows, size_t first);
   bool may_be_undated(const Track& track, const Row& row, int64_t awaited_ms) const;
@@ -218,6 +223,7 @@ class Evaluation {
   std::optional<std::map<std::string, Track>::iterator> next_expired_;
   std::map<std::string, SiteView> sites_;
   std::map<std::string, OriginView> origins_;
+  std::map<double, std::string> texts_;  // by value_of_text(); a message does without one that is missing
   IngestOutage disk_outage_, source_outage_;
   bool knows_disk_ = false;
   bool is_newly_blind_ = false;         // at a site, which is news even if the rule already is at another

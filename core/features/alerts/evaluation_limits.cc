@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/base/checksum.h"
 #include "core/data/text_value.h"
 #include "core/features/alerts/evaluation.h"
 
@@ -13,15 +14,9 @@ namespace {
 
 constexpr size_t kDoubtedMax = 8;  // of a series; further ones wait until they are confirmed
 
-std::string number_text(double number) {
-  std::string text = floating_text(number);
-  if (text.ends_with(".0")) text.resize(text.size() - 2);
-  return text;
-}
-
-// For `equals`, a value is 1 or 0.
+// For a text, every value but 0 is a breach.
 bool is_beyond(const Rule& rule, double value, double limit, double lower) {
-  if (rule.kind == RuleKind::equals) return value != 0;
+  if (rule.has_text()) return value != 0;
   if (rule.kind == RuleKind::below) return value < limit;
   return value > limit || (rule.kind == RuleKind::outside && value < lower);
 }
@@ -36,10 +31,27 @@ bool was_firing_at(const Alert& alert, int64_t time_ms) {
   return alert.reported.overlaps(time_ms, time_ms) || (alert.is_confirmed() && time_ms >= alert.reported.open_ms);
 }
 
-Change value_change(const Rule& rule, State state, int64_t time_ms, double value) {
+}  // namespace
+
+std::string number_text(double number) {
+  std::string text = floating_text(number);
+  if (text.ends_with(".0")) text.resize(text.size() - 2);
+  return text;
+}
+
+double Evaluation::value_of_text(std::string_view text) {
+  const auto value = static_cast<double>(hash64(text) >> 12 | 2);
+  if (texts_.size() < kTextsMax && !texts_.contains(value)) texts_.emplace(value, one_line(text, 64));
+  return value;
+}
+
+Change Evaluation::value_change(State state, int64_t time_ms, double value) const {
   Change change{.state = state, .time_ms = time_ms, .text = one_line(rule.column, 64) + " is "};
   if (rule.kind == RuleKind::equals) {
     change.text += (state == State::firing ? "\"" : "no longer \"") + one_line(rule.text, 64) + '"';
+  } else if (rule.kind == RuleKind::not_equals) {
+    if (const auto found = texts_.find(value); found != texts_.end()) change.text += '"' + found->second + "\", ";
+    change.text += (state == State::firing ? "not \"" : "\"") + one_line(rule.text, 64) + '"';
   } else {
     change.value = value;
     change.text += number_text(value);
@@ -49,8 +61,6 @@ Change value_change(const Rule& rule, State state, int64_t time_ms, double value
   if (state == State::firing && rule.for_ms > 0) change.text += " for " + span_text(rule.for_ms);
   return change;
 }
-
-}  // namespace
 
 bool Evaluation::needs_write_times(const Series& series, std::span<const double> values) const {
   if (!rule.has_limit()) return false;
@@ -94,7 +104,7 @@ void Evaluation::end_review(Series& series) {
     if (alert_of(series).reported.overlaps(review->breach_ms, INT64_MAX))
       track.breach_ms = kNoTime;
     else
-      change(series, value_change(rule, State::firing, review->fired_ms, review->value), review->breach_ms);
+      change(series, value_change(State::firing, review->fired_ms, review->value), review->breach_ms);
   }
   if (!review->former) return;
   if (review->former->is_from_future) {  // those rows are newer than all that were read again
@@ -177,7 +187,7 @@ void Evaluation::guess_windows(Series& series, const Rows& rows, size_t first) {
     if (breach_ms == kNoTime || breach_ms + rule.for_ms > held_ms) continue;
     end_review(series);
     if (alert_of(series).is(State::firing)) return;
-    Change fired = value_change(rule, State::firing, breach_ms + rule.for_ms, rows.values[i]);
+    Change fired = value_change(State::firing, breach_ms + rule.for_ms, rows.values[i]);
     fired.is_unconfirmed = true;
     return change(series, std::move(fired), breach_ms);
   }
@@ -216,8 +226,8 @@ bool Evaluation::may_be_undated(const Track& track, const Row& row, int64_t awai
 void Evaluation::end_at_unknown_time(Series& series, const Row& row) {
   Track& track = series.second;
   const int64_t breach_ms = std::exchange(track.breach_ms, kNoTime);
-  Change start = value_change(rule, State::firing, breach_ms + rule.for_ms, track.value);
-  Change end = value_change(rule, State::resolved, row.time_ms, row.value);
+  Change start = value_change(State::firing, breach_ms + rule.for_ms, track.value);
+  Change end = value_change(State::resolved, row.time_ms, row.value);
   start.is_unconfirmed = end.is_unconfirmed = true;
   end.text += ", perhaps since much earlier";
   if (!alert_of(series).is(State::firing)) change(series, std::move(start), breach_ms);
@@ -288,7 +298,7 @@ bool Evaluation::confirm(Series& series, const Row& row, int64_t fired_ms) {
   }
   const Alert& alert = alert_of(series);
   if (!track.review || (alert.is_unconfirmed() && alert.last->since_ms == due_ms)) {
-    change(series, value_change(rule, State::firing, fired_ms, track.value), track.breach_ms);
+    change(series, value_change(State::firing, fired_ms, track.value), track.breach_ms);
     return true;
   }
   track.review->breach_ms = track.breach_ms;
@@ -309,8 +319,8 @@ void Evaluation::report_doubted(Series& series) {
       now_.running < track.doubted.front().listed_at + millis(track.site->patience_ms))
     return;
   for (const Doubted& one : std::exchange(track.doubted, {})) {
-    Change start = value_change(rule, State::firing, one.breach_ms + rule.for_ms, one.value);
-    Change end = value_change(rule, State::resolved, one.end_ms, one.end_value);
+    Change start = value_change(State::firing, one.breach_ms + rule.for_ms, one.value);
+    Change end = value_change(State::resolved, one.end_ms, one.end_value);
     start.is_unconfirmed = end.is_unconfirmed = true;
     report_past(series, std::move(start), std::move(end), one.breach_ms);
   }
@@ -321,7 +331,7 @@ void Evaluation::end_excursion(Series& series, const Row& row, bool is_doubted) 
   if (const Alert& alert = alert_of(series); alert.is(State::firing)) {
     const int64_t first_ms = alert.is_confirmed() ? alert.reported.open_ms : alert.last->since_ms - rule.for_ms;
     if ((!row.is_reread || row.time_ms > first_ms) && (alert.is_unconfirmed() || clears(rule, row.value))) {
-      Change end = value_change(rule, State::resolved, row.time_ms, row.value);
+      Change end = value_change(State::resolved, row.time_ms, row.value);
       if (row.time_ms >= first_ms) end.time_ms = std::max(end.time_ms, alert.last->since_ms);
       end.is_unconfirmed = alert.is_unconfirmed();
       if (end.is_unconfirmed && !is_doubted) end.text += ", so the breach did not last";
@@ -334,8 +344,8 @@ void Evaluation::end_excursion(Series& series, const Row& row, bool is_doubted) 
     track.stamp = alert_of(series).stamp;
   const int64_t breach_ms = std::exchange(review.breach_ms, kNoTime);
   if (breach_ms != kNoTime)
-    report_past(series, value_change(rule, State::firing, review.fired_ms, review.value),
-                value_change(rule, State::resolved, row.time_ms, row.value), breach_ms);
+    report_past(series, value_change(State::firing, review.fired_ms, review.value),
+                value_change(State::resolved, row.time_ms, row.value), breach_ms);
 }
 
 void Evaluation::expire_breach(Series& series) {
@@ -370,7 +380,7 @@ void Evaluation::expire_breach(Series& series) {
   }
   if (is_confirmed) track.fires_at = kNever;
   if (alert.reported.overlaps(track.breach_ms, due_ms) && alert.is(State::dismissed)) return;
-  Change fired = value_change(rule, State::firing, due_ms, track.value);
+  Change fired = value_change(State::firing, due_ms, track.value);
   fired.is_unconfirmed = !is_confirmed;
   change(series, std::move(fired), track.breach_ms);
 }

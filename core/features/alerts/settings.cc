@@ -25,7 +25,8 @@ void rule_fields(Fields& f, Rule& r) {
   const uint8_t usual = format_needed_by(r) == kAlertsFormat ? 1 : 2;
   const uint8_t version = f.version(format_needed_by(r) > kPlantRulesFormat ? 3 : usual, 1, 3);
   const bool is_extended = version >= 2;
-  f.choice(r.kind, is_extended ? RuleKind::equals : RuleKind::health);
+  const RuleKind last_kind = is_extended ? RuleKind::equals : RuleKind::health;
+  f.choice(r.kind, version >= 3 ? RuleKind::not_equals : last_kind);
   f(r.id, r.name, r.to, r.keyspace, r.table, r.tags, r.column, r.level);
   limit_fields(f, r.limit, r.clear);
   f(r.for_ms, r.every_ms, r.late_ms, r.created_ms, r.muted_from_ms, r.muted_until_ms);
@@ -39,6 +40,9 @@ void rule_fields(Fields& f, Rule& r) {
 }
 
 Status check_limit(const Rule& rule) {
+  if (rule.kind == RuleKind::not_equals &&
+      (rule.column.empty() || rule.text.empty() || rule.text.size() > kTextBytesMax))
+    return invalid("--not-equals needs --column, and a text of 1 to 256 bytes");
   if (rule.has_limit() && rule.column.empty()) return invalid("--above, --below and --equals need --column");
   if (rule.kind == RuleKind::health && !rule.column.empty()) return invalid("a health rule takes no column");
   if (rule.kind == RuleKind::equals && (rule.text.empty() || rule.text.size() > kTextBytesMax))
@@ -99,7 +103,7 @@ std::optional<Hours> parse_hours(std::string_view text) {
 }
 
 const char* name_of(RuleKind kind) {
-  constexpr const char* kNames[] = {"above", "below", "silent", "health", "outside", "equals"};
+  constexpr const char* kNames[] = {"above", "below", "silent", "health", "outside", "equals", "not_equals"};
   return kNames[static_cast<size_t>(kind)];
 }
 
@@ -129,6 +133,7 @@ Status check(const Rule& rule) {
 }
 
 FormatVersion format_needed_by(const Rule& rule) {
+  if (rule.kind == RuleKind::not_equals) return kNotEqualsFormat;
   if (!rule.hours.empty()) return kActiveHoursFormat;
   const bool is_extended = rule.kind > RuleKind::health || (rule.kind == RuleKind::silent && !rule.column.empty()) ||
                            !rule.tag_lists.empty() || rule.remind_ms != 0 || !rule.mutes.empty();

@@ -9,11 +9,11 @@ namespace ringlet::alerts {
 inline constexpr std::string_view kRulePrefix = "alert/";
 inline constexpr size_t kRulesMax = 500;
 inline constexpr FormatVersion kPlantRulesFormat{4};  // of all that release 0.3.0 lacks
-inline constexpr FormatVersion kActiveHoursFormat{5};
+inline constexpr FormatVersion kActiveHoursFormat{5}, kNotEqualsFormat{5};
 
 using Tags = std::map<std::string, std::string>;
 
-enum class RuleKind : uint8_t { above, below, silent, health, outside, equals };
+enum class RuleKind : uint8_t { above, below, silent, health, outside, equals, not_equals };
 
 struct Mute {
   // A clock that is set back must not prolong the muting. The minute allows for the clocks of other nodes.
@@ -37,7 +37,7 @@ struct Rule {
   int64_t every_ms = 30'000, late_ms = 3'600'000;
   double lower = 0;  // of a band
   std::optional<double> lower_clear{};
-  std::string text{};                                        // for equals
+  std::string text{};                                        // for equals and not_equals
   std::map<std::string, std::set<std::string>> tag_lists{};  // a series must have one value of each
   int64_t remind_ms = 0;                                     // 0: a firing alert is sent once
   std::string hours{}, time_zone{};                          // such as 22:00-06:00; empty: all day, and UTC
@@ -48,7 +48,8 @@ struct Rule {
   std::vector<Mute> mutes{};  // of some of its series
 
   bool has_limit() const { return kind != RuleKind::silent && kind != RuleKind::health; }  // or a band, or a text
-  bool has_number() const { return has_limit() && kind != RuleKind::equals; }
+  bool has_text() const { return kind == RuleKind::equals || kind == RuleKind::not_equals; }
+  bool has_number() const { return has_limit() && !has_text(); }
   bool is_muted(int64_t now_ms) const { return Mute{{}, muted_from_ms, muted_until_ms}.is_active(now_ms); }
   bool is_muted(int64_t now_ms, std::string_view series) const;
 };

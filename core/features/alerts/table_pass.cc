@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cmath>
 #include <list>
 #include <set>
@@ -34,6 +35,13 @@ bool has_text_form(const Column* column) {
   return kind == TypeKind::text || kind == TypeKind::ascii || kind == TypeKind::boolean;
 }
 
+std::optional<double> whole_number_in(std::string_view text) {
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  return static_cast<double>(number);
+}
+
 // Empty: the table has no column that suits the rule.
 series::Columns watched_columns(const series::Description& description, const Rule& rule) {
   const series::Field* field = description.field(rule.column);
@@ -45,6 +53,8 @@ series::Columns watched_columns(const series::Description& description, const Ru
   if (rule.kind == RuleKind::silent && series::holds_numbers(*field->column->type)) return field->numbers;
   series::Columns all = field->others;
   all.insert(all.end(), field->numbers.begin(), field->numbers.end());
+  if (rule.kind == RuleKind::not_equals && !field->numbers.empty() && whole_number_in(rule.text))
+    return all;  // an error code
   const bool is_truth = rule.text == "true" || rule.text == "false";
   const auto can_match = [is_truth](const Column* column) {
     return has_text_form(column) && (is_truth || column->type->kind != TypeKind::boolean);
@@ -52,12 +62,31 @@ series::Columns watched_columns(const series::Description& description, const Ru
   return rule.kind == RuleKind::silent || std::ranges::any_of(all, can_match) ? all : series::Columns{};
 }
 
+// For `not_equals`: 0 if the row has the rule's text, as a text, a boolean or a number.
+double difference_at(Evaluation& evaluation, const series::ScannedColumn& one, const series::Piece& piece, size_t row) {
+  const std::string& wanted = evaluation.rule.text;
+  const Type& type = *one.column->type;
+  if (!series::holds_numbers(type)) {
+    const BytesView bytes = piece.bytes[piece.columns[one.field].values[row]];
+    if (!has_text_form(one.column)) return 1;
+    return bytes == wanted ? 0 : evaluation.value_of_text(bytes);
+  }
+  const double number = series::number_at({&one, 1}, piece, row);
+  if (std::isnan(number)) return NAN;
+  if (number == whole_number_in(wanted) || (wanted == "true" && number == 1) || (wanted == "false" && number == 0))
+    return 0;
+  if (type.kind == TypeKind::boolean) return evaluation.value_of_text(number != 0 ? "true" : "false");
+  return evaluation.value_of_text(number_text(number));
+}
+
 // NaN: the row has no value. For `equals`, 1 means that it has the rule's text.
-double watched_value(const Rule& rule, std::span<const series::ScannedColumn> columns, const series::Piece& piece,
+double watched_value(Evaluation& evaluation, std::span<const series::ScannedColumn> columns, const series::Piece& piece,
                      size_t row) {
+  const Rule& rule = evaluation.rule;
   if (rule.has_number()) return series::number_at(columns, piece, row);
   for (const series::ScannedColumn& one : columns) {
     if (!piece.columns[one.field].has(row)) continue;
+    if (rule.kind == RuleKind::not_equals) return difference_at(evaluation, one, piece, row);
     const bool is_number = series::holds_numbers(*one.column->type);
     const double number = is_number ? series::number_at({&one, 1}, piece, row) : 0;
     if (rule.kind == RuleKind::silent) return number;
@@ -306,7 +335,7 @@ class Reader {
       values_.resize(piece.times.size());
       Evaluation& evaluation = *watcher->evaluation;
       for (size_t row = 0; row < values_.size(); ++row)
-        values_[row] = watched_value(evaluation.rule, watcher->columns, piece, row);
+        values_[row] = watched_value(evaluation, watcher->columns, piece, row);
       std::vector<int64_t> written;
       if (description_.site != nullptr && evaluation.needs_write_times(*series, values_))
         written = co_await write_times_of(*watcher, *series, piece);

@@ -21,8 +21,9 @@ void serialize(Archive& archive, alerts::Rule& rule) {
   archive(
       setting("name", rule.name, "The rule.", as.key()),
       setting("kind", Choice{rule.kind},
-              "`above`, `below`, `outside` (a band), `equals`, `silent` or `health`. Required except with `change`.",
-              as.one_of("above|below|silent|health|outside|equals"))
+              "`above`, `below`, `outside` (a band), `equals`, `not_equals`, `silent` or `health`. Required except "
+              "with `change`.",
+              as.one_of("above|below|silent|health|outside|equals|not_equals"))
           .ignoring_empty(),
       setting("to", rule.to, "The rule's destinations.", as.or_null()).flag({"--to", "NAMES", Flag::Form::lists}),
       setting("keyspace", rule.keyspace, "Required except for `health`.").ignoring_empty().only_if(has_table),
@@ -51,10 +52,12 @@ void serialize(Archive& archive, alerts::Rule& rule) {
       setting("lower_clear", rule.lower_clear, "Like `clear`, for the lower limit of a band.")
           .only_if(rule.kind == outside)
           .flag(number("--lower-clear")),
-      setting("text", rule.text, "Required for `equals`: the value that fires.")
+      setting("text", rule.text, "Required for `equals` and `not_equals`: the value to compare with.")
           .ignoring_empty()
-          .only_if(rule.kind == equals)
-          .flag({"--equals", "TEXT", {}, "fire while the column has this text"}),
+          .only_if(rule.has_text())
+          .flag({"--equals", "TEXT", {}, "fire while the column has this text"})
+          .flag(
+              {"--not-equals", "TEXT", {}, "fire while the column has any other value than this text or whole number"}),
       setting("remind_seconds", InSeconds{rule.remind_ms},
               "The interval of reminders while an alert fires. Default: 0, for none.")
           .flag(duration("--remind")),

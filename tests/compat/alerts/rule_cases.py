@@ -81,6 +81,22 @@ def active_hours() -> None:
 
 
 @test
+def error_codes() -> None:
+    """Any other value than the expected text fires, also as a number, and the message names it"""
+    with Folder() as folder, Node(folder / "node", "--peer-port", 0) as node:
+        plant = Plant(node)
+        plant.write('f,room=a error="none"', 'f,room=b error="none"', 'f,room=c error="none"')
+        plant.watch("fault --column error --not-equals none")
+        plant.write('f,room=a error="E21"', "f,room=b error=7i", "f,room=c t=1")
+        plant.expect("fault a", "fault b")
+        listed = done(plant.ask("alert list")).out
+        assert "error is not none" in listed and 'error is "E21", not "none"' in listed, listed
+        plant.write('f,room=a error="none"', 'f,room=b error="none"')
+        plant.expect()
+        refused(plant.ask("alert set fault --column t"), "has no text")
+
+
+@test
 def site_and_hub() -> None:
     """A site and its hub agree on a lasting value, a row out of order and a roll-up's window"""
     with Folder() as folder:

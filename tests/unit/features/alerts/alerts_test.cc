@@ -1,6 +1,8 @@
 // The decisions and formats of alerts, without a node.
 #include <doctest/doctest.h>
 
+#include <cmath>
+
 #include "core/data/json.h"
 #include "core/features/alerts/courier.h"
 #include "core/features/alerts/edits.h"
@@ -302,6 +304,23 @@ TEST_SUITE("alerts") {
     copy.configure({*decode_rule(encode(b.rule))}, {b.to});
     CHECK(copy.merge(page));
     CHECK(copy.alert(b.rule.id, "s=a").is_dormant());
+  }
+
+  TEST_CASE("a text that differs is named in the message, and the rule keeps its bytes") {
+    AlertBench b(Format::text);
+    b.rule.kind = RuleKind::not_equals;
+    b.rule.text = "none";
+    b.pass({0, b.evaluation.value_of_text("E21\n"), b.evaluation.value_of_text("E22"), NAN, 0});
+    CHECK_EQ(b.text(0), "[firing] hot s=a: v is \"" + one_line("E21\n", 64) +
+                            "\", not \"none\"\n[resolved] hot s=a: v is \"none\"");
+    CHECK_EQ(format_needed_by(b.rule), FormatVersion{5});
+    Bytes bytes = encode(b.rule);
+    CHECK_EQ(to_hex(bytes),
+             "03060503686f7401036f7073016b0174000176047761726e0140568000000000000000c0ea60e06ddd00000000"
+             "01000000000000000000046e6f6e650000000000");
+    CHECK_EQ(encode(decode_rule(bytes).value()), bytes);
+    bytes[0] = 2;
+    CHECK_FALSE(decode_rule(bytes.substr(0, bytes.size() - 2)));
   }
 
   TEST_CASE("many tags stay whole, and only the text is cut") {
