@@ -113,6 +113,8 @@ export interface Rule {
   for_seconds: number;
   every_seconds: number;
   late_seconds?: number;
+  hours?: string;
+  time_zone?: string;
   muted_until_ms: number | null;
   mutes: Mute[];
   skipped_rows: number;
@@ -121,6 +123,7 @@ export interface Rule {
   pending: number;
   firing: number;
   error: string;
+  ignores_hours?: boolean;
 }
 
 export interface Change {
@@ -294,6 +297,8 @@ export interface BackupSchedule {
   destination: string;
   every_seconds: number;
   keep: number;
+  at?: string;
+  time_zone?: string;
   encrypted: boolean;
   last_backup: string;
   seconds_since_success: number;
@@ -685,6 +690,8 @@ export interface PostAlerts {
   for_seconds?: number;
   every_seconds?: number;
   late_seconds?: number;
+  hours?: string;
+  time_zone?: string;
   change?: boolean;
   replace?: boolean;
 }
@@ -922,6 +929,8 @@ export interface PostRemoteBackupsSchedule {
   store?: Store;
   every_seconds: number;
   keep: number;
+  at?: string;
+  time_zone?: string;
 }
 
 export interface DeleteRemoteBackupsSchedule {
