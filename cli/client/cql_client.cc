@@ -12,10 +12,11 @@ Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds
                                      std::shared_ptr<AsioLoop> loop) {
   CqlClient client;
   TRY(client.socket_, connect_to_node(target.host, target.port, target.tls, silent_seconds_max, std::move(loop)));
-  client.waits_.silent_seconds_max = silent_seconds_max;
+  client.waits_.silent_seconds_max = silent_seconds_max == 0 ? kGreetingSecondsMax : silent_seconds_max;
   Bytes startup, response;
   append_startup(0, startup, Packing::none, clock);
   auto greeted = client.ask(startup);
+  client.waits_.silent_seconds_max = silent_seconds_max;
   const bool is_http = client.received_.starts_with("HTTP/");
   if (!greeted && (is_http || (greeted.error().code == Errc::io && client.received_.empty())))
     return fail(Errc::io, "the server at " + join_host_port(target.host, target.port) +

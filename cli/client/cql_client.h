@@ -11,7 +11,7 @@ using namespace client;  // the protocol's words
 
 class CqlClient {
  public:
-  // `silent_seconds_max`: as for connect_to_node(), like `loop`.
+  // `silent_seconds_max`: as for connect_to_node(), like `loop`. After the greeting, 0 means no limit.
   static Result<CqlClient> connect(const CqlTarget& target, int silent_seconds_max = 0, ClockOf clock = ClockOf::client,
                                    std::shared_ptr<AsioLoop> loop = nullptr);
 

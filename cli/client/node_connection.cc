@@ -12,7 +12,7 @@ Result<client::Connection> connect_to_node(const std::string& host, uint16_t por
   if (!loop) {
     TRY(loop, client::AsioLoop::open(is_interrupting));
   }
-  const client::SocketWaits waits{silent_seconds_max};
+  const client::SocketWaits waits{silent_seconds_max == 0 ? kGreetingSecondsMax : silent_seconds_max};
   TRY(const auto addresses, loop->run(resolve_host(*loop, host, {})));
   auto connection = loop->run(client::Connection::dial(loop, host, addresses, port, waits));
   if (!connection && connection.error().code == Errc::io)

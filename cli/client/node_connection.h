@@ -9,7 +9,9 @@
 
 namespace ringlet::cli {
 
-// `silent_seconds_max`: how long each step may wait for the node; 0: without a limit. Without a `loop`, the connection gets its own.
+inline constexpr int kGreetingSecondsMax = 60;  // for what a working node does at once
+
+// `silent_seconds_max`: how long each step may wait for the node; 0: kGreetingSecondsMax. Without a `loop`, the connection gets its own.
 Result<client::Connection> connect_to_node(const std::string& host, uint16_t port, const ClientTls& tls,
                                            int silent_seconds_max, std::shared_ptr<client::AsioLoop> loop = nullptr);
 

@@ -177,7 +177,7 @@ void add_backup(CommandLine& line) {
        {"list", "--from [" + store + "]", "list the backups at a destination", list},
        {"verify", "NAME --from [" + store + "]", "read and check every byte of a backup", verify},
        {"remove", "NAME --from [" + store + "]", "delete a backup", remove, "delete"},
-       {"cancel", "", "end the running job", cancel},
+       {"cancel", "", "end the running job, or else the commands that wait for a destination", cancel},
        {"schedule list", "", "list the schedules", list_schedules},
        {"schedule add", "--to --every [" + work->schedule.names("--every") + " " + store + "]",
         "back up regularly, replacing any schedule of that destination", schedule, "schedule,schedule set"},

@@ -1,6 +1,7 @@
 // ringlet status: the node as a whole. Exit code 0: it is healthy; 1: it is not, could not be asked, or a peer's fault endangers rows.
 #include <cstdio>
 
+#include "cli/client/node_connection.h"
 #include "cli/client/task_lines.h"
 #include "cli/client/text_table.h"
 #include "cli/command.h"
@@ -142,7 +143,9 @@ int judged(const Result<std::string>& status, int told) {
 }
 
 int run_status(const AdminOptions& options) {
-  const auto status = with_ring_health(ask_admin(options.address, "GET", "/api/v1/status"), options.address);
+  AdminAddress address = options.address;
+  address.timeout_s = kGreetingSecondsMax;
+  const auto status = with_ring_health(ask_admin(address, "GET", "/api/v1/status"), address);
   if (!status || options.json) return judged(status, print_answer(status, options.json, print_status));
   const auto compaction = ask_admin(options.address, "GET", "/api/v1/compaction");
   if (!compaction) return fail_with(compaction.error());

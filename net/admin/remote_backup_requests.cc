@@ -345,7 +345,8 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
               "`backups`, each with `name`, `taken_ms`, `nodes`, `files`, `bytes`, `full`, `complete`, `encrypted` and "
               "`problem`; and `unfinished`, the names of failed backups whose files are still there."),
       list_remote);
-  add(RouteSpec("POST", "/api/v1/remote-backups/cancel", Need::administrator, "Cancels the running job.")
+  add(RouteSpec("POST", "/api/v1/remote-backups/cancel", Need::administrator,
+                "Cancels the running job, or else this node's requests that wait for a destination.")
           .returns("The same as GET `/api/v1/remote-backups`."),
       cancel_job);
   add(schedules.add_route("Sets the schedule of a destination.")

@@ -26,6 +26,7 @@ struct SocketWaits {
   int silent_seconds_max = 0;                    // then Errc::timeout; 0: no limit
   const std::atomic<bool>* cancelled = nullptr;  // once set, Errc::cancelled
   SteadyTime deadline = SteadyTime::max();       // then Errc::timeout, even if the peer keeps sending
+  size_t least_bytes = 0;  // of an HTTP response in every `silent_seconds_max` of waiting; then Errc::io
 };
 
 class Connection {

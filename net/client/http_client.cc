@@ -57,8 +57,19 @@ bool is_redirect(int status) { return (status >= 301 && status <= 303) || status
 Task<Status> HttpResponse::receive() {
   Bytes piece;
   resize_for_overwrite(piece, kReceiveBytes);
+  if (waits_.least_bytes > 0 && waited_ > std::chrono::seconds(waits_.silent_seconds_max))
+    co_return fail(Errc::io, peer_ + " has sent only " + byte_size(received_) + " in " +
+                                 std::to_string(waits_.silent_seconds_max) +
+                                 " s: check that server and the link to it");
+  const SteadyTime began = std::chrono::steady_clock::now();
   const auto bytes = co_await connection_.receive(piece, waits_);
   if (!bytes) co_return network_failure(bytes.error());
+  waited_ += std::chrono::steady_clock::now() - began;
+  received_ += *bytes;
+  if (received_ >= waits_.least_bytes) {
+    waited_ = {};
+    received_ = 0;
+  }
   if (*bytes > 0) {
     CO_TRY_STATUS(parser_.feed(BytesView(piece).substr(0, *bytes)));
     if (kept_ && parser_.allows_reuse()) *kept_ = std::exchange(connection_, {});

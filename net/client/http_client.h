@@ -51,6 +51,8 @@ class HttpResponse {
   const std::shared_ptr<AsioLoop> loop_ = connection_.loop();
   const std::string peer_ = connection_.peer();
   SocketWaits waits_;
+  SteadyTime::duration waited_{};  // for `received_`
+  size_t received_ = 0;            // since SocketWaits::least_bytes last arrived
   HttpResponseParser parser_;
   KeptConnection kept_;
 };

@@ -10,6 +10,7 @@
 #include <ctime>
 
 #include "core/base/utf8.h"
+#include "core/features/spec/excerpt.h"
 #include "core/features/stores/disk_store.h"
 #include "core/os/os_disk.h"
 #include "core/os/os_error.h"
@@ -22,6 +23,7 @@ namespace ringlet::client {
 namespace {
 
 constexpr size_t kErrorBodyBytesMax = size_t{64} << 10, kErrorTextBytesMax = 200, kListingBytesMax = size_t{2} << 20;
+constexpr size_t kStoreLeastBytes = 256;  // a server that is slower than this counts as silent
 constexpr int kListingPagesMax = 10'000;
 constexpr int64_t kClockSkewSecondsMax = 240;  // S3 allows 900, and some compatible servers 300
 
@@ -32,14 +34,17 @@ std::unexpected<Error> at(const std::string& where, const Error& error) {
 }
 
 // The error for a response whose status is not 2xx.
-std::unexpected<Error> rejection(const std::string& where, HttpResponse& response) {
+std::unexpected<Error> rejection(const std::string& where, HttpResponse& response, const StoreAddress& address) {
   const int status = response.head().status;
   const Bytes body = response.loop().run(response.read_all(kErrorBodyBytesMax)).value_or("");
   const std::string code = xml_text(body, "Code");
   if (status == 404 && code != "NoSuchBucket") return fail(Errc::not_found, where + " was not found");
   std::string text = where + ": the server responded with HTTP status " + std::to_string(status);
+  Excerpt excerpt;
+  excerpt.hide_login(address.user, address.password);
+  excerpt.hide(address.token);
   if (!code.empty())
-    text += " (" + printable((code + ": " + xml_text(body, "Message")).substr(0, kErrorTextBytesMax)) + ")";
+    text += " (" + printable(code.substr(0, kErrorTextBytesMax)) + ": " + excerpt.of(xml_text(body, "Message")) + ")";
   if (const std::string_view region = response.head().header("x-amz-bucket-region"); !region.empty() && status != 403)
     text += "; the bucket is in the region " + printable(region.substr(0, kErrorTextBytesMax)) + " (--s3-region)";
   if (code == "SecondLevelDomainForbidden" || code == "PathStyleDomainForbidden")  // Alibaba OSS, Tencent COS
@@ -57,7 +62,12 @@ class HttpStore : public ObjectStore {
   HttpStore(std::shared_ptr<AsioLoop> loop, StoreAddress address, const StoreUse& use, const Proxy& proxy)
       : address_(std::move(address)),
         use_(use),
-        http_(std::move(loop), {address_.ca, "--store-ca", {use.silent_seconds_max, use.cancelled}, proxy}) {}
+        http_(std::move(loop), {address_.ca,
+                                "--store-ca",
+                                {.silent_seconds_max = use.silent_seconds_max,
+                                 .cancelled = use.cancelled,
+                                 .least_bytes = kStoreLeastBytes},
+                                proxy}) {}
 
   Result<std::unique_ptr<ObjectReader>> get(const std::string& name, uint64_t offset) final {
     auto download = std::make_unique<Download>(*this, name, offset);
@@ -88,7 +98,7 @@ class HttpStore : public ObjectStore {
   Result<Response> call(const std::string& name, const HttpRequest& request) {
     auto response = send(request);
     if (!response) return at(where(name), response.error());
-    if ((*response)->head().status / 100 != 2) return rejection(where(name), **response);
+    if ((*response)->head().status / 100 != 2) return rejection(where(name), **response, address_);
     return response;
   }
 

@@ -24,7 +24,9 @@ std::string distrust_words(uint32_t flags) {
   if (flags == 0) return {};
   if ((flags & MBEDTLS_X509_BADCERT_EXPIRED) != 0) return "it has expired, or this machine's clock is ahead";
   if ((flags & MBEDTLS_X509_BADCERT_FUTURE) != 0) return "it is not valid yet, or this machine's clock is behind";
-  if ((flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0) return "it is not valid for this host name or address";
+  if ((flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0)
+    return std::string("it is not valid for this host name or address") +
+           ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0 ? ", and it was signed by an untrusted CA" : "");
   if ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0) return "it was signed by an untrusted CA";
   return "it is too weak, or not valid for this purpose";
 }

@@ -74,8 +74,8 @@ std::vector<std::string> Dispatcher::problems() const {
 }
 
 Task<Result<Attempt>> Dispatcher::test(Destination destination) {
-  if (std::exchange(is_testing_, true))
-    co_return fail(Errc::busy, "another test is running: try again when it has ended");
+  if (!tested_.insert(destination.name).second)
+    co_return fail(Errc::busy, "another test of " + destination.name + " is running: try again when it has ended");
   requests_.enter();
   Courier tester(ledger_);
   tester.configure(destination);
@@ -86,7 +86,7 @@ Task<Result<Attempt>> Dispatcher::test(Destination destination) {
   attempt.error = with_reason(std::move(attempt.error), reply);
   if (couriers_.contains(destination.name)) couriers_[destination.name]->add_attempt(attempt);
   task_.wake();
-  is_testing_ = false;
+  tested_.erase(destination.name);
   requests_.leave();
   co_return attempt;
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "core/env/periodic_task.h"
 #include "core/features/alerts/courier.h"
@@ -61,8 +62,8 @@ class Dispatcher {
   const std::function<void()> on_progress_;
   std::map<std::string, std::shared_ptr<Route>> couriers_;
   std::string site_;
-  Bytes heartbeats_;  // their settings, encoded
-  bool is_testing_ = false;
+  Bytes heartbeats_;              // their settings, encoded
+  std::set<std::string> tested_;  // the destinations whose test is running
   TaskGroup requests_;
 };
 

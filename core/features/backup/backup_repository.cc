@@ -211,7 +211,13 @@ Task<Status> BackupRepository::remove(std::string name) {
 
 Task<Status> BackupRepository::probe(NodeId node) {
   CO_TRY_STATUS(co_await names_in(node_folder(node, "parts")));
-  CO_TRY_STATUS(co_await put_record(node_folder(node, "probe"), "Ringlet can write here.\n"));
+  // Without a pause in between, in which another request would remove the object.
+  const Bytes text = "Ringlet can write here.\n";
+  CO_TRY_STATUS(co_await next_step());
+  CO_TRY_STATUS(parts_.store.put_whole(node_folder(node, "probe"), text));
+  CO_TRY(const Bytes stored, parts_.store.get_whole(node_folder(node, "probe"), kBackupRecordBytesMax));
+  if (stored != text)
+    co_return in_store(node_folder(node, "probe"), {Errc::corrupt, "it differs from what was just written"});
   co_return co_await remove_object(node_folder(node, "probe"));
 }
 

@@ -129,6 +129,7 @@ Task<void> RemoteBackups::stop() {
   supervisor_.stop();
   worker_.stop();
   is_abandoned_ = true;
+  for (std::atomic<bool>& flag : request_flags_) flag = true;
   co_return;
 }
 
@@ -167,10 +168,14 @@ Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use,
   StoreUse how{.creates_directory = use == Use::write,
                .cancelled = use == Use::job ? &is_abandoned_ : &supervisor_.stop_flag(),
                .warnings = warnings};
-  if (is_job)
+  auto flag = request_flags_.end();
+  if (is_job) {
     how.retry_seconds = kJobRetrySeconds;
-  else
+  } else {
     how.silent_seconds_max = kRequestSilentSecondsMax;
+    flag = request_flags_.emplace(flag, how.cancelled->load());
+    how.cancelled = &*flag;
+  }
   const auto open_and_work = [](RemoteBackups& self, const BackupTarget& to, StoreUse with, TransferProgress* progress,
                                 const RepositoryWork& what) -> Task<Status> {
     CO_TRY(const auto store, self.open_(to.store, with));
@@ -181,7 +186,9 @@ Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use,
   const auto there = [&] { return open_and_work(*this, target, how, is_job ? &progress_ : nullptr, work); };
   const StoreThreads::Lease thread =
       lease_store_thread(threads_, is_job ? "backup job" : target.store.endpoint + target.store.url, node_.env().asked);
-  co_return co_await run_on(*thread, there);
+  const Status done = co_await run_on(*thread, there);
+  if (!is_job) request_flags_.erase(flag);
+  co_return done;
 }
 
 // The restore's commit waits for this, whatever the job still expects of this node.

@@ -14,6 +14,7 @@
 // On shard 0's executor.
 #pragma once
 
+#include <list>
 #include "core/catalog/catalog_command.h"
 #include "core/env/periodic_task.h"
 #include "core/features/backup/backup_repository.h"
@@ -155,7 +156,8 @@ class RemoteBackups final : public NodeService, public JobSource {
   TaskGroup requests_;
 
   Uuid working_on_;
-  std::atomic<bool> is_abandoned_{false};  // the node is stopping, or the job no longer needs what the worker does
+  std::atomic<bool> is_abandoned_{false};       // the node is stopping, or the job no longer needs what the worker does
+  std::list<std::atomic<bool>> request_flags_;  // each cancels one request that waits for a store
   TransferProgress progress_;
   std::optional<std::string> snapshots_checked_for_;
   // The full result of the last restore of a snapshot that this node has coordinated, for the request that waits for it.

@@ -36,6 +36,10 @@ bool RemoteBackups::can_cancel(const BackupJob& job) const {
 Task<Status> RemoteBackups::cancel() {
   const Entered entered(requests_);
   const auto seen = job_in(*node_.catalog().entries());
+  if (!seen && !request_flags_.empty()) {
+    for (std::atomic<bool>& flag : request_flags_) flag = true;
+    co_return Status{};
+  }
   if (!seen) co_return fail(Errc::not_found, "no backup, restore or verification is in progress");
   // The job may reach its next stage before the proposal.
   for (auto job = seen; job && job->id == seen->id; job = job_in(*node_.catalog().entries())) {

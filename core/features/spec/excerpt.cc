@@ -109,7 +109,8 @@ bool Excerpt::reveals_secret(const std::string& word) const {
 
 std::string Excerpt::of(std::string_view text) const {
   std::string line;
-  for (text = text.substr(0, kExaminedBytesMax); !text.empty() && line.size() <= kExcerptBytesMax;) {
+  const std::string decoded = with_percents_decoded(text.substr(0, kExaminedBytesMax));
+  for (text = decoded; !text.empty() && line.size() <= kExcerptBytesMax;) {
     const std::string_view piece = take_word_or_byte(text);
     if (std::string_view(" \t\r\n").contains(piece.front())) {
       if (!line.empty() && line.back() != ' ') line += ' ';

@@ -13,7 +13,6 @@ StoreThreads::Lease borrowed_executor(Executor& executor) {
 }  // namespace
 
 StoreThreads::Lease StoreThreads::lease(const std::string& name) {
-  const std::scoped_lock lock(mutex_);
   for (const Thread& thread : threads_)
     if (Lease shared = thread.name == name ? thread.use.lock() : nullptr) return shared;
   const auto users = [](const Thread& thread) { return thread.use.use_count(); };

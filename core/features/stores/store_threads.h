@@ -7,7 +7,6 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -23,7 +22,7 @@ class StoreThreads {
   using Lease = std::shared_ptr<Executor>;  // the use lasts as long as this, which must not outlive the threads
 
   explicit StoreThreads(Start start) : start_(std::move(start)) {}
-  Lease lease(const std::string& name);  // from any thread
+  Lease lease(const std::string& name);  // on shard 0
 
  private:
   struct Thread {
@@ -33,7 +32,6 @@ class StoreThreads {
   };
 
   const Start start_;
-  std::mutex mutex_;
   std::vector<Thread> threads_;
 };
 

@@ -1,10 +1,13 @@
 """Backups and data sets that leave the machine: real processes, a real S3 server, and web servers that misbehave."""
 
+import concurrent.futures
+import contextlib
 import datetime
 import email.utils
 import json
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 import tempfile
@@ -416,6 +419,44 @@ def data_set_follows():
             assert price_at(node) == [1]
             done(ask(node, "dataset", "unfollow", "plant.prices"))
             refused(ask(node, "dataset", "unfollow", "plant.prices"), "follows no location")
+
+
+@contextlib.contextmanager
+def waiting_list(node, folder):
+    """Runs `backup list` against a bare socket, and yields the store's end of the connection and the command's future."""
+    credentials = written(folder / "s3.ini", "[default]\naws_access_key_id=a\naws_secret_access_key=sesame1\naws_session_token=sesame2\n")
+    with socket.create_server(("127.0.0.1", 0)) as server, concurrent.futures.ThreadPoolExecutor() as pool:
+        server.settimeout(60)
+        command = pool.submit(ask, node, "backup", "list", "--from", "s3://bucket/a", "--credentials-file", credentials,
+                              "--s3-endpoint", f"http://127.0.0.1:{server.getsockname()[1]}")
+        with server.accept()[0] as connection:
+            connection.recv(65536)
+            yield connection, command
+
+
+@test
+def slow_store():
+    """A store that hangs delays no other work and can be cancelled, one that drips is given up, and its errors show no secret"""
+    with Folder() as folder, Node(folder / "data") as node:
+        done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}; {ROWS}"))
+        done(ask(node, "flush"))
+        with waiting_list(node, folder) as (connection, command):
+            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n")
+            for words in (["compact", "plant.readings"], ["backup", "now", "--to", folder / "local"]):
+                connection.sendall(b" " * 1024)
+                done(ask(node, *words))
+            done(ask(node, "backup", "cancel"))
+            refused(command.result(), "cancelled")
+        with waiting_list(node, folder) as (connection, command), contextlib.suppress(ConnectionError):
+            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n")
+            while concurrent.futures.wait([command], timeout=1).not_done:
+                connection.sendall(b" ")
+        refused(command.result(), "has sent only")
+        with waiting_list(node, folder) as (connection, command):
+            body = b"<Error><Code>InvalidToken</Code><Message>No such token: sesame2</Message></Error>"
+            connection.sendall(b"HTTP/1.1 400 Bad\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+            refused(command.result(), "InvalidToken: No such token: ***")
+        assert "sesame" not in done(ask(node, "log")).out
 
 
 run_all()

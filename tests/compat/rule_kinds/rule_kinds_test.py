@@ -52,8 +52,8 @@ KINDS = [
          {"name": "a", "url": "http://127.0.0.1:{port}/sesame", "format": "json", "tables": [TABLE], "authorization": "sesame"},
          "uplink add a --to http://127.0.0.1:{port}/sesame --format json --table plant.readings --to-authorization-file {folder}/secret",
          ("/uplinks", {"name": "a", "change": True, "url": "http://localhost:{port}/w"})),
-    Kind("uplink", "/uplinks", "/uplinks", {"name": "a", "url": "http://sesame@127.0.0.1:{port}/w", "format": "json", "tables": [TABLE]},
-         "uplink add a --to http://sesame@127.0.0.1:{port}/w --format json --table plant.readings",
+    Kind("uplink", "/uplinks", "/uplinks", {"name": "a", "url": "http://{login}127.0.0.1:{port}/w", "format": "json", "tables": [TABLE]},
+         "uplink add a --to http://{login}127.0.0.1:{port}/w --format json --table plant.readings",
          ("/uplinks", {"name": "a", "change": True, "url": "http://localhost:{port}/w"})),
     Kind("alert_destination", "/alerts/destinations", "/alerts",
          {"name": "a", "url": "http://127.0.0.1:{port}/sesame", "format": "text", "authorization": "sesame"},
@@ -77,7 +77,8 @@ class Box:
         self.key = hashlib.sha256(KEY_FILE.encode()).hexdigest()
 
     def filled(self, text):
-        for name, value in (('"{port}"', self.port), ("{port}", self.port), ("{folder}", self.folder), (KEY_HASH, self.key)):
+        for name, value in (('"{port}"', self.port), ("{port}", self.port), ("{folder}", self.folder), (KEY_HASH, self.key),
+                            ("{login}", "sesame@")):
             text = text.replace(name, str(value))
         return text
 
