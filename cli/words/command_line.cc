@@ -68,12 +68,6 @@ bool read(std::string_view text, uint64_t least, uint64_t most, std::optional<T>
   return read(text, least, most, &into->emplace());
 }
 
-// Scripts repeat a flag to override it. With these, a person more likely means to add to it.
-bool names_items(const ArgumentUsage& usage) {
-  return usage.names.back() == "--table" || usage.names.back() == "--keyspace" ||
-         usage.help.contains("comma-separated") || usage.help.contains("separated by commas");
-}
-
 }  // namespace
 
 Argument::Argument(std::string_view names, Target target, std::string help) : target_(target) {
@@ -132,6 +126,7 @@ bool Argument::is_set() const {
 
 Status Argument::take(std::string_view text) {
   given_ = true;
+  taken_ = text;
   if (!has_value() && text.empty()) {
     *std::get<bool*>(target_) = true;
     return {};
@@ -232,20 +227,30 @@ Status Verb::take_flag(std::span<const std::string_view>& words) {
     const std::string problem = "unknown flag " + std::string(name);
     return meant.empty() ? fail(Errc::config, problem) : fail(with_advice(Errc::config, problem, meant));
   }
-  if (argument->is_given() && !argument->takes_many() && names_items(argument->usage()))
-    warnings_.push_back(argument->name() + " is repeated, and only its last value counts; see `ringlet help " + name_ +
-                        "`");
-  if (!argument->has_value() && name_size == word.size()) return argument->take("");
-  if (name_size != word.size()) return argument->take(word.substr(name_size + (word[name_size] == '=' ? 1 : 0)));
+  if (!argument->has_value() && name_size == word.size()) return take_value(*argument, "");
+  if (name_size != word.size()) return take_value(*argument, word.substr(name_size + (word[name_size] == '=' ? 1 : 0)));
   if (words.empty()) return fail(Errc::config, std::string(name) + " requires a value: " + argument->usage().value);
   const std::string_view value = words.front();
   words = words.subspan(1);
-  return argument->take(value);
+  return take_value(*argument, value);
+}
+
+// Scripts repeat a flag to override it, so the last value counts. The warning quotes no value, because that may be a secret.
+Status Verb::take_value(Argument& argument, std::string_view text) {
+  for (const auto& earlier : arguments_) {
+    if (!argument.has_value() || !earlier->is_synonym(argument) || !earlier->is_replaced_by(text)) continue;
+    const std::string problem = earlier.get() == &argument ? " is repeated, and only its last value counts"
+                                                           : " replaces the value of " + earlier->name();
+    const std::string warning = argument.name() + problem + "; see `ringlet help " + name_ + "`";
+    if (std::ranges::count(warnings_, warning) == 0) warnings_.push_back(warning);
+  }
+  return argument.take(text);
 }
 
 Status Verb::take_positional(std::string_view word) {
   for (const auto& argument : arguments_)
-    if (argument->usage().positional && (!argument->is_given() || argument->takes_many())) return argument->take(word);
+    if (argument->usage().positional && (!argument->is_given() || argument->takes_many()))
+      return take_value(*argument, word);
   return fail(Errc::config, "too many arguments for " + synopsis(topic_usage()));
 }
 

@@ -1,7 +1,7 @@
 // CommandLine: the verbs of a program, their flags and arguments, and the variables that those write to.
 //
 // What a verb is told of an argument is also what help, the man page and shell completion say of it. Flags are given as GNU's tools take them:
-// --name value, --name=value, -n value, -nvalue; "--" ends them. Given twice, the last one counts. What is wrong is Errc::config, in one sentence.
+// --name value, --name=value, -n value, -nvalue; "--" ends them. Given twice, the last one counts, with a warning. What is wrong is Errc::config, in one sentence.
 // Our own and not a library's: those that Debian has build on iostream, which is half a megabyte of a static program.
 #pragma once
 
@@ -46,6 +46,7 @@ class Argument {
   const ArgumentUsage& usage() const { return usage_; }
   std::string name() const { return usage_.names.back(); }
   std::string text() const;  // the value of a text or a number
+  bool is_replaced_by(std::string_view text) const { return given_ && !takes_many() && text != taken_; }
 
   Status take(std::string_view text);
   Status take_default(std::string_view text);  // from elsewhere than the command line: it does not count as given
@@ -57,6 +58,7 @@ class Argument {
   uint64_t least_ = 0, most_ = UINT64_MAX;
   std::vector<const Argument*> excluded_, needed_;
   bool given_ = false;
+  std::string taken_;  // the last value, as it was typed
 };
 
 // One thing that a verb does, such as the `add` of `ringlet token add`.
@@ -125,6 +127,7 @@ class Verb {
   Status take_action(std::span<const std::string_view>& words);
   Status take_flag(std::span<const std::string_view>& words);
   Status take_positional(std::string_view word);
+  Status take_value(Argument& argument, std::string_view text);
 
   std::string name_, help_, group_;
   std::vector<std::unique_ptr<Argument>> arguments_;

@@ -78,14 +78,29 @@ TEST_SUITE("the command line") {
     CHECK(loader.json);
     CHECK_EQ(loader.hours, 0u);
   }
-  TEST_CASE("the last value of a repeated flag counts, with a warning if the flag takes a list") {
+  TEST_CASE("the last value of a repeated flag counts, with one warning that quotes no value") {
     Loader loader;
-    std::string columns;
-    loader.verb.add_option("--columns", &columns, "comma-separated columns");
-    CHECK_EQ(loader.parse({"a.b", "--port", "1", "--port", "2", "--columns", "a", "--columns=b"}), "");
-    CHECK_EQ(columns, "b");
+    CHECK_EQ(loader.parse({"a.b", "--port", "1", "--port=2", "--port", "3", "-u", "ada", "--user", "bob"}), "");
+    CHECK_EQ(loader.port, 3);
+    REQUIRE_EQ(loader.verb.warnings().size(), 2);
+    CHECK(loader.verb.warnings()[0].starts_with("--port is repeated, and only its last value counts;"));
+    CHECK(loader.verb.warnings()[1].starts_with("--user is repeated, and only its last value counts;"));
+  }
+  TEST_CASE("a flag that replaces the value of its synonym warns too") {
+    Loader loader;
+    loader.verb.add_option("--login", &loader.user);
+    CHECK_EQ(loader.parse({"a.b", "--login", "ada", "--user", "bob"}), "");
     REQUIRE_EQ(loader.verb.warnings().size(), 1);
-    CHECK(loader.verb.warnings().front().starts_with("--columns is repeated"));
+    CHECK(loader.verb.warnings()[0].starts_with("--user replaces the value of --login;"));
+  }
+  TEST_CASE("a repeat that drops nothing gets no warning") {
+    Loader loader;
+    std::vector<std::string> tags;
+    loader.verb.add_option("--tag", &tags);
+    REQUIRE(loader.verb.find("--user")->take_default("profile"));
+    CHECK_EQ(loader.parse({"a.b", "--json", "--json", "--port", "1", "--port=1", "--tag", "a", "--tag", "b", "-uada"}),
+             "");
+    CHECK(loader.verb.warnings().empty());
   }
   TEST_CASE("what begins with a dash is an argument behind --, and so is a dash alone") {
     Loader loader;
