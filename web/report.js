@@ -1,6 +1,6 @@
 // The dialog that saves a report as CSV. The node computes it (POST /api/v1/report), and only a complete one becomes a file.
 import { download, h, say } from "./elements.js";
-import { form, reportDone, selectField, sideBySide, textField } from "./form.js";
+import { checkField, folded, form, reportDone, selectField, sideBySide, textField } from "./form.js";
 import { send } from "./node.js";
 import { day } from "./scales.js";
 
@@ -17,6 +17,14 @@ const aggregates = {
   last: "Last value",
   increase: "Increase",
 };
+
+/** @type {[string, string][]} */
+const notations = [
+  ["point", "1234.5, separated by commas"],
+  ["comma", "1234,5, separated by semicolons"],
+];
+/** @type {[string, string][]} */
+const roundings = [["", "All"], ...[..."0123456"].map((places) => /** @type {[string, string]} */ ([places, places]))];
 
 /** In the browser's time zone. @param {number} at */
 const dateOf = (at) => new Date(at - new Date(at).getTimezoneOffset() * 60000).toISOString().slice(0, 10);
@@ -72,6 +80,9 @@ export function reportForm({ table, names, fields }, { chosen, field, aggregate,
       fields.map(({ name }) => [name, say(name).textContent ?? ""]),
       field,
     ),
+    others = fields.map(({ name }) => ({ name, ...checkField(say(name)) })),
+    notation = selectField("Numbers", notations, (1.5).toLocaleString().includes(",") ? "comma" : "point"),
+    places = selectField("Decimal places", roundings, ""),
     scope = selectField(
       "Series",
       [
@@ -85,35 +96,51 @@ export function reportForm({ table, names, fields }, { chosen, field, aggregate,
   const showDates = () => (dates.hidden = first.control.disabled = last.control.disabled = period.value() !== "");
   period.control.addEventListener("change", showDates);
   showDates();
+  const hideChosen = () => others.forEach(({ name, element }) => (element.hidden = name === column.control.value));
+  column.control.addEventListener("change", hideChosen);
+  hideChosen();
 
   async function save() {
     const month = period.value(),
       tagsOf = (/** @type {string[]} */ key) => Object.fromEntries(names.map(({ name }, i) => [name, key[i]]));
+    const more = others.filter(({ control, element }) => control.checked && !element.hidden),
+      columns = [column.control.value, ...more.map(({ name }) => name)];
     const request = {
       keyspace: table.keyspace,
       table: table.table,
-      column: column.control.value,
+      columns,
       ...(month
         ? { month }
         : { from: first.value(), to: new Date(Date.parse(last.value()) + day).toISOString().slice(0, 10) }),
       every: every.value(),
       aggregate: /** @type {keyof aggregates} */ (figure.value()),
       time_zone: timeZone.value(),
+      decimal_comma: notation.value() === "comma",
+      ...(places.value() ? { round: Number(places.value()) } : {}),
       series: scope.value() === "all" ? [] : chosen.map(({ key }) => ({ tags: tagsOf(key) })),
     };
-    const name = [table.table, request.column, request.aggregate, month || `${first.value()}-to-${last.value()}`].join(
-      "-",
-    );
+    const span = month || `${first.value()}-to-${last.value()}`,
+      name = [table.table, ...(more.length === 0 ? columns : []), request.aggregate, span].join("-");
     state.textContent = "Computing the report…";
     const text = await fetchReport(request, () => state.isConnected).finally(() => state.replaceChildren());
     if (text === null) return;
     download(`${name}.csv`, `\uFEFF${text}`); // the mark tells Excel that it is UTF-8
     reportDone("Report saved.", /\nWARNING: (.*)/.exec(text)?.slice(1) ?? []);
   }
-  const about = h("p", {}, "A CSV file with a column for each series.");
+  const about = h("p", {}, "A CSV file with a column for each series and field.");
   form(
     "Save a report",
-    [about, sideBySide(period, every), dates, sideBySide(figure, column), chosen.length > 0 && scope, timeZone, state],
+    [
+      about,
+      sideBySide(period, every),
+      dates,
+      sideBySide(figure, column),
+      fields.length > 1 && folded("More columns", ...others),
+      chosen.length > 0 && scope,
+      timeZone,
+      sideBySide(notation, places),
+      state,
+    ],
     "Save CSV",
     save,
   );

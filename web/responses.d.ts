@@ -358,12 +358,16 @@ export interface PostReport {
   keyspace: string;
   table: string;
   column?: string;
+  columns?: string[];
   month?: string;
   from?: string;
   to?: string;
   every?: string;
   aggregate?: string;
   time_zone?: string;
+  round?: number;
+  decimal_comma?: boolean;
+  delimiter?: string;
   series?: ReportSeries[];
   consistency?: string;
   require_complete?: boolean;

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "net/admin/report/report_endings.h"
+#include "net/admin/report/report_format.h"
 #include "net/admin/report/report_period.h"
 #include "net/admin/report/report_plan.h"
 
@@ -25,9 +27,10 @@ namespace {
 struct ReportWork {
   AdminOptions admin;
   http::PeriodText period{.every = "1d", .zone = "UTC"};
-  std::string table, column, aggregate = "avg", consistency;
-  std::vector<std::string> tags;
-  bool requires_complete = false;
+  std::string table, aggregate = "avg", consistency, delimiter;
+  std::vector<std::string> columns, tags;
+  std::optional<uint32_t> places;
+  bool requires_complete = false, has_decimal_comma = false;
 };
 
 // A series needs one of the values of each tag, so the node gets every combination.
@@ -58,11 +61,18 @@ Result<std::string> report_body(const ReportWork& work) {
     return fail(Errc::config, "a period is required: use --month, or --from and --to");
   if (const auto period = http::ReportPeriod::parse(work.period, 0); !period)
     return fail(Errc::config, period.error().detail);
-  Json body = {{"keyspace", keyspace},       {"table", table},
-               {"column", work.column},      {"month", work.period.month},
-               {"from", work.period.from},   {"to", work.period.to},
-               {"every", work.period.every}, {"time_zone", work.period.zone},
-               {"aggregate", work.aggregate}};
+  if (const auto format = http::ReportFormat::parse(work.delimiter, work.has_decimal_comma, work.places); !format)
+    return fail(Errc::config, format.error().detail);
+  Json body = {{"keyspace", keyspace},          {"table", table},
+               {"month", work.period.month},    {"from", work.period.from},
+               {"to", work.period.to},          {"every", work.period.every},
+               {"time_zone", work.period.zone}, {"aggregate", work.aggregate}};
+  // Earlier releases refuse members that they do not know, so those are sent only when they are needed.
+  if (work.columns.size() == 1) body["column"] = work.columns[0];
+  if (work.columns.size() > 1) body["columns"] = work.columns;
+  if (work.places) body["round"] = *work.places;
+  if (work.has_decimal_comma) body["decimal_comma"] = true;
+  if (!work.delimiter.empty()) body["delimiter"] = work.delimiter;
   if (!work.consistency.empty()) body["consistency"] = work.consistency;
   if (work.requires_complete) body["require_complete"] = true;
   TRY(body["series"], selected_series(work.tags));
@@ -103,7 +113,10 @@ void add_report(CommandLine& line) {
   Verb* command = line.add_verb("report", "print a period as CSV, with a column for each series");
   auto work = std::make_shared<ReportWork>();
   command->add_option("table", &work->table, "a table of readings")->type_name("KEYSPACE.TABLE")->required();
-  command->add_option("--column", &work->column, "the field to report, if the table has several")->type_name("COLUMN");
+  command
+      ->add_option("--column", &work->columns,
+                   "the field to report, if the table has several; repeat it to report more than one")
+      ->type_name("COLUMN");
   const Argument* month =
       command->add_option("--month", &work->period.month, "the period: a month such as 2026-12, or last")
           ->type_name("MONTH");
@@ -123,6 +136,13 @@ void add_report(CommandLine& line) {
       ->add_option("--tag", &work->tags,
                    "only series with this tag; repeat it to require other tags or allow other values")
       ->type_name("TAG=VALUE");
+  command->add_option("--round", &work->places, "round the values to this many decimal places")
+      ->between(0, http::kReportPlacesMax);
+  command->add_flag("--decimal-comma", work->has_decimal_comma, "write numbers as 1234,5");
+  command
+      ->add_option("--delimiter", &work->delimiter,
+                   "a comma, a semicolon, | or the word tab (default: a comma, or a semicolon with --decimal-comma)")
+      ->type_name("CHAR");
   command
       ->add_option(
           "--consistency", &work->consistency,
@@ -132,9 +152,14 @@ void add_report(CommandLine& line) {
   command->add_flag("--require-complete", work->requires_complete,
                     "fail unless every site, broker and roll-up has delivered the whole period");
   add_admin_options(*command, work->admin, /*has_json=*/false);
-  command->add_examples({{"ringlet report plant.meters --month last --aggregate increase --time-zone Europe/Berlin",
-                          "print what each meter counted on each day of last month"}});
+  command->add_examples(
+      {{"ringlet report plant.meters --month last --aggregate increase --time-zone Europe/Berlin",
+        "print what each meter counted on each day of last month"},
+       {"ringlet report plant.meters --month last --column import_kwh --column export_kwh --round 2 --decimal-comma",
+        "print two fields for a spreadsheet that expects semicolons and decimal commas"}});
   command->runs([work] {
+    if (work->period.every.ends_with('M'))
+      std::fprintf(stderr, "warning: M in --every means minutes; write m for minutes, or mo for months\n");
     const Status done = copy_report(*work);
     return done ? kDone : fail_with(done.error());
   });

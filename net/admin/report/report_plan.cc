@@ -1,8 +1,9 @@
-// One statement reads one series in one block. CQL's totals look back before their range, so the blocks add up.
+// One statement reads one field of one series in one block. CQL's totals look back before their range, so the blocks add up.
 #include "net/admin/report/report_plan.h"
 
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include "core/base/must.h"
@@ -45,8 +46,8 @@ std::string report_floor(const std::string& time, const series::WindowRule& rule
 
 }  // namespace
 
-Result<ReportPlan> ReportPlan::make(TableRef table, const std::string& column, const std::string& aggregate,
-                                    std::vector<series::TagList> selection) {
+Result<ReportPlan> ReportPlan::make(TableRef table, const std::vector<std::string>& columns,
+                                    const std::string& aggregate, std::vector<series::TagList> selection) {
   ReportPlan plan;
   plan.table_ = std::move(table);
   plan.description_ = series::describe(*plan.table_);
@@ -57,7 +58,7 @@ Result<ReportPlan> ReportPlan::make(TableRef table, const std::string& column, c
     return fail(Errc::invalid, plan.table_name() +
                                    " has no clustering column of type timestamp or timeuuid, so it has no series to "
                                    "report: use `ringlet export` for its rows");
-  TRY_STATUS(plan.choose_field(column));
+  TRY_STATUS(plan.choose_fields(columns));
   for (const Column* one : plan.table_->star()) {
     const bool is_key = description.is_key(*one) || std::ranges::count(description.undecided, one) > 0;
     if (is_key) plan.key_.push_back(one);
@@ -69,20 +70,39 @@ Result<ReportPlan> ReportPlan::make(TableRef table, const std::string& column, c
   return plan;
 }
 
-Status ReportPlan::choose_field(const std::string& column) {
+// A name with commas is a list, unless a field has that very name.
+Status ReportPlan::choose_fields(const std::vector<std::string>& columns) {
+  if (columns.empty()) return add_field("");
+  for (const std::string& column : columns) {
+    if (description_.field(column) != nullptr || !column.contains(',')) {
+      TRY_STATUS(add_field(column));
+      continue;
+    }
+    for (const auto part : std::views::split(column, ',')) TRY_STATUS(add_field({part.begin(), part.end()}));
+  }
+  return {};
+}
+
+Status ReportPlan::add_field(const std::string& column) {
   std::string names;
-  size_t matches = 0;
+  std::vector<const series::Field*> matches;
   const series::Field* named = description_.field(column);
   for (const series::Field& one : description_.fields) {
     if (one.numbers.empty()) continue;
     add_to_cql_list(names, printable(one.name));
-    if (!column.empty() && &one != named) continue;
-    field_ = one;
-    ++matches;
+    if (column.empty() || &one == named) matches.push_back(&one);
   }
-  if (matches == 1) return {};
-  return fail(Errc::invalid, "a report needs one column of " + table_name() + " with numbers or booleans" +
-                                 (names.empty() ? ", but it has none" : ": choose one of " + names));
+  if (matches.size() != 1)
+    return fail(Errc::invalid, "a report needs a column of " + table_name() + " with numbers or booleans" +
+                                   (column.empty() ? "" : ", which '" + printable(column) + "' is not") +
+                                   (names.empty() ? "; the table has none" : ": choose one or more of " + names));
+  if (std::ranges::count(fields_, matches[0]->column, &series::Field::column) == 0) fields_.push_back(*matches[0]);
+  return {};
+}
+
+std::string ReportPlan::column_name(const Series& one, const series::Field& field) const {
+  if (one.first.empty()) return printable(field.name);
+  return fields_.size() == 1 ? one.first : one.first + ' ' + printable(field.name);
 }
 
 Status ReportPlan::add_selecting_column(const std::string& tag_name) {
@@ -127,9 +147,13 @@ Status ReportPlan::add_listed(Row row) {
   const auto has_tag = [&](const auto& tag) { return std::ranges::count(selectable, tag) > 0; };
   const auto has_all = [&](const series::TagList& tags) { return std::ranges::all_of(tags, has_tag); };
   if (!selection_.empty() && std::ranges::none_of(selection_, has_all)) return {};
-  const auto [added, is_new] =
-      series_.emplace(naming.empty() ? printable(field_.name) : report_series_name(naming), std::move(key));
-  if (is_new) series_bytes_ += 2 * added->first.size();  // the key is about as long as the name
+  const auto [added, is_new] = series_.emplace(naming.empty() ? "" : report_series_name(naming), std::move(key));
+  if (!is_new) return {};
+  for (const series::Field& field : fields_)
+    series_bytes_ += 2 * column_name(*added, field).size();  // the key is about as long as the name
+  if (series_.size() * fields_.size() > kReportColumnsMax)
+    return fail(Errc::invalid,
+                "the report has more than 10,000 columns: select fewer fields, or fewer series by their tags");
   if (series_.size() <= kReportSeriesMax && series_bytes_ <= kReportKeyBytesMax) return {};
   return fail(Errc::invalid,
               "the report has more than 2,000 series, or 512 KiB of their names: select fewer by their tags, or set "
@@ -145,8 +169,8 @@ void ReportPlan::add_buckets(Row row) {
   if (partitions > kReportBucketsMax || bucket_bytes_ > kReportBucketBytesMax) buckets_.clear();
 }
 
-std::string ReportPlan::call() const {
-  const std::string column = quote_if_needed(field_.numbers[0]->name);
+std::string ReportPlan::call(const series::Field& field) const {
+  const std::string column = quote_if_needed(field.numbers[0]->name);
   if (aggregate_ == "increase" || aggregate_ == "time_weighted_avg") return aggregate_ + '(' + column + ')';
   // CQL's first and last follow the clustering order.
   std::string function = aggregate_;
@@ -155,8 +179,9 @@ std::string ReportPlan::call() const {
   return function + "(reading(" + column + "))";
 }
 
-ReportStatement ReportPlan::values_of(const Key& key, const ReportBlock& block, const series::WindowRule& rule) const {
-  const std::string time = quote_if_needed(description_.time->name), value = call();
+ReportStatement ReportPlan::values_of(const Key& key, const series::Field& field, const ReportBlock& block,
+                                      const series::WindowRule& rule) const {
+  const std::string time = quote_if_needed(description_.time->name), value = call(field);
   std::string groups = block.starts.size() > 1 ? report_floor(time, rule) : "";
   ReportStatement statement{
       "SELECT " + value + (groups.empty() ? "" : ", " + groups) + " FROM " + table_name() + " WHERE ",

@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - names are quoted, and the values of keys are bound
-//   - it holds at most kReportSeriesMax series, and a bounded number of bytes for their keys and buckets
+//   - it holds at most kReportSeriesMax series and kReportColumnsMax columns, and a bounded number of bytes for their keys and buckets
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@
 
 namespace ringlet::http {
 
-inline constexpr size_t kReportSeriesMax = 2000;
+inline constexpr size_t kReportSeriesMax = 2000, kReportColumnsMax = 10'000;
 inline constexpr const char* kReportAggregates = "avg|mean|min|max|sum|count|first|last|increase|time_weighted_avg";
 
 struct ReportStatement {
@@ -32,28 +32,33 @@ class ReportPlan {
   using Key = std::vector<Bytes>;
   using Series = std::pair<std::string, Key>;  // with its name
 
-  // A series is selected if it has all tags of any one list, or if there is no list. `column` may be empty if there is only one choice.
-  static Result<ReportPlan> make(TableRef table, const std::string& column, const std::string& aggregate,
+  // A series is selected if it has all tags of any one list, or if there is no list. `columns` may be empty if there is only one choice.
+  static Result<ReportPlan> make(TableRef table, const std::vector<std::string>& columns, const std::string& aggregate,
                                  std::vector<series::TagList> selection);
 
   ReportStatement listing() const;
   Status add_listed(Row row);
   const std::set<Series>& all_series() const { return series_; }
+  // The report has a column for each field of each series. Its name includes the field only if there are several.
+  const std::vector<series::Field>& fields() const { return fields_; }
+  std::string column_name(const Series& one, const series::Field& field) const;
 
   // A row has the value, and then the window's start if the block has several. Of several rows for a window, the last one counts.
-  ReportStatement values_of(const Key& key, const ReportBlock& block, const series::WindowRule& rule) const;
+  ReportStatement values_of(const Key& key, const series::Field& field, const ReportBlock& block,
+                            const series::WindowRule& rule) const;
   double value_without_row() const;  // NaN: none
 
  private:
-  Status choose_field(const std::string& column);
+  Status choose_fields(const std::vector<std::string>& columns);
+  Status add_field(const std::string& column);
   Status add_selecting_column(const std::string& tag_name);
   void add_buckets(Row row);
-  std::string call() const;
+  std::string call(const series::Field& field) const;
   std::string table_name() const;
 
   TableRef table_;
   series::Description description_;
-  series::Field field_;
+  std::vector<series::Field> fields_;
   std::string aggregate_;
   std::vector<series::TagList> selection_;
   series::Columns key_;     // with the undecided columns, which queries keep apart

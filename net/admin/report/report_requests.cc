@@ -2,14 +2,12 @@
 #include "net/admin/report/report_requests.h"
 
 #include <algorithm>
-#include <cmath>
 #include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/ascii.h"
-#include "core/base/formula_text.h"
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/data/original_names.h"
@@ -28,9 +26,9 @@
 #include "core/storage/log/commit_log.h"
 #include "core/storage/shard/shard.h"
 #include "net/admin/answers.h"
-#include "net/admin/influxql/value_text.h"
 #include "net/admin/json_body.h"
 #include "net/admin/report/report_endings.h"
+#include "net/admin/report/report_format.h"
 #include "net/admin/report/report_origins.h"
 #include "net/admin/report/report_plan.h"
 #include "net/http/limits.h"
@@ -73,13 +71,11 @@ Consistency report_level(const std::string& name) {
   return Consistency::quorum;
 }
 
-void append_report_value(std::string& out, double value) {
-  char text[kValueTextBytesMax];
-  out += ',';
-  if (std::isfinite(value))
-    out.append(text, put_real(text, value, true));
-  else if (std::isinf(value))
-    out += without_formula(value < 0 ? "-Infinity" : "Infinity");
+Result<std::vector<std::string>> report_columns(const JsonBody& body) {
+  std::vector<std::string> columns = strings_of(body, "columns");
+  if (string_of(body, "column").empty()) return columns;
+  if (!columns.empty()) return fail(Errc::invalid, "give either \"column\" or \"columns\", not both");
+  return std::vector{string_of(body, "column")};
 }
 
 class ReportRun {
@@ -101,7 +97,8 @@ class ReportRun {
           ": start the nodes that are down, or use `ringlet report --consistency one`, which may miss readings";
     if (!has_sent_) co_return refuse(done.error());
     std::string reason = printable(done.error().detail);
-    std::erase_if(reason, [](char c) { return c == ',' || c == ';'; });  // it may quote a name, so it stays one cell
+    std::erase_if(reason,
+                  [](char c) { return kReportDelimiters.contains(c); });  // it may quote a name, so it stays one cell
     response_.body.append(kReportFailure).append(reason) += '\n';
     response_.status = 500;
     co_return std::move(response_);
@@ -121,7 +118,7 @@ class ReportRun {
     if (line.empty()) return;
     response_.body += kReportWarning;
     for (size_t i = 0; i < line.size(); ++i)
-      if (!std::string_view(",;\"").contains(line[i]))
+      if (line[i] != '"' && !kReportDelimiters.contains(line[i]))
         response_.body += line[i];
       else if (line[i] != '"' && line[i + 1] != ' ')
         response_.body += ' ';
@@ -180,7 +177,8 @@ class ReportRun {
     };
     const ShownWarnings before = warnings_;  // these statements are not the report's
     for (const ReportPlan::Series& one : plan.all_series())
-      if (!is_found) CO_TRY_STATUS(co_await read(plan.values_of(one.second, block, rule), look));
+      for (const series::Field& field : plan.fields())
+        if (!is_found) CO_TRY_STATUS(co_await read(plan.values_of(one.second, field, block, rule), look));
     warnings_ = before;
     co_return is_found;
   }
@@ -188,8 +186,10 @@ class ReportRun {
   Task<Status> write_all() {
     const PeriodText wanted{text("month"), text("from"), text("to"), text("every"), text("time_zone")};
     CO_TRY(ReportPeriod period, ReportPeriod::parse(wanted, context_.clock.wall().raw / 1000));
+    CO_TRY(format_, ReportFormat::parse(text("delimiter"), is_set(body_, "decimal_comma"), count_of(body_, "round")));
+    CO_TRY(const std::vector<std::string> columns, report_columns(body_));
     CO_TRY_STATUS(find_table());
-    CO_TRY(ReportPlan plan, ReportPlan::make(table_, text("column"), text("aggregate"), report_selection(body_)));
+    CO_TRY(ReportPlan plan, ReportPlan::make(table_, columns, text("aggregate"), report_selection(body_)));
     auto* const watch = node_.find_service<OriginWatch>();
     OriginsRef origins = watch != nullptr ? watch->current() : nullptr;
     Status caught_up;
@@ -208,15 +208,17 @@ class ReportRun {
                                           : "no series has these tags: omit them to see the names of all series");
     CO_TRY_STATUS(co_await check_retention(plan, period));
     response_.body = "time (" + period.rule().zone + ")";
-    for (const auto& [name, key] : plan.all_series()) append_csv_text(response_.body += ',', without_formula(name));
+    for (const ReportPlan::Series& one : plan.all_series())
+      for (const series::Field& field : plan.fields())
+        format_.append_name(response_.body, plan.column_name(one, field));
     response_.body += '\n';
     while (!period.has_ended()) CO_TRY_STATUS(co_await write_block(plan, period));
     co_return Status{};
   }
 
   Task<Status> write_block(const ReportPlan& plan, ReportPeriod& period) {
-    const size_t width = plan.all_series().size();
-    // Each block costs a statement for each series, so many series need large blocks. The cache lends that memory.
+    const size_t width = plan.all_series().size() * plan.fields().size();
+    // Each block costs a statement for each column, so many columns need large blocks. The cache lends that memory.
     const size_t values_max =
         std::max(kReportBlockValuesOwn, node_.info().memory_bytes / kReportMemoryParts / sizeof(double));
     const ReportBlock block = period.take_block(std::min(kReportBlockWindowsMax, values_max / width));
@@ -230,13 +232,14 @@ class ReportRun {
         values[line * width + column] = series::number_of(*metadata.columns[0].type, *row[0]);
       return Status{};
     };
-    for (const ReportPlan::Series& one : plan.all_series()) {
-      CO_TRY_STATUS(co_await read(plan.values_of(one.second, block, period.rule()), place));
-      ++column;
-    }
+    for (const ReportPlan::Series& one : plan.all_series())
+      for (const series::Field& field : plan.fields()) {
+        CO_TRY_STATUS(co_await read(plan.values_of(one.second, field, block, period.rule()), place));
+        ++column;
+      }
     for (size_t line = 0; line < block.starts.size(); ++line) {
       response_.body += period.local_text(block.starts[line]);
-      for (size_t i = 0; i < width; ++i) append_report_value(response_.body, values[line * width + i]);
+      for (size_t i = 0; i < width; ++i) format_.append_value(response_.body, values[line * width + i]);
       response_.body += '\n';
       if (response_.body.size() < kReportPieceBytes && line + 1 < block.starts.size()) continue;
       has_sent_ = true;
@@ -309,6 +312,7 @@ class ReportRun {
   MemoryBudget memory_{kQueryBytes};
   RequestContext context_;
   TableRef table_;
+  ReportFormat format_;
   Response response_{.content_type = "text/csv; charset=utf-8"};
   bool has_sent_ = false, is_of_one_copy_ = false;
   ShownWarnings warnings_{kReportAlikeWarningsMax};
@@ -335,7 +339,10 @@ void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, 
                 "Streams a [report](report.md) of one period, with the permissions of the caller's role.")
           .field("keyspace", field::string.required(), "The table's keyspace.")
           .field("table", field::string.required(), "A table of readings.")
-          .field("column", field::string, "The field to report. Required if the table has several.")
+          .field("column", field::string,
+                 "The field to report. If the table has several, this or `columns` is required.")
+          .field("columns", field::string.list(),
+                 "Several fields to report. The header then names each after its series.")
           .field("month", field::string, "A month such as `2026-12`, or `last`. It replaces `from` and `to`.")
           .field("from", field::string, "The start, such as `2026-12-01` or `2026-12-01T06:00`.")
           .field("to", field::string, "The end, which is excluded.")
@@ -344,6 +351,12 @@ void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, 
                  "`avg` (the default) or `mean`, `min`, `max`, `sum`, `count`, `first`, `last`, `increase` or "
                  "`time_weighted_avg`.")
           .field("time_zone", field::string, "The zone of the period, the windows and the times. Default: `UTC`.")
+          .field("round", field::integer.between(0, kReportPlacesMax),
+                 "Round to so many decimal places. Default: no rounding.")
+          .field("decimal_comma", field::boolean, "Write numbers as `1234,5`.")
+          .field(
+              "delimiter", field::string,
+              "A comma, a semicolon, a vertical bar or `tab`. Default: a comma, or a semicolon with `decimal_comma`.")
           .field("series", field::object(kReportSeriesShape).list(),
                  "Only the series that have all `tags` of any one element. Default: all series.")
           .field("consistency", field::string.one_of("one|local_quorum|quorum|all"),
@@ -354,7 +367,8 @@ void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, 
           .strict()
           .example(R"({"keyspace": "plant", "table": "readings", "month": "2026-01", "time_zone": "Europe/Berlin"})")
           .succeeds_with({{200, "text/csv"}})
-          .returns("CSV with a line for each window and a column for each series. After a late failure, the last line "
+          .returns("CSV with a line for each window and a column for each series and field. After a late failure, the "
+                   "last line "
                    "begins with `ERROR:` and the transfer is broken off."),
       [&node, queue = std::make_shared<ReportQueue>(pace)](const Call& call, const Identity& who) {
         return run_report(node, *queue, call, who);

@@ -1,4 +1,4 @@
-// POST /api/v1/report: a period as CSV, with a line for each window and a column for each series.
+// POST /api/v1/report: a period as CSV, with a line for each window and a column for each series and field.
 //
 // Always holds
 //   - every value comes from a CQL statement with the caller's permissions

@@ -77,6 +77,28 @@ def report_names() -> None:
         assert (outcome.code, outcome.out) == (2, ""), (flags, outcome)
 
 
+def report_fields_and_notation() -> None:
+    """A report names its fields if it has several, rounds, and writes semicolons and decimal commas."""
+    fresh_keyspace("cli_report", "CREATE TABLE cli_report.m (series text, time timestamp, v double, w double, PRIMARY KEY (series, time))",
+                   *inserts("m (series, time, v, w)", "'r=a', 0, 783.9750000000022, 72", "'r=b;c', 0, -2.675, null"))
+
+    def run(flags: str) -> Outcome:
+        return done(ringlet("report", "cli_report.m", "--month", "1970-01", "--every", "1mo", *flags.split(), *ADMIN))
+
+    assert run("--column v").out == "time (UTC),r=a,r=b;c\n1970-01-01 00:00:00,783.9750000000022,-2.675\n"
+    both = 'time (UTC);r=a v;r=a w;"r=b;c v";"r=b;c w"\n1970-01-01 00:00:00;783,98;72;-2,68;\n'
+    for columns in ("--column v --column w", "--column v,w,v"):
+        outcome = run(f"{columns} --round 2 --decimal-comma")
+        assert (outcome.out, outcome.err) == (both, ""), outcome
+    assert run("--column v --round 1 --decimal-comma --delimiter ,").out.endswith(',784,"-2,7"\n')
+    assert run("--column v --round 0 --delimiter tab").out.endswith("\t784\t-3\n")
+    repeated = run("--column w --aggregate min --aggregate count")
+    assert repeated.out.endswith(",1,0\n") and "--aggregate is repeated" in repeated.err, repeated
+    minutes = done(ringlet("report", "cli_report.m", "--column", "w", "--from", "1970-01-01", "--to", "1970-01-01T00:02", "--every", "1M", *ADMIN))
+    assert minutes.out.count("\n") == 3 and "mo for months" in minutes.err, minutes
+    refused(ringlet("report", "cli_report.m", "--month", "last", "--column", "v,x", *ADMIN), "'x'", "v, w")
+
+
 def report_look_back() -> None:
     """A report warns if another meter's rows hide the reading before its period."""
     fresh_keyspace("cli_report", "CREATE TABLE cli_report.m (k int, at timestamp, meter text, v int, PRIMARY KEY (k, at, meter))",
@@ -144,5 +166,6 @@ def report_beyond_retention() -> None:
         assert total() == 1 + late
 
 
-for each in (report_aggregates, report_layouts, report_names, report_look_back, report_fails_halfway, report_beyond_retention):
+for each in (report_aggregates, report_layouts, report_names, report_fields_and_notation, report_look_back,
+             report_fails_halfway, report_beyond_retention):
     test(each)

@@ -127,6 +127,22 @@ test("A chart saves a month's report, and no file if the report fails halfway", 
   same((await saved())[1], "\uFEFFtime (Europe/Berlin),room=küche,room=shop\n2025-01-31 00:00:00,2,3\n");
 });
 
+test("A report from the console has several fields, rounded and with decimal commas", async () => {
+  const body = [0, 1].map((n) => `rounded,room=a kwh=1.256,water=${n} ${start + (40 + n) * day}`).join("\n");
+  await fetch(`${base}/write?db=${space}&precision=ms`, { method: "POST", body });
+  const page = await open(address("chart", "rounded", [["room=a"]], [], {}), { zone: "Europe/Berlin" });
+  await settled(page);
+  await press(page, "Report…");
+  await page.getByLabel("One line per").selectOption("Month");
+  await page.getByText("More columns").click();
+  await page.getByRole("dialog").getByRole("checkbox", { name: "water" }).check();
+  await page.getByLabel("Numbers").selectOption("comma");
+  await page.getByLabel("Decimal places").selectOption("2");
+  await inspect(page, "report-fields");
+  const [file] = await Promise.all([page.waitForEvent("download"), submit(page, "Save CSV")]);
+  same(readFileSync(await file.path(), "utf8"), "\uFEFFtime (Europe/Berlin);room=a kwh;room=a water\n2025-02-01 00:00:00;1,26;0,5\n");
+});
+
 test("The Query view asks before InfluxQL deletes", async () => {
   await fetch(`${base}/write?db=${space}`, { method: "POST", body: "doomed v=1" });
   const page = await open("/#/query");
