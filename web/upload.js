@@ -121,7 +121,7 @@ function chooseFile(ownKeyspace) {
   const file = textField(
       "File",
       { type: "file", required: true },
-      "CSV, JSON, line protocol or an export of InfluxDB, also gzipped.",
+      "CSV, JSON, line protocol or an export of InfluxDB, also gzipped or zipped.",
     ),
     keyspace = textField("Keyspace", { ...nameField, value: ownKeyspace }),
     table = textField("Table", nameField),
@@ -198,6 +198,7 @@ function chooseFile(ownKeyspace) {
     const needed = plan?.needed_flags ?? "",
       advised = adviceIn(run.error);
     return [
+      ...adviceIn(`add ${needed}`).filter(({ flag }) => flag === "join-time"),
       ...(needed.includes("--set") ? [{ flag: "set", value: `series=${stem}` }] : []),
       ...(needed.includes("--date-format") ? [{ flag: "date-format", value: "%s" }] : []),
       ...(advised.length === 1 && notations.includes(advised[0].flag) ? advised : []),
@@ -250,10 +251,10 @@ function chooseFile(ownKeyspace) {
     facts.replaceChildren();
     if (!chosen) return;
     options.reset();
-    stem = chosen.name.replace(/(\.[^.]*)?(\.gz)?$/, "") || "readings";
+    stem = chosen.name.replace(/(\.[^.]*)?(\.gz|\.zip)?$/, "") || "readings";
     asPoints.control.checked = false;
     asPoints.element.hidden = true;
-    setPoints(/\.(lp|line)(\.gz)?$/i.test(chosen.name));
+    setPoints(/\.(lp|line)(\.gz|\.zip)?$/i.test(chosen.name));
     table.control.value = stem.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/\W+/g, "_").slice(0, 48);
     ({ id } = await ask(`${path}?bytes=${Math.min(chosen.size, 2 ** 32 - 1)}`, {}));
     for (let at = 0; at < chosen.size && isWanted(); at += partBytes) {

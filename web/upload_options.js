@@ -24,6 +24,8 @@ const textFlags = {
   precision: "Unit of line protocol's times",
   "default-policy": "Default retention policy",
   "date-format": "Date format",
+  "join-time": "Fields of a date and its time",
+  points: "JSON array that holds the rows",
   null: "Words for null, with commas",
   thousands: "Thousands separator",
   booleans: "Words for true and false",
@@ -67,7 +69,7 @@ const types = {
  */
 export function adviceIn(message) {
   const pattern =
-    /(?:add|or|try|as) --(?:(decimal-comma|short-rows)|(date-format|time-zone|thousands|null|encoding|precision|delimiter|skip-lines) (?:'([^']+)'|"(')"|(%[%\w]+|\d+|windows-1252|[num]?s\b)))/g;
+    /(?:add|or|try|as) --(?:(decimal-comma|short-rows)|(date-format|time-zone|thousands|null|encoding|precision|delimiter|skip-lines|join-time|points) (?:'([^']+)'|"(')"|(%[%\w]+|\d+|windows-1252|[num]?s\b)))/g;
   return [...message.matchAll(pattern)].map(([, alone, flag = alone, ...values]) => ({
     flag,
     value: values.find(Boolean) ?? "",

@@ -17,6 +17,9 @@ constexpr std::pair<BytesView, const char*> kNotText[] = {
     {"\xD0\xCF\x11\xE0", "is a spreadsheet or another Office document: save it as CSV or plain text"},
     {"\x1F\x8B", "is compressed: decompress it with gunzip first"},
     {"\x28\xB5\x2F\xFD", "is compressed: decompress it with unzstd first"},
+    {"\xFD\x37\x7A\x58", "is compressed: decompress it with unxz first"},
+    {"BZh9", "is compressed: decompress it with bunzip2 first"},
+    {"7z\xBC\xAF", "is a 7-Zip archive: unpack it first"},
     {BytesView("\xFF\xFE\0\0", 4), "is UTF-32: save it as UTF-8"},
     {BytesView("\0\0\xFE\xFF", 4), "is UTF-32: save it as UTF-8"}};
 

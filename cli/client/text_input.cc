@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -22,9 +23,9 @@ constexpr BytesView kGzipSignature = "\x1F\x8B";
 }  // namespace
 
 Result<std::unique_ptr<TextInput>> TextInput::open(const std::string& path, Encoding encoding, TextPieces pieces,
-                                                   bool accepts_gzip) {
+                                                   bool unpacks) {
   std::unique_ptr<TextInput> input(new TextInput(path == "-" ? "stdin" : path, encoding, std::move(pieces)));
-  input->may_be_gzip_ = accepts_gzip;
+  input->may_be_packed_ = unpacks;
   input->fd_ = path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat info{};
   if (input->fd_ < 0 || ::fstat(input->fd_, &info) != 0)
@@ -59,28 +60,52 @@ Result<Bytes> TextInput::read_raw() {
   }
 }
 
+// A file is refused for a second entry before any of its rows is used. A pipe shows that only after the first entry.
+Status TextInput::begin_zip() {
+  zip_ = std::make_unique<ZipStream>();
+  Bytes tail(static_cast<size_t>(std::min<uint64_t>(bytes_, ZipStream::kTailBytes)), '\0');
+  if (!is_file_ || ::pread(fd_, tail.data(), tail.size(), static_cast<off_t>(bytes_ - tail.size())) != std::ssize(tail))
+    return {};
+  const Status listed = ZipStream::check_directory(tail);
+  return listed ? listed : fail(Errc::invalid, path_ + ' ' + listed.error().detail);
+}
+
+// Empty if more input is needed.
+Result<Bytes> TextInput::unpack() {
+  Bytes text;
+  BytesView rest = packed_;
+  if (gzip_ && !gzip_->unpack(rest, kPieceBytes, text))
+    return fail(Errc::invalid, path_ + " is a gzip file that is corrupt: check it with gunzip -t, and copy it again");
+  if (const Status read = zip_ ? zip_->unpack(rest, kPieceBytes, text) : Status{}; !read)
+    return fail(Errc::invalid, path_ + ' ' + read.error().detail);
+  packed_.erase(0, packed_.size() - rest.size());
+  return text;
+}
+
 // Empty at the end.
 Result<Bytes> TextInput::read_unpacked() {
-  const auto corrupt = [this](const char* what) {
-    return fail(Errc::invalid, path_ + " is a gzip file that " + what + ": check it with gunzip -t, and copy it again");
-  };
   while (true) {
-    if (gzip_) {
-      Bytes text;
-      BytesView rest = packed_;
-      if (!gzip_->unpack(rest, kPieceBytes, text)) return corrupt("is corrupt");
-      packed_.erase(0, packed_.size() - rest.size());
-      if (!text.empty()) return text;
-    }
+    TRY(Bytes text, unpack());
+    if (!text.empty()) return text;
     TRY(Bytes raw, read_raw());
     bytes_read_ += raw.size();
-    if (gzip_ && raw.empty() && !gzip_->is_complete()) return corrupt("is truncated");
-    if (raw.empty() || (!gzip_ && !may_be_gzip_)) return raw;
+    if (gzip_ && raw.empty() && !gzip_->is_complete())
+      return fail(Errc::invalid,
+                  path_ + " is a gzip file that is truncated: check it with gunzip -t, and copy it again");
+    if (zip_ && raw.empty() && !zip_->is_complete())
+      return fail(Errc::invalid,
+                  path_ + " is a zip archive that is truncated: check it with unzip -t, and copy it again");
+    if (!gzip_ && !zip_ && !may_be_packed_) return raw;
+    if (raw.empty()) return std::exchange(packed_, {});
     packed_ += raw;
-    if (gzip_ || packed_ == kGzipSignature.substr(0, 1)) continue;
-    may_be_gzip_ = false;
-    if (!packed_.starts_with(kGzipSignature)) return std::exchange(packed_, {});
-    gzip_ = std::make_unique<GzipStream>();
+    if (gzip_ || zip_ || kGzipSignature.starts_with(packed_) || ZipStream::kSignature.starts_with(packed_)) continue;
+    may_be_packed_ = false;
+    if (packed_.starts_with(kGzipSignature))
+      gzip_ = std::make_unique<GzipStream>();
+    else if (packed_.starts_with(ZipStream::kSignature))
+      TRY_STATUS(begin_zip());
+    else
+      return std::exchange(packed_, {});
   }
 }
 

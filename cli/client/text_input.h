@@ -7,6 +7,7 @@
 
 #include "cli/client/text_decoder.h"
 #include "core/compression/gzip_stream.h"
+#include "core/compression/zip_stream.h"
 
 namespace ringlet::cli {
 
@@ -16,15 +17,16 @@ using TextPieces = std::function<Result<std::string>()>;
 class TextInput {
  public:
   // "-" is stdin, or what `pieces` gives. `encoding` is of files without a byte order mark. A pipe is not read before read().
+  // With `unpacks`, the text may be gzipped, or the only file of a zip archive.
   static Result<std::unique_ptr<TextInput>> open(const std::string& path, Encoding encoding, TextPieces pieces = {},
-                                                 bool accepts_gzip = false);
+                                                 bool unpacks = false);
   ~TextInput();
 
   Result<Bytes> read();                         // the next piece; empty at the end
   Result<BytesView> peek(size_t bytes);         // what read() returns next: at least that much, unless the text ends
   Result<uint64_t> skip_lines(uint64_t count);  // returns how many bytes they had
   // A later run can go on at an offset: of files whose bytes are the text's.
-  bool can_go_on() const { return is_file_ && !gzip_ && decoder_.encoding() == Encoding::utf8; }
+  bool can_go_on() const { return is_file_ && !gzip_ && !zip_ && decoder_.encoding() == Encoding::utf8; }
   Status skip_to(uint64_t offset);                   // REQUIRES: can_go_on()
   const std::string& name() const { return path_; }  // "stdin", or the file's
   uint64_t bytes() const { return bytes_; }          // of the file; 0 where nobody knows
@@ -36,11 +38,14 @@ class TextInput {
       : path_(path), pieces_(std::move(pieces)), decoder_(path, encoding) {}
   Result<Bytes> read_raw();
   Result<Bytes> read_unpacked();
+  Result<Bytes> unpack();
+  Status begin_zip();
   std::string path_;
   TextPieces pieces_;  // instead of fd_
   int fd_ = -1;
-  bool may_be_gzip_ = false;  // until the first bytes have been read
+  bool may_be_packed_ = false;  // until the first bytes have been read
   std::unique_ptr<GzipStream> gzip_;
+  std::unique_ptr<ZipStream> zip_;
   Bytes packed_;  // read and not yet decompressed
   TextDecoder decoder_;
   Bytes ahead_;  // decoded and not yet handed out

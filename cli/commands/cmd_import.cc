@@ -21,7 +21,7 @@ struct ImportCommand {
   ImportOptions options;
   CqlFlags flags;
   std::vector<std::string> constants, types;
-  std::string key, precision, default_policy, consistency;
+  std::string key, joined_time, precision, default_policy, consistency;
   std::optional<uint32_t> http_port;
   bool json = false, is_dry_run = false;
 };
@@ -144,6 +144,10 @@ int run_import(ImportCommand command) {
       return wrong_usage("--time-zone must be a name such as Europe/Berlin or an offset such as UTC-07:00, not '" +
                          zone + "'");
   }
+  const std::vector<std::string>& joined = options.file.joined_time = names_in(command.joined_time);
+  if (!command.joined_time.empty() && (joined.size() != 2 || column_name_of(joined[0]) == column_name_of(joined[1])))
+    return wrong_usage("--join-time must name two different fields, such as date,time, not '" + command.joined_time +
+                       "'");
   if (!command.is_dry_run) {
     if (!options.table.contains('.')) return run_line_import(command);
     if (!command.precision.empty() || !command.default_policy.empty())
@@ -187,9 +191,9 @@ void add_import(CommandLine& line) {
       ->required()
       ->type_name("TABLE");
   command
-      ->add_option(
-          "file", &import->options.file.path,
-          "the file, which may be gzipped, or - for stdin; in CSV, an empty field is null and \"\" is an empty string")
+      ->add_option("file", &import->options.file.path,
+                   "the file, which may be gzipped or alone in a zip archive, or - for stdin; in CSV, an empty field "
+                   "is null and \"\" is an empty string")
       ->required()
       ->type_name("FILE");
   command->add_flag("--create", import->options.creates_table,
@@ -211,6 +215,12 @@ void add_import(CommandLine& line) {
       ->add_option("--time-zone", &import->options.file.zone_name,
                    "zone of the times that state none, such as Europe/Berlin or UTC-07:00 (default: UTC)")
       ->type_name("ZONE");
+  command->add_option("--join-time", &import->joined_time, "join the fields of a date and a time of day into one time")
+      ->type_name("DATE,TIME");
+  command
+      ->add_option("--points", &import->options.file.points,
+                   "for JSON: import each object of this array as a row, with the members around it")
+      ->type_name("MEMBER");
   command->add_option("--ttl", &import->options.ttl_seconds,
                       "time to live of the rows in seconds (default: the table's default_time_to_live)");
   command->add_option("--max-errors", &import->options.errors_max,

@@ -14,7 +14,8 @@ constexpr std::string_view kFlags[] = {
     "--key=",       "--type=",           "--set=",       "--columns=",      "--skip-header", "--skip-lines=",
     "--skip-rows=", "--skip-columns=",   "--delimiter=", "--quote=",        "--null=",       "--cqlsh",
     "--encoding=",  "--date-format=",    "--thousands=", "--decimal-comma", "--booleans=",   "--max-errors=",
-    "--precision=", "--default-policy=", "--restart",    "--overwrite",     "--time-zone=",  "--short-rows"};
+    "--precision=", "--default-policy=", "--restart",    "--overwrite",     "--time-zone=",  "--short-rows",
+    "--join-time=", "--points="};
 constexpr size_t kMessagesMax = 100, kMessageBytesMax = 2048, kLineBytesMax = 512u << 10;
 constexpr uint32_t kImportSecondsMax = 24 * 3600;
 

@@ -206,6 +206,11 @@ Status take_row(const Rows& rows, Survey& survey, const KeyParts& key, bool does
     const std::optional<std::string>& field = rows.field(i);
     if (column.declared && describes_query(column.name)) continue;
     if (column.may_be_absent && column.type == TypeKind::text && !field) continue;
+    if (column.is_untyped && column.first_value.line == 0 && field && !options.is_null(*field) &&
+        !without_blanks(*field).empty()) {
+      column.first_value = {rows.line(), *field};
+      column.type = type_of({.name = column.name, .values = {field}}, options);
+    }
     if (const auto time = column.type == TypeKind::timestamp ? zoned_time_of(field, options) : std::nullopt)
       TRY_STATUS(check_not_skipped(*field, *time));
     const bool is_key = std::ranges::find(key, KeyPart{i}) != key.end();
@@ -248,6 +253,7 @@ Result<Survey> read_sample(const SurveyInput& input) {
     if (survey.lines.empty() && repeats_header(rows, survey)) continue;
     TRY_STATUS(check_index(rows));
     survey.has_row_numbers |= rows.source().fields().front().is_index && rows.source().record().fields.front();
+    if (survey.lines.empty() && rows.source().is_json()) survey.first_object = rows.source().text();
     survey.lines.push_back(rows.line());
     for (size_t i = 0; i < survey.columns.size(); ++i) {
       const std::optional<std::string>& field = rows.field(i);

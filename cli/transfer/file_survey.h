@@ -36,11 +36,12 @@ struct SurveyedColumn {
   bool is_chosen = false;                  // the user has named its type
   KeyUse key_use = KeyUse::by_position;
   bool may_be_absent = false;          // an identifier in JSON, which is then the empty text in a key
+  bool is_untyped = false;             // the sample has no value, so the first one after it gives the type
   std::vector<bool> is_repeated_time;  // by row of the sample, if there is a time zone
 
   // Of all rows, after check_rows().
   uint64_t nulls = 0, misfits = 0;
-  OddValue first_misfit, first_code;
+  OddValue first_value, first_misfit, first_code;
   bool has_long_integer = false, has_nanos = false;
 
   bool all(const auto& holds) const {
@@ -54,6 +55,7 @@ struct SurveyedColumn {
 struct Survey {
   std::vector<SurveyedColumn> columns;
   std::vector<uint64_t> lines;  // of the sample's rows
+  Bytes first_object;           // of JSON
   bool is_annotated = false, has_row_numbers = false;
   uint64_t rows = 0;                            // from here on: after check_rows()
   uint64_t rejected_rows = 0, misfit_rows = 0;  // whatever the types; only with the present types

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/transfer/file_shape.h"
 #include "core/base/blanks.h"
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
@@ -173,7 +174,7 @@ bool has_blanks_after(char delimiter, BytesView text) {
 }
 
 char delimiter_of(CsvFormat format, BytesView text, std::span<const TableColumn> columns, size_t expected) {
-  if (text.starts_with("sep=") && text.size() > 4) return text[4];
+  if (const auto stated = stated_delimiter(text)) return *stated;
   char best = ',';
   size_t most = 0;
   for (const char delimiter : {',', ';', '\t', '|'}) {
@@ -188,7 +189,7 @@ char delimiter_of(CsvFormat format, BytesView text, std::span<const TableColumn>
 }
 
 char widest_delimiter(CsvFormat format, BytesView text) {
-  if (text.starts_with("sep=") && text.size() > 4) return text[4];
+  if (const auto stated = stated_delimiter(text)) return *stated;
   char best = ',';
   std::pair<bool, size_t> most{false, 1};
   for (const char delimiter : {',', ';', '\t', '|'}) {

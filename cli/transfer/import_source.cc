@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/transfer/file_shape.h"
 #include "cli/transfer/json_rows.h"
 #include "cli/transfer/line_protocol_file.h"
 
@@ -42,6 +43,8 @@ std::string FileOptions::as_text() const {
   if (lines_skipped > 0) text += '+' + std::to_string(lines_skipped);
   for (const std::string& column : columns_left) text += '\n' + column;
   if (has_short_rows) text += "\nshort rows";
+  if (!points.empty()) text += "\npoints " + points;
+  for (const std::string& name : joined_time) text += "\njoined " + name;
   if (zone) text += "\nzone " + zone_name;
   return text;
 }
@@ -89,6 +92,8 @@ Status ImportSource::find_columns(const FileOptions& given, std::span<const Tabl
     options.passes_header = true;
   }
   has_short_rows_ = options.has_short_rows;
+  points_member_ = options.points;
+  joined_time_ = options.joined_time;
   columns_.assign(columns.begin(), columns.end());
   skipped_ = options.columns_left;
   TRY_STATUS(read_head(options));
@@ -113,12 +118,23 @@ Status ImportSource::skip_columns() {
   return {};
 }
 
+Result<CsvRecord> ImportSource::with_joined_time(CsvRecord header) {
+  if (joined_time_.empty()) return header;
+  const auto split = SplitTime::find(joined_time_, columns_, has_own_columns_, header);
+  if (!split) return wrong(split.error().detail);
+  split_time_ = *split;
+  return header;
+}
+
 Status ImportSource::read_head(const FileOptions& options) {
   if (!options.columns.empty()) {
+    TRY(const CsvRecord listed, with_joined_time(first_record({}, options.columns, true).value_or(CsvRecord{})));
     if (has_own_columns_) {
-      TRY(columns_, columns_of_header(first_record({}, options.columns, true).value_or(CsvRecord{}), {}));
+      TRY(columns_, columns_of_header(listed, {}));
     }
-    auto fields = fields_of_list(options.columns, columns_);
+    std::string names;
+    for (const auto& name : listed.fields) names += ',' + name.value_or("");
+    auto fields = fields_of_list(split_time_ ? names.substr(1) : options.columns, columns_);
     if (!fields) return fail(Errc::invalid, "--columns: " + fields.error().detail);
     fields_ = std::move(*fields);
   }
@@ -135,7 +151,10 @@ Status ImportSource::read_head(const FileOptions& options) {
     return wrong("the numbers of JSON have a decimal point; leave out --decimal-comma");
   }
   if (const Status is_csv = refuse_line_protocol(text, fields_.empty()); !is_csv) return wrong(is_csv.error().detail);
-  const bool says_delimiter = text.starts_with("sep=");
+  if (const Status is_csv = fields_.empty() ? refuse_other_formats(text) : Status{}; !is_csv)
+    return wrong(is_csv.error().detail);
+  if (!points_member_.empty()) return wrong("this is not JSON; leave out --points");
+  const bool says_delimiter = stated_delimiter(text).has_value();
   const BytesView rows = BytesView(text).substr(says_delimiter ? text.find('\n') + 1 : 0);
   if (options.reads_annotations && fields_.empty() && is_annotated(rows)) annotated_.emplace();
   const bool knows_names = !fields_.empty() || (!has_own_columns_ && !annotated_);
@@ -146,10 +165,14 @@ Status ImportSource::read_head(const FileOptions& options) {
   reader_ = CsvReader(format_, skipped_bytes, options.lines_skipped + 1);
   reader_.feed(text);
   if (says_delimiter) TRY_STATUS(next_record());
-  if (annotated_) return {};
+  if (annotated_)
+    return joined_time_.empty() ? Status{} : wrong("annotated CSV has whole times; leave out --join-time");
   if (fields_.empty()) return read_header(options, text);
   const auto first = first_record(format_, text.substr(static_cast<size_t>(reader_.offset() - skipped_bytes)), true);
-  const bool says_the_same = first && is_header_of(*first, fields_, columns_);  // given twice: no row of data
+  CsvRecord renamed = first.value_or(CsvRecord{});
+  const bool has_time_names = !split_time_ || SplitTime::find(joined_time_, columns_, has_own_columns_, renamed);
+  const bool says_the_same =
+      first && has_time_names && is_header_of(renamed, fields_, columns_);  // given twice: no row of data
   if (!options.passes_header && !says_the_same) return {};
   TRY(const CsvReader::Next header, next());
   for (const auto& name : reader_.record().fields) titles_.push_back(name.value_or(""));
@@ -177,11 +200,19 @@ Status ImportSource::read_header(const FileOptions& options, BytesView text) {
   const uint64_t line = reader_.record().line;
   const bool may_be_other_format =
       text.starts_with("PAR1") || text.starts_with('{') || text.starts_with("[{") || text.starts_with("[\n");
+  CsvRecord header = reader_.record();
+  if (has_own_columns_ && first == CsvReader::Next::record && !may_be_other_format && header.fields.size() == 1 &&
+      !options.delimiter)
+    if (const Status is_one = check_single_column(format_, text, options.lines_skipped); !is_one)
+      return wrong(is_one.error().detail);
+  if (first == CsvReader::Next::record) {
+    TRY(header, with_joined_time(std::move(header)));
+  }
   if (has_own_columns_ && first == CsvReader::Next::record && !text.starts_with("[\n") && !text.starts_with("{\n")) {
     TRY_STATUS(check_line_ends());
-    TRY(columns_, columns_of_header(reader_.record(), skipped_));
+    TRY(columns_, columns_of_header(header, skipped_));
   }
-  auto fields = fields_of_header(reader_.record(), columns, skipped_);
+  auto fields = fields_of_header(header, columns, skipped_);
   const bool is_wrong = first == CsvReader::Next::bad || !fields;
   if (is_wrong && may_be_other_format)
     return wrong(
@@ -236,34 +267,52 @@ Result<bool> ImportSource::take_annotated() {
   return false;
 }
 
-Result<CsvReader::Next> ImportSource::next_object() {
+// False at the end.
+Result<bool> ImportSource::read_object() {
   while (true) {
     const auto object = json_->next();
     if (!object) return wrong("line " + std::to_string(json_->line()) + ": " + object.error().detail);
     if (*object) {
       object_ = **object;
-      break;
+      return true;
     }
-    if (has_json_ended_) return CsvReader::Next::end;
+    if (has_json_ended_) return false;
     TRY(const Bytes piece, input_->read());
-    if (piece.empty() && is_cut_) return CsvReader::Next::end;
+    if (piece.empty() && is_cut_) return false;
     has_json_ended_ = piece.empty();
     json_->feed(piece);
   }
+}
+
+Result<CsvReader::Next> ImportSource::next_object() {
+  Status read;
+  while (read && !points_.has_next()) {
+    TRY(const bool has_object, read_object());
+    if (!has_object) return CsvReader::Next::end;
+    if (points_member_.empty()) break;
+    Result<PointRows> rows = PointRows::of(object_, points_member_);
+    if (rows)
+      points_ = std::move(*rows);
+    else
+      read = fail(rows.error());
+  }
+  if (points_.has_next()) read = points_.next(object_);
   row_ = CsvRecord{.line = json_->line(), .begin = row_->end, .end = row_->end + object_.size()};
   const size_t known = columns_.size();
-  const Status read = read_json_row(object_, skipped_, has_own_columns_, columns_, fields_, *row_);
+  if (read) read = read_json_row(object_, skipped_, has_own_columns_, columns_, fields_, *row_, joined_time_);
   if (columns_.size() > known) ++block_;
   if (read) return CsvReader::Next::record;
   problem_ = read.error().detail;
   return CsvReader::Next::bad;
 }
 
-void ImportSource::complete_row() {
-  auto& texts = row_.emplace(reader_.record()).fields;
+Status ImportSource::complete_row() {
+  CsvRecord& row = row_.emplace(reader_.record());
+  auto& texts = row.fields;
   if (has_short_rows_ && texts.size() < fields_.size()) texts.resize(fields_.size());
   for (std::optional<std::string>& text : texts)
     if (is_toa5_ && text == "NAN") text.reset();
+  return split_time_ ? split_time_->join(row) : Status{};
 }
 
 Result<CsvReader::Next> ImportSource::next() {
@@ -278,7 +327,10 @@ Result<CsvReader::Next> ImportSource::next() {
         continue;
       }
       legend_rows_ = 0;
-      if (has_short_rows_ || is_toa5_) complete_row();
+      if (const Status whole = has_short_rows_ || is_toa5_ || split_time_ ? complete_row() : Status{}; !whole) {
+        problem_ = whole.error().detail;
+        return CsvReader::Next::bad;
+      }
     }
     if (!annotated_ || next != CsvReader::Next::record) return next;
     const auto is_row = take_annotated();

@@ -10,6 +10,8 @@
 #include "cli/transfer/file_zone.h"
 #include "cli/transfer/foreign_forms.h"
 #include "cli/transfer/import_columns.h"
+#include "cli/transfer/json_points.h"
+#include "cli/transfer/split_time.h"
 
 namespace ringlet::cli {
 
@@ -30,7 +32,9 @@ struct FileOptions {
   std::vector<std::string> columns_left;  // columns that the file has and that are not to be written
   bool reads_annotations = false;         // of InfluxDB; the caller then follows ImportSource::block()
   bool reads_json = false;
-  bool has_short_rows = false;  // the fields that a row leaves out at its end are null
+  std::string points;                    // the array in each JSON object whose elements are the rows
+  std::vector<std::string> joined_time;  // none, or the fields of a date and of a time of day
+  bool has_short_rows = false;           // the fields that a row leaves out at its end are null
   std::string zone_name;
   std::optional<FileZone> zone;  // of that name. Values are read as UTC, and local_times.h moves them
 
@@ -77,8 +81,10 @@ class ImportSource {
   Result<Bytes> first_lines(CsvFormat format);
   Result<CsvReader::Next> next_record();
   Result<bool> take_annotated();
+  Result<bool> read_object();
   Result<CsvReader::Next> next_object();
-  void complete_row();
+  Status complete_row();
+  Result<CsvRecord> with_joined_time(CsvRecord header);
 
   std::unique_ptr<TextInput> input_;
   CsvFormat format_;
@@ -91,6 +97,10 @@ class ImportSource {
   std::vector<std::string> titles_;
   std::optional<JsonRecords> json_;
   Bytes object_;
+  std::string points_member_;
+  PointRows points_;  // of the last object
+  std::vector<std::string> joined_time_;
+  std::optional<SplitTime> split_time_;
   std::optional<CsvRecord>
       row_;  // if it is not the reader's. For JSON, `begin` and `end` count only the objects' bytes
   bool has_short_rows_ = false, is_toa5_ = false, has_json_ended_ = false;

@@ -43,17 +43,6 @@ std::optional<std::pair<size_t, size_t>> nanos_and_time(std::span<const TableCol
   return std::nullopt;
 }
 
-// Ingest copies all numbers of a field into its double sibling, and readers prefer that.
-std::string note_on_siblings(std::span<const TableColumn> of_file, std::span<const TableColumn> of_table) {
-  for (const TableColumn& column : of_file) {
-    const std::string sibling = series::sibling_name(column.name, *native_type(TypeKind::double_));
-    if (find_column(sibling, of_table) && !find_column(sibling, of_file))
-      return "a stored value in the column " + sibling + " hides the file's " + column.name +
-             " from charts, roll-ups and alerts; to correct stored readings, give the file both columns";
-  }
-  return {};
-}
-
 // The timestamp that sorts the rows, or else the first.
 std::optional<size_t> reported_time(const FileColumns& file) {
   std::optional<size_t> found;
@@ -91,6 +80,11 @@ Result<ImportSummary> Importer::import_file(ImportOptions options) {
   const Status kept = importer.refused_rows_->finish();
   if (importer.local_times_ && importer.acknowledged_ > 0)
     for (const std::string& note : importer.local_times_->notes()) importer.tell(note);
+  if (options.proposes_table && importer.had_table_ && importer.time_value_ &&
+      importer.file_.columns[*importer.time_value_].is_key() && importer.acknowledged_ > 0)
+    for (const std::string& note : importer.siblings_.notes_on_text_columns(importer.file_, table->cql()))
+      importer.tell_once(note);
+  for (const std::string& note : importer.siblings_.notes(importer.file_)) importer.tell_once(note);
   const Status distinct = importer.report_repeats();
   if (!sent && !distinct) importer.tell(distinct.error().detail);
   if (!sent) return fail(importer.interrupted(sent.error()).error());
@@ -189,7 +183,6 @@ Status Importer::prepare() {
     return has_counters ? fail(Errc::invalid, "annotated CSV cannot be imported into a counter table")
                         : check_file_against_horizon();
   TRY_STATUS(use_fields());
-  if (const std::string note = note_on_siblings(file_.columns, facts_.columns); !note.empty()) tell(printable(note));
   if (!has_counters) return prepare_rows(client);
   if (options_.ttl_seconds) return fail(Errc::invalid, "counter tables do not support a TTL: import without one");
   if (!options_.constants.empty()) return fail(Errc::invalid, "--set does not support counter tables");
@@ -238,6 +231,8 @@ Status Importer::use_fields() {
     if (std::ranges::find(file_.columns, name, &TableColumn::name) != file_.columns.end())
       return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
   }
+  if (!source_.annotated() && std::ranges::none_of(file_.columns, &TableColumn::is_counter))
+    siblings_ = SiblingColumns(fields, source_columns_, file_.columns);
   if (const auto pair = nanos_and_time(source_columns_); pair && !find_column(series::kNanosColumn, file_.columns)) {
     const auto time = std::ranges::find(fields, std::optional(pair->second), &FileField::column);
     if (time != fields.end()) {
@@ -349,7 +344,7 @@ Status Importer::send_rows() {
 Status Importer::send(const CsvRecord& record) {
   TRY(int64_t at, timestamp_of(next_row_));
   const uint64_t row = next_row_++;
-  auto values = values_of(record, source_.fields(), file_, options_.file);
+  auto values = siblings_.values_of(record, source_.fields(), file_, options_.file);
   if (values && local_times_) {
     TRY(const Status moved, local_times_->move_to_utc(source_, *values));
     if (!moved) values = fail(moved.error());

@@ -24,6 +24,7 @@
 #include "cli/transfer/refused_rows.h"
 #include "cli/transfer/repeated_keys.h"
 #include "cli/transfer/rows_under_way.h"
+#include "cli/transfer/sibling_columns.h"
 #include "cli/transfer/stored_points.h"
 
 namespace ringlet::cli {
@@ -137,6 +138,7 @@ class Importer {
   std::vector<size_t> integers_as_doubles_;  // fields of that block
   uint64_t block_ = 0;                       // of the source, for which the statements are prepared
   FileColumns file_;
+  SiblingColumns siblings_;
   std::optional<size_t> nanos_field_;            // the field whose nanoseconds fill the last of file_.columns
   std::string constant_names_, constant_terms_;  // CQL, each element after a comma
   std::vector<RecordPart> parts_;

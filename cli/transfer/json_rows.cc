@@ -3,6 +3,7 @@
 
 #include "cli/transfer/column_types.h"
 #include "cli/transfer/dataset/json_records.h"
+#include "cli/transfer/split_time.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/mqtt/json_members.h"
 #include "core/series/description.h"
@@ -22,27 +23,38 @@ std::vector<FileField> fields_for_json(std::span<const TableColumn> columns, std
 }
 
 Status read_json_row(BytesView object, std::span<const std::string> skipped, bool adds_columns,
-                     std::vector<TableColumn>& columns, std::vector<FileField>& fields, CsvRecord& row) {
+                     std::vector<TableColumn>& columns, std::vector<FileField>& fields, CsvRecord& row,
+                     std::span<const std::string> joined_time) {
   TRY(const JsonValue json, parse_record(object));
   TRY(const std::vector<ingest::JsonMember> members, ingest::leaves_of(json, nullptr));
-  row.fields.assign(columns.size(), std::nullopt);
+  CsvRecord names, texts;
   for (const ingest::JsonMember& member : members) {
-    if (is_among(member.name, skipped)) continue;
-    auto column = find_column(member.name, columns);
+    names.fields.emplace_back(member.name);
+    texts.fields.emplace_back(member.value->items.empty() ? member.value->text : to_text(*member.value));
+  }
+  if (!joined_time.empty()) {
+    TRY(const SplitTime split, SplitTime::find(joined_time, columns, adds_columns, names));
+    TRY_STATUS(split.join(texts));
+  }
+  row.fields.assign(columns.size(), std::nullopt);
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (!names.fields[i] || is_among(*names.fields[i], skipped)) continue;
+    const std::string& name = *names.fields[i];
+    auto column = find_column(name, columns);
     if (!column && adds_columns) {
-      TRY_STATUS(ingest::check_name(column_name_of(member.name), "member"));
+      TRY_STATUS(ingest::check_name(column_name_of(name), "member"));
       TRY_STATUS(check_column_count(columns.size() + 1));
       column = columns.size();
-      columns.push_back({column_name_of(member.name)});
+      columns.push_back({column_name_of(name)});
       fields.push_back({column});
       row.fields.emplace_back();
     }
     if (!column)
-      return fail(Errc::invalid, column_named(member.name, columns).error().detail + std::string(kSkipColumnsAdvice));
+      return fail(Errc::invalid, column_named(name, columns).error().detail + std::string(kSkipColumnsAdvice));
     if (!fields[*column].column || row.fields[*column])
-      return fail(Errc::invalid, "the member " + quoted_excerpt(member.name) + " is a second value for the column " +
+      return fail(Errc::invalid, "the member " + quoted_excerpt(name) + " is a second value for the column " +
                                      columns[*column].name + std::string(kSkipColumnsAdvice));
-    row.fields[*column] = member.value->items.empty() ? member.value->text : to_text(*member.value);
+    row.fields[*column] = std::move(texts.fields[i]);
   }
   for (size_t i = 0; i < columns.size(); ++i)
     if (!row.fields[i] && columns[i].is_key() && names_identifier(columns[i].name)) row.fields[i] = "";

@@ -17,8 +17,10 @@ namespace ringlet::cli {
 std::vector<FileField> fields_for_json(std::span<const TableColumn> columns, std::span<const std::string> skipped,
                                        BytesView head);
 
-// Fills row.fields, one for each of `columns`. With `adds_columns`, a new member gets a new column and field.
+// Fills row.fields, one for each of `columns`. With `adds_columns`, a new member gets a new column and field. `joined_time` is as in
+// FileOptions.
 Status read_json_row(BytesView object, std::span<const std::string> skipped, bool adds_columns,
-                     std::vector<TableColumn>& columns, std::vector<FileField>& fields, CsvRecord& row);
+                     std::vector<TableColumn>& columns, std::vector<FileField>& fields, CsvRecord& row,
+                     std::span<const std::string> joined_time = {});
 
 }  // namespace ringlet::cli

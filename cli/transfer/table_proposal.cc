@@ -8,6 +8,7 @@
 #include "cli/transfer/column_types.h"
 #include "cli/transfer/local_times.h"
 #include "cli/transfer/value_advice.h"
+#include "core/base/limits.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
 #include "core/series/description.h"
@@ -62,16 +63,22 @@ bool is_row_number(const Columns& columns, size_t column) {
   return columns[column].type == TypeKind::bigint && is_unique(columns, column);
 }
 
+bool names_remark(const std::string& name) {
+  constexpr std::string_view kRemarks[] = {"note", "notes", "comment", "comments", "remark", "remarks", "message"};
+  return std::ranges::count(kRemarks, name) > 0;
+}
+
 // A reading may be text, like the state in Home Assistant's history. Beside other readings, it could still be a label.
 void find_key_uses(Columns& columns, const FileOptions& options) {
-  constexpr std::string_view kRemarks[] = {"note", "notes", "comment", "comments", "remark", "remarks", "message"};
+  constexpr std::string_view kRowIds[] = {"entry_id", "record_id", "row_id", "reading_id"};
   bool has_identifier = false, has_measurement = false;
   for (const SurveyedColumn& column : columns) {
     has_identifier |= names_identifier(column.name) && can_name_series(column);
     has_measurement |= is_number(column.type) && !names_identifier(column.name);
   }
   for (SurveyedColumn& column : columns) {
-    if (has_identifier && std::ranges::count(kRemarks, column.name) > 0) column.key_use = KeyUse::if_needed;
+    if ((has_identifier && names_remark(column.name)) || std::ranges::count(kRowIds, column.name) > 0)
+      column.key_use = KeyUse::if_needed;
     if (column.name == "value" || holds_odd_readings(column, options))
       column.key_use = has_measurement ? KeyUse::if_needed : KeyUse::never;
     if (column.name == "state" && index_of(columns, "entity_id")) column.key_use = KeyUse::never;
@@ -160,25 +167,28 @@ Result<KeyParts> annotated_key(const Columns& columns) {
   return key;
 }
 
-// A time of day in the partition key would put each reading of a day into another partition.
-Status check_series(const Columns& columns, const KeyParts& key, const ProposalWishes& wishes,
-                    const FileOptions& options) {
-  const auto time = time_of(columns, key);
-  if (!time) return {};
-  const bool has_only_days =
-      columns[*time].all([](std::string_view text) { return !text.contains(':') || text.contains("00:00:00"); });
-  for (const KeyPart part : key) {
-    const SurveyedColumn& label = columns[part.column];
-    const auto is_clock = [&](std::string_view text) {
-      return text.contains(':') && fits(std::string(text.substr(0, text.find(' '))), TypeKind::time, options);
-    };
-    if (!has_only_days || label.type != TypeKind::text || !label.all(is_clock)) continue;
-    std::string names;
-    for (const std::string& constant : wishes.constants) names += constant + ',';
-    for (const KeyPart other : key) names += other == part ? "" : columns[other.column].name + ',';
-    return fail(Errc::invalid, "the time is split into " + columns[*time].name + " and " + label.name +
-                                   "; join them in one field, or add --key '" + names + label.name +
-                                   "' to store one partition per day");
+// The fields of a date and of its time of day, or none. Apart, each time of day would be a series, or a day's rows would replace each other.
+std::vector<std::string> split_time_of(const Columns& columns, const FileOptions& options) {
+  const auto holds = [](const SurveyedColumn& column, bool (*form)(std::string_view)) {
+    return !column.is_chosen && column.all(form) && !column.all([](std::string_view) { return false; });
+  };
+  const auto is_time = [&](const SurveyedColumn& column) { return column.type == TypeKind::timestamp; };
+  const auto date = std::ranges::find_if(columns, [&](const SurveyedColumn& column) {
+    return holds(column, is_day_text) && (is_time(column) || column.name.starts_with("da") || names_time(column.name) ||
+                                          is_date_with_full_year(column.values.front().value_or("")));
+  });
+  const auto is_whole_time = [&](const SurveyedColumn& column) { return is_time(column) && !column.all(is_day_text); };
+  if (!options.joined_time.empty() || date == columns.end() || std::ranges::any_of(columns, is_whole_time)) return {};
+  // Behind a reading, a time of day is more likely that of the day's maximum, or of sunrise.
+  for (auto clock = columns.begin(); clock != columns.end(); ++clock) {
+    const bool names_hour = clock->name == "hour" || clock->name == "hr" || clock->name == "time";
+    const bool is_beside = clock + 1 == date || date + 1 == clock;
+    const bool is_label = std::none_of(columns.begin(), clock, [](const SurveyedColumn& column) {
+      return is_number(column.type) && !names_identifier(column.name);
+    });
+    if ((holds(*clock, is_clock_text) && (names_hour || is_beside || is_label)) ||
+        (holds(*clock, is_hour_text) && (names_hour && (is_beside || clock->name != "time"))))
+      return {date->name, clock->name};
   }
   return {};
 }
@@ -228,6 +238,9 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
     SurveyedColumn& column = survey.columns[i];
     if (column.is_chosen) continue;
     std::optional<OddValue> odd = odd_value_of(column, survey, input.options);
+    if (column.type == TypeKind::text && column.first_value.line != 0 &&
+        !flag_for_number(column.first_value.text, input.options).empty())
+      odd = column.first_value;
     if (column.misfits > 0 && !tolerates_misfits) {
       if (wishes.key.empty()) TRY_STATUS(check_misfits(column, survey.rows, input.options));
       odd = column.first_misfit;
@@ -297,6 +310,26 @@ std::vector<std::string> key_names(const Columns& columns, const KeyParts& key,
   return names;
 }
 
+// A type cannot be changed, and a channel that is still empty most likely gets numbers. Its sibling takes any text that comes instead.
+void provide_for_empty_columns(const Columns& columns, const KeyParts& key, TableProposal& proposal) {
+  std::string names;
+  for (size_t i = 0; i < columns.size() && time_of(columns, key); ++i) {
+    const SurveyedColumn& column = columns[i];
+    if (!column.is_untyped || column.first_value.line != 0 || is_in(key, {i}) || names_time(column.name) ||
+        names_identifier(column.name) || column.name.ends_with("::text"))
+      continue;
+    const auto own = std::ranges::find(proposal.columns, column.name, &ProposedColumn::name);
+    own->type = TypeKind::double_;
+    const std::string sibling = series::sibling_name(column.name, *native_type(TypeKind::text));
+    if (column.name.contains("::") || index_of(columns, sibling)) continue;
+    if (proposal.columns.size() < kColumnsMax) proposal.columns.insert(own + 1, {sibling, TypeKind::text});
+    names += (names.empty() ? "" : ", ") + column.name;
+  }
+  if (!names.empty())
+    proposal.notes.push_back("the file has no value for " + names +
+                             " yet. Later numbers go to such a column, and later text to the one that ends in ::text");
+}
+
 Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& options, const ProposalWishes& wishes,
                TableProposal& proposal) {
   const Columns& columns = survey.columns;
@@ -331,6 +364,7 @@ Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& opt
     if (is_in(key, {i, true})) proposal.columns.push_back({std::string(series::kNanosColumn), TypeKind::int_});
     has_seconds |= column.type == TypeKind::timestamp && !column.declared && has_digits(column, kSecondsDigits);
   }
+  provide_for_empty_columns(columns, key, proposal);
   if (has_seconds && options.forms.dates.empty()) need("--date-format %s");
   if (survey.has_row_numbers) proposal.notes.emplace_back("field 1 has no name, and is skipped as a row number");
   return check_column_count(proposal.columns.size());
@@ -352,8 +386,7 @@ Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& su
   return proposal;
 }
 
-// Chooses the sample's types and key.
-Result<KeyParts> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
+Status choose_types(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
   for (SurveyedColumn& column : columns) column.type = type_of(column, options);
   for (const auto& [name, type] : wishes.types) {
     const auto column = index_of(columns, column_name_of(name));
@@ -361,6 +394,36 @@ Result<KeyParts> draft(Columns& columns, const FileOptions& options, const Propo
     columns[*column].type = type;
     columns[*column].is_chosen = true;
   }
+  for (SurveyedColumn& column : columns)
+    column.is_untyped =
+        !column.is_chosen && !names_remark(column.name) && column.all([](std::string_view) { return false; });
+  return {};
+}
+
+// The table for the joined time, which the user must ask for, because each later import needs the flag too.
+Result<TableProposal> propose_joined(SurveyInput input, const ProposalWishes& wishes, const Columns& columns,
+                                     const std::vector<std::string>& split) {
+  std::string key;
+  for (const std::string& constant : wishes.constants) key += constant + ',';
+  for (const SurveyedColumn& column : columns) {
+    if (is_among(column.name, split)) continue;
+    if (is_number(column.type) && !can_name_series(column)) break;
+    if (can_name_series(column)) key += column.name + ',';
+  }
+  const std::string names = split[0] + ',' + split[1], flag = "--join-time '" + names + "'";
+  const std::string note = "the time is split into " + split[0] + " and " + split[1] + "; add " + flag +
+                           " to join them, or --key '" + key + names + "' to store one partition per day";
+  input.options.joined_time = split;
+  Result<TableProposal> proposal = propose_table(std::move(input), wishes);
+  if (!proposal && proposal.error().code != Errc::invalid) return proposal;
+  if (!proposal) return fail(Errc::invalid, note + ". When they are joined, " + proposal.error().detail);
+  proposal->needed_flags = flag + (proposal->needed_flags.empty() ? "" : " ") + proposal->needed_flags;
+  proposal->notes.insert(proposal->notes.begin(), note);
+  return proposal;
+}
+
+// Chooses the sample's key.
+Result<KeyParts> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
   for (SurveyedColumn& column : columns)
     for (size_t row = 0; options.zone && column.type == TypeKind::timestamp && row < column.values.size(); ++row)
       column.is_repeated_time.push_back(zoned_time_of(column.values[row], options).value_or(ZonedTime{}).kind ==
@@ -398,12 +461,14 @@ Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wis
   TRY(Survey survey, read_sample(input));
   if (survey.is_annotated) return propose_for_annotated(input, survey, wishes);
   TableProposal proposal;
-  TRY(KeyParts key, draft(survey.columns, input.options, wishes));
-  // An awkward key loses no row, and scripts rely on the table that they have always got. So these are notes and not errors.
-  if (wishes.key.empty()) {
-    if (const Status sensible = check_series(survey.columns, key, wishes, input.options); !sensible)
-      proposal.notes.push_back(sensible.error().detail);
+  TRY_STATUS(choose_types(survey.columns, input.options, wishes));
+  if (wishes.key.empty() && !survey.first_object.empty()) {
+    const bool is_only = survey.lines.size() == 1 && input.options.points.empty();
+    TRY_STATUS(check_is_one_row(survey.first_object, is_only, input.options.columns_left));
   }
+  if (const auto split = split_time_of(survey.columns, input.options); wishes.key.empty() && !split.empty())
+    return propose_joined(std::move(input), wishes, survey.columns, split);
+  TRY(KeyParts key, draft(survey.columns, input.options, wishes));
   if (std::string note = note_on_fine_time(survey.columns, input.options); !note.empty())
     proposal.notes.push_back(std::move(note));
   const auto key_types = [&] {

@@ -4,6 +4,8 @@
 
 #include "cli/client/text_decoder.h"
 #include "cli/transfer/dataset/json_records.h"
+#include "cli/transfer/file_shape.h"
+#include "cli/transfer/json_points.h"
 #include "cli/transfer/json_rows.h"
 #include "core/base/must.h"
 
@@ -40,6 +42,9 @@ std::vector<Bytes> records_in(BytesView text, size_t piece) {
       const std::optional<BytesView>& record = *next;
       if (!record) break;
       if (read_json_row(*record, {}, true, columns, fields, row)) MUST(row.fields.size() == fields.size());
+      (void)check_is_one_row(*record, true, {});
+      Bytes point;
+      for (auto points = PointRows::of(*record, "a"); points && points->has_next();) (void)points->next(point);
       found.push_back(std::to_string(records->line()) + (parse_record(*record) ? "+" : "-") + Bytes(*record));
     }
   }
@@ -56,5 +61,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::optional<Bytes> text = text_in(file, encoding, size);
   MUST(text_in(file, encoding, piece) == text);
   if (text) MUST(records_in(*text, piece) == records_in(*text, text->size() + 1));
+  if (text && refuse_other_formats(*text)) (void)check_single_column({}, *text, 0);
   return 0;
 }

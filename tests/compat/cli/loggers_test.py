@@ -1,13 +1,16 @@
 """The files of loggers and other programs get the right times and tables. Run by cli_test.py."""
 
 import datetime
+import io
 import json
 import pathlib
+import subprocess
 import sys
+import zipfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from create_test import CQL, block, cql, load, rows  # noqa: E402
-from suite import HTTP_PORT, Folder, done, refused, ringlet, test  # noqa: E402
+from create_test import CQL, block, count, cql, load, rows  # noqa: E402
+from suite import BINARY, HOST, HTTP_PORT, Folder, done, refused, ringlet, test  # noqa: E402
 
 BERLIN = ("--time-zone", "Europe/Berlin")
 CHANGE = 1761440400  # Berlin's clocks went back
@@ -20,9 +23,9 @@ def logged(sensor: str, utc: int) -> str:
     return f"{sensor},{local:%Y-%m-%d %H:%M},{utc},s{utc}\n"
 
 
-def check_times(table: str, count: int) -> None:
+def check_times(table: str, expected: int) -> None:
     found = rows(f"SELECT toUnixTimestamp(time) AS ms, utc FROM {table}")
-    assert len(found) == count and all(row["ms"] == 1000 * row["utc"] for row in found), found
+    assert len(found) == expected and all(row["ms"] == 1000 * row["utc"] for row in found), found
 
 
 @test
@@ -145,3 +148,95 @@ def annotated_csv_makes_the_tables_of_line_protocol() -> None:
     columns = "SELECT table_name, column_name, kind, type FROM system_schema.columns WHERE keyspace_name = '{}'"
     for query in ("SELECT * FROM {}.air", columns):
         assert rows(query.format("cli_annotated")) == rows(query.format("cli_lines"))
+
+
+def zipped(files: dict[str, str], method: int = zipfile.ZIP_DEFLATED) -> bytes:
+    packed = io.BytesIO()
+    with zipfile.ZipFile(packed, "w", method) as archive:
+        for name, text in files.items():
+            archive.writestr(name, text)
+    return packed.getvalue()
+
+
+@test
+def a_zip_with_one_file_is_imported() -> None:
+    """The one file of a zip archive is read, also from a pipe, and any other archive stores nothing."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_zip"))
+    text = "k,v\n" + "".join(f"{n},{'x' * 300}\n" for n in range(2000))
+    archive = zipped({"data/": "", "data/x.csv": text, "__MACOSX/data/._x.csv": "junk"})
+    assert "2,000 rows" in done(load("cli_zip.t", archive)).out
+    piped = subprocess.run([BINARY, "import", "cli_zip.piped", "-", "--create", *CQL], input=archive, capture_output=True)
+    assert piped.returncode == 0 and count("cli_zip.piped") == 2000, piped
+    done(cql("TRUNCATE cli_zip.t"))
+    refused(load("cli_zip.t", zipped({"a.csv": text, "b.csv": text})), "more than one file")
+    refused(load("cli_zip.t", zipped({"[Content_Types].xml": "<a/>"})), "spreadsheet", "CSV")
+    refused(load("cli_zip.t", zipped({"a.csv": text}, zipfile.ZIP_BZIP2)), "unpack it")
+    refused(load("cli_zip.t", zipped({"data/": ""})), "no file")
+    refused(load("cli_zip.t", zipped({"__MACOSX/x": "x" * (17 << 20), "a.csv": text})), "unpack it")
+    assert count("cli_zip.t") == 0
+    refused(load("cli_zip.cut", archive[:2000]), "truncated")
+    refused(load("cli_zip.cut", zipped({"a.csv": text}, zipfile.ZIP_STORED).replace(b"7,x", b"7,y", 1)), "corrupt")
+    refused(cql("SELECT * FROM cli_zip.cut"), "cut")
+
+
+@test
+def a_date_and_a_time_are_joined() -> None:
+    """--join-time makes one local time of two fields, in CSV and JSON, for a new table and for one that exists."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_joined"))
+    well = "Date,Time,LEVEL\n2026-01-05,8:00,3.2\n2026-01-05,24:00,3.3\n"
+    refused(load("cli_joined.t", well), "add --join-time 'date,time' --set series=NAME")
+    flags = ("--join-time", "Date,Time", "--set", "series=w", "--time-zone", "Europe/Berlin")
+    for _ in range(2):
+        assert "dated 2026-01-05 07:00:00 to 2026-01-05 23:00:00 UTC" in done(load("cli_joined.t", well, *flags)).out
+    assert "dated 2026-01-06 12:00:00 UTC" in done(load("cli_joined.t", '{"date":"2026-01-06","time":13,"level":1}', *flags)).out
+    refused(load("cli_joined.t", well + "2026-01-07,,3\n", *flags), "line 4", "no time of day")
+    done(cql("CREATE TABLE cli_joined.old (k text, ts timestamp, v double, PRIMARY KEY (k, ts))"))
+    flags_of_list = ("--columns", "k,day,hour,v", "--join-time", "day,hour", "--date-format", "%d.%m.%Y %H:%M")
+    for header in ("", "k;day;hour;v\n"):
+        assert "dated 2026-01-13 08:30:00 UTC" in done(load("cli_joined.old", header + "a;13.01.2026;0830;1\n", *flags_of_list)).out
+    refused(load("cli_joined.t", well, "--join-time", "day,time"), "'day'", "does not have")
+    assert load("cli_joined.t", well, "--join-time", "date").code == 2
+
+
+@test
+def the_objects_of_an_array_become_rows() -> None:
+    """--points makes a row of each object in an array of any length, and --errors-file gets only the rejected ones."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_points"))
+    feeds: list[object] = [{"created_at": 1767571200000 + n, "entry_id": n, "field1": f"{n}.5"} for n in range(1500)]
+    channel = {"id": 9, "name": "shed", "created_at": "2020-01-01T00:00:00Z"}
+    text = json.dumps({"channel": channel, "feeds": feeds}) + '\n{"feeds": []}\n'
+    refused(load("cli_points.t", text), "add --points 'feeds'")
+    refused(load("cli_points.t", text, "--points", "feed"), "add --points 'feeds'")
+    assert "PRIMARY KEY (channel_id, created_at)" in done(load("cli_points.t", text, "--points", "feeds")).err
+    assert rows("SELECT count(*) AS n, max(field1) AS most FROM cli_points.t") == [{"n": 1500, "most": 1499.5}]
+    with Folder() as folder:
+        odd = json.dumps({"channel": {"id": 9}, "feeds": [7, {"created_at": "never"}, feeds[0]]})
+        kept = done(load("cli_points.t", odd, "--points", "feeds", "--max-errors", "2", "--errors-file", folder / "bad"))
+        assert "imported 1 row" in kept.out and (folder / "bad").read_text() == '7\n{"created_at":"never","channel_id":9}\n', kept
+    refused(load("cli_points.t", "a,b\n1,2\n", "--points", "feeds"), "not JSON")
+
+
+@test
+def a_channel_that_starts_late_keeps_its_values() -> None:
+    """A column that was empty takes numbers and text later, and the siblings of a table are filled as by MQTT."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_late"))
+    header = "sensor,time,temp,mode\n"
+    assert "no value for temp, mode" in done(load("cli_late.t", header + "w1,2026-01-05,,\n")).err
+    later = header + "w1,2026-02-05,9.5,eco\nw1,2026-02-06,10.5,007\n"
+    assert "'eco' went to the column \"mode::text\"" in done(load("cli_late.t", later)).err
+    assert rows("SELECT min(temp) AS low, max(temp) AS high FROM cli_late.t") == [{"low": 9.5, "high": 10.5}]
+    assert [row["mode::text"] for row in rows("SELECT * FROM cli_late.t")] == ["007", "eco", None]
+    refused(load("cli_late.t", header + 'w1,2026-02-07,"9,5",\n'), "add --decimal-comma")
+
+    def reported(table: str, aggregate: str) -> str:
+        flags = ("--column", "temp", "--month", "2026-02", "--every", "1mo", "--aggregate", aggregate)
+        return str(done(ringlet("report", table, *flags, "--host", HOST, "--http-port", HTTP_PORT)).out.split(",")[-1].strip())
+
+    assert reported("cli_late.t", "max") == "10.5"
+    done(cql("CREATE TABLE cli_late.old (sensor text, time timestamp, temp text, mode text, PRIMARY KEY (sensor, time))"))
+    (advice,) = done(load("cli_late.old", later)).err.splitlines()
+    done(cql(advice.split("`")[1]))
+    assert not done(load("cli_late.old", later)).err and reported("cli_late.old", "max") == "10.5"
+    done(cql('CREATE TABLE cli_late.n (sensor text, time timestamp, temp bigint, "temp::float" double, PRIMARY KEY (sensor, time))'))
+    done(load("cli_late.n", "sensor,time,temp\nw1,2026-02-05,1\nw1,2026-02-06,2.5\n"))
+    assert rows("SELECT temp FROM cli_late.n") == [{"temp": 1}, {"temp": None}] and reported("cli_late.n", "sum") == "3.5"

@@ -110,6 +110,17 @@ test("The console reads a CSV file however it was saved, asks where a value has 
     await press(page, "Import");
     await page.getByText("dated 2026-01-05 11:00:00 UTC").waitFor();
 
+    await choose(page, "well.csv", "Date,Time,LEVEL\n2026-01-05,08:00,3.2\n");
+    await page.getByText(/--join-time=date,time.*1 row/).waitFor();
+    await press(page, "Import");
+    await page.getByText("dated 2026-01-05 08:00:00 UTC").waitFor();
+
+    await choose(page, "feed.json", '{"id":9,"feeds":[{"time":"2026-01-06","v":1},{"time":"2026-01-07","v":2}]}');
+    await press(page, "Use --points feeds");
+    await page.getByText(/--points=feeds.*2 rows/).waitFor();
+    await press(page, "Import");
+    await page.getByText("dated 2026-01-06 00:00:00 to 2026-01-07").waitFor();
+
     await choose(page, "pandas.csv", ",Year,temp\n2026-01-05 10:00:00,2026,20.5\n");
     await page.getByText(/Field 1 has values .* but no name/).waitFor();
     await inspect(page, "import-options-phone");

@@ -7,6 +7,7 @@
 
 #include "core/compression/deflate.h"
 #include "core/compression/snappy.h"
+#include "core/compression/zip_stream.h"
 #include "core/compression/zstd.h"
 
 namespace ringlet {
@@ -27,6 +28,22 @@ bool unpack(const std::string& name, BytesView packed, size_t bytes_max, Bytes& 
   return unpack_zstd(packed, bytes_max, out, name == "dictionary.zst" ? BytesView(dictionary) : BytesView());
 }
 
+// The text, or the error.
+Bytes unzipped(BytesView archive, size_t piece) {
+  ZipStream zip;
+  Bytes waiting, out;
+  for (; !archive.empty(); archive.remove_prefix(std::min(piece, archive.size()))) {
+    waiting += archive.substr(0, piece);
+    BytesView rest = waiting;
+    for (size_t before = Bytes::npos; before != out.size();) {
+      before = out.size();
+      if (const Status read = zip.unpack(rest, 100, out); !read) return read.error().detail;
+    }
+    waiting.erase(0, waiting.size() - rest.size());
+  }
+  return zip.is_complete() ? out : "is truncated";
+}
+
 // Each has a checksum.
 constexpr const char* kPacked[] = {"stored.zlib", "fixed.zlib", "best.zlib",     "members.gz",
                                    "best.zst",    "blocks.zst", "dictionary.zst"};
@@ -43,6 +60,24 @@ TEST_SUITE("compression") {
       CHECK(out == text);
       CHECK_FALSE(unpack(name, golden(name), text.size() - 1, out));
       CHECK_LT(out.size(), text.size());
+    }
+  }
+
+  TEST_CASE("the one file of a zip archive is unpacked from any pieces, and damage never gives another text") {
+    const Bytes text = golden("text").substr(0, 600);
+    for (const std::string name : {"stored.zip", "streamed.zip", "macos64.zip"}) {
+      CAPTURE(name);
+      Bytes archive = golden(name);
+      CHECK(ZipStream::check_directory(archive));
+      for (const size_t piece : {1u, 7u, 10'000u}) CHECK(unzipped(archive, piece) == text);
+      for (size_t at = 0; at < archive.size(); ++at) {
+        const Bytes cut = unzipped(BytesView(archive).substr(0, at), 64);
+        CHECK((cut == text || cut == "is truncated"));
+        archive[at] ^= 0x10;
+        const Bytes damaged = unzipped(archive, 64);
+        CHECK((damaged == text || damaged.starts_with("is ")));
+        archive[at] ^= 0x10;
+      }
     }
   }
 

@@ -69,7 +69,7 @@ Result<std::vector<JsonMember>> leaves_of(const JsonValue& object, const Table* 
   return leaves;
 }
 
-Status JsonPoints::find(JsonValue& json, std::string_view member) {
+Status JsonPoints::find(JsonValue& json, std::string_view member, bool is_message) {
   whole_ = json.kind == Kind::array ? std::span(json.items) : std::span(&json, 1);
   uint64_t shared_bytes = 0;
   for (size_t i = 0; !member.empty() && i < whole_.size(); ++i) {
@@ -81,6 +81,7 @@ Status JsonPoints::find(JsonValue& json, std::string_view member) {
       objects_.push_back({&own, &outer});
     shared_bytes += uint64_t{arrays_.back().size()} * to_text(outer).size();
   }
+  if (!is_message) return {};
   if (size() == 0 || size() > kArrayPointsMax)
     return fail(Errc::invalid, "an array must have 1 to " + std::to_string(kArrayPointsMax) + " objects");
   if (shared_bytes > kSharedMemberBytesMax)

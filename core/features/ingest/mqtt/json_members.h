@@ -35,7 +35,8 @@ class JsonPoints {
   };
 
   // Moves the arrays named `member` out of `json`, which outlives this. An object without such an array is a point itself. Errc::invalid.
-  Status find(JsonValue& json, std::string_view member);
+  // Only a message has limits on its points; a file has none.
+  Status find(JsonValue& json, std::string_view member, bool is_message = true);
   size_t size() const { return arrays_.empty() ? whole_.size() : objects_.size(); }
   Object operator[](size_t index) const { return arrays_.empty() ? Object{&whole_[index]} : objects_[index]; }
   bool has_member() const { return !arrays_.empty(); }

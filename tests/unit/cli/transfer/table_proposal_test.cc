@@ -128,6 +128,53 @@ TEST_SUITE("table_proposal") {
     CHECK_EQ(propose_table({.text = "k,v\na,21.5 kWh\n"}, {}).value().notes.size(), 1);
     CHECK(proposed("k;v\na;1\u00A0201,5\n").contains("add --decimal-comma"));
   }
+  TEST_CASE("a title is not taken for the only column, whatever separates the rows below it") {
+    for (const std::string rows : {"ts\tv\n2026-01-05\t1.5\n", "ts;v\n2026-01-05;1,5\n", "ts|v\n2026-01-05|1\n"})
+      CHECK(proposed("Mast 3\nHeight = high\n\n" + rows).contains("add --skip-lines 3"));
+    CHECK(proposed("Title\nMast\nk;v\na;1\n", {}, {.lines_skipped = 1}).contains("add --skip-lines 2"));
+    CHECK(proposed("day   temp\nmon   1.5\ntue   2.5\n").contains("separated by blanks"));
+    CHECK_EQ(proposed("Full name\nAda Lovelace\nAlan Turing\n"), "full_name text, PRIMARY KEY (full_name)");
+    CHECK_EQ(proposed("k\na;b\nc;d\n", {}, {.columns = "k", .passes_header = true}), "k text, PRIMARY KEY (k)");
+  }
+  TEST_CASE("a sep= line in quotes is followed, and HTML is refused") {
+    CHECK_EQ(proposed("\"sep=;\"\nk;v\na;1\n"), "k text, v bigint, PRIMARY KEY (k)");
+    CHECK(proposed("\n<TABLE>\n<tr><td>k</td></tr>\n</TABLE>\n").contains("HTML"));
+  }
+  TEST_CASE("a date and a time of day need the flag that joins them, unless the user names the key") {
+    for (const std::string rows : {"Date,Time,v\n2026-01-05,8:00,1.5\n", "date,hour,v\n2026-01-05,8,1.5\n"})
+      CHECK(proposed(rows).starts_with(
+          "series text, time timestamp, v double, PRIMARY KEY (series, time)--join-time 'date,"));
+    const std::string german = "Datum;Uhrzeit;v\n13.01.2026;08:00;1\n";
+    CHECK(proposed(german).contains("add --join-time 'datum,uhrzeit'"));
+    CHECK(proposed(german).contains("add --date-format '%d.%m.%Y %H:%M'"));
+    CHECK_EQ(proposed("date,time\n2026-01-05,08:00\n", {.key = {"date", "time"}}),
+             "date timestamp, time text, PRIMARY KEY (date, time)");
+    CHECK(proposed("k,date,peak,at\na,2026-01-05,1.5,14:10\n").ends_with("PRIMARY KEY (k, date)"));
+    CHECK(proposed("k,d,t\na,2026-01-05,\n", {}, {.joined_time = {"d", "t"}}).contains("no time of day"));
+  }
+  TEST_CASE("one JSON object with many rows inside is not taken for one row") {
+    const std::string feed =
+        R"({"channel":{"id":9,"created_at":"2020-01-01"},"feeds":[)"
+        R"({"created_at":"2026-01-05","entry_id":1,"t":"1.5"},{"created_at":"2026-01-06","entry_id":2,"t":"2"}]})";
+    CHECK(proposed(feed, {}, {.reads_json = true}).contains("add --points 'feeds'"));
+    CHECK(
+        proposed(feed, {}, {.reads_json = true, .points = "feeds"}).ends_with("PRIMARY KEY (channel_id, created_at)"));
+    for (const std::string columns :
+         {R"({"id":1,"hourly":{"time":["2026-01-05","2026-01-06"],"t":[1,2]}})", R"({"t":{"0":1,"1":2}})"})
+      CHECK(proposed(columns, {}, {.reads_json = true}).contains("the values of many rows"));
+    const std::string meter = R"({"id":1,"time":"2026-01-05","phases":[{"v":230},{"v":231}]})"
+                              "\n";
+    CHECK(proposed(meter + meter, {}, {.reads_json = true}).contains("phases_1_v double"));
+  }
+  TEST_CASE("a channel without values can take numbers and text, and one that starts after the sample gets its type") {
+    CHECK_EQ(proposed("sensor,time,temp,note\nw1,2026-01-05,,\n"),
+             R"(sensor text, time timestamp, temp double, "temp::text" text, note text, PRIMARY KEY (sensor, time))");
+    std::string text = "sensor,ts,late,remark\n";
+    for (int i = 1000; i < 1070; ++i)
+      text += "a,176760000" + std::to_string(i) + ",," + std::string(size_t{64} << 10, 'x') + '\n';
+    CHECK(proposed(text + "a,1767600009000,9.5,\n").contains("late double, remark text"));
+    CHECK(proposed(text + "a,1767600009000,open,\n").contains("late text, remark text"));
+  }
   TEST_CASE("nanoseconds stay a number where they already sort a series") {
     CHECK(proposed("sensor,time,x\na,1767571200000000000,1.5\na,1767571201000000000,1.5\n").contains("time bigint"));
   }

@@ -1,0 +1,95 @@
+// The shape of a table is the delimiter and the number of fields that most of the first lines agree on.
+#include "cli/transfer/file_shape.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "cli/transfer/import_columns.h"
+#include "core/base/ascii.h"
+#include "core/base/blanks.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr size_t kShapeLinesMax = 500;
+constexpr const char* kOneColumnAdvice = "; if the file does have one column, add --columns NAME --skip-header";
+
+struct TableShape {
+  size_t lines = 0, fields = 0;  // so many lines have so many fields
+  size_t first_line = 0, last_line = 0;
+};
+
+TableShape commonest_shape(CsvFormat format, std::span<const BytesView> lines) {
+  TableShape best;
+  for (const char delimiter : {',', ';', '\t', '|'}) {
+    format.delimiter = delimiter;
+    std::map<size_t, TableShape> by_fields;
+    for (size_t i = 0; i < lines.size(); ++i) {
+      const size_t fields = first_record(format, lines[i], true).value_or(CsvRecord{}).fields.size();
+      if (fields < 2) continue;
+      TableShape& shape = by_fields.try_emplace(fields, TableShape{.fields = fields, .first_line = i}).first->second;
+      ++shape.lines;
+      shape.last_line = i;
+      if (std::pair(shape.lines, shape.fields) >= std::pair(best.lines, best.fields)) best = shape;
+    }
+  }
+  return best;
+}
+
+bool has_words_and_number(BytesView line) {
+  const size_t blank = line.find_last_of(" \t");
+  return blank != BytesView::npos && line.find_first_not_of("0123456789.+-", blank + 1) == BytesView::npos;
+}
+
+}  // namespace
+
+std::optional<char> stated_delimiter(BytesView text) {
+  constexpr BytesView kWord = "sep=";
+  if (text.starts_with('"')) text.remove_prefix(1);
+  if (!text.starts_with(kWord) || text.size() == kWord.size()) return std::nullopt;
+  return text[kWord.size()];
+}
+
+Status refuse_other_formats(BytesView text) {
+  constexpr size_t kTarMarkAt = 257, kTagBytes = 16;
+  if (text.size() > kTarMarkAt && text.substr(kTarMarkAt).starts_with("ustar") && text[kTarMarkAt - 1] == '\0')
+    return fail(Errc::invalid, "this is a tar archive, not CSV; unpack it with tar -xf first");
+  const std::string tag = lower_case(without_blanks(text, " \t\r\n").substr(0, kTagBytes));
+  for (const char* known :
+       {"<!doctype", "<!--", "<?xml", "<html", "<head>", "<meta ", "<style", "<body", "<div", "<table"})
+    if (tag.starts_with(known))
+      return fail(Errc::invalid, "this is HTML or XML, not CSV; open it in a spreadsheet, and save it as CSV");
+  return {};
+}
+
+Status check_single_column(CsvFormat format, BytesView text, uint64_t lines_skipped) {
+  std::vector<BytesView> lines;
+  while (!text.empty() && lines.size() < kShapeLinesMax) {
+    const size_t end = std::min(text.find('\n'), text.size() - 1) + 1;
+    lines.push_back(text.substr(0, end));
+    text.remove_prefix(end);
+  }
+  size_t filled = 0, last_filled = 0, spaced = 0;
+  for (size_t i = 0; i < lines.size(); ++i) {
+    const BytesView line = without_blanks(lines[i], " \t\r\n");
+    if (line.empty()) continue;
+    ++filled;
+    last_filled = i;
+    spaced += has_words_and_number(line) ? 1 : 0;
+  }
+  const TableShape shape = commonest_shape(format, lines);
+  if (shape.lines > 1 && (2 * shape.lines > filled || shape.last_line == last_filled)) {
+    const uint64_t above = lines_skipped + shape.first_line;
+    return fail(Errc::invalid, "the first row has one field, but line " + std::to_string(above + 1) + " has " +
+                                   std::to_string(shape.fields) + " and looks like the header; add --skip-lines " +
+                                   std::to_string(above) + kOneColumnAdvice);
+  }
+  if (spaced == 0 || 2 * spaced < filled) return {};
+  return fail(Errc::invalid,
+              std::string("the fields seem to be separated by blanks; add --delimiter ' ' if there is always "
+                          "one blank, or else save the file as CSV") +
+                  kOneColumnAdvice);
+}
+
+}  // namespace ringlet::cli
