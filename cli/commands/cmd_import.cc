@@ -145,9 +145,9 @@ int run_import(ImportCommand command) {
                          zone + "'");
   }
   const std::vector<std::string>& joined = options.file.joined_time = names_in(command.joined_time);
-  if (!command.joined_time.empty() && (joined.size() != 2 || column_name_of(joined[0]) == column_name_of(joined[1])))
-    return wrong_usage("--join-time must name two different fields, such as date,time, not '" + command.joined_time +
-                       "'");
+  if (!command.joined_time.empty() && (joined.size() < 2 || joined.size() > SplitTime::kFieldsMax))
+    return wrong_usage("--join-time must name fields such as date,time or year,month,day,hour, not '" +
+                       command.joined_time + "'");
   if (!command.is_dry_run) {
     if (!options.table.contains('.')) return run_line_import(command);
     if (!command.precision.empty() || !command.default_policy.empty())
@@ -215,7 +215,10 @@ void add_import(CommandLine& line) {
       ->add_option("--time-zone", &import->options.file.zone_name,
                    "zone of the times that state none, such as Europe/Berlin or UTC-07:00 (default: UTC)")
       ->type_name("ZONE");
-  command->add_option("--join-time", &import->joined_time, "join the fields of a date and a time of day into one time")
+  command
+      ->add_option("--join-time", &import->joined_time,
+                   "join the fields of a date and a time of day into one time; or of a year, month, day, hour, minute "
+                   "and second")
       ->type_name("DATE,TIME");
   command
       ->add_option("--points", &import->options.file.points,

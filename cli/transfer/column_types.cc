@@ -116,6 +116,36 @@ Status check_notation(const SurveyedColumn& sample, const FileOptions& options) 
   return refusal(first_misfit);
 }
 
+Status check_is_no_time(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options) {
+  // Spreadsheets count days from 1900, and these are the years from 1982 to 2091.
+  const auto is_day_count = [](std::string_view text) {
+    return std::min(text.find_first_of(".,"), text.size()) == 5 && text[0] >= '3' && text[0] <= '6';
+  };
+  if (is_number(sample.type) && sample.all(is_day_count) &&
+      (has_word(sample.name, {"date", "datetime", "timestamp"}) ||
+       (sample.name == "time" && sample.type == TypeKind::double_)))
+    return fail(
+        Errc::invalid,
+        "column " + sample.name +
+            " seems to hold a spreadsheet's day numbers; format it as a date and save the file again, or add --type " +
+            sample.name + "=double");
+  if (sample.type != TypeKind::text || !(names_time(sample.name) || &sample == &survey.columns.front())) return {};
+  std::optional<size_t> odd;
+  size_t times = 0;
+  for (size_t row = 0; row < sample.values.size(); ++row) {
+    const std::string text = sample.values[row].value_or("");
+    const bool is_time = !is_digits(text) && cli::fits(text, TypeKind::timestamp, options);
+    times += is_time ? 1 : 0;
+    if (!is_time && !text.empty() && !odd) odd = row;
+  }
+  if (!odd || 2 * times <= sample.values.size()) return {};
+  return fail(Errc::invalid, "column " + sample.name + " holds times, but line " + std::to_string(survey.lines[*odd]) +
+                                 " has " + quoted_excerpt(sample.values[*odd].value_or("")) +
+                                 (*odd == 0 ? "; skip a title with --skip-lines, or a row of units with --skip-rows"
+                                            : "; correct or remove that line") +
+                                 kTextAdvice);
+}
+
 // Numbers with fractions are readings, unless the others are versions such as 1.2.3. The two words are Home Assistant's.
 bool holds_odd_readings(const SurveyedColumn& sample, const FileOptions& options) {
   if (sample.type != TypeKind::text || names_identifier(sample.name)) return false;

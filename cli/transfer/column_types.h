@@ -15,6 +15,8 @@ bool has_digits(const SurveyedColumn& sample, size_t count);  // every sampled v
 // These read only the sample. Their errors name a value that makes numbers or dates text.
 TypeKind type_of(const SurveyedColumn& sample, const FileOptions& options);
 Status check_notation(const SurveyedColumn& sample, const FileOptions& options);
+// For a file without any time: fails if this column is meant to be one.
+Status check_is_no_time(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options);
 bool holds_odd_readings(const SurveyedColumn& sample, const FileOptions& options);  // text that is mostly measurements
 
 // The first value that is no number or date, in a text column whose sample has many that are.

@@ -55,6 +55,7 @@ Status refuse_other_formats(BytesView text) {
   constexpr size_t kTarMarkAt = 257, kTagBytes = 16;
   if (text.size() > kTarMarkAt && text.substr(kTarMarkAt).starts_with("ustar") && text[kTarMarkAt - 1] == '\0')
     return fail(Errc::invalid, "this is a tar archive, not CSV; unpack it with tar -xf first");
+  if (text.starts_with("%PDF-")) return fail(Errc::invalid, "this is a PDF document, not CSV; export the data as CSV");
   const std::string tag = lower_case(without_blanks(text, " \t\r\n").substr(0, kTagBytes));
   for (const char* known :
        {"<!doctype", "<!--", "<?xml", "<html", "<head>", "<meta ", "<style", "<body", "<div", "<table"})
@@ -85,6 +86,14 @@ Status check_single_column(CsvFormat format, BytesView text, uint64_t lines_skip
                                    std::to_string(shape.fields) + " and looks like the header; add --skip-lines " +
                                    std::to_string(above) + kOneColumnAdvice);
   }
+  if (filled < 2) return {};
+  if (lines.front().contains('\0')) return fail(Errc::invalid, "this is binary data, not CSV; export the data as CSV");
+  if (std::ranges::all_of(lines, [](BytesView line) {
+        return line.find_first_of(",;\t") != line.npos || without_blanks(line).empty();
+      }))
+    return fail(Errc::invalid, std::string("each line is one field in quotes, as a spreadsheet saves a file that it "
+                                           "has not split into columns; use the original file") +
+                                   kOneColumnAdvice);
   if (spaced == 0 || 2 * spaced < filled) return {};
   return fail(Errc::invalid,
               std::string("the fields seem to be separated by blanks; add --delimiter ' ' if there is always "

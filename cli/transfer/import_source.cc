@@ -153,7 +153,8 @@ Status ImportSource::read_head(const FileOptions& options) {
   if (const Status is_csv = refuse_line_protocol(text, fields_.empty()); !is_csv) return wrong(is_csv.error().detail);
   if (const Status is_csv = fields_.empty() ? refuse_other_formats(text) : Status{}; !is_csv)
     return wrong(is_csv.error().detail);
-  if (!points_member_.empty()) return wrong("this is not JSON; leave out --points");
+  if (!points_member_.empty())
+    return wrong("this does not begin as JSON; leave out --points, or skip a title with --skip-lines");
   const bool says_delimiter = stated_delimiter(text).has_value();
   const BytesView rows = BytesView(text).substr(says_delimiter ? text.find('\n') + 1 : 0);
   if (options.reads_annotations && fields_.empty() && is_annotated(rows)) annotated_.emplace();
@@ -214,7 +215,7 @@ Status ImportSource::read_header(const FileOptions& options, BytesView text) {
   }
   auto fields = fields_of_header(header, columns, skipped_);
   const bool is_wrong = first == CsvReader::Next::bad || !fields;
-  if (is_wrong && may_be_other_format)
+  if ((is_wrong && may_be_other_format) || (has_own_columns_ && text.starts_with("PAR1\x15")))
     return wrong(
         "this is not CSV; ringlet import reads JSON whose rows are objects, and ringlet dataset build also Parquet");
   if (is_wrong && !has_own_columns_ && reader_.record().fields.size() < CsvReader::kFieldsMax) {

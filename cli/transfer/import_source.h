@@ -33,7 +33,7 @@ struct FileOptions {
   bool reads_annotations = false;         // of InfluxDB; the caller then follows ImportSource::block()
   bool reads_json = false;
   std::string points;                    // the array in each JSON object whose elements are the rows
-  std::vector<std::string> joined_time;  // none, or the fields of a date and of a time of day
+  std::vector<std::string> joined_time;  // none, or the fields that split_time.h joins
   bool has_short_rows = false;           // the fields that a row leaves out at its end are null
   std::string zone_name;
   std::optional<FileZone> zone;  // of that name. Values are read as UTC, and local_times.h moves them

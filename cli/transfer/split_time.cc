@@ -1,4 +1,4 @@
-// The two fields are joined as text, so that --date-format and --time-zone read them like any other time.
+// The fields are joined as text, so that --date-format and --time-zone read them like any other time.
 #include "cli/transfer/split_time.h"
 
 #include <algorithm>
@@ -22,10 +22,25 @@ std::string as_clock(std::string_view text) {
   return clock.find(':') == 1 ? '0' + clock : clock;
 }
 
+std::string time_of_parts(std::span<const std::string> parts) {
+  constexpr std::string_view kMarks = "-- ::";
+  constexpr size_t kHour = 3;
+  std::string text = parts[0];
+  for (size_t i = 1; i < parts.size(); ++i) {
+    text += kMarks[i - 1];
+    text += i == kHour && parts.size() == kHour + 1 ? as_clock(parts[i])
+            : parts[i].size() == 1                  ? '0' + parts[i]
+                                                    : parts[i];
+  }
+  return text;
+}
+
 }  // namespace
 
 bool is_day_text(std::string_view text) {
   text = without_midnight(text);
+  if (text.size() == 8 && text.find_first_not_of(kTimeDigits) == text.npos)
+    return text.starts_with("19") || text.starts_with("20");
   const size_t first = text.find_first_of("-/."), last = text.find_last_of("-/.");
   if (first == 0 || first == last || last + 1 == text.size() || text.size() < 6 || text.size() > 11) return false;
   return std::ranges::count(text, text[first]) == 2 && text[first] == text[last] &&
@@ -53,14 +68,18 @@ Result<SplitTime> SplitTime::find(std::span<const std::string> names, std::span<
     const auto is_it = [&name](const auto& field) { return field && is_among(*field, {&name, 1}); };
     return static_cast<size_t>(std::ranges::find_if(fields, is_it) - fields.begin());
   };
-  for (const std::string& name : names)
-    if (place_of(name) == fields.size())
-      return fail(Errc::invalid, "--join-time names " + quoted_excerpt(name) + ", which the file does not have");
   SplitTime split;
-  split.date_ = place_of(names[0]);
-  split.clock_ = place_of(names[1]);
-  fields[split.date_] = fields[split.clock_] = std::nullopt;
-  std::vector<std::string> choices{"time", names[1], names[0]};
+  for (const std::string& name : names) {
+    const size_t place = place_of(name);
+    if (place == fields.size())
+      return fail(Errc::invalid,
+                  "--join-time names " + quoted_excerpt(name) +
+                      ", which the file does not have; correct the name, or skip a title with --skip-lines");
+    split.places_.push_back(place);
+    fields[place].reset();
+  }
+  std::vector<std::string> choices{"time"};
+  choices.insert(choices.end(), names.rbegin(), names.rend());
   for (const TableColumn& column : table)
     if (column.role == ColumnRole::clustering && column.position == 0) choices.push_back(column.name);
   const auto chosen = std::ranges::find_if(choices, [&](const std::string& name) {
@@ -68,19 +87,25 @@ Result<SplitTime> SplitTime::find(std::span<const std::string> names, std::span<
   });
   if (chosen == choices.end())
     return fail(Errc::invalid, "the table has no column for the time that --join-time makes; leave out that flag");
-  fields[split.clock_] = *chosen;
+  fields[split.places_.back()] = *chosen;
   return split;
 }
 
 Status SplitTime::join(CsvRecord& row) const {
-  if (std::max(date_, clock_) >= row.fields.size()) return {};  // such a row is rejected for its length
-  const std::string date = row.fields[date_].value_or(""), clock = row.fields[clock_].value_or("");
-  const std::string_view day = without_midnight(without_blanks(date, " \t")), time = without_blanks(clock, " \t");
-  if (day.empty() != time.empty())
-    return fail(Errc::invalid, day.empty() ? "the row has a time of day, but no date; add it to the file"
-                                           : "the row has a date, but no time of day; add it to the file");
-  row.fields[date_] = row.fields[clock_] = std::nullopt;
-  if (!day.empty()) row.fields[clock_] = std::string(day) + ' ' + as_clock(time);
+  if (std::ranges::max(places_) >= row.fields.size()) return {};  // such a row is rejected for its length
+  std::vector<std::string> parts;
+  for (const size_t place : places_) {
+    parts.emplace_back(without_blanks(row.fields[place].value_or("")));
+    row.fields[place].reset();
+  }
+  const auto missing = std::ranges::count(parts, "");
+  if (missing == std::ssize(parts)) return {};
+  if (missing > 0)
+    return fail(Errc::invalid, parts.size() > 2   ? "a part of the row's time is empty; add it to the file"
+                               : parts[0].empty() ? "the row has a time of day, but no date; add it to the file"
+                                                  : "the row has a date, but no time of day; add it to the file");
+  row.fields[places_.back()] =
+      parts.size() == 2 ? std::string(without_midnight(parts[0])) + ' ' + as_clock(parts[1]) : time_of_parts(parts);
   return {};
 }
 

@@ -173,7 +173,18 @@ std::vector<std::string> split_time_of(const Columns& columns, const FileOptions
     return !column.is_chosen && column.all(form) && !column.all([](std::string_view) { return false; });
   };
   const auto is_time = [&](const SurveyedColumn& column) { return column.type == TypeKind::timestamp; };
+  std::vector<std::string> parts;
+  for (const char* name : {"year", "month", "day", "hour", "minute", "second"}) {
+    const auto part = index_of(columns, name);
+    if (!part ||
+        !holds(columns[*part], [](std::string_view text) { return text.find_first_not_of("0123456789") == text.npos; }))
+      break;
+    parts.emplace_back(name);
+  }
+  if (options.joined_time.empty() && parts.size() > 2 && std::ranges::none_of(columns, is_time)) return parts;
   const auto date = std::ranges::find_if(columns, [&](const SurveyedColumn& column) {
+    if (column.type == TypeKind::bigint)
+      return (column.name == "day" || column.name == "date") && holds(column, is_day_text);
     return holds(column, is_day_text) && (is_time(column) || column.name.starts_with("da") || names_time(column.name) ||
                                           is_date_with_full_year(column.values.front().value_or("")));
   });
@@ -316,7 +327,7 @@ void provide_for_empty_columns(const Columns& columns, const KeyParts& key, Tabl
   for (size_t i = 0; i < columns.size() && time_of(columns, key); ++i) {
     const SurveyedColumn& column = columns[i];
     if (!column.is_untyped || column.first_value.line != 0 || is_in(key, {i}) || names_time(column.name) ||
-        names_identifier(column.name) || column.name.ends_with("::text"))
+        names_identifier(column.name) || column.name.ends_with("name") || column.name.ends_with("::text"))
       continue;
     const auto own = std::ranges::find(proposal.columns, column.name, &ProposedColumn::name);
     own->type = TypeKind::double_;
@@ -388,6 +399,13 @@ Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& su
 
 Status choose_types(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
   for (SurveyedColumn& column : columns) column.type = type_of(column, options);
+  if (!options.joined_time.empty()) {
+    // SplitTime has named it `time`, unless another field has that name.
+    auto joined = index_of(columns, column_name_of(options.joined_time.back()));
+    if (!joined) joined = index_of(columns, "time");
+    if (joined) columns[*joined].type = TypeKind::timestamp;
+    if (joined) columns[*joined].is_chosen = true;
+  }
   for (const auto& [name, type] : wishes.types) {
     const auto column = index_of(columns, column_name_of(name));
     if (!column) return fail(Errc::invalid, "--type names " + name + ", which the file does not have");
@@ -410,9 +428,11 @@ Result<TableProposal> propose_joined(SurveyInput input, const ProposalWishes& wi
     if (is_number(column.type) && !can_name_series(column)) break;
     if (can_name_series(column)) key += column.name + ',';
   }
-  const std::string names = split[0] + ',' + split[1], flag = "--join-time '" + names + "'";
-  const std::string note = "the time is split into " + split[0] + " and " + split[1] + "; add " + flag +
-                           " to join them, or --key '" + key + names + "' to store one partition per day";
+  std::string names;
+  for (const std::string& name : split) names += (names.empty() ? "" : ",") + name;
+  const std::string flag = "--join-time '" + names + "'";
+  const std::string note = "the time is split into several fields; add " + flag + " to join them, or --key '" + key +
+                           names + "' to keep them apart";
   input.options.joined_time = split;
   Result<TableProposal> proposal = propose_table(std::move(input), wishes);
   if (!proposal && proposal.error().code != Errc::invalid) return proposal;
@@ -423,7 +443,8 @@ Result<TableProposal> propose_joined(SurveyInput input, const ProposalWishes& wi
 }
 
 // Chooses the sample's key.
-Result<KeyParts> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
+Result<KeyParts> draft(Survey& survey, const FileOptions& options, const ProposalWishes& wishes) {
+  Columns& columns = survey.columns;
   for (SurveyedColumn& column : columns)
     for (size_t row = 0; options.zone && column.type == TypeKind::timestamp && row < column.values.size(); ++row)
       column.is_repeated_time.push_back(zoned_time_of(column.values[row], options).value_or(ZonedTime{}).kind ==
@@ -431,6 +452,9 @@ Result<KeyParts> draft(Columns& columns, const FileOptions& options, const Propo
   if (!wishes.key.empty()) return named_key(columns, wishes);
   for (const SurveyedColumn& column : columns)
     if (!column.is_chosen) TRY_STATUS(check_notation(column, options));
+  if (std::ranges::count(columns, TypeKind::timestamp, &SurveyedColumn::type) == 0)
+    for (const SurveyedColumn& column : columns)
+      if (!column.is_chosen) TRY_STATUS(check_is_no_time(column, survey, options));
   find_key_uses(columns, options);
   Result<KeyParts> key = sampled_key(columns, wishes);
   if (const std::string note = note_on_fine_time(columns, options); !key && !note.empty())
@@ -468,7 +492,7 @@ Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wis
   }
   if (const auto split = split_time_of(survey.columns, input.options); wishes.key.empty() && !split.empty())
     return propose_joined(std::move(input), wishes, survey.columns, split);
-  TRY(KeyParts key, draft(survey.columns, input.options, wishes));
+  TRY(KeyParts key, draft(survey, input.options, wishes));
   if (std::string note = note_on_fine_time(survey.columns, input.options); !note.empty())
     proposal.notes.push_back(std::move(note));
   const auto key_types = [&] {

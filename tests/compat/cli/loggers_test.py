@@ -190,6 +190,8 @@ def a_date_and_a_time_are_joined() -> None:
         assert "dated 2026-01-05 07:00:00 to 2026-01-05 23:00:00 UTC" in done(load("cli_joined.t", well, *flags)).out
     assert "dated 2026-01-06 12:00:00 UTC" in done(load("cli_joined.t", '{"date":"2026-01-06","time":13,"level":1}', *flags)).out
     refused(load("cli_joined.t", well + "2026-01-07,,3\n", *flags), "line 4", "no time of day")
+    parts = ("--join-time", "year,month,day,hour,minute", "--set", "series=p")
+    assert "dated 2026-01-05 08:05:00 UTC" in done(load("cli_joined.t", "Year,Month,Day,Hour,Minute,level\n2026,1,5,8,5,1\n", *parts)).out
     done(cql("CREATE TABLE cli_joined.old (k text, ts timestamp, v double, PRIMARY KEY (k, ts))"))
     flags_of_list = ("--columns", "k,day,hour,v", "--join-time", "day,hour", "--date-format", "%d.%m.%Y %H:%M")
     for header in ("", "k;day;hour;v\n"):
@@ -213,7 +215,7 @@ def the_objects_of_an_array_become_rows() -> None:
         odd = json.dumps({"channel": {"id": 9}, "feeds": [7, {"created_at": "never"}, feeds[0]]})
         kept = done(load("cli_points.t", odd, "--points", "feeds", "--max-errors", "2", "--errors-file", folder / "bad"))
         assert "imported 1 row" in kept.out and (folder / "bad").read_text() == '7\n{"created_at":"never","channel_id":9}\n', kept
-    refused(load("cli_points.t", "a,b\n1,2\n", "--points", "feeds"), "not JSON")
+    refused(load("cli_points.t", "a,b\n1,2\n", "--points", "feeds"), "does not begin as JSON")
 
 
 @test

@@ -152,6 +152,23 @@ TEST_SUITE("table_proposal") {
     CHECK(proposed("k,date,peak,at\na,2026-01-05,1.5,14:10\n").ends_with("PRIMARY KEY (k, date)"));
     CHECK(proposed("k,d,t\na,2026-01-05,\n", {}, {.joined_time = {"d", "t"}}).contains("no time of day"));
   }
+  TEST_CASE("a time in parts is joined too, and what is joined must be a time") {
+    CHECK(proposed("Year,Month,Day,Hour,v\n2026,1,5,0,1.5\n").starts_with("series text, time timestamp, v double"));
+    CHECK(proposed("day,hour,v\n20260105,0,1.5\n").contains("add --date-format '%Y%m%d %H:%M'"));
+    CHECK(proposed("k,d,t\na,46037,8:00\n", {}, {.joined_time = {"d", "t"}}).contains("line 2: column time"));
+  }
+  TEST_CASE("a file does not lose its only time to a title, a row of units, a total or day numbers") {
+    const std::string rows = "2026-01-05 08:00,1.5\n2026-01-05 09:00,2.5\n";
+    CHECK(proposed("Station,Hill\ntime,level\n" + rows).contains("--skip-lines"));
+    CHECK(proposed("time,level\nUTC,m\n" + rows).contains("--skip-rows"));
+    CHECK(proposed("Zeit,level\n" + rows + "Total,4\n").contains("line 4 has 'Total'"));
+    CHECK(proposed("date,level\n46037,1.5\n").contains("day numbers"));
+  }
+  TEST_CASE("lines in quotes and documents are not taken for one column") {
+    CHECK(proposed("\"k;v\"\n\"a;1\"\n").contains("one field in quotes"));
+    CHECK(proposed("%PDF-1.4\nobj\n").contains("PDF"));
+    CHECK(proposed(BytesView("k\1\1\0\nb\n", 7)).contains("binary"));
+  }
   TEST_CASE("one JSON object with many rows inside is not taken for one row") {
     const std::string feed =
         R"({"channel":{"id":9,"created_at":"2020-01-01"},"feeds":[)"
