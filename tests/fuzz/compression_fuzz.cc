@@ -43,7 +43,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const size_t dictionary_bytes = in.big<uint16_t>();
   const BytesView dictionary = in.bytes(std::min(dictionary_bytes, in.left()));
   const BytesView archive(in.position(), in.left());
-  (void)ZipStream::check_directory(archive);
+  const Status listed = ZipStream::check_directory(archive);
+  MUST(listed || listed.error().code == Errc::invalid);
   MUST(unzipped(archive, 1 + size / 256, kBytesMax) == unzipped(archive, size + 1, kBytesMax));
   Bytes out;
   if (format == 0) unpack_snappy(in.rest(), kBytesMax, out);

@@ -25,6 +25,8 @@ std::optional<Bytes> text_in(BytesView file, Encoding encoding, size_t piece) {
   return text;
 }
 
+void check_outcome(const Status& status) { MUST(status || !status.error().detail.empty()); }
+
 std::vector<Bytes> records_in(BytesView text, size_t piece) {
   std::vector<Bytes> found;
   std::optional<JsonRecords> records = JsonRecords::of_file(text, 1);
@@ -42,9 +44,9 @@ std::vector<Bytes> records_in(BytesView text, size_t piece) {
       const std::optional<BytesView>& record = *next;
       if (!record) break;
       if (read_json_row(*record, {}, true, columns, fields, row)) MUST(row.fields.size() == fields.size());
-      (void)check_is_one_row(*record, true, {});
+      check_outcome(check_is_one_row(*record, true, {}));
       Bytes point;
-      for (auto points = PointRows::of(*record, "a"); points && points->has_next();) (void)points->next(point);
+      for (auto points = PointRows::of(*record, "a"); points && points->has_next();) check_outcome(points->next(point));
       found.push_back(std::to_string(records->line()) + (parse_record(*record) ? "+" : "-") + Bytes(*record));
     }
   }
@@ -61,6 +63,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::optional<Bytes> text = text_in(file, encoding, size);
   MUST(text_in(file, encoding, piece) == text);
   if (text) MUST(records_in(*text, piece) == records_in(*text, text->size() + 1));
-  if (text && refuse_other_formats(*text)) (void)check_single_column({}, *text, 0);
+  if (text && refuse_other_formats(*text)) check_outcome(check_single_column({}, *text, 0));
   return 0;
 }
