@@ -16,11 +16,11 @@ namespace {
 struct MqttWork {
   AdminOptions admin;
   std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
-              consistency, time_zone, points;
-  std::vector<std::string> keys;
+              consistency, time_zone, points, source_key;
+  std::vector<std::string> keys, sources;
   SourceFlags source;
   bool flatten = false, no_flatten = false, arrival_time = false, no_arrival_time = false, no_key = false,
-       no_points = false;
+       no_points = false, no_source = false, no_source_key = false;
 };
 
 Json settings_of(const MqttWork& work) {
@@ -37,6 +37,8 @@ Json settings_of(const MqttWork& work) {
   if (work.arrival_time || work.no_arrival_time) body["arrival_time"] = work.arrival_time;
   if (!work.keys.empty() || work.no_key) body["key"] = work.keys;
   if (!work.points.empty() || work.no_points) body["points"] = work.points;
+  if (!work.sources.empty() || work.no_source) body["sources"] = work.sources;
+  if (!work.source_key.empty() || work.no_source_key) body["source_key"] = work.source_key;
   return body;
 }
 
@@ -49,15 +51,24 @@ std::string shell_quoted(std::string_view text) {
   return quoted + "'";
 }
 
+std::string names_in(const Json& rule, const char* member) {
+  std::string names;
+  for (const Json& name : rule.value(member, Json::array()))
+    names += (names.empty() ? "" : ", ") + printable(name.get<std::string>());
+  return names;
+}
+
 std::string notes_on(const Json& rule, bool has_sources) {
   const std::string filter = text_of(rule, "filter");
   std::string text;
   if (const Json zone = rule.value("time_zone", Json()); zone.is_string() && zone != "" && zone != "UTC")
     text += filter + " reads the member " + text_of(rule, "time_member") + " in " + text_of(rule, "time_zone") + "\n";
-  std::string keys;
-  for (const Json& key : rule.value("key", Json::array()))
-    keys += (keys.empty() ? "" : ", ") + printable(key.get<std::string>());
-  if (!keys.empty()) text += filter + " tells series apart by " + keys + "\n";
+  if (const std::string sources = names_in(rule, "sources"); !sources.empty())
+    text += filter + " takes messages only from " + sources + "\n";
+  if (rule.contains("source_key") && rule.at("source_key") != "")
+    text += filter + " stores the source's name as " + text_of(rule, "source_key") + "\n";
+  if (const std::string keys = names_in(rule, "key"); !keys.empty())
+    text += filter + " tells series apart by " + keys + "\n";
   if (rule.contains("points") && rule.at("points") != "")
     text += filter + " takes its points from " + text_of(rule, "points") + "\n";
   if (rule.value("arrival_time", false)) text += filter + " stores the time of arrival\n";
@@ -69,6 +80,8 @@ std::string notes_on(const Json& rule, bool has_sources) {
   if (const auto repeats = rule.value("repeats", uint64_t{0}); repeats > 0)
     text += filter + " skipped " + counted(repeats, "retained message") + " that a " +
             (has_sources ? "broker" : "bridge") + " repeated\n";
+  if (const auto missing = rule.value("missing_values", uint64_t{0}); missing > 0)
+    text += filter + " took unavailable or unknown as a missing value in " + counted(missing, "message") + "\n";
   return text;
 }
 
@@ -95,6 +108,9 @@ void print_rules(const Json& json) {
             counted(count_of(json, "connections"), "connection") + ", " + counted(count_of(json, "stored"), "message") +
             " stored, " + grouped(count_of(json, "rejected")) + " rejected\n";
   std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+  for (const Json& warning : json.value("warnings", Json::array()))
+    std::fprintf(stderr, "warning: %s\n", printable(warning.get<std::string>()).c_str());
 }
 
 void print_rejected(const Json& json) {
@@ -132,9 +148,13 @@ bool has_one_target(const MqttWork& work) {
 // An older node would ignore the settings that it does not know, and store other columns.
 Status check_release(const MqttWork& work) {
   const bool names_series = work.arrival_time || !work.keys.empty() || !work.points.empty();
-  if (!names_series && !work.flatten && work.time_zone.empty()) return {};
-  TRY(const auto rules, ask_admin(work.admin.address, "GET", "/api/v1/mqtt"));
-  if (Json::parse(rules, nullptr, false).contains(names_series ? "suggestions" : "skipped_members")) return {};
+  const bool names_source = !work.sources.empty() || !work.source_key.empty();
+  if (!names_source && !names_series && !work.flatten && work.time_zone.empty()) return {};
+  TRY(const auto answer, ask_admin(work.admin.address, "GET", "/api/v1/mqtt"));
+  const Json rules = Json::parse(answer, nullptr, false);
+  if (names_source && !rules.contains("missing_values"))
+    return fail(Errc::invalid, "the node's release has neither --source nor --source-key: upgrade it first");
+  if (rules.contains(names_series ? "suggestions" : "skipped_members")) return {};
   return fail(Errc::invalid, names_series
                                  ? "the node's release lacks --key, --points and --arrival-time: upgrade it first"
                                  : "the node's release has neither --flatten nor --time-zone: upgrade it first");
@@ -157,7 +177,7 @@ int remove(const MqttWork& work) { return send_rule(work, "DELETE", "/api/v1/mqt
 
 int run_source(const MqttWork& work) {
   if (settings_of(work).size() > (work.filter.empty() ? 0U : 1U))
-    return wrong_usage("a source serves all rules, so a rule's flags do not apply to it: use `ringlet mqtt add`");
+    return wrong_usage("a rule's flags do not apply to a source: use `ringlet mqtt add`");
   return run_source_action(work.admin, work.action, work.filter, work.source);
 }
 
@@ -193,6 +213,17 @@ void add_mqtt(CommandLine& line) {
       command->add_option("--points", &work->points, "the JSON member whose array holds the points")
           ->type_name("MEMBER");
   command->add_flag("--no-points", work->no_points, "store each message as one point again")->excludes(points);
+  const Argument* source =
+      command
+          ->add_option("--source", &work->sources,
+                       "take messages only from this source, or from @listener; repeat it for several (default: all)")
+          ->type_name("NAME");
+  command->add_flag("--no-source", work->no_source, "take messages from every source and the listener again")
+      ->excludes(source);
+  const Argument* source_key =
+      command->add_option("--source-key", &work->source_key, "the key column or tag that gets the source's name")
+          ->type_name("COLUMN");
+  command->add_flag("--no-source-key", work->no_source_key, "do not store the source's name")->excludes(source_key);
   const Argument* arrival = command->add_flag("--arrival-time", work->arrival_time,
                                               "store the time of arrival, and ignore the device's clock");
   command->add_flag("--no-arrival-time", work->no_arrival_time, "use the device's clock again")->excludes(arrival);
@@ -226,16 +257,19 @@ void add_mqtt(CommandLine& line) {
         "store what is published to topics such as plant/north/temperature"},
        {"ringlet mqtt source add plant --url mqtt://127.0.0.1", "receive the rules' topics from a broker"},
        {"ringlet mqtt add meters --table plant.meters --key id", "keep devices that share a topic apart"},
+       {"ringlet mqtt add 'tele/{device}/SENSOR' --table plant.power --source-key broker",
+        "keep devices at different brokers apart"},
        {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
        {"ringlet mqtt rejected", "show why messages were not stored"}});
   const std::string settings =
       "--table --keyspace --format --column --time-zone --time-member --time-unit --unknown-members --consistency "
-      "--flatten --key --points --arrival-time";
+      "--flatten --key --points --source --source-key --arrival-time";
   command->add_actions(
       work,
       {{"list", "", "list the rules", list},
        {"add", "FILTER [" + settings + "]", "add a rule for the whole ring, creating its table if it is missing", add},
-       {"set", "FILTER [" + settings + " --no-flatten --no-key --no-points --no-arrival-time]",
+       {"set",
+        "FILTER [" + settings + " --no-flatten --no-key --no-points --no-source --no-source-key --no-arrival-time]",
         "change the given settings of a rule", set},
        {"remove", "FILTER", "remove a rule, leaving its table", remove},
        {"rejected", "", "show the last messages that this node rejected", list_rejected},

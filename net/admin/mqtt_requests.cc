@@ -4,8 +4,11 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/features/ingest/mqtt/twin_names.h"
+#include "core/features/ingest/sources/rule_binding.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/mqtt_rule_warnings.h"
 #include "net/admin/setup/setup_kind.h"
 #include "net/transport/peer_host.h"
 
@@ -39,6 +42,9 @@ std::optional<int64_t> choice_of(const Json& json, const char* member, Choices c
 }
 
 constexpr const char* kChangePath = "/api/v1/mqtt/change";
+constexpr const char* kChangedRuleAnswer =
+    "The same as GET, `created` (whether the table is new), and `warnings`, such as about tables that lose topics to "
+    "the rule.";
 
 }  // namespace
 
@@ -58,6 +64,8 @@ ingest::RuleChange read_rule_change(const JsonBody& json) {
   change.arrival_time = flag_of(json, "arrival_time");
   if (json.contains("key")) change.keys = strings_of(json, "key");
   if (json.contains("points")) change.points = string_of(json, "points");
+  if (json.contains("sources")) change.sources = strings_of(json, "sources");
+  if (json.contains("source_key")) change.source_key = string_of(json, "source_key");
   if (format) change.format = static_cast<ingest::PayloadFormat>(*format);
   if (unknown) change.unknown = static_cast<ingest::UnknownNames>(*unknown);
   if (level) change.level = static_cast<Consistency>(*level);
@@ -71,6 +79,7 @@ void add_counts(const ingest::MessageCounts& counts, Json& json) {
   json["rejected"] = counts.rejected;
   json["skipped_members"] = counts.skipped_members;
   json["repeats"] = counts.repeats;
+  json["missing_values"] = counts.missing_values;
 }
 
 Json mqtt_rule_json(const MqttRule& rule) {
@@ -87,12 +96,15 @@ Json mqtt_rule_json(const MqttRule& rule) {
   one["flatten"] = rule.flatten;
   one["key"] = rule.keys;
   one["points"] = rule.points;
+  one["sources"] = rule.sources;
+  one["source_key"] = rule.source_key;
   one["arrival_time"] = rule.arrival_time;
   one["time_zone"] = rule.time_zone.empty() ? "UTC" : rule.time_zone;
   return one;
 }
 
-std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
+std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created,
+                       const std::vector<std::string>& warnings) {
   Json json = Json::object();
   json["port"] = mqtt.listener().port ? Json(*mqtt.listener().port) : Json();
   json["connections"] = mqtt.listener().connections;
@@ -106,15 +118,19 @@ std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
     add_counts(mqtt.counts_of(rule), one);
     one["stores_objects_as_text"] = !rule.flatten && mqtt.counts_of(rule).has_objects_as_text;
   }
-  if (created) json["created"] = *created;
+  if (!created) return dump(json);
+  json["created"] = *created;
+  json["warnings"] = warnings;
   return dump(json);
 }
 
 Task<Response> change_rules(const Call& call, const Identity& who, ingest::MqttIngest& mqtt) {
   const ingest::RuleChange wanted = read_rule_change(call.body);
   std::optional<bool> created;
+  std::vector<std::string> warnings;
   if (call.request.method == "POST") {
     const ingest::Writer administrator{who, host_of(call.request.peer)};
+    const CatalogState before = mqtt.catalog_state();
     Result<bool> done;
     if (call.request.path == kChangePath)
       done = co_await mqtt.change_rule(wanted, administrator);
@@ -122,10 +138,11 @@ Task<Response> change_rules(const Call& call, const Identity& who, ingest::MqttI
       done = co_await mqtt.add_rule(wanted.applied_to({}), wanted.unknown, administrator);
     if (!done) co_return refuse(done.error());
     created = *done;
+    warnings = mqtt_rule_warnings(before, mqtt.catalog_state(), wanted);
   } else if (call.request.method == "DELETE") {
     if (const Status removed = co_await mqtt.remove_rule(wanted.filter); !removed) co_return refuse(removed.error());
   }
-  co_return Response{.body = rules_json(mqtt, created)};
+  co_return Response{.body = rules_json(mqtt, created, warnings)};
 }
 
 RouteSpec add_mqtt_rule_spec() {
@@ -133,17 +150,21 @@ RouteSpec add_mqtt_rule_spec() {
              RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
                        "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
                  .field("filter", field::string.required(),
-                        "The topics. A level is literal, `{column}`, `+` or a final `#`.")
+                        "The topics. A level is literal, `{column}`, `+` or a final `#`. `$share/GROUP/` before them "
+                        "makes a shared subscription.")
                  .field("keyspace", field::string.required(), ""))
       .example(R"({"filter": "plant/{site}/{sensor}", "keyspace": "plant", "table": "readings"})")
-      .returns("The same as GET, and `created`: whether the table is new.");
+      .returns(kChangedRuleAnswer);
 }
 
 Status put_mqtt_rule(setup::Draft& draft, const JsonBody& body) {
   const ingest::RuleChange wanted = read_rule_change(body);
-  const TableRef table = draft.schema().table(wanted.keyspace, wanted.table);
-  const MqttRule rule = ingest::with_defaults(wanted.applied_to({}), wanted.unknown, draft.entries(), table);
+  TRY(const MqttRule named, ingest::with_existing_names(draft.schema(), wanted.applied_to({})));
+  const TableRef table = draft.schema().table(named.keyspace, named.table);
+  const MqttRule rule = ingest::with_defaults(named, wanted.unknown, draft.entries(), table);
   if (!ingest::find_rule(draft.entries(), rule.filter)) TRY_STATUS(ingest::plan_new_rule(draft.entries(), rule));
+  TRY_STATUS(ingest::check_other_rules(draft.entries(), rule));
+  TRY_STATUS(ingest::check_rule_format(rule, draft.format()));
   TRY_STATUS(ingest::check_rule(rule, table));
   const Identity itself{kNodeItself};
   const auto planner = [&] { return ingest::SchemaPlanner{draft.schema(), itself, SIZE_MAX, draft.data_nodes()}; };
@@ -176,6 +197,12 @@ SetupKind mqtt_rule_kind() {
   kind.remove = [](setup::Draft& draft, const JsonBody& listed) {
     return draft.set(ingest::plan_rule_removal(draft.entries(), string_of(listed, "filter")));
   };
+  kind.review = [](const CatalogState& before, const CatalogState& after,
+                   const JsonBody& body) -> Result<std::vector<std::string>> {
+    const ingest::RuleChange wanted = read_rule_change(body);
+    TRY_STATUS(ingest::check_binding(*before.entries, *after.entries, wanted.applied_to({})));
+    return mqtt_rule_warnings(before, after, wanted);
+  };
   return kind;
 }
 
@@ -187,6 +214,10 @@ RouteSpec with_rule_settings(RouteSpec spec) {
       .field("flatten", field::boolean, "Each leaf of nested JSON gets a column, named by its path joined with `_`.")
       .field("key", field::string.list(), "JSON members that identify a series. They join a new table's partition key.")
       .field("points", field::string, "JSON member whose array holds the points. Empty: none.")
+      .field(
+          "sources", field::string.list(),
+          "The only sources that subscribe to the rule and fill its table. `@listener` names the listener. Empty: all.")
+      .field("source_key", field::string, "Key column or tag that gets the source's name. Empty: none.")
       .field("arrival_time", field::boolean, "Readings get their time of arrival, whatever time they state.")
       .field("time_member", field::string, "JSON member that holds the time. Default: `time`.")
       .field("time_unit", field::string.one_of("auto|s|ms|us|ns"), "`auto` (the default), `s`, `ms`, `us` or `ns`.")
@@ -205,7 +236,8 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
                    "and `rules`, each with "
                    "the fields of POST and "
                    "`stores_objects_as_text`. The node and each rule have counts since this node's start: the messages "
-                   "`stored` and `rejected`, `skipped_members`, and `repeats` of retained messages."),
+                   "`stored` and `rejected`, `skipped_members`, `repeats` of retained messages, and messages with "
+                   "`missing_values`."),
       handler);
   routes.add_for_caller(add_mqtt_rule_spec(), handler);
   routes.add_for_caller(
@@ -215,7 +247,7 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
                              .field("filter", field::string.required(), "The rule's filter.")
                              .field("keyspace", field::string, "Replaces the rule's keyspace and table."))
           .example(R"({"filter": "plant/{site}/{sensor}", "flatten": true})")
-          .returns("The same as GET, and `created`: whether the table is new."),
+          .returns(kChangedRuleAnswer),
       handler);
   routes.add_for_caller(
       RouteSpec("DELETE", "/api/v1/mqtt", Need::administrator, "Removes an MQTT rule. Its table remains.")

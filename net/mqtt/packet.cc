@@ -231,17 +231,25 @@ Result<Connect> decode_connect(const Packet& packet) {
 }
 
 Result<Publish> decode_publish(const Packet& packet, uint8_t version) {
+  TRY(const Publish publish, decode_forwarded_publish(packet, version));
+  if (!publish.defect.empty()) return fail(Errc::protocol, std::string(publish.defect));
+  return publish;
+}
+
+Result<Publish> decode_forwarded_publish(const Packet& packet, uint8_t version) {
   ByteReader in(packet.body);
   Publish publish{.qos = static_cast<uint8_t>(packet.flags >> 1 & 3),
                   .topic = read_string(in),
                   .is_retained = (packet.flags & 1) != 0,
                   .skipped_bytes = packet.skipped_bytes};
   if (publish.qos > 0) publish.id = in.big<uint16_t>();
-  if (const auto properties = read_properties(in, version); !properties)  // those of a large packet may be cut off
-    return packet.skipped_bytes > 0 ? decode_publish(packet, 4) : fail(properties.error());
   if (in.bad() || (publish.qos > 0 && publish.id == 0)) return malformed("PUBLISH is malformed");
+  if (ByteReader after_properties = in; read_properties(after_properties, version))
+    in = after_properties;
+  else if (packet.skipped_bytes == 0)  // those of a large packet may be cut off
+    publish.defect = "the message's properties are malformed or unknown, or have a topic alias";
   if (publish.topic.empty() || !is_text(publish.topic) || publish.topic.find_first_of("+#") != BytesView::npos)
-    return malformed("a topic must be UTF-8, not empty, and without wildcards");
+    publish.defect = "a topic must be UTF-8, not empty, and without wildcards";
   publish.payload = in.rest();
   return publish;
 }

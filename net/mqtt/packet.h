@@ -97,7 +97,8 @@ struct Publish {
   uint16_t id = 0;
   BytesView topic, payload;
   bool is_retained = false;
-  size_t skipped_bytes = 0;  // after `payload`
+  size_t skipped_bytes = 0;      // after `payload`
+  std::string_view defect = {};  // a constant text; only from decode_forwarded_publish()
 };
 
 struct Subscription {
@@ -120,6 +121,9 @@ struct SubscriptionAck {
 
 Result<Connect> decode_connect(const Packet& packet);
 Result<Publish> decode_publish(const Packet& packet, uint8_t version);
+// Brokers pass on topics and properties that MQTT forbids, and send the message again until it is acknowledged. So here they are
+// only the message's `defect`.
+Result<Publish> decode_forwarded_publish(const Packet& packet, uint8_t version);
 Result<uint16_t> decode_release(const Packet& packet);
 Result<Subscription> decode_subscription(const Packet& packet, uint8_t version);  // SUBSCRIBE or UNSUBSCRIBE
 

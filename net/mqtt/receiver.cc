@@ -96,6 +96,7 @@ ingest::Message& Receiver::enqueue(const Publish& publish) {
   message.payload =
       publish.payload.substr(0, publish.skipped_bytes > 0 ? ingest::kRejectedTextBytesKept : BytesView::npos);
   message.payload_bytes = publish.payload.size() + publish.skipped_bytes;
+  message.defect = publish.defect;
   message.arrival_ns = ingest_.arrival_ns();
   message.is_skipped =
       publish.qos == 2 && !session_->receive(publish.id, checksum32(publish.payload, hash64(publish.topic)));

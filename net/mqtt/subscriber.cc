@@ -74,12 +74,15 @@ std::string brokers_words(const Packet& packet, uint8_t version, const ingest::S
 }  // namespace
 
 Subscriber::Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldSource& held, uint8_t version,
-                       bool is_contested, Bytes& read_buffer)
-    : Receiver(node, std::move(stream), Peer::broker, read_buffer), held_(held), changes_(held.source.session.filters) {
+                       bool is_contested, ClosingFilters& closing_filters, Bytes& read_buffer)
+    : Receiver(node, std::move(stream), Peer::broker, read_buffer),
+      held_(held),
+      changes_(held.source.session.filters, closing_filters) {
   version_ = version;
   publisher_.writer.identity = {kNodeItself, "ringlet"};
   publisher_.writer.address = held.source.settings.broker.host;
   publisher_.client_id = "source " + held.source.name;
+  publisher_.source = held.source.name;
   if (is_contested) contested_until_ = now() + kStableAfter;
 }
 
@@ -96,6 +99,7 @@ Task<ConnectionEnd> Subscriber::run() {
   tasks_.spawn(keep_time());
   const Status read = co_await read_packets();
   if (read && !ending_ && !has_timed_out_) end_.was_closed_by_broker = true;
+  if (end_.was_closed_by_broker) end_.has_withheld_filter = changes_.note_close(close_reason_, now());
   const bool lacked_memory = ending_ == Reason::server_busy;
   held_.status.is_subscribed = false;
   end(Reason::success);
@@ -150,13 +154,14 @@ Status Subscriber::handle(const Packet& packet) {
       return {};
     case PacketType::disconnect:
       end_.was_closed_by_broker = true;
-      return fail(Errc::unavailable, "the broker closed the connection: " + explanation_of(decode_disconnect(packet)) +
+      close_reason_ = decode_disconnect(packet);
+      return fail(Errc::unavailable, "the broker closed the connection: " + explanation_of(*close_reason_) +
                                          brokers_words(packet, version_, held_.source.settings));
     case PacketType::connack:
       TRY_STATUS(open_session(packet));
       break;
     default:
-      TRY_STATUS(changes_.take_answer(packet, version_));
+      TRY_STATUS(changes_.take_answer(packet, version_, now()));
       if (std::string words = brokers_words(packet, version_, held_.source.settings); !words.empty())
         refusal_words_ = std::move(words);
       if (!changes_.is_waiting()) held_.on_session_change(false);
@@ -194,12 +199,11 @@ Status Subscriber::open_session(const Packet& packet) {
 }
 
 Status Subscriber::receive(const Packet& packet) {
-  TRY(const Publish publish, decode_publish(packet, version_));
+  TRY(const Publish publish, decode_forwarded_publish(packet, version_));
   if (ending_ && publish.qos > 0) return {};  // the next connection gets it again
-  if (!held_.has_current_rules()) {
+  if (!held_.has_current_rules() && publish.defect.empty()) {
     std::vector<ingest::Tag> tags;
-    const auto matches = [&](const std::string& filter) { return ingest::match_topic(filter, publish.topic, tags); };
-    if (std::ranges::none_of(*messages_.rules(), matches, &ingest::MqttRule::filter))
+    if (ingest::rule_for(*messages_.rules(), publisher_.source, publish.topic, tags) == nullptr)
       return fail(Errc::unavailable,
                   "a message may belong to a rule that this node has not received: bring the ring's other nodes back");
   }
@@ -281,7 +285,7 @@ void Subscriber::request_what_is_due() {
     next_ping_ = now() + between_pings_;
   }
   follow_filters();
-  if (changes_.request(held_.wanted, version_, output_)) held_.on_session_change(false);
+  if (changes_.request(held_.wanted, version_, now(), output_)) held_.on_session_change(false);
 }
 
 // A connection that is ending has skipped messages.

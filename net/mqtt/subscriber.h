@@ -23,13 +23,14 @@ inline constexpr Duration kStableAfter = seconds(120);  // no other client with 
 struct ConnectionEnd {
   std::string error;
   bool was_accepted = false, was_closed_by_broker = false, is_version_refused = false;
+  bool has_withheld_filter = false;  // which explains the close
 };
 
 class Subscriber final : public Receiver {
  public:
   // `is_contested`: the last connections ended as if another client had the same ID.
   Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldSource& held, uint8_t version, bool is_contested,
-             Bytes& read_buffer);
+             ClosingFilters& closing_filters, Bytes& read_buffer);
 
   Task<ConnectionEnd> run();
 
@@ -58,6 +59,7 @@ class Subscriber final : public Receiver {
   BrokerWindow window_;
   QueueProbe probe_;
   ConnectionEnd end_;
+  std::optional<Reason> close_reason_;  // that the broker gave
   std::string expiry_warning_;
   std::string refusal_words_;  // of the last answer to a subscription that had a reason string
   Duration between_pings_{};

@@ -6,20 +6,36 @@
 namespace ringlet::mqtt {
 namespace {
 
+constexpr Duration kCloseFollowsRefusalWithin = seconds(5);
+
 bool is_refusal(uint8_t code) { return code >= static_cast<uint8_t>(Reason::unspecified); }
+
+// Not authorized, topic filter invalid, and shared or wildcard subscriptions not supported.
+bool is_about_filter(uint8_t code) { return code == 0x87 || code == 0x8F || code == 0x9E || code == 0xA2; }
 
 }  // namespace
 
-bool SubscriptionChanges::request(const ingest::Filters& wanted, uint8_t version, Bytes& out) {
-  if (is_waiting()) return false;
+// A withheld filter counts as refused without a request.
+std::vector<std::string> SubscriptionChanges::due_filters(const ingest::Filters& wanted, Instant now) {
+  std::erase_if(answers_, [&wanted](const auto& answer) { return !wanted.contains(answer.first); });
+  closing_.keep_only(wanted);
+  answers_.merge(closing_.withheld(now));
+  std::vector<std::string> due;
+  for (const std::string& filter : wanted)
+    if (!answers_.contains(filter)) due.push_back(filter);
+  has_more_ = closing_.has_suspects() && due.size() > 1;
+  if (!has_more_) return due;
+  return {std::ranges::min(due, {}, [this](const std::string& filter) { return closing_.closes_at(filter); })};
+}
+
+bool SubscriptionChanges::request(const ingest::Filters& wanted, uint8_t version, Instant now, Bytes& out) {
+  if (!requests_.empty()) return false;
   const auto ask = [&](PacketType type, PacketType answer, const std::string& filter) {
     last_id_ = static_cast<uint16_t>(last_id_ % UINT16_MAX + 1);
     requests_[last_id_] = {answer, filter};
     encode_subscription(type, version, last_id_, filter, out);
   };
-  std::erase_if(answers_, [&wanted](const auto& answer) { return !wanted.contains(answer.first); });
-  for (const std::string& filter : wanted) {
-    if (answers_.contains(filter)) continue;
+  for (const std::string& filter : due_filters(wanted, now)) {
     recorded_.insert(filter);
     ask(PacketType::subscribe, PacketType::suback, filter);
   }
@@ -34,17 +50,34 @@ bool SubscriptionChanges::request(const ingest::Filters& wanted, uint8_t version
   return is_waiting();
 }
 
-Status SubscriptionChanges::take_answer(const Packet& packet, uint8_t version) {
+Status SubscriptionChanges::take_answer(const Packet& packet, uint8_t version, Instant now) {
   TRY(const SubscriptionAck ack, decode_subscription_ack(packet, version));
   const auto asked = requests_.find(ack.id);
   if (asked == requests_.end() || asked->second.answer != packet.type)
     return fail(Errc::protocol, "a subscription was answered that nobody had requested");
-  if (packet.type == PacketType::suback)
-    answers_[asked->second.filter] = ack.code;
-  else
-    recorded_.erase(asked->second.filter);
+  const std::string filter = std::move(asked->second.filter);
   requests_.erase(asked);
+  if (packet.type == PacketType::unsuback) {
+    recorded_.erase(filter);
+    return {};
+  }
+  answers_[filter] = ack.code;
+  if (is_refusal(ack.code))
+    last_refusal_ = {filter, ack.code, now};
+  else
+    closing_.note_granted(filter);
   return {};
+}
+
+// The cause may be a filter that was just refused, or else the first one without an answer.
+bool SubscriptionChanges::note_close(std::optional<Reason> reason, Instant now) {
+  if (reason == Reason::taken_over || reason == Reason::shutting_down) return false;
+  if (last_refusal_ && now < last_refusal_->at + kCloseFollowsRefusalWithin)
+    return closing_.note_close(last_refusal_->filter, last_refusal_->code, now);
+  if (requests_.empty() || requests_.begin()->second.answer != PacketType::suback) return false;
+  const auto code = static_cast<uint8_t>(reason.value_or(Reason::success));
+  const bool is_certain = is_about_filter(code) && requests_.size() == 1;
+  return closing_.note_close(requests_.begin()->second.filter, is_certain ? std::optional(code) : std::nullopt, now);
 }
 
 void SubscriptionChanges::retry_refused() {
@@ -59,7 +92,8 @@ std::string SubscriptionChanges::warning() const {
   for (const auto& [filter, code] : answers_)
     if (is_refusal(code))
       return "the broker refused the subscription to " + filter +
-             ": let the source's user read these topics (its reason code is " + std::to_string(code) + ")";
+             ": let the source's user read these topics (its reason code is " + std::to_string(code) +
+             "), or bind the rule to other sources with `ringlet mqtt set FILTER --source NAME`";
   for (const auto& [filter, code] : answers_)
     if (code == 0)
       return "the broker grants " + filter + " only at QoS 0, so an outage loses messages: allow QoS 1 there";

@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "core/features/ingest/mqtt/seen_payloads.h"
+#include "core/features/ingest/mqtt/topic_levels.h"
 #include "core/features/ingest/sources/holders.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/peer/peer_envelope.h"
@@ -21,18 +22,19 @@ Status take(const Packet& packet, uint8_t version, SubscriptionChanges& changes,
   if (packet.type == PacketType::connack) {
     TRY_STATUS(decode_connack(packet, version));
   } else if (packet.type == PacketType::publish) {
-    TRY(const Publish publish, decode_publish(packet, version));
-    answers.append(publish.topic).append(publish.payload);
+    TRY(const Publish publish, decode_forwarded_publish(packet, version));
+    answers.append(publish.topic).append(publish.payload).append(publish.defect);
   } else if (packet.type == PacketType::pubrel) {
     TRY_STATUS(decode_release(packet));
   } else if (packet.type == PacketType::disconnect) {
     answers += static_cast<char>(decode_disconnect(packet)) + Bytes(decode_reason_string(packet, 5));
+    changes.note_close(decode_disconnect(packet), Instant{});
   } else if (packet.type == PacketType::pingresp) {
     changes.retry_refused();
   } else {
-    TRY_STATUS(changes.take_answer(packet, version));
+    TRY_STATUS(changes.take_answer(packet, version, Instant{}));
   }
-  changes.request({"a/#", "b"}, version, answers);
+  changes.request({"a/#", "b"}, version, Instant{}, answers);
   answers += changes.warning();
   return {};
 }
@@ -40,7 +42,8 @@ Status take(const Packet& packet, uint8_t version, SubscriptionChanges& changes,
 Bytes answers_to(BytesView bytes, size_t piece, uint8_t version) {
   PacketReader reader(Peer::broker);
   ingest::Filters recorded{"a/+", "c"};
-  SubscriptionChanges changes(recorded);
+  ClosingFilters closing;
+  SubscriptionChanges changes(recorded, closing);
   for (Bytes answers;;) {
     const auto packet = reader.next();
     if (!packet || (*packet && !take(**packet, version, changes, answers))) return answers + "closed";
@@ -51,7 +54,7 @@ Bytes answers_to(BytesView bytes, size_t piece, uint8_t version) {
   }
 }
 
-// A filter is also a topic that its rule matches.
+// Without the prefix of a shared subscription, a filter is also a topic that its rule matches.
 void check_subscriptions(BytesView lines) {
   std::vector<ingest::MqttRule> rules;
   for (const auto line : std::views::split(lines.substr(0, 512), '\n'))
@@ -60,7 +63,8 @@ void check_subscriptions(BytesView lines) {
   for (const std::string& filter : filters) MUST(ingest::is_subscription(filter));
   std::vector<ingest::Tag> tags;
   for (const ingest::MqttRule& rule : rules) {
-    const auto matches = [&](const std::string& filter) { return ingest::match_topic(filter, rule.filter, tags); };
+    const BytesView topic = ingest::without_share(rule.filter);
+    const auto matches = [&](const std::string& filter) { return ingest::match_topic(filter, topic, tags); };
     MUST(std::ranges::count_if(filters, matches) == 1);
   }
 }

@@ -9,6 +9,9 @@ inline constexpr const char* kUnknownMemberAdvice =
 inline constexpr const char* kCreationLimitAdvice = ": drop some, or create further ones with CQL";
 inline constexpr const char* kMajorityAdvice = ": start those that are down, or recover the ring";
 inline constexpr const char* kCollisionAdvice = ": rename one on the device";
+inline constexpr const char* kSparkplugAdvice =
+    ": have the device or a gateway publish JSON, or store the bytes in a blob column";
+inline constexpr const char* kBadPacketAdvice = ": correct the device that publishes it";
 inline constexpr const char* kSameRowAdvice =
     ": use a table whose key ends with `nanos`, or has the member that tells them apart";
 

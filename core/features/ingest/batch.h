@@ -20,6 +20,7 @@
 #include <map>
 #include <vector>
 
+#include "core/base/checksum.h"
 #include "core/data/reading_block.h"
 #include "core/features/ingest/arrival_times.h"
 #include "core/features/ingest/history.h"
@@ -160,6 +161,19 @@ class Batch {
   template <class Visit>
   void visit_partitions(Visit visit) const {
     for (const Partition& one : partitions_) visit(one.table->layout.table->id, Token{static_cast<int64_t>(one.hash)});
+  }
+
+  // With the table and a hash of each series that has points, at least once. Call it before the points are taken.
+  template <class Visit>
+  void visit_series(const Visit& visit) const {
+    for (const Partition& one : partitions_) {
+      const Layout& layout = one.table->layout;
+      for (uint32_t row = one.rows.first; row != kNone; row = layout.has_named_clustering ? rows_[row].next : kNone) {
+        const BytesView position = view(rows_[row].position);
+        const BytesView head = layout.ends_with_time ? layout.head_of(position) : position;
+        visit(*layout.table, layout.has_named_clustering ? hash64(head, one.hash) : one.hash);
+      }
+    }
   }
 
   // For each partition of the table with points before that time: its key, and the oldest and the newest of those times, which are

@@ -1,9 +1,11 @@
 // What a node gets from line protocol and MQTT.
 #include "core/features/ingest/ingest_spec.h"
 
+#include "core/features/ingest/mqtt/twin_names.h"
 #include "core/features/ingest/service/late_readings.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
+#include "core/features/ingest/sources/rule_binding.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -62,6 +64,57 @@ std::optional<Finding> find_mqtt_suggestions(Node& node) {
   return make_finding(HealthLevel::note, "An MQTT rule may not suit its messages.", means,
                       "Change the rule with `ringlet mqtt set FILTER`. A table's key cannot change, so `--key` usually "
                       "needs a new `--table` too.");
+}
+
+std::optional<Finding> find_series_mixed(Node& node) {
+  const std::string places = node.service<MqttIngest>().mixed_series();
+  if (places.empty()) return {};
+  return make_finding(HealthLevel::warn, "Two MQTT sources filled the same series in the last hour.",
+                      "Their readings are mixed, so charts, totals and alerts can be wrong: " + places + ".",
+                      "If these are different devices, run `ringlet mqtt set FILTER --source-key source --table "
+                      "KEYSPACE.NEW_TABLE`. If they are the same, bind the rule to one source with `--source NAME`.");
+}
+
+// A finding about rules, of which every node knows the same. It names the first few cases, each of which begins with "the".
+std::optional<Finding> about_rules(HealthLevel level, const char* title, std::vector<std::string> cases,
+                                   const char* todo) {
+  if (cases.empty()) return {};
+  if (const size_t count = cases.size(); count > kRejectionCausesKept) {
+    cases.resize(kRejectionCausesKept);
+    cases.push_back("there are " + std::to_string(count - kRejectionCausesKept) + " more");
+  }
+  cases.front().front() = 'T';
+  return Finding{.level = level,
+                 .title = title,
+                 .means = in_a_row(cases) + ".",
+                 .todo = todo,
+                 .action_label = "Show the rules",
+                 .action_way = "#/flows/mqtt",
+                 .is_local = false};
+}
+
+std::optional<Finding> find_twin_tables(Node& node) {
+  HealthLevel level = HealthLevel::note;
+  std::vector<std::string> cases;
+  for (const TwinName& one : twin_names(*node.catalog().schema(), *node.service<MqttIngest>().rules())) {
+    if (one.hides_readings) level = HealthLevel::warn;
+    cases.push_back("the rule " + one.filter + " fills " + one.filled + " and not " + one.twin);
+  }
+  return about_rules(
+      level, "An MQTT rule's table differs from another only in case.", std::move(cases),
+      "Queries, alerts and retention concern only the table that they name. Choose one with `ringlet mqtt set "
+      "FILTER --table KEYSPACE.TABLE`, copy the rows that you need, and drop the other.");
+}
+
+std::optional<Finding> find_source_missing(Node& node) {
+  const MqttIngest::Rules rules = node.service<MqttIngest>().rules();
+  std::vector<std::string> cases;
+  for (const MqttRule& rule : *rules)
+    for (const std::string& name : missing_sources(*node.catalog().entries(), rule))
+      cases.push_back("the rule " + rule.filter + " gets nothing from " + name);
+  return about_rules(HealthLevel::note, "An MQTT rule is bound to a source that does not exist.", std::move(cases),
+                     "Add the source again, name the rule's sources with `ringlet mqtt set FILTER --source NAME`, or "
+                     "remove the rule.");
 }
 
 // `trouble_of` is empty for a source that the finding is not about.
@@ -172,6 +225,9 @@ FeatureSpec ingest_spec() {
       .health = {.findings = {{"mqtt_source_failing", find_source_failing, true, "no MQTT source is failing any more"},
                               {"mqtt_source_incomplete", find_source_incomplete, true},
                               {kSessionLost, find_session_lost, true},
+                              {"mqtt_series_mixed", find_series_mixed, true},
+                              {"mqtt_twin_tables", find_twin_tables},
+                              {"mqtt_source_missing", find_source_missing},
                               {"points_rejected", find_points_rejected},
                               {"readings_replaced", find_readings_replaced},
                               {"numbers_as_text", find_numbers_as_text},

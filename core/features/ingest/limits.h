@@ -37,6 +37,7 @@ inline constexpr size_t kReadBytesMax = 2u << 20;  // of one partition: beyond i
 // --- MQTT ----------------------------------------------------------------------------------------------------------------
 inline constexpr size_t kRulesMax = 256;
 inline constexpr size_t kKeyMembersMax = 8;
+inline constexpr size_t kRuleSourcesMax = 16;              // all sources, the listener, and some that were removed
 inline constexpr size_t kSharedMemberBytesMax = 4u << 20;  // of the members beside an array, times its points
 inline constexpr size_t kPacketBytesMax = 256u << 10;
 inline constexpr size_t kTopicBytesMax = 1024;

@@ -34,6 +34,10 @@ constexpr std::array kKinds{
     Kind{kCollisionAdvice, Errc::invalid, "two members get the same name when flattened", "Rename one on the device."},
     Kind{kSameRowAdvice, Errc::invalid, "objects of one message have the same key and time",
          "Give the rule a new table, and name what tells them apart with `--key`."},
+    Kind{kSparkplugAdvice, Errc::invalid, "Sparkplug B is not supported",
+         "Have the device or a gateway publish JSON, or leave the topics under `spBv1.0` out of the rule."},
+    Kind{kBadPacketAdvice, Errc::invalid, "a broker passed on a topic or properties that MQTT forbids",
+         "Correct the device that publishes them."},
     Kind{"", Errc::unavailable, "the node could not store at the time, and QoS 0 is not sent again",
          "Publish at QoS 1."},
     Kind{"", Errc::invalid, "the data is malformed or does not suit the table", "Correct the sender or its rule."}};

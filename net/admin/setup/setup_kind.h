@@ -2,7 +2,7 @@
 // JSON, and kinds.cc lists them.
 //
 // Always holds
-//   - `list`, `put`, `remove` and `discards` are pure, so that a whole file is checked before anything changes
+//   - `list`, `put`, `remove`, `discards` and `review` are pure, so that a whole file is checked before anything changes
 //   - putting a listed rule gives a rule that is listed the same, also on another node
 #pragma once
 
@@ -46,6 +46,9 @@ struct SetupKind {
   Task<Status> (*follow_up)(Node&, const JsonBody& body) = nullptr;
   // Optional. The same before a changed rule is committed. Errc::config rejects the file.
   Task<Status> (*probe)(Node&, const JsonBody& body) = nullptr;
+  // Optional. Checks an added or changed rule against the result of the whole file, and returns notes on it.
+  Result<std::vector<std::string>> (*review)(const CatalogState& before, const CatalogState& after,
+                                             const JsonBody& body) = nullptr;
   bool keeps_copies = false;  // `discards` is about stored copies instead of a backlog
 };
 

@@ -107,14 +107,19 @@ void need_rule_consent(SetupPlanner& planner, const SetupKind& kind, uint32_t li
       (kind.keeps_copies ? "delete older copies of " : "put at risk the backlog of ") + title_of(kind, before));
 }
 
-// An unchanged rule gets back the table or change log that it would create on a new node.
-Status restore_rule_tables(SetupPlanner& planner, const std::string& title, const setup::Draft& trial) {
+std::vector<std::string> new_tables_in(const SetupPlanner& planner, const setup::Draft& trial) {
   std::vector<std::string> added;
   for (const auto& [name, keyspace] : trial.schema().keyspaces) {
     if (keyspace == planner.draft.schema().keyspace(name)) continue;
     for (const auto& [table_name, table] : keyspace->tables)
       if (!planner.draft.schema().table(name, table_name)) added.push_back("new table " + name + '.' + table_name);
   }
+  return added;
+}
+
+// An unchanged rule gets back the table or change log that it would create on a new node.
+Status restore_rule_tables(SetupPlanner& planner, const std::string& title, const setup::Draft& trial) {
+  const std::vector<std::string> added = new_tables_in(planner, trial);
   if (added.empty()) return {};
   planner.report("change", title, added);
   return planner.draft.change_all(trial.changes());
@@ -143,18 +148,21 @@ Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::st
     if (!kept.empty() && member_at(stored, path) != member_at(wanted, path))
       return invalid('"' + std::string(path) + "\" changes, so the stored secret is not reused: put the file " + kept +
                      " into the directory of secrets");
+  const std::vector<std::string> new_tables = new_tables_in(planner, trial);
   TRY_STATUS(planner.draft.change_all(trial.changes()));
   rules = std::move(listed);
   planner.plan.rules.back().is_changed = true;
   planner.stated.insert(rule_fact(kind, after));
   if (before.is_null()) {
     planner.author().created.insert(rule_fact(kind, after));
-    planner.report("add", title);
+    planner.report("add", title, new_tables);
     return {};
   }
   for (auto* const author : {&planner.record.file, &planner.record.hub})
     if (author->created.contains(rule_fact(kind, before))) author->created.insert(rule_fact(kind, after));
-  planner.report("change", title, rule_differences(kind, stored, wanted));
+  std::vector<std::string> differences = rule_differences(kind, stored, wanted);
+  differences.insert(differences.end(), new_tables.begin(), new_tables.end());
+  planner.report("change", title, differences);
   need_rule_consent(planner, kind, item.line, before, after);
   return {};
 }
@@ -177,6 +185,18 @@ Status prune_rules_of(SetupPlanner& planner, const SetupKind& kind) {
       return invalid(printable("cannot prune " + title_of(kind, rule) + ": " + removed.error().detail));
     planner.report("remove", title_of(kind, rule));
     need_rule_consent(planner, kind, 0, rule, {});
+  }
+  return {};
+}
+
+Status review_rules(SetupPlanner& planner, const CatalogState& before) {
+  for (const SetupPlan::Rule& rule : planner.plan.rules) {
+    const SetupItem& item = *rule.item;
+    if (!rule.is_changed || item.kind->review == nullptr) continue;
+    const std::string title = title_of(*item.kind, *item.body) + ": ";
+    const auto notes = item.kind->review(before, planner.draft.state(), *rule.body);
+    if (!notes) return item.error(title + notes.error().detail);
+    for (const std::string& note : *notes) planner.plan.notes.push_back(item.error(title + note).error().detail);
   }
   return {};
 }
@@ -254,6 +274,7 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
   for (const SetupKind& kind : std::views::reverse(setup_kinds()))
     if (kind.remove != nullptr) TRY_STATUS(prune_rules_of(planner, kind));
   TRY_STATUS(check_rollup_sources(planner, *state.schema));
+  TRY_STATUS(review_rules(planner, state));
   need_schema_consents(planner, *state.schema);
   TRY_STATUS(plan_records(planner, state));
 

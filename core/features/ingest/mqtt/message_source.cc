@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/ascii.h"
 #include "core/base/blanks.h"
 #include "core/base/error_payload.h"
 #include "core/base/numbers.h"
@@ -72,6 +73,21 @@ Status read_time(const MqttRule& rule, const JsonValue* member, Message& message
                   " is neither a count since 1970 nor like 2026-01-31T12:00:00Z, in the years 1677 to 2262");
 }
 
+// Home Assistant's words for a sensor without a reading.
+bool is_missing_state(std::string_view text) {
+  return equal_ignoring_case(text, "unavailable") || equal_ignoring_case(text, "unknown");
+}
+
+// In any other column, such a word is a value, or an error.
+bool is_for_numbers(const Column* column) {
+  return column != nullptr && !is_in_key(column) && series::holds_numbers(*column->type);
+}
+
+// Its protocol buffer begins with a timestamp, a metric or a sequence number. Some gateways publish JSON to the same topics.
+bool is_sparkplug(const Message& message) {
+  return message.topic.starts_with("spBv1.0/") && message.payload.find_first_of("\x08\x12\x18") == 0;
+}
+
 Error collision_of(const JsonMember& member) {
   return with_advice(Errc::invalid, "two members get the name " + excerpt(member.name) + " when flattened",
                      kCollisionAdvice);
@@ -79,15 +95,18 @@ Error collision_of(const JsonMember& member) {
 
 }  // namespace
 
-MessageSource::MessageSource(std::span<Message> messages, std::span<const MqttRule> rules)
-    : messages_(messages), rules_(rules) {
+MessageSource::MessageSource(std::span<Message> messages, std::span<const MqttRule> rules, std::string_view source)
+    : messages_(messages), rules_(rules), source_name_(source) {
   for (Message& message : messages_) {
-    const auto rule =
-        std::ranges::find_if(rules_, [&](const MqttRule& r) { return match_topic(r.filter, message.topic, tags_); });
-    message.rule = rule == rules_.end() ? SIZE_MAX : static_cast<size_t>(rule - rules_.begin());
+    const MqttRule* const rule = rule_for(rules_, source_name_, message.topic, tags_);
+    message.rule = rule == nullptr ? SIZE_MAX : static_cast<size_t>(rule - rules_.data());
     message.rejection.reset();
     message.skipped_members = 0;
-    if (message.is_from_source && rule == rules_.end()) {
+    if (!message.defect.empty()) {
+      message.rejection = with_advice(Errc::invalid, std::string(message.defect), kBadPacketAdvice);
+      continue;
+    }
+    if (message.is_from_source && rule == nullptr) {
       message.is_skipped = true;
       continue;
     }
@@ -95,10 +114,15 @@ MessageSource::MessageSource(std::span<Message> messages, std::span<const MqttRu
       message.rejection = Error(Errc::invalid, "the packet is larger than " + byte_size(kPacketBytesMax));
     else if (message.topic.size() > kTopicBytesMax)
       message.rejection = Error(Errc::invalid, "the topic is longer than " + counted(kTopicBytesMax, "byte"));
-    else if (rule != rules_.end())
+    else if (rule != nullptr)
       level_ = std::max(level_, rule->level);
     else if (message.topic.starts_with('$'))  // such as a bridge's notice of its state
       message.is_skipped = true;
+    else if (std::ranges::any_of(rules_,
+                                 [&](const MqttRule& r) { return match_topic(r.filter, message.topic, tags_); }))
+      message.rejection = Error(Errc::not_found,
+                                "the rule for the topic is bound to other sources: add `--source @listener` to them "
+                                "with `ringlet mqtt set`");
     else
       message.rejection = Error(Errc::not_found, "no rule matches the topic: add one with `ringlet mqtt add`");
   }
@@ -147,6 +171,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   match_topic(rule.filter, message.topic, tags_);
   if (table_ && table_->find("topic") != nullptr && std::ranges::count(tags_, "topic", &Tag::name) == 0)
     tags_.push_back({"topic", message.topic});
+  if (!rule.source_key.empty()) tags_.push_back({rule.source_key, source_name_});
   Destination to{rule.keyspace, rule.table, message.topic, tags_, rule.unknown};
   const std::string_view payload = trimmed_payload(message.payload);
   const PayloadFormat format = format_of(rule, table_.get(), payload);
@@ -161,6 +186,9 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   Status added;
   if (payload.empty() && !is_binary) {
     added = fail(Errc::invalid, "the payload is empty");
+  } else if (!is_binary && is_sparkplug(message)) {
+    added =
+        fail(with_advice(Errc::invalid, "the payload is Sparkplug B, which Ringlet cannot decode", kSparkplugAdvice));
   } else if (format == PayloadFormat::line) {
     if (to.unknown == UnknownNames::reject || rule.table.empty()) to.unknown = UnknownNames::add;
     if (!filled_.lines) filled_.lines = LinePosition{payload, {}};
@@ -170,6 +198,8 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
     Result<bool> is_done = add_json(message, to, batch);
     if (is_done) return *is_done;
     added = fail(std::move(is_done).error());
+  } else if (is_missing_state(payload) && (column == nullptr ? rule.flatten : is_for_numbers(column))) {
+    message.has_missing_value = true;  // a rule that flattens creates a double column for bare values
   } else {
     const Field field{rule.column, {.text = is_binary ? message.payload : payload}};
     added = add_keys(rule, {}, to);
@@ -234,7 +264,7 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
   TRY(const std::vector<JsonMember> members, points.members(filled_.objects, rule.flatten, table));
   TRY_STATUS(add_keys(rule, members, to));
   const JsonValue* time_member = nullptr;
-  bool is_rules_member = false;
+  bool is_rules_member = false, has_missing_value = false;
   fields_.clear();
   for (const JsonMember& member : members) {
     const bool is_named = member.name == rule.time_member, is_key = std::ranges::count(rule.keys, member.name) > 0;
@@ -244,7 +274,9 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
     if (member.is_collision && (holds_time || is_key || is_in_key(column_of(member))))
       return fail(collision_of(member));
     if (member.is_collision || is_key) continue;
-    if (!holds_time) {
+    if (!holds_time && is_missing_state(member.value->text) && is_for_numbers(column_of(member))) {
+      has_missing_value = message.has_missing_value = true;
+    } else if (!holds_time) {
       fields_.push_back({member.name, {.kind = Value::Kind::json, .text = member.value->text, .json = member.value}});
       message.has_object_as_text |= member.value->kind == JsonValue::Kind::object && is_text(column_of(member));
     } else if (!is_rules_member || is_named) {
@@ -255,6 +287,8 @@ Status MessageSource::add_object(Message& message, const JsonPoints& points, Des
   }
   if (fields_.empty() && points.has_member() && points[filled_.objects].outer == nullptr)
     return {};  // an empty array, and only a time
+  const auto is_no_reading = [&](const Field& field) { return to.sets_by_topic(field.name); };
+  if (has_missing_value && std::ranges::all_of(fields_, is_no_reading)) return {};
   Point point{.fields = fields_};
   TRY_STATUS(read_time(rule, time_member, message, point));
   if (examined_ != nullptr) examined_->note_identifiers(*table, fields_, to.key_values);

@@ -22,6 +22,7 @@ struct Message {
   bool may_be_retained = false;    // by a broker whose replays can be told from live messages
   bool was_subscribed = false;     // see SeenPayloads::judge()
   bool was_connected = false;      // and the connection has lasted since before it was published or first replayed
+  std::string_view defect = {};    // a constant text: what is wrong with the packet that a broker sent
 
   // Set by TopicMemory.
   std::optional<uint64_t> topic_key = {};
@@ -34,13 +35,14 @@ struct Message {
   std::string skip_reason = {};  // of the first of them
   bool is_repeat = false;        // so it was not stored
   bool has_object_as_text = false;
+  bool has_missing_value = false;  // see is_missing_state()
   bool has_doubtful_unit = false;  // of a time: see is_doubtful_guess()
 };
 
 class MessageSource final : public PointSource {
  public:
-  // Both outlive it. It sets each message's `rule` at once, and its `rejection` at the latest when it is committed.
-  MessageSource(std::span<Message> messages, std::span<const MqttRule> rules);
+  // The arguments outlive it. It sets each message's `rule` at once, and its `rejection` at the latest when it is committed.
+  MessageSource(std::span<Message> messages, std::span<const MqttRule> rules, std::string_view source = kListenerName);
 
   size_t bytes_left() const override;
   void fill(Batch& batch) override;
@@ -67,6 +69,7 @@ class MessageSource final : public PointSource {
 
   const std::span<Message> messages_;
   const std::span<const MqttRule> rules_;
+  const std::string_view source_name_;
   Consistency level_ = Consistency::one;
   Position committed_, filled_;
   const MqttRule* opened_ = nullptr;

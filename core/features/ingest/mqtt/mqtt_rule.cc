@@ -3,23 +3,25 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "core/base/utf8.h"
 #include "core/data/time_zone.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/mqtt/topic_levels.h"
+#include "core/features/ingest/schema/conversion.h"
 #include "core/features/ingest/schema/names.h"
 
 namespace ringlet::ingest {
 namespace {
 
-constexpr FormatVersion kSecondVersionFormat{3}, kThirdVersionFormat{4};
+constexpr FormatVersion kSecondVersionFormat{3}, kThirdVersionFormat{4}, kFourthVersionFormat{5};
 constexpr size_t kFilterBytesMax = kCatalogEntryNameBytesMax - kMqttEntryPrefix.size();
 
 // Equal for filters that match the same topics, and smaller for the one that is tried first.
 std::string precedence_of(std::string_view filter) {
   std::string key;
-  for (Levels levels(filter); !levels.done();) {
+  for (Levels levels(without_share(filter)); !levels.done();) {
     const std::string_view level = levels.next();
     key += level == "#" ? "3" : level == "+" || is_named(level) ? "2" : "1" + std::string(level);
     key += '/';
@@ -31,9 +33,16 @@ bool needs_second_version(const MqttRule& rule) { return rule.flatten || !rule.t
 bool needs_third_version(const MqttRule& rule) {
   return rule.arrival_time || !rule.keys.empty() || !rule.points.empty();
 }
+bool needs_fourth_version(const MqttRule& rule) { return !rule.sources.empty() || !rule.source_key.empty(); }
+
+uint8_t oldest_version_for(const MqttRule& rule) {
+  if (needs_fourth_version(rule)) return 4;
+  if (needs_third_version(rule)) return 3;
+  return needs_second_version(rule) ? 2 : 1;
+}
 
 void rule_fields(Fields& f, MqttRule& rule) {
-  const uint8_t version = f.version(needs_third_version(rule) ? 3 : needs_second_version(rule) ? 2 : 1, 1, 3);
+  const uint8_t version = f.version(oldest_version_for(rule), 1, 4);
   f(rule.keyspace, rule.table, rule.column, rule.time_member);
   f.choice(rule.format, PayloadFormat::line);
   f.choice(rule.unknown, UnknownNames::add);
@@ -48,6 +57,28 @@ void rule_fields(Fields& f, MqttRule& rule) {
   f.flags({&rule.arrival_time});
   f(rule.keys, rule.points);
   f.require(rule.keys.size() <= kKeyMembersMax);
+  if (version < 4) return;
+  f(rule.sources, rule.source_key);
+  f.require(rule.sources.size() <= kRuleSourcesMax);
+}
+
+// The names that a rule gives a meaning, apart from those of its key members and its source key.
+std::vector<std::string_view> names_in_use(const MqttRule& rule) {
+  std::vector<std::string_view> names = named_levels(rule.filter);
+  names.insert(names.end(),
+               {"topic", series::kTimeColumn, series::kNanosColumn, rule.time_member, rule.column, rule.points});
+  return names;
+}
+
+Status check_source_settings_of(const MqttRule& rule) {
+  if (rule.sources.size() > kRuleSourcesMax)
+    return fail(Errc::invalid, "a rule has at most " + std::to_string(kRuleSourcesMax) + " sources: name fewer");
+  if (rule.source_key.empty()) return {};
+  TRY_STATUS(check_name(rule.source_key, "source key"));
+  if (std::ranges::count(names_in_use(rule), rule.source_key) + std::ranges::count(rule.keys, rule.source_key) == 0)
+    return {};
+  return fail(Errc::invalid, "the source's name cannot be stored as " + excerpt(rule.source_key) +
+                                 ", because the rule already uses that name: choose another with --source-key");
 }
 
 Status check_members(const MqttRule& rule) {
@@ -57,9 +88,7 @@ Status check_members(const MqttRule& rule) {
   if (!rule.points.empty()) TRY_STATUS(check_name(rule.points, "points member"));
   if (rule.keys.size() > kKeyMembersMax)
     return fail(Errc::invalid, "a rule has at most " + std::to_string(kKeyMembersMax) + " key members: name fewer");
-  std::vector<std::string_view> taken = named_levels(rule.filter);
-  taken.insert(taken.end(),
-               {"topic", series::kTimeColumn, series::kNanosColumn, rule.time_member, rule.column, rule.points});
+  std::vector<std::string_view> taken = names_in_use(rule);
   for (const std::string& key : rule.keys) {
     TRY_STATUS(check_name(key, "key member"));
     if (std::ranges::count(taken, key) > 0)
@@ -75,7 +104,9 @@ Status check_members(const MqttRule& rule) {
 Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
   const Table& table = *layout.table;
   const std::string name = table.keyspace + "." + table.name;
-  for (const std::string& key : rule.keys) {
+  std::vector<std::string> keys = rule.keys;
+  if (!rule.source_key.empty()) keys.push_back(rule.source_key);
+  for (const std::string& key : keys) {
     const Column* const column = table.find(layout.column_name(key, true));
     if (layout.is_standard) {
       if (column != nullptr || rule.unknown == UnknownNames::add) continue;
@@ -84,12 +115,25 @@ Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
     if (column == nullptr || column->kind == ColumnKind::regular || column->kind == ColumnKind::static_)
       return fail(Errc::invalid, "the primary key of " + name + " has no column " + excerpt(key) +
                                      ", and cannot change: name a new table with --table, which the rule then creates");
+    if (key == rule.source_key && !is_text(column->type->kind))
+      return fail(Errc::invalid, "the column " + excerpt(key) + " of " + name +
+                                     " cannot hold the source's name, because it is not text: name a new table");
     if (!series::describe(table).is_key(*column))
       return fail(Errc::invalid, "the column " + excerpt(key) + " does not identify a series of " + name +
                                      ": create or alter that table with the option `series`, as `ringlet manual "
                                      "languages series-tags-and-fields` shows");
   }
   return {};
+}
+
+std::unexpected<Error> already_matched_by(const std::string& filter, const MqttRule& rule) {
+  std::string text =
+      "the rule " + filter + " already matches these topics: change it with `ringlet mqtt set`, or remove it first";
+  if (!rule.sources.empty())
+    text +=
+        ". To keep sources apart, give that rule --source-key. For a table for each, bind both rules to different "
+        "sources, and give a level of this filter another name";
+  return fail(Errc::exists, std::move(text));
 }
 
 void restore_rules(const EntryRestore& restore) {
@@ -107,6 +151,14 @@ void restore_rules(const EntryRestore& restore) {
 
 }  // namespace
 
+bool MqttRule::applies_to(std::string_view source) const {
+  return sources.empty() || std::ranges::find(sources, source) != sources.end();
+}
+
+bool MqttRule::shares_source_with(const MqttRule& other) const {
+  return sources.empty() || std::ranges::any_of(sources, [&other](const auto& name) { return other.applies_to(name); });
+}
+
 MqttRule RuleChange::applied_to(MqttRule rule) const {
   rule.filter = filter;
   if (!keyspace.empty()) rule.keyspace = keyspace;
@@ -122,6 +174,11 @@ MqttRule RuleChange::applied_to(MqttRule rule) const {
   rule.arrival_time = arrival_time.value_or(rule.arrival_time);
   rule.keys = keys.value_or(rule.keys);
   rule.points = points.value_or(rule.points);
+  if (sources) {
+    const std::set<std::string> names(sources->begin(), sources->end());
+    rule.sources.assign(names.begin(), names.end());
+  }
+  rule.source_key = source_key.value_or(rule.source_key);
   return rule;
 }
 
@@ -138,7 +195,7 @@ Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes) {
 
 std::vector<MqttRule> rules_in(const CatalogEntries& entries) {
   const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
-  std::map<std::string, std::string> filters;
+  std::multimap<std::string, std::string> filters;
   for (const auto& entry : stored) filters.emplace(precedence_of(entry.first), entry.first);
   std::vector<MqttRule> rules;
   for (const auto& [precedence, filter] : filters)
@@ -177,6 +234,7 @@ bool has_unnamed_wildcard(std::string_view filter) { return filter.find_first_of
 
 bool match_topic(std::string_view filter, std::string_view topic, std::vector<Tag>& tags) {
   tags.clear();
+  filter = without_share(filter);
   if (topic.starts_with('$') && !filter.starts_with('$')) return false;
   Levels wanted(filter), given(topic);
   while (!wanted.done()) {
@@ -192,9 +250,31 @@ bool match_topic(std::string_view filter, std::string_view topic, std::vector<Ta
   return given.done();
 }
 
+bool filters_overlap(std::string_view a, std::string_view b) {
+  a = without_share(a);
+  b = without_share(b);
+  if (a.starts_with('$') != b.starts_with('$')) return false;
+  const auto is_wildcard = [](std::string_view level) { return level == "+" || is_named(level); };
+  for (Levels left(a), right(b); !left.done() || !right.done();) {
+    const bool has_ended = left.done() || right.done();
+    const std::string_view one = left.next(), other = right.next();
+    if (one == "#" || other == "#") return true;
+    if (has_ended || (one != other && !is_wildcard(one) && !is_wildcard(other))) return false;
+  }
+  return true;
+}
+
+const MqttRule* rule_for(std::span<const MqttRule> rules, std::string_view source, std::string_view topic,
+                         std::vector<Tag>& scratch) {
+  for (const MqttRule& rule : rules)
+    if (rule.applies_to(source) && match_topic(rule.filter, topic, scratch)) return &rule;
+  return nullptr;
+}
+
 Result<TableNeeds> table_for(const MqttRule& rule) {
   std::vector<std::string_view> keys = named_levels(rule.filter);
   if (keys.empty() || has_unnamed_wildcard(rule.filter)) keys.emplace_back("topic");
+  if (!rule.source_key.empty()) keys.insert(keys.begin(), rule.source_key);
   keys.insert(keys.end(), rule.keys.begin(), rule.keys.end());
   auto table = std::make_shared<Table>(*standard_table(rule.keyspace, rule.table));
   table->partition_key.clear();
@@ -274,6 +354,7 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
     return fail(Errc::invalid,
                 "the time zone " + excerpt(rule.time_zone) + " is unknown: write a name such as Europe/Berlin");
   TRY_STATUS(check_members(rule));
+  TRY_STATUS(check_source_settings_of(rule));
   if (!table) return {};
   TRY_STATUS(check_takes_points(*table));
   const Layout layout(table);
@@ -289,7 +370,7 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
   if (rule.unknown != UnknownNames::add && table->find(rule.column) == nullptr)
     return fail(Errc::invalid, name + " has no column " + excerpt(rule.column) + ": choose one with --column");
   for (const Layout::Key& key : layout.keys)
-    if (key.source == KeySource::name && key.column->name != "topic" &&
+    if (key.source == KeySource::name && key.column->name != "topic" && key.column->name != rule.source_key &&
         std::ranges::count(levels, key.column->name) == 0)
       return fail(Errc::invalid,
                   "no level of the filter fills the key column " + excerpt(key.column->name) + " of " + name);
@@ -297,6 +378,10 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
 }
 
 Status check_rule_format(const MqttRule& rule, FormatVersion active) {
+  if (needs_fourth_version(rule))
+    return require_format(active, kFourthVersionFormat, "an MQTT rule with --source or --source-key");
+  if (!share_prefix(rule.filter).empty())  // an earlier release acknowledges and discards its messages
+    return require_format(active, kFourthVersionFormat, "an MQTT rule with a shared subscription");
   if (needs_third_version(rule))
     return require_format(active, kThirdVersionFormat, "an MQTT rule with --key, --points or --arrival-time");
   if (!needs_second_version(rule)) return {};
@@ -310,14 +395,27 @@ Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& fil
 
 SetEntry entry_of(const MqttRule& rule) { return {std::string(kMqttEntryPrefix) + rule.filter, encode_rule(rule)}; }
 
+Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule) {
+  const std::string precedence = precedence_of(rule.filter);
+  for (const MqttRule& other : rules_in(entries)) {
+    if (other.filter == rule.filter || !other.shares_source_with(rule)) continue;
+    if (precedence_of(other.filter) == precedence) return already_matched_by(other.filter, rule);
+    if (share_prefix(other.filter) != share_prefix(rule.filter) && filters_overlap(other.filter, rule.filter))
+      return fail(Errc::exists, "the rule " + other.filter +
+                                    " matches some of these topics, so a broker would send them twice: begin both "
+                                    "filters with the same $share/GROUP/, or bind the rules to different sources");
+  }
+  return {};
+}
+
 Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule) {
   TRY_STATUS(check_filter(rule.filter));
+  if (rule.filter.starts_with("$share/") && share_prefix(rule.filter).empty())
+    return fail(Errc::invalid,
+                "a shared subscription needs a group without wildcards, and a filter: write $share/GROUP/FILTER");
   const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
-  for (const auto& entry : stored)
-    if (precedence_of(entry.first) == precedence_of(rule.filter))
-      return fail(Errc::exists,
-                  "the rule " + entry.first +
-                      " already matches these topics: change it with `ringlet mqtt set`, or remove it first");
+  if (stored.contains(rule.filter)) return already_matched_by(rule.filter, rule);
+  TRY_STATUS(check_other_rules(entries, rule));
   if (stored.size() >= kRulesMax)
     return fail(Errc::invalid,
                 "the ring has " + std::to_string(kRulesMax) + " MQTT rules, which is the limit: remove one");

@@ -5,8 +5,10 @@
 // time zone. It needs format version 3, and is written only for a rule that has one of these.
 // Version 3 appends another byte of flags (1: arrival time), the count of key members, each sized, and the sized member with the points. It
 // needs format version 4, and is likewise written only where it is needed.
+// Version 4 appends the count of sources, each sized, and the sized column for the source's name. It needs format version 5.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "core/catalog/entry_kind.h"
@@ -17,11 +19,16 @@
 namespace ringlet::ingest {
 
 inline constexpr std::string_view kMqttEntryPrefix = "mqtt/";
+inline constexpr std::string_view kListenerName = "@listener";  // stands for the listener among the names of sources
 
 enum class PayloadFormat : uint8_t { automatic = 0, value = 1, json = 2, line = 3 };  // frozen values
 
 struct MqttRule {
-  std::string filter;  // levels are literal, {column}, + or a final #
+  bool applies_to(std::string_view source) const;
+  bool shares_source_with(const MqttRule& other) const;
+  std::string target() const { return table.empty() ? keyspace : keyspace + "." + table; }
+
+  std::string filter;  // levels are literal, {column}, + or a final #. It may begin with $share/GROUP/
   std::string keyspace;
   std::string table;   // empty: payloads are line protocol, and each measurement is a table
   std::string column;  // for a bare value
@@ -31,10 +38,12 @@ struct MqttRule {
   int64_t time_unit_ns = 0;  // 0: a time's magnitude decides
   Consistency level = Consistency::one;
   bool flatten = false;
-  std::string time_zone = {};          // of times that name none; empty: UTC
-  std::vector<std::string> keys = {};  // members that identify a series
-  std::string points = {};             // the member whose array holds the points; empty: none
-  bool arrival_time = false;           // times in payloads are ignored
+  std::string time_zone = {};             // of times that name none; empty: UTC
+  std::vector<std::string> keys = {};     // members that identify a series
+  std::string points = {};                // the member whose array holds the points; empty: none
+  bool arrival_time = false;              // times in payloads are ignored
+  std::vector<std::string> sources = {};  // sorted, without repeats. None: every source and the listener
+  std::string source_key = {};            // the key column or tag that gets the source's name; empty: none
 
   friend bool operator==(const MqttRule&, const MqttRule&) = default;
 };
@@ -53,6 +62,8 @@ struct RuleChange {
   std::optional<bool> flatten, arrival_time;
   std::optional<std::vector<std::string>> keys;
   std::optional<std::string> points;
+  std::optional<std::vector<std::string>> sources;
+  std::optional<std::string> source_key;
 };
 
 EntryKind rule_entries();
@@ -67,9 +78,13 @@ std::vector<std::string_view> named_levels(std::string_view filter);
 bool has_unnamed_wildcard(std::string_view filter);
 // `tags` becomes the named levels. As in a subscription, a topic that starts with $ matches no leading wildcard.
 bool match_topic(std::string_view filter, std::string_view topic, std::vector<Tag>& tags);
+bool filters_overlap(std::string_view a, std::string_view b);  // some topic matches both
+// The first of `rules` that takes this topic from this source, or null.
+const MqttRule* rule_for(std::span<const MqttRule> rules, std::string_view source, std::string_view topic,
+                         std::vector<Tag>& scratch);
 
-// The table that a rule creates: its named levels are the partition key, followed by `topic` unless they identify the topic,
-// and by the key members.
+// The table that a rule creates. Its partition key is the source key, the named levels, `topic` unless they identify the topic,
+// and the key members.
 Result<TableNeeds> table_for(const MqttRule& rule);
 const Column* only_column(const Table& table);      // the only regular one apart from its siblings, or null
 std::string default_column(const TableRef& table);  // for a bare value
@@ -86,6 +101,9 @@ Status check_rule_format(const MqttRule& rule,
 
 Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
 SetEntry entry_of(const MqttRule& rule);
+// Errc::exists if a stored rule with another filter takes the same topics from one of its sources, or would need another subscription
+// for some of them.
+Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule);
 Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule);  // Errc::exists, Errc::invalid
 Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
 

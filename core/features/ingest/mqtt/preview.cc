@@ -8,6 +8,8 @@
 #include "core/data/keys.h"
 #include "core/data/row.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/mqtt/twin_names.h"
+#include "core/features/ingest/sources/rule_binding.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -37,7 +39,8 @@ SchemaRef with_needs(const Schema& before, const TableNeeds& needs) {
 Result<MqttRule> previewed_rule(const Schema& schema, const CatalogEntries& entries, const RuleChange& change) {
   TRY_STATUS(check_filter(change.filter));
   const Result<MqttRule> before = find_rule(entries, change.filter);
-  MqttRule rule = change.applied_to(before.value_or(MqttRule()));
+  TRY(MqttRule rule, with_existing_names(schema, change.applied_to(before.value_or(MqttRule()))));
+  TRY_STATUS(check_binding(entries, entries, rule));
   const TableRef table = schema.table(rule.keyspace, rule.table);
   if (rule.column.empty()) rule.column = default_column(table);
   const bool starts_flattening = rule.flatten && !(before && before->flatten) && rule.unknown == UnknownNames::reject;
@@ -100,7 +103,7 @@ Result<Preview> preview_message(const SchemaRef& schema, const CatalogEntries& e
     planned = with_needs(*planned, needs);
   }
   message.payload_bytes = message.payload.size();
-  MessageSource source({&message, 1}, {&rule, 1});
+  MessageSource source({&message, 1}, {&rule, 1}, rule.sources.empty() ? kListenerName : rule.sources.front());
   const SchemaRefusals refusals;
   ArrivalTimes arrivals;
   Batch batch;
@@ -117,6 +120,7 @@ Result<Preview> preview_message(const SchemaRef& schema, const CatalogEntries& e
   source.commit(batch);
   if (source.bytes_left() > 0) return fail(too_large);
   if (message.rejection) preview.rejection = message.rejection->detail;
+  if (message.has_missing_value) preview.skipped.emplace_back("unavailable and unknown mean that a value is missing");
   if (!source.clues().empty()) preview.suggestions = Suggestions::for_sample(rule, source.clues().at(0));
   return preview;
 }

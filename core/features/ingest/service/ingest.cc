@@ -227,6 +227,9 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
   if (batch->possible_repeats() > 0) co_await drop_repeats(*batch, writer.level, context);
   if (auto* const late = writer.protocol == Protocol::mqtt ? node_.find_service<LateReadings>() : nullptr)
     co_await late->add_batch(*batch, writer.is_queued);
+  if (!writer.source.empty())
+    batch->visit_series(
+        [&](const Table& table, uint64_t series) { mixed_series_.note(table, series, writer.source, begun); });
   Status written = co_await separate_and_write(*batch, writer, context);
   if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
   CO_TRY_STATUS(std::move(written));

@@ -16,6 +16,7 @@
 #include "core/env/service.h"
 #include "core/features/ingest/future_data.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/mixed_series.h"
 #include "core/features/ingest/point_source.h"
 #include "core/features/ingest/recent_rejections.h"
 #include "core/features/ingest/sender_pace.h"
@@ -43,6 +44,7 @@ struct Writer {
   std::optional<History> history = {};  // of an import
   std::string database = {};            // as an HTTP request names the keyspace
   bool is_queued = false;               // its messages may have waited at a broker
+  std::string_view source = {};         // of MQTT messages in a ring that has sources, for MixedSeries
 };
 
 struct IngestSettings {
@@ -74,6 +76,7 @@ class Ingest final : public Service {
   const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
   RecentRejections& recent_rejections() { return recent_rejections_; }
   const RecentNotices& recent_notices() const { return recent_notices_; }
+  MixedSeries& mixed_series() { return mixed_series_; }
   IngestSettings& settings() { return settings_; }
   SharedSyncs& shared_syncs() { return shared_syncs_; }  // the listeners take their turn before store()
   SenderPace& http_pace() { return http_pace_; }
@@ -131,6 +134,7 @@ class Ingest final : public Service {
   std::array<IngestCounts, 2> counts_;
   RecentRejections recent_rejections_;
   RecentNotices recent_notices_;
+  MixedSeries mixed_series_;
   KeptRejections kept_rejections_;
   NameLearner names_;
   IngestSettings settings_;

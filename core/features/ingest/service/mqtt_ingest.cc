@@ -7,6 +7,8 @@
 #include "core/base/numbers.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/mqtt/twin_names.h"
+#include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/node/node.h"
 
@@ -23,13 +25,11 @@ void count(const Message& message, MessageCounts& counts) {
   }
   ++(message.rejection ? counts.rejected : counts.stored);
   counts.skipped_members += message.skipped_members;
+  counts.missing_values += message.has_missing_value && !message.rejection ? 1 : 0;
   counts.has_objects_as_text |= message.has_object_as_text;
 }
 
-std::string target_of(const MqttRule* rule) {
-  if (rule == nullptr) return "";
-  return rule->table.empty() ? rule->keyspace : rule->keyspace + "." + rule->table;
-}
+std::string target_of(const MqttRule* rule) { return rule == nullptr ? "" : rule->target(); }
 
 }  // namespace
 
@@ -42,7 +42,20 @@ MqttIngest::Rules MqttIngest::rules() {
       if (std::ranges::count(*rules_, rule) == 0) suggestions_.erase(rule.filter);
   std::erase_if(by_filter_,
                 [this](const auto& entry) { return std::ranges::count(*rules_, entry.first, &MqttRule::filter) == 0; });
+  std::vector<std::string> names;
+  for (const auto& entry : entries_under(*entries_, kSourceEntryPrefix)) names.push_back(entry.first);
+  if (!before || *before != *rules_ || !std::ranges::includes(names, source_names_)) ingest_.mixed_series() = {};
+  source_names_ = std::move(names);
   return rules_;
+}
+
+CatalogState MqttIngest::catalog_state() const {
+  return {.schema = node_.catalog().schema(), .entries = node_.catalog().entries()};
+}
+
+std::string MqttIngest::mixed_series() {
+  rules();
+  return ingest_.mixed_series().places(node_.env().clock.now());
 }
 
 size_t MqttIngest::source_count() const { return sources_in(*node_.catalog().entries()).size(); }
@@ -65,18 +78,22 @@ std::vector<std::string> MqttIngest::suggestions() {
 Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& publisher, size_t& done,
                                TopicMemory* memory) {
   const Rules current = rules();
-  MessageSource source(messages, *current);
+  MessageSource source(messages, *current, publisher.source);
   Writer writer = publisher.writer;
   writer.level = source.level();
-  if (memory != nullptr) co_await memory->recall(messages, *current);
+  if (!source_names_.empty()) writer.source = publisher.source;
+  if (memory != nullptr) co_await memory->recall(messages, *current, publisher.source);
   writer.is_queued = !messages.empty() && (messages.front().is_from_source || messages.front().has_marked_rounds);
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
   if (memory != nullptr) co_await memory->remember(messages.first(done));
   const Instant now = node_.env().clock.now();
-  for (const auto& [index, clues] : source.clues())
-    if (index < done && current == rules_)
-      suggestions_[(*current)[messages[index].rule].filter].note(messages[index].topic, clues, now);
+  for (const auto& [index, clues] : source.clues()) {
+    if (index >= done || current != rules_) continue;
+    const MqttRule& rule = (*current)[messages[index].rule];
+    const std::string& topic = messages[index].topic;
+    suggestions_[rule.filter].note(rule.source_key.empty() ? topic : publisher.source + '/' + topic, clues, now);
+  }
   for (const Message& message : messages.first(done)) {
     if (message.is_skipped) continue;
     const MqttRule* const rule = message.rule < current->size() ? &(*current)[message.rule] : nullptr;
@@ -150,6 +167,7 @@ void MqttIngest::keep(const Message& message, const Publisher& publisher, const 
 Task<Result<bool>> MqttIngest::add_rule(MqttRule rule, std::optional<UnknownNames> unknown,
                                         const Writer& administrator) {
   Catalog& catalog = node_.catalog();
+  CO_TRY(rule, with_existing_names(*catalog.schema(), std::move(rule)));
   const TableRef table = catalog.schema()->table(rule.keyspace, rule.table);
   rule = with_defaults(std::move(rule), unknown, *catalog.entries(), table);
   if (find_rule(*catalog.entries(), rule.filter) == rule) co_return co_await prepare_table(rule, administrator);
@@ -165,7 +183,12 @@ Task<Result<bool>> MqttIngest::add_rule(MqttRule rule, std::optional<UnknownName
 Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& administrator) {
   Catalog& catalog = node_.catalog();
   CO_TRY(const MqttRule before, find_rule(*catalog.entries(), change.filter));
-  const MqttRule wanted = change.applied_to(before);
+  CO_TRY(const MqttRule wanted, with_existing_names(*catalog.schema(), change.applied_to(before)));
+  if (wanted != change.applied_to(before)) {
+    change.keyspace = wanted.keyspace;
+    change.table = wanted.table;
+  }
+  CO_TRY_STATUS(check_other_rules(*catalog.entries(), wanted));
   CO_TRY_STATUS(change.check(wanted, catalog.schema()->table(wanted.keyspace, wanted.table)));
   CO_TRY(const bool created, co_await prepare_table(wanted, administrator));
   if (!change.unknown && (created || (wanted.flatten && !before.flatten && before.unknown == UnknownNames::reject)))
@@ -174,6 +197,7 @@ Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& admi
     TRY(MqttRule rule, find_rule(entries, change.filter));
     rule = change.applied_to(std::move(rule));
     TRY_STATUS(check_rule(rule, schema.table(rule.keyspace, rule.table)));
+    TRY_STATUS(check_other_rules(entries, rule));
     return entry_of(rule);
   };
   CO_TRY_STATUS(co_await change_entry(catalog, kFeature, std::move(plan)));
@@ -185,6 +209,7 @@ Task<Result<bool>> MqttIngest::prepare_table(const MqttRule& rule, const Writer&
   const TableRef table = node_.catalog().schema()->table(rule.keyspace, rule.table);
   CO_TRY_STATUS(check_rule_format(rule, node_.catalog().format()));
   CO_TRY_STATUS(check_rule(rule, table));
+  CO_TRY_STATUS(check_binding(*node_.catalog().entries(), *node_.catalog().entries(), rule));
   if (rule.table.empty() || table) {
     CO_TRY_STATUS(co_await ingest_.create_keyspace(rule.keyspace, administrator));
     co_return false;

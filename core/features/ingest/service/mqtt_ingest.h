@@ -16,11 +16,13 @@ namespace ringlet::ingest {
 struct Publisher {
   Writer writer;
   std::string client_id;
+  std::string source{kListenerName};
 };
 
 struct MessageCounts {
   uint64_t stored = 0, rejected = 0, repeats = 0;
   uint64_t skipped_members = 0;
+  uint64_t missing_values = 0;  // stored messages that had some
   bool has_objects_as_text = false;
   bool has_warned_of_unit = false;
 };
@@ -45,11 +47,13 @@ class MqttIngest final : public Service {
 
   Rules rules();
   // Creates the keyspace and the table if they are missing, and returns whether it created the table. `unknown` and an empty `column`
-  // get defaults that depend on the table.
+  // get defaults that depend on the table. A name that differs from an existing one only in case means that one.
   Task<Result<bool>> add_rule(MqttRule rule, std::optional<UnknownNames> unknown, const Writer& administrator);
   Task<Result<bool>> change_rule(RuleChange change, const Writer& administrator);  // likewise
   Task<Status> remove_rule(std::string filter);
 
+  CatalogState catalog_state() const;  // its schema and its entries
+  std::string mixed_series();  // see MixedSeries::places(). It starts again whenever a rule changes or a source goes
   size_t source_count() const;
   ListenerState& listener() { return listener_; }
   const MessageCounts& counts() const { return counts_; }
@@ -67,6 +71,7 @@ class MqttIngest final : public Service {
   Ingest& ingest_;
   CatalogEntriesRef entries_;  // that rules_ was read from
   Rules rules_;
+  std::vector<std::string> source_names_;  // likewise
   ListenerState listener_;
   MessageCounts counts_;
   size_t cached_topics_ = 0;

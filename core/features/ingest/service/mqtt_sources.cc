@@ -202,8 +202,8 @@ void MqttSources::follow_claim(Slot& slot) {
   if (slot.is_removed || slot.source.is_paused || slot.view.claim.holder != node_.info().host_id || !can_hold())
     return end_client(slot.held.get());
   if (!slot.held) return clients_.spawn(hold(slot));
-  if (slot.held->wanted == filters_) return;
-  slot.held->wanted = filters_;
+  if (slot.held->wanted == slot.filters) return;
+  slot.held->wanted = slot.filters;
   slot.view.status.is_subscribed = false;
   slot.held->changed.notify_all();
 }
@@ -212,7 +212,7 @@ Task<void> MqttSources::hold(Slot& slot) {
   const auto on_change = [this, &slot](bool was_lost) { note_session(slot, was_lost); };
   slot.view.status.is_subscribed = false;
   slot.held = std::make_unique<HeldSource>(
-      slot.source, slot.view.status, on_change, [this] { return has_current_rules(); }, filters_);
+      slot.source, slot.view.status, on_change, [this] { return has_current_rules(); }, slot.filters);
   slot.held->on_progress = [this, &slot](std::optional<Instant> confirmed) { note_progress(slot, confirmed); };
   pace(slot);
   slot.view.progress.is_caught_up = false;
@@ -261,6 +261,7 @@ std::vector<SourceOverview> MqttSources::overview() const {
     const Result<MqttSource> source = find_source(*entries_, name);
     if (slot.is_removed || !source) continue;
     SourceOverview& one = all.emplace_back(*source, slot.view.status);
+    one.filters = slot.filters;
     if (!source->connects_like(slot.source)) forget_connection(one.status);
     if (source->is_paused)
       forget_connection(one.status);
@@ -269,6 +270,13 @@ std::vector<SourceOverview> MqttSources::overview() const {
     else if (const auto index = members->find(slot.view.claim.holder))
       one.holder = members->node(*index).address;
   }
+  return all;
+}
+
+Filters MqttSources::filters() const {
+  Filters all;
+  for (const auto& [name, slot] : slots_)
+    if (!slot.is_removed) all.insert(slot.filters.begin(), slot.filters.end());
   return all;
 }
 

@@ -26,7 +26,8 @@ inline constexpr const char* kSessionLost = "mqtt_session_lost";  // the code of
 struct SourceOverview {
   MqttSource source;
   SourceStatus status;
-  std::string holder;  // its address; empty: no node holds the session
+  std::string holder;    // its address; empty: no node holds the session
+  Filters filters = {};  // that it subscribes to
 };
 
 class MqttSources final : public NodeService {
@@ -34,7 +35,7 @@ class MqttSources final : public NodeService {
   MqttSources(Node& node, BrokerClient client);  // without a client, this node holds no session
 
   std::vector<SourceOverview> overview() const;
-  const Filters& filters() const { return filters_; }
+  Filters filters() const;                      // of all sources together
   std::vector<Reminder> lost_sessions() const;  // including those that the catalog does not have yet
   Task<void> record_sessions();  // which also happens in the background. It waits for the answers to last pings
 
@@ -62,7 +63,9 @@ class MqttSources final : public NodeService {
     bool ends_session = false, is_answered = false, is_decided = false;
   };
   struct Slot {
-    MqttSource source;  // as the catalog has it, or had it before a last ping that ends the session
+    MqttSource source;             // as the catalog has it, or had it before a last ping that ends the session
+    Filters filters;               // of the rules that apply to it
+    std::vector<uint32_t> scopes;  // their tables, sorted
     std::optional<LastPing> last_ping;
     bool is_removed = false;
     SourceView view;
@@ -115,8 +118,7 @@ class MqttSources final : public NodeService {
   const BrokerClient client_;
   CatalogEntriesRef entries_;  // that the slots and filters were read from
   std::vector<MqttRule> rules_;
-  Filters filters_;
-  std::vector<uint32_t> scopes_;       // of the rules, sorted
+  std::vector<uint32_t> scopes_;       // of all rules, sorted
   std::vector<uint32_t> lost_scopes_;  // the same, with those of rules that were removed while a loss stood
   SourceProgresses stored_progress_;   // of sources without a slot: from before the start, or removed with a loss
   Instant store_progress_at_{};

@@ -21,6 +21,14 @@ void add_scopes(std::vector<uint32_t>& scopes, const std::vector<uint32_t>& more
   scopes.erase(std::ranges::unique(scopes).begin(), scopes.end());
 }
 
+std::vector<uint32_t> scopes_of(const std::vector<MqttRule>& rules) {
+  std::vector<uint32_t> scopes;
+  scopes.reserve(rules.size());
+  for (const MqttRule& rule : rules) scopes.push_back(table_scope(rule.keyspace, rule.table));
+  std::ranges::sort(scopes);
+  return scopes;
+}
+
 }  // namespace
 
 int64_t MqttSources::wall_ms() const { return node_.env().clock.wall().raw / 1000; }
@@ -74,7 +82,7 @@ void MqttSources::note_loss(Slot& slot, std::string text) {
 void MqttSources::note_session(Slot& slot, bool was_lost) {
   SourceProgress& progress = slot.view.progress;
   const SessionRecord& before = slot.source.session;
-  const bool follows_pause = before.version == 0 && !before.filters.empty() && !filters_.empty() &&
+  const bool follows_pause = before.version == 0 && !before.filters.empty() && !slot.filters.empty() &&
                              slot.held->source.session.filters.empty() && progress.lost.empty() &&
                              wall_ms() > progress.through_ms + kSessionChangeMillisMax;
   if (was_lost || follows_pause)
@@ -175,14 +183,15 @@ void MqttSources::pace(Slot& slot) const {
 // A source ignores the queued messages that no rule stores any more.
 void MqttSources::follow_rules(std::vector<MqttRule> rules) {
   for (auto& [name, slot] : slots_) {
+    const std::vector<MqttRule> its_rules = rules_of_source(rules, name);
+    slot.filters = subscriptions_for(its_rules);
+    slot.scopes = scopes_of(its_rules);
     if (slot.is_removed || (slot.last_ping && slot.last_ping->ends_session)) continue;
-    if (drops_queued_topics(slot.source.session.filters, rules_, rules)) give_up_queue(slot, "lost a rule", false);
+    if (drops_queued_topics(slot.source.session.filters, rules_of_source(rules_, name), its_rules))
+      give_up_queue(slot, "lost a rule", false);
   }
   rules_ = std::move(rules);
-  filters_ = slots_.empty() ? Filters() : subscriptions_for(rules_);
-  add_scopes(lost_scopes_, std::exchange(scopes_, {}));
-  for (const MqttRule& rule : rules_) scopes_.push_back(table_scope(rule.keyspace, rule.table));
-  std::ranges::sort(scopes_);
+  add_scopes(lost_scopes_, std::exchange(scopes_, scopes_of(rules_)));
   add_scopes(lost_scopes_, scopes_);
   if (lost_sessions().empty() && !has_last_ping()) lost_scopes_.clear();
 }
@@ -252,13 +261,13 @@ std::vector<Origin> MqttSources::origins() const {
   std::vector<Origin> all;
   for (const auto& [name, slot] : slots_) {
     const SourceProgress& progress = slot.view.progress;
-    const bool has_no_queue = scopes_.empty() || (slot.source.is_paused && slot.source.session == SessionRecord{});
+    const bool has_no_queue = slot.scopes.empty() || (slot.source.is_paused && slot.source.session == SessionRecord{});
     const bool may_have_lost = !progress.lost.empty() || slot.last_ping;
     if (slot.is_removed || (has_no_queue && !may_have_lost)) continue;
     const bool is_known = slot.held || node_.is_alone() || shares_progress();
     all.push_back({.kind = Origin::Kind::source,
                    .name = name,
-                   .scopes = !may_have_lost || lost_scopes_.empty() ? scopes_ : lost_scopes_,
+                   .scopes = !may_have_lost || lost_scopes_.empty() ? slot.scopes : lost_scopes_,
                    .state = is_known ? progress.state(wall_ms(), now() - slot.advanced_at) : Origin::State::unknown,
                    .through_ms = progress.through_ms,
                    .live_ms = progress.through_ms,
@@ -279,12 +288,12 @@ std::vector<Origin> MqttSources::origins() const {
 
 TimeSpans MqttSources::backlogs(const Table& table) const {
   TimeSpans all;
-  if (!std::ranges::binary_search(scopes_, table_scope(table.keyspace, table.name)) &&
-      !std::ranges::binary_search(scopes_, table_scope(table.keyspace, "")))
-    return all;
-  for (const auto& [name, slot] : slots_)
-    if (slot.held || node_.is_alone() || shares_progress())
+  for (const auto& [name, slot] : slots_) {
+    const bool fills_table = std::ranges::binary_search(slot.scopes, table_scope(table.keyspace, table.name)) ||
+                             std::ranges::binary_search(slot.scopes, table_scope(table.keyspace, ""));
+    if (fills_table && (slot.held || node_.is_alone() || shares_progress()))
       for (const TimeSpan& span : slot.view.progress.backlogs_with_open_one()) add_span(all, span, SIZE_MAX);
+  }
   return all;
 }
 

@@ -23,10 +23,11 @@ constexpr Duration kTopicCreditEvery = seconds(600), kTopicsCreatedWithin = seco
 
 uint32_t payload_hash(const Message& message) { return static_cast<uint32_t>(hash64(message.payload)); }
 
-// Frozen. A table that is new to the topic has not had its retained message.
-uint64_t topic_key_of(const Schema& schema, const MqttRule& rule, const std::string& topic) {
+// Frozen. A table that is new to the topic has not had its retained message, and neither has the series of another source.
+uint64_t topic_key_of(const Schema& schema, const MqttRule& rule, const std::string& topic, std::string_view source) {
   const TableRef table = schema.table(rule.keyspace, rule.table);
-  return hash64(topic, table ? hash64(table->id.bytes()) : hash64(rule.keyspace));
+  const uint64_t key = hash64(topic, table ? hash64(table->id.bytes()) : hash64(rule.keyspace));
+  return rule.source_key.empty() ? key : hash64(source, key);
 }
 
 Bytes topic_key_cell(uint64_t key) {
@@ -77,7 +78,7 @@ Task<void> TopicMemory::load(uint64_t key) {
   if (++cached_topics_ > node_.info().memory_bytes / kTopicMemoryParts / kCachedTopicBytes) uncached_.insert(key);
 }
 
-Task<void> TopicMemory::recall(std::span<Message> messages, std::span<const MqttRule> rules) {
+Task<void> TopicMemory::recall(std::span<Message> messages, std::span<const MqttRule> rules, std::string_view source) {
   if (node_.catalog().format() < kTopicMemoryFormat) co_return;
   const SchemaRef schema = node_.catalog().schema();
   std::set<uint64_t> missing, replayed;
@@ -85,7 +86,7 @@ Task<void> TopicMemory::recall(std::span<Message> messages, std::span<const Mqtt
     message.replay = Replay::unknown;
     message.topic_key.reset();
     if (!message.may_be_retained || message.is_skipped || message.rejection) continue;
-    const uint64_t key = message.topic_key.emplace(topic_key_of(*schema, rules[message.rule], message.topic));
+    const uint64_t key = message.topic_key.emplace(topic_key_of(*schema, rules[message.rule], message.topic, source));
     if (!topics_.contains(key)) missing.insert(key);
     if (message.may_repeat) replayed.insert(key);
   }

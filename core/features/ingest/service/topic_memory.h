@@ -31,7 +31,7 @@ class TopicMemory {
   ~TopicMemory() { cached_topics_ -= topics_.size(); }
 
   // One batch at a time: recall() sets each message's `replay`, and remember() takes those that have an outcome.
-  Task<void> recall(std::span<Message> messages, std::span<const MqttRule> rules);
+  Task<void> recall(std::span<Message> messages, std::span<const MqttRule> rules, std::string_view source);
   Task<void> remember(std::span<const Message> messages);
   Task<void> close();  // after the last batch
   bool may_use_table() const;

@@ -11,8 +11,8 @@ namespace {
 
 // REQUIRES: they overlap.
 std::string covering_filter(std::string_view a, std::string_view b) {
-  std::string cover;
-  for (Levels left(a), right(b); !left.done() || !right.done();) {
+  std::string cover(share_prefix(a) == share_prefix(b) ? share_prefix(a) : "");
+  for (Levels left(without_share(a)), right(without_share(b)); !left.done() || !right.done();) {
     const std::string_view one = left.next(), other = right.next();
     if (one == "#" || other == "#") return cover + "#";
     cover.append(one == other && !is_named(one) ? one : "+").append("/");
@@ -25,23 +25,19 @@ std::string covering_filter(std::string_view a, std::string_view b) {
 
 bool is_subscription(std::string_view filter) { return !filter.empty() && filter.size() <= kTopicBytesMax; }
 
-bool filters_overlap(std::string_view a, std::string_view b) {
-  if (a.starts_with('$') != b.starts_with('$')) return false;
-  for (Levels left(a), right(b); !left.done() || !right.done();) {
-    const bool has_ended = left.done() || right.done();
-    const std::string_view one = left.next(), other = right.next();
-    if (one == "#" || other == "#") return true;
-    if (has_ended || (one != other && one != "+" && other != "+")) return false;
-  }
-  return true;
+std::vector<MqttRule> rules_of_source(std::span<const MqttRule> rules, std::string_view source) {
+  std::vector<MqttRule> its_own;
+  for (const MqttRule& rule : rules)
+    if (rule.applies_to(source)) its_own.push_back(rule);
+  return its_own;
 }
 
 bool drops_queued_topics(const Filters& session, std::span<const MqttRule> before, std::span<const MqttRule> after) {
   return std::ranges::any_of(before, [&](const MqttRule& rule) {
-    const std::string filter = covering_filter(rule.filter, rule.filter);
+    const std::string filter = covering_filter(without_share(rule.filter), rule.filter);
     const auto overlaps = [&filter](const std::string& other) { return filters_overlap(filter, other); };
     const auto replaces_it = [&](const MqttRule& other) {
-      const std::string wider = covering_filter(other.filter, other.filter);
+      const std::string wider = covering_filter(without_share(other.filter), other.filter);
       return other.keyspace == rule.keyspace && other.table == rule.table && overlaps(wider) &&
              covering_filter(filter, wider) == wider;
     };
